@@ -52,3 +52,12 @@ add_executable(rotation_sim sim/rotation_sim.c sim/rotation_history.c sim/rotati
                ../agent/state/generation/keys_wire.c)
 target_compile_definitions(rotation_sim PRIVATE ROTATION_SWITCHES KEY_SWITCHES)
 target_link_libraries(rotation_sim PRIVATE triarch-agent-generation)
+
+# The simulations check the state machines' assertions even in a release build, so they compile their own copies.
+target_sources(lease_sim PRIVATE ${lease_sources})
+target_sources(turn_sim PRIVATE ${turn_sources})
+target_sources(key_sim PRIVATE ../agent/state/generation/progress.c)
+target_sources(rotation_sim PRIVATE ../agent/state/generation/progress.c)
+foreach(name lease turn leaf key rotation)
+  target_compile_options(${name}_sim PRIVATE -UNDEBUG)
+endforeach()

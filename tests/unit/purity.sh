@@ -1,11 +1,11 @@
 #!/bin/sh
 # usage: purity.sh NM LIBRARY ALLOWED IMPURE:CALL MEMBER...
 # The pure members of a library take the time as an argument: they may leave undefined only memory and text functions,
-# what compilers and sanitizers add, and what matches ALLOWED. That the member IMPURE is seen to call CALL shows that
+# assert(), what compilers and sanitizers add, and what matches ALLOWED. That the member IMPURE is seen to call CALL shows that
 # the check can fail.
 nm=$1 library=$2 allowed=$3 impure=${4%:*} call=${4#*:}
 shift 4
-common='mem(cpy|move|set|cmp|chr)|__mem[a-z]*_chk|(__)?explicit_bzero(_chk)?|str(n?len|cmp)|_GLOBAL_OFFSET_TABLE_|__stack_chk_fail|__(asan|ubsan|sanitizer|sancov|gcov)_.*'
+common='mem(cpy|move|set|cmp|chr)|__mem[a-z]*_chk|(__)?explicit_bzero(_chk)?|str(n?len|cmp)|_GLOBAL_OFFSET_TABLE_|__assert_fail|__stack_chk_fail|__(asan|ubsan|sanitizer|sancov|gcov)_.*'
 
 foreign() { # MEMBER: its undefined symbols that are not allowed
         "$nm" -u "$library" 2>/dev/null |

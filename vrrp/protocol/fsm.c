@@ -1,5 +1,6 @@
 #include "vrrp/protocol/fsm.h"
 
+#include <assert.h>
 #include <string.h>
 
 enum { OWNER = 255, SECOND_US = 1000000, ANSWERS = 16 }; /* ANSWERS: maximum replies per interval */
@@ -59,16 +60,19 @@ void vrrp_fsm_init(struct vrrp_fsm *f, const struct vrrp_fsm_params *p) {
 }
 
 static void act(struct vrrp_actions *out, enum vrrp_act what, uint8_t prio) {
+        assert(out->n < VRRP_MAX_ACTIONS);
         out->v[out->n] = what;
         out->prio[out->n++] = prio;
 }
 
 static void advertise(struct vrrp_fsm *f, uint64_t now_us, struct vrrp_actions *out) {
+        assert(f->state == VRRP_ACTIVE);
         f->sent_us = now_us;
         act(out, VRRP_ACT_ADVERTISE, f->prio);
 }
 
 static void become_active(struct vrrp_fsm *f, uint64_t now_us, const char *reason, struct vrrp_actions *out) {
+        assert(f->state != VRRP_ACTIVE);
         f->state = VRRP_ACTIVE;
         f->doubted = f->asked = false;
         f->proven_us = 0;
@@ -80,6 +84,7 @@ static void become_active(struct vrrp_fsm *f, uint64_t now_us, const char *reaso
 }
 
 static void become_backup(struct vrrp_fsm *f, uint64_t now_us, const char *reason, struct vrrp_actions *out) {
+        assert(f->state != VRRP_BACKUP);
         if (f->state == VRRP_ACTIVE)
                 act(out, VRRP_ACT_RELEASE, 0);
         f->state = VRRP_BACKUP;
@@ -164,6 +169,7 @@ static bool backup_accepts(struct vrrp_fsm *f, uint8_t heard, uint64_t now_us) {
 }
 
 static void backup_advert(struct vrrp_fsm *f, const struct vrrp_event *ev) {
+        assert(f->state == VRRP_BACKUP && ev->type == VRRP_EV_ADVERT);
         if (ev->prio == 0) {
                 f->deadline_us = ev->now_us + skew(f);
                 f->down_reason = because_resigned;
@@ -307,6 +313,7 @@ static bool is_ignored(const struct vrrp_fsm *f, const struct vrrp_event *ev) {
 }
 
 void vrrp_fsm_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vrrp_actions *out) {
+        assert((f->state == VRRP_INIT) == (f->deadline_us == VRRP_NEVER));
         *out = (struct vrrp_actions){ 0 };
         if (is_ignored(f, ev))
                 return;

@@ -1,5 +1,6 @@
 #include "vrrp/protocol/lease_priv.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -114,6 +115,7 @@ bool vrrp_lease_ballot_equal(const struct vrrp_ballot *a, const struct vrrp_ball
 
 /* Appends an action. The array is always large enough: an event causes at most five actions. */
 void vrrp_lease_act(struct vrrp_lease_actions *out, enum vrrp_lease_act what) {
+        assert(out->n < VRRP_LEASE_ACTIONS);
         if (out->n == VRRP_LEASE_ACTIONS)
                 return;
         out->v[out->n].what = what;
@@ -124,6 +126,7 @@ struct vrrp_lease_msg *vrrp_lease_send(const struct vrrp_lease *l, uint64_t dst,
                                        struct vrrp_lease_actions *out) {
         size_t i = out->n < VRRP_LEASE_ACTIONS ? out->n++ : VRRP_LEASE_ACTIONS - 1;
 
+        assert(out->n < VRRP_LEASE_ACTIONS);
         out->v[i].what = VRRP_LEASE_SEND;
         out->v[i].dst = dst;
         out->v[i].msg = (struct vrrp_lease_msg){
@@ -333,6 +336,9 @@ static uint64_t guard(const struct vrrp_lease *l) {
 
 void vrrp_lease_step(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
                      struct vrrp_lease_actions *out) {
+        assert(l->d_us > 0); /* vrrp_lease_init() has succeeded */
+        assert(ev->type != VRRP_LEASE_EV_MESSAGE || ev->msg);
+        assert(ev->type != VRRP_LEASE_EV_LIST || ev->list);
         out->n = 0; /* v is not cleared, because this runs thousands of times a second */
         out->list = NULL;
         out->reason = NULL;

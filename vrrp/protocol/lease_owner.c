@@ -1,6 +1,7 @@
 /* The Candidate's and the VIP owner's part of the lease: standing for election, claims, renewal, yielding
  * and giving up (lease rules 6, 7, 9 and 10), and the owner's duties under rules 13 to 15. */
 #include "vrrp/protocol/lease_priv.h"
+#include <assert.h>
 
 /* Returns the M-th newest acknowledgment among the listed members, or 0 if there are fewer than M. */
 static uint64_t majority_ack(const struct vrrp_lease *l) {
@@ -39,6 +40,7 @@ static void claim(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions 
         bool active = l->state == VRRP_LEASE_ACTIVE;
         struct vrrp_lease_msg *m;
 
+        assert(active || l->state == VRRP_LEASE_CANDIDATE);
         l->sent_us[++l->k % VRRP_LEASE_SENT] = now;
         l->send_us = active ? next_claim_us(l, now) : now + l->p.interval_us / 4;
         if (self)
@@ -85,6 +87,7 @@ static void void_ballot(struct vrrp_lease *l) {
 /* Implements lease rule 6. */
 void vrrp_lease_stand(struct vrrp_lease *l, const struct vrrp_ballot *released, uint64_t now,
                       const char *reason, struct vrrp_lease_actions *out) {
+        assert(l->state == VRRP_LEASE_BACKUP && vrrp_lease_may_stand(l));
         void_ballot(l);
         l->state = VRRP_LEASE_CANDIDATE;
         l->ballot = (struct vrrp_ballot){ ++l->maxnum, l->p.self, l->boot, ++l->count };
@@ -158,6 +161,7 @@ static void resign(struct vrrp_lease *l, uint64_t succ, struct vrrp_lease_action
 /* Implements lease rule 9. */
 void vrrp_lease_yield(struct vrrp_lease *l, uint64_t now, const char *reason,
                       struct vrrp_lease_actions *out) {
+        assert(l->state == VRRP_LEASE_CANDIDATE);
         resign(l, 0, out);
         l->down_us = now + vrrp_lease_skew_us(l);
         out->reason = reason;
@@ -165,6 +169,8 @@ void vrrp_lease_yield(struct vrrp_lease *l, uint64_t now, const char *reason,
 
 /* Completes lease rule 10 after the VIP has been removed. */
 static void leave(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
+        assert(l->state == VRRP_LEASE_LEAVING);
+        assert(!l->holds || !LEASE_RULE(WAIT_REMOVED));
         resign(l, l->succ, out);
         l->down_us = now + vrrp_lease_skew_us(l) + (l->succ ? l->p.interval_us : l->d_us / 2);
         l->succ = 0;
@@ -180,6 +186,7 @@ void vrrp_lease_remove(struct vrrp_lease *l, struct vrrp_lease_actions *out) {
 /* Begins lease rule 10: stops sending claims, but keeps this node's promise to itself. */
 void vrrp_lease_give_up(struct vrrp_lease *l, uint64_t succ, uint64_t now, const char *reason,
                         struct vrrp_lease_actions *out) {
+        assert(l->state == VRRP_LEASE_ACTIVE);
         l->state = VRRP_LEASE_LEAVING;
         l->succ = succ;
         out->reason = reason;

@@ -1,6 +1,7 @@
 /* Probes, which ask the members before this node acts: whether it could win an election (lease rule 5),
  * and whether a majority would vote for it instead of the Active (lease rule 8). */
 #include "vrrp/protocol/lease_priv.h"
+#include <assert.h>
 
 enum { BETTER_INTERVALS = 5 };
 
@@ -91,6 +92,7 @@ static const char silence[] = "no active member is reachable";
 void vrrp_lease_backup_tick(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
         bool vacant, preempt;
 
+        assert(l->state == VRRP_LEASE_BACKUP);
         if (l->active_id && now - l->active_us >= l->d_us)
                 vrrp_lease_forget_active(l);
         if (!vrrp_lease_may_stand(l))

@@ -5,6 +5,7 @@
 #include "agent/lifecycle/certs/verify_file.h"
 #include "pki/fail.h"
 #include "pki/renew.h"
+#include <assert.h>
 
 enum { PAUSE_MS = 500 };
 
@@ -120,6 +121,7 @@ bool serving_is_starting(const struct serving *t) {
 static void explain(struct serving_cert *x) {
         char ends[TIME_TEXT_SIZE];
 
+        assert(!served_is(&x->served, x->verification.new));
         if (x->served.state == SERVED_CERT)
                 snprintf(x->verification.why, VERIFY_WHY,
                          "port %u still serves a certificate that expires on %.10s", x->port.port,

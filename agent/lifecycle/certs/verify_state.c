@@ -1,5 +1,6 @@
 #include "agent/lifecycle/certs/verify_state.h"
 #include "agent/lifecycle/certs/leaf_rules.h"
+#include <assert.h>
 
 enum verify_state verify_state(const struct verification *t, const struct pki_leaf *leaf) {
         if (t->last_days_s == 0 || leaf->missing || leaf->unfit)
@@ -48,6 +49,7 @@ bool verify_begin(struct verification *t, const struct pki_leaf *leaf, const str
 }
 
 enum verify_verdict verify_judge(struct verification *t, const struct served *port, time_t now) {
+        assert(t->last_days_s != 0); /* verify_state() has returned VERIFY_OPEN */
         if (served_is(port, t->new))
                 return VERIFY_PASSED;
         t->refusals += t->refusals < VERIFY_TRIES;

@@ -1,5 +1,6 @@
 #include "agent/state/generation/progress.h"
 #include "agent/base/common/clean.h"
+#include <assert.h>
 
 enum { NOTES = 32 };
 
@@ -115,6 +116,7 @@ bool progress_is_last(const struct declared *d, const json_t *listed, const char
 /* ---- what comes next ---- */
 
 static void enter(struct declared *d, enum declared_stage stage) {
+        assert(stage < DECLARED_STAGES);
         d->stage = stage;
         reset_list(&d->done);
 }
@@ -142,6 +144,7 @@ void progress_begin(struct declared *d, int64_t id) {
 /* Makes the desired generation current. `undo` reverts a whole route, but never an intermediate etcd
  * version. */
 static void make_current(struct declared *d) {
+        assert(declared_wanted(d) && !d->back);
         if (d->first_hop || d->kind >= DECLARED_UPGRADE) {
                 json_decref(d->previous);
                 d->previous = json_incref(d->current_gen);
@@ -163,6 +166,7 @@ static bool others_touched(const struct declared *d, const json_t *listed, const
 }
 
 static void finish_rollback(struct declared *d, const json_t *listed) {
+        assert(d->back && !progress_next_master(d, listed)); /* claim C5 */
         if (d->alone && others_touched(d, listed, d->failed_on)) {
                 json_array_remove(d->touched, place_of(d->touched, d->failed_on));
                 enter(d, DECLARED_HALTED);
@@ -176,6 +180,7 @@ static void finish_rollback(struct declared *d, const json_t *listed) {
 static enum declared_stage stage_after(const struct declared *d) {
         bool down = progress_descends(d);
 
+        assert(d->stage != DECLARED_HALTED); /* claim C3 */
         switch (d->stage) {
         case DECLARED_PREPARE:
                 return DECLARED_SNAPSHOT;
@@ -214,6 +219,7 @@ bool progress_touch(struct declared *d, const char *name) {
         bool publishes = d->stage == DECLARED_PUBLISH;
         bool known = publishes ? d->published : names_have(d->touched, name);
 
+        assert(!d->back);
         if (publishes)
                 d->published = true;
         else
@@ -245,6 +251,7 @@ const char *progress_observer(const struct declared *d, const json_t *listed) {
 }
 
 static void set_direction(struct declared *d, bool back, bool alone) {
+        assert(back || !alone);
         if (!alone) /* else the others keep the change, and it may still fail there */
                 reset_list(&d->observed);
         reset_list(&d->settled);

@@ -7,6 +7,7 @@
 #include "agent/state/members/list.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/reconcile_priv.h"
+#include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
 
@@ -161,6 +162,9 @@ int reconcile_publish(struct reconcile *x, const struct reconcile_current *now, 
         size_t have = 0;
         int r = reconcile_count_seen(x, present->previous, present->n_previous, present->list.gen, &have, e);
 
+        assert(next->list.gen == present->list.gen + 1);
+        assert(next->list.n == present->list.n + 1 ||
+               next->list.n + 1 == present->list.n); /* lease rule 12 */
         if (r < 0)
                 return r;
         if (!vip_record_settled(present, have)) {

@@ -7,6 +7,7 @@
 #include "agent/state/members/reconcile_priv.h"
 #include "agent/state/members/vip_key.h"
 #include "vrrp/protocol/keyring.h"
+#include <assert.h>
 #include <errno.h>
 #include <openssl/rand.h>
 
@@ -28,6 +29,7 @@ static int parse(const struct reconcile_envelope *b, struct vrrp_keys *ret, stru
         const char *problem;
         unsigned line;
 
+        assert(b->text);
         if (vrrp_keys_parse(b->text, b->size, ret, &line, &problem) == 0)
                 return 0;
         error_set(e, EXIT_FAILED, "etcd key %s, line %u: %s", VIP_ETCD_KEYS, line, problem);

@@ -179,10 +179,8 @@ static void dispatch(struct vrrp_port *port, struct slot *s, struct mmsghdr *h) 
         if (!(h->msg_hdr.msg_flags & MSG_TRUNC))
                 why = port->family == AF_INET ? vrrp_wire_ipv4(s->data, h->msg_len, &p)
                                               : ipv6_packet(s, &h->msg_hdr, h->msg_len, &p);
-        if (why != VRRP_ACCEPT) {
-                port->counters.incomplete++;
+        if (why != VRRP_ACCEPT)
                 return;
-        }
         port->counters.received++;
         vrid = vrrp_wire_vrid(&p);
         if (port->subscribers[vrid].fn)

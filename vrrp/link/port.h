@@ -21,7 +21,7 @@ struct vrrp_port_params {
         bool send_only; /* receives nothing; for sending through a virtual MAC's interface */
 };
 struct vrrp_port_counters {
-        uint64_t received, incomplete; /* incomplete: truncated or malformed IP packets */
+        uint64_t received;
 };
 /* Handles one packet; p is valid during the call. The callback may subscribe and unsubscribe, but must not
  * free the port. */

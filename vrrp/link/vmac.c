@@ -21,7 +21,8 @@ static const char kind_macvlan[] = "macvlan";
 /* The description that `ip link` shows. */
 static const char alias[] = "triarch: MAC address of a virtual router";
 
-void vrrp_vmac_address(uint8_t family, uint8_t vrid, uint8_t ret_mac[6]) {
+/* Computes 00:00:5e:00:01:VRID for IPv4, or 00:00:5e:00:02:VRID for IPv6. */
+static void virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[6]) {
         const uint8_t mac[6] = { 0, 0, 0x5e, 0, family == AF_INET6 ? 2 : 1, vrid };
 
         memcpy(ret_mac, mac, sizeof mac);
@@ -261,7 +262,7 @@ static bool is_ours(const struct link *l) {
                 char name[IF_NAMESIZE];
                 uint8_t mac[6];
 
-                vrrp_vmac_address(families[i], l->mac[5], mac);
+                virtual_mac(families[i], l->mac[5], mac);
                 if (memcmp(mac, l->mac, sizeof mac) == 0 &&
                     name_of(l->parent, families[i], l->mac[5], name) == 0 &&
                     strncmp(name, l->name, sizeof name) == 0)
@@ -350,7 +351,7 @@ int vrrp_vmac_create(unsigned parent, uint8_t family, uint8_t vrid, struct vrrp_
         struct stale s = { .parent = parent, .name = v.name };
         int r;
 
-        vrrp_vmac_address(family, vrid, v.mac);
+        virtual_mac(family, vrid, v.mac);
         if ((r = name_of(parent, family, vrid, v.name)) < 0 || (r = open_socket(&nl)) < 0 ||
             (r = check_parent(nl, parent)) < 0 || (r = flush(nl, &s)) < 0)
                 return r;

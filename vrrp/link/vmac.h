@@ -12,9 +12,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-void vrrp_vmac_address(uint8_t family, uint8_t vrid,
-                       uint8_t ret_mac[6]); /* 00:00:5e:00:01:VRID, ...:02:... */
-
 struct vrrp_vmac {
         unsigned ifindex;
         char name[IF_NAMESIZE];

@@ -190,8 +190,7 @@ struct vrrp_lease {
         bool adding, holds, removing; /* ADD is pending; the kernel has the VIP; REMOVE is pending */
         struct vrrp_lease_peer peers[VRRP_LIST_MEMBERS];
         struct vrrp_lease_counters {
-                uint64_t elections, acks, refused_acks, probes, resigns, preempts, nacks, expired,
-                        list_changes;
+                uint64_t elections, acks, refused_acks, probes, preempts, expired, list_changes;
         } counters;
 
         /* Outputs for the caller, updated by each step. */

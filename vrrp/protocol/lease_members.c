@@ -18,7 +18,6 @@ void vrrp_lease_heard(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint
 
 static void send_list(struct vrrp_lease *l, uint64_t dst, struct vrrp_lease_actions *out) {
         vrrp_lease_send(l, dst, VRRP_LEASE_NACK, out)->list = &l->p.list;
-        l->counters.nacks++;
 }
 
 /* Sends the list to one peer, at most once per A/4, so that two members with slow disks do not flood the

@@ -152,7 +152,6 @@ static void resign(struct vrrp_lease *l, uint64_t succ, struct vrrp_lease_action
                 m = vrrp_lease_send(l, 0, VRRP_LEASE_RESIGN, out);
                 m->ballot = l->ballot;
                 m->succ = succ;
-                l->counters.resigns++;
         }
         void_ballot(l);
         l->state = VRRP_LEASE_BACKUP;

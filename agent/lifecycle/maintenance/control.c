@@ -1,7 +1,6 @@
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/unit.h"
-#include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/maintenance/runner.h"
 #include "agent/lifecycle/maintenance/state.h"

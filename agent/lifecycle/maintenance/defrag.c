@@ -1,7 +1,6 @@
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/common/jread.h"
-#include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include "agent/lifecycle/snapshot/data_lock.h"
 #include <errno.h>

@@ -9,7 +9,7 @@
 
 #define UPKEEP_NODES "/triarch/upkeep/node/" /* + the node's name */
 
-enum { NODE_STATE_DONE = 8, NODE_STATE_DUE = RESTARTS, NODE_STATE_MAX = 16 * 1024 };
+enum { NODE_STATE_DONE = 8, NODE_STATE_DUE = RESTARTS };
 
 struct node_done {
         char change[LOCK_CHANGE];

@@ -117,13 +117,14 @@ static int read_data(struct reader *x, size_t keep_max, const struct snapshot_vi
         return r < 0 ? r : n < 0 ? read_failed(x, e) : 0;
 }
 
-static int read_metadata(struct reader *x, struct snapshot_metadata *ret, struct error *e) {
+static int read_metadata(struct reader *x, struct error *e) {
+        struct snapshot_metadata unused;
         int r = strcmp(x->name, SNAPSHOT_ABOUT) != 0 ? not_a_snapshot(x, e) : 0;
 
         if (r < 0 || (r = read_data(x, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
                 return r;
         x->about = true;
-        r = snapshot_about_read(x->kept ? x->kept : "", x->size, ret);
+        r = snapshot_about_read(x->kept ? x->kept : "", x->size, &unused);
         if (r == -EPROTO)
                 return error_file(e, r, x->source.name,
                                   "the snapshot was written by a newer release of triarch. Use that release "
@@ -159,11 +160,10 @@ static int verify_checksums(struct reader *x, struct error *e) {
 
 static int read_member(struct reader *x, const struct snapshot_member *m, struct error *e) {
         const struct snapshot_visit *v = x->visit;
-        struct snapshot_metadata about;
         int r;
 
         if (!x->about)
-                r = (r = read_metadata(x, &about, e)) < 0 ? r : visit_metadata(x, m, e);
+                r = (r = read_metadata(x, e)) < 0 ? r : visit_metadata(x, m, e);
         else if (!strcmp(x->name, SNAPSHOT_SUMS))
                 return verify_checksums(x, e);
         else if ((r = v->begin(v->userdata, m, e)) == 0 && (r = read_data(x, 0, v, e)) == 0)
@@ -190,9 +190,7 @@ static int next(struct reader *x, struct snapshot_member *ret, struct error *e) 
                                       "the snapshot was modified: it contains an unexpected archive entry")
                                 : not_a_snapshot(x, e);
         snprintf(x->name, sizeof x->name, "%s", name);
-        *ret = (struct snapshot_member){ .name = x->name,
-                                         .mode = x->lib.archive_entry_perm(entry) & 0777,
-                                         .mtime = x->lib.archive_entry_mtime(entry) };
+        *ret = (struct snapshot_member){ .name = x->name, .mode = x->lib.archive_entry_perm(entry) & 0777 };
         return 1;
 }
 
@@ -222,26 +220,7 @@ int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_vi
         return snapshot_parse(NULL, 0, path, key, visit, e);
 }
 
-int snapshot_read_about(const char *path, struct snapshot_metadata *ret, struct error *e) {
-        CLEANUP(reader_done) struct reader x = { .source.fd = -1 };
-        struct snapshot_member m;
-        int r = begin(&x, path, NULL, 0, NULL, e);
-
-        if (r < 0 || (r = next(&x, &m, e)) < 0)
-                return r;
-        return r == 0 ? not_a_snapshot(&x, e) : read_metadata(&x, ret, e);
-}
-
 /* ---- decryption without parsing ---- */
-
-int snapshot_is_sealed(const char *path, uint8_t ret_to[PKI_X25519_SIZE], struct error *e) {
-        CLEANUP(snapshot_source_done) struct snapshot_source s = { .fd = -1 };
-        int r = snapshot_source_open(&s, path, NULL, 0, e);
-
-        if (r == 0)
-                memcpy(ret_to, s.to, sizeof s.to);
-        return r < 0 ? r : s.sealed;
-}
 
 int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE], struct snapshot_out *out,
                     struct error *e) {

@@ -7,7 +7,6 @@
 struct snapshot_member {
         const char *name; /* satisfies snapshot_name_valid() */
         unsigned mode;    /* permissions */
-        time_t mtime;
 };
 /* Callbacks for the archive members, called in file order. A callback stops the reader by returning a
  * negative errno with *e. The data is valid only once snapshot_read() has returned 0, because the
@@ -25,16 +24,10 @@ int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_vi
 /* Reads a snapshot from memory, like snapshot_read(). `name` is the file name for messages. */
 int snapshot_parse(const void *data, size_t size, const char *name, const uint8_t *key,
                    const struct snapshot_visit *visit, struct error *e);
-/* Reads only the metadata at the start of an unencrypted snapshot. This is fast, but does not verify the
- * rest of the file. Returns -EACCES if the snapshot is encrypted. */
-int snapshot_read_about(const char *path, struct snapshot_metadata *ret, struct error *e);
 
 /* Decrypts a snapshot and writes the plaintext to `out` unchanged. Returns 0, or the errors of
  * snapshot_read(). */
 int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE], struct snapshot_out *out,
                     struct error *e);
-/* Tells whether a snapshot is encrypted. Returns 1 with the recipient's public key in ret_to, 0 if it is
- * not encrypted, or a negative errno with *e. */
-int snapshot_is_sealed(const char *path, uint8_t ret_to[PKI_X25519_SIZE], struct error *e);
 
 #endif

@@ -39,8 +39,8 @@ static bool admits(const struct ynode *conditions, const char *path) {
         return i == 0;
 }
 
-int anonymous_check_text(const struct static_pod *pod, const char *file, const char *text, size_t size,
-                         struct error *e) {
+static int check_text(const struct static_pod *pod, const char *file, const char *text, size_t size,
+                      struct error *e) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         struct pod_probe probes[POD_PROBES_MAX];
         size_t n = pod_probes(pod, "", probes);
@@ -80,9 +80,9 @@ int anonymous_check(const char *root, const struct file_set *shared, const struc
         size_t size;
 
         if (given)
-                return anonymous_check_text(pod, path, given, strlen(given), e);
+                return check_text(pod, path, given, strlen(given), e);
         if (!path || static_pod_host_path(pod, path, file) < POD_MOUNT_FILE ||
             root_path(real, root, file) < 0 || file_read(real, YAML_MAX_SIZE, &text, &size) < 0)
                 return 0;
-        return anonymous_check_text(pod, file, text, size, e);
+        return check_text(pod, file, text, size, e);
 }

@@ -23,7 +23,6 @@ static int check(const struct bytes *b, struct snapshot_verdict *v, struct error
 
 static void test_whole(void **state) {
         struct snapshot_verdict *v = calloc(1, sizeof *v);
-        struct snapshot_metadata about;
         char path[PATH_MAX];
         struct error e = { 0 };
 
@@ -36,8 +35,7 @@ static void test_whole(void **state) {
         assert_int_equal(v->about.time_s, 1798000000);
         assert_int_equal(v->about.revision, 7);
         assert_string_equal(v->about.node, "host1");
-        assert_int_equal(snapshot_read_about(path, &about, &e), 0);
-        assert_string_equal(about.etcd, "3.6.8");
+        assert_string_equal(v->about.etcd, "3.6.8");
         free(v);
 }
 
@@ -90,7 +88,7 @@ static void test_flipped_bytes(void **state) {
 
 static void test_sealed(void **state) {
         struct snapshot_verdict *v = calloc(1, sizeof *v);
-        uint8_t private[PKI_X25519_SIZE], public[PKI_X25519_SIZE], to[PKI_X25519_SIZE];
+        uint8_t private[PKI_X25519_SIZE], public[PKI_X25519_SIZE];
         char path[PATH_MAX], text[PKI_SEAL_TEXT];
         struct error e = { 0 };
 
@@ -98,8 +96,6 @@ static void test_sealed(void **state) {
         sample_write(tmp_path(*state, "a", path), public, sample_fill);
         assert_int_equal(snapshot_check_file(path, private, v, &e), 0);
         assert_int_equal(v->missing.n, 0);
-        assert_int_equal(snapshot_is_sealed(path, to, &e), 1);
-        assert_memory_equal(to, public, sizeof to);
         pki_seal_key_text(public, true, text);
         assert_int_equal(snapshot_check_file(path, NULL, v, &e), -EACCES);
         assert_non_null(strstr(e.message, text));

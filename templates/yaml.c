@@ -119,6 +119,16 @@ struct ynode *ynode_get(const struct ynode *map, const char *key) {
         return i < map->n ? map->items[i] : NULL;
 }
 
+const char *ynode_text(const struct ynode *map, const char *key) {
+        const struct ynode *n = ynode_get(map, key);
+
+        return n && n->kind == YNODE_SCALAR && !ynode_is_null(n) ? n->value : "";
+}
+
+const struct ynode *ynode_item(const struct ynode *list, size_t i) {
+        return list && list->kind == YNODE_LIST && i < list->n ? list->items[i] : NULL;
+}
+
 int ynode_put(struct ynode *map, const char *key, struct ynode *item) {
         size_t i = find(map, key);
 

@@ -70,6 +70,10 @@ void ynode_write(struct yaml_out *o, const struct ynode *root);
 /* Returns the borrowed value of a key. Returns NULL if the key is absent, or if `map` is NULL or not a
  * map. */
 struct ynode *ynode_get(const struct ynode *map, const char *key);
+/* Returns the borrowed text of the scalar under `key`, or "" if there is none or it is null. */
+const char *ynode_text(const struct ynode *map, const char *key);
+/* Returns the borrowed i-th item. Returns NULL past the end, or if `list` is NULL or not a list. */
+const struct ynode *ynode_item(const struct ynode *list, size_t i);
 /* Returns the map at the key, and creates it if the key is absent or null. Returns NULL if out of memory
  * or if the value is not a map. */
 struct ynode *ynode_map_below(struct ynode *map, const char *key);

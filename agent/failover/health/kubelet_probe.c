@@ -20,8 +20,9 @@ static struct curl_slist *headers_of(const struct pod_probe *p) {
         const struct ynode *header;
         char line[HEADER_SIZE];
 
-        for (size_t i = 0; (header = pod_item(p->headers, i)); i++) {
-                snprintf(line, sizeof line, "%s: %s", pod_text(header, "name"), pod_text(header, "value"));
+        for (size_t i = 0; (header = ynode_item(p->headers, i)); i++) {
+                snprintf(line, sizeof line, "%s: %s", ynode_text(header, "name"),
+                         ynode_text(header, "value"));
                 if ((longer = curl_slist_append(list, line)))
                         list = longer;
         }

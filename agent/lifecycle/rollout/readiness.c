@@ -54,7 +54,7 @@ static void run_exec(const struct checking *x, const struct pod_probe *p) {
         int32_t status;
         int r;
 
-        for (size_t i = 0; (word = pod_item(p->command, i)); i++) {
+        for (size_t i = 0; (word = ynode_item(p->command, i)); i++) {
                 /* The kubelet expands $(VARIABLE) first. Such a probe is left to the kubelet. */
                 if (i == EXEC_WORDS || !word->value || strstr(word->value, "$(") || strstr(word->value, "$$"))
                         return;
@@ -101,7 +101,7 @@ void readiness_check(const struct config *c, struct cri *cri, struct kept_connec
         if (static_pod_load("", name, &pod, &e) < 0)
                 return; /* the caller has compared the file with the one it wrote */
         for (size_t i = 1; (sidecar = pod_container(&pod, i)); i++)
-                if (!find_running(&x, pod_text(sidecar, "name"), &unused))
+                if (!find_running(&x, ynode_text(sidecar, "name"), &unused))
                         return;
         n = pod_probes(&pod, c->advertise_address, probes);
         for (size_t i = 0; i < n && ret->probe.outcome == KUBELET_PROBE_OK; i++) {

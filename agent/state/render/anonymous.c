@@ -9,15 +9,15 @@ static bool is_anonymous(const struct static_pod *pod, const struct pod_probe *p
         const char *port = static_pod_flag(pod, "secure-port");
         const struct ynode *header;
 
-        for (size_t i = 0; (header = pod_item(p->headers, i)); i++)
-                if (!strcasecmp(pod_text(header, "name"), "authorization"))
+        for (size_t i = 0; (header = ynode_item(p->headers, i)); i++)
+                if (!strcasecmp(ynode_text(header, "name"), "authorization"))
                         return false;
         return p->type == POD_PROBE_HTTP && port && p->port == strtoul(port, NULL, 10);
 }
 
 /* A missing `enabled` means false. YAML 1.1 also spells true as "yes", "y" and "on". */
 static bool is_enabled(const struct ynode *anonymous) {
-        const char *value = pod_text(anonymous, "enabled");
+        const char *value = ynode_text(anonymous, "enabled");
 
         return !strcasecmp(value, "true") || !strcasecmp(value, "yes") || !strcasecmp(value, "y") ||
                !strcasecmp(value, "on");
@@ -30,8 +30,8 @@ static bool admits(const struct ynode *conditions, const char *path) {
 
         path += *path == '/';
         n = strcspn(path, "?");
-        for (i = 0; (condition = pod_item(conditions, i)); i++) {
-                const char *allowed = pod_text(condition, "path");
+        for (i = 0; (condition = ynode_item(conditions, i)); i++) {
+                const char *allowed = ynode_text(condition, "path");
 
                 if (*allowed == '/' && strlen(allowed + 1) == n && !strncmp(allowed + 1, path, n))
                         return true;

@@ -2,18 +2,8 @@
 #include "agent/base/common/decimal.h"
 #include <strings.h>
 
-const char *pod_text(const struct ynode *map, const char *key) {
-        const struct ynode *n = ynode_get(map, key);
-
-        return n && n->kind == YNODE_SCALAR && !ynode_is_null(n) ? n->value : "";
-}
-
-const struct ynode *pod_item(const struct ynode *list, size_t i) {
-        return list && list->kind == YNODE_LIST && i < list->n ? list->items[i] : NULL;
-}
-
 const struct ynode *pod_container(const struct static_pod *pod, size_t i) {
-        return pod_item(ynode_get(ynode_get(pod->docs.items[0], "spec"), "containers"), i);
+        return ynode_item(ynode_get(ynode_get(pod->docs.items[0], "spec"), "containers"), i);
 }
 
 static unsigned number(const char *text) {
@@ -25,9 +15,9 @@ static unsigned number(const char *text) {
 static unsigned port_number(const struct ynode *container, const char *port) {
         const struct ynode *named;
 
-        for (size_t i = 0; *port && (named = pod_item(ynode_get(container, "ports"), i)); i++)
-                if (!strcmp(pod_text(named, "name"), port))
-                        return number(pod_text(named, "containerPort"));
+        for (size_t i = 0; *port && (named = ynode_item(ynode_get(container, "ports"), i)); i++)
+                if (!strcmp(ynode_text(named, "name"), port))
+                        return number(ynode_text(named, "containerPort"));
         return number(port);
 }
 
@@ -47,11 +37,11 @@ static bool read_handler(const struct ynode *container, const struct ynode *prob
                 if (!h || h->kind != YNODE_MAP)
                         continue;
                 p->type = handlers[i].type;
-                if (*pod_text(h, "host"))
-                        p->host = pod_text(h, "host");
-                p->path = pod_text(h, "path");
-                p->port = port_number(container, pod_text(h, "port"));
-                p->https = !strcasecmp(pod_text(h, "scheme"), "https");
+                if (*ynode_text(h, "host"))
+                        p->host = ynode_text(h, "host");
+                p->path = ynode_text(h, "path");
+                p->port = port_number(container, ynode_text(h, "port"));
+                p->https = !strcasecmp(ynode_text(h, "scheme"), "https");
                 p->headers = ynode_get(h, "httpHeaders");
                 p->command = ynode_get(h, "command");
                 return true;
@@ -69,13 +59,13 @@ size_t pod_probes(const struct static_pod *pod, const char *node_ip, struct pod_
                 for (unsigned kind = 0; kind < POD_PROBE_KINDS && n < POD_PROBES_MAX; kind++) {
                         const struct ynode *probe = ynode_get(container, fields[kind]);
 
-                        ret[n] = (struct pod_probe){ .container = pod_text(container, "name"),
+                        ret[n] = (struct pod_probe){ .container = ynode_text(container, "name"),
                                                      .sidecar = i > 0,
                                                      .kind = kind,
                                                      .field = fields[kind],
                                                      .host = node_ip,
-                                                     .delay_s =
-                                                             number(pod_text(probe, "initialDelaySeconds")) };
+                                                     .delay_s = number(
+                                                             ynode_text(probe, "initialDelaySeconds")) };
                         n += read_handler(container, probe, &ret[n]);
                 }
         return n;

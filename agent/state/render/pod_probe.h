@@ -31,9 +31,4 @@ const struct ynode *pod_container(const struct static_pod *pod, size_t i);
 /* Lists the probes of all containers and returns their number. `node_ip` is the default host. */
 size_t pod_probes(const struct static_pod *pod, const char *node_ip, struct pod_probe ret[POD_PROBES_MAX]);
 
-/* Returns the scalar under `key`, or "". */
-const char *pod_text(const struct ynode *map, const char *key);
-/* Returns the i-th item of a list, or NULL. */
-const struct ynode *pod_item(const struct ynode *list, size_t i);
-
 #endif

@@ -2,12 +2,6 @@
 #include "agent/state/render/values.h"
 #include <strings.h>
 
-static const char *text_of(const struct ynode *map, const char *key) {
-        const struct ynode *n = ynode_get(map, key);
-
-        return n && n->kind == YNODE_SCALAR ? n->value : "";
-}
-
 size_t phase_pod_proxies(const struct static_pod *pod, const struct config *c, struct tmpl_pair out[],
                          size_t max) {
         static const char suffix[] = "_proxy";
@@ -15,12 +9,12 @@ size_t phase_pod_proxies(const struct static_pod *pod, const struct config *c, s
         size_t n = 0;
 
         for (size_t i = 0; list && list->kind == YNODE_LIST && i < list->n && n < max; i++) {
-                const char *name = text_of(list->items[i], "name");
+                const char *name = ynode_text(list->items[i], "name");
                 size_t length = strlen(name);
 
                 if (length >= strlen(suffix) && !strcasecmp(name + length - strlen(suffix), suffix) &&
                     !config_argument(&c->api_server.extra_envs, name))
-                        out[n++] = (struct tmpl_pair){ name, text_of(list->items[i], "value") };
+                        out[n++] = (struct tmpl_pair){ name, ynode_text(list->items[i], "value") };
         }
         return n;
 }

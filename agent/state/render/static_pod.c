@@ -6,10 +6,6 @@
 #include "agent/state/render/hidden_manifest.h"
 #include <errno.h>
 
-static const struct ynode *first(const struct ynode *n) {
-        return n && n->kind == YNODE_LIST && n->n ? n->items[0] : NULL;
-}
-
 static const char *text_of(const struct ynode *n) {
         return n && n->kind == YNODE_SCALAR ? n->value : NULL;
 }
@@ -30,8 +26,8 @@ int static_pod_parse(const char *text, size_t size, const char *file, struct sta
         *ret = (struct static_pod){ 0 };
         if ((r = ydocs_parse(text, size, file, &ret->docs, e)) < 0)
                 return r;
-        ret->container =
-                first(ynode_get(ynode_get(ret->docs.n ? ret->docs.items[0] : NULL, "spec"), "containers"));
+        ret->container = ynode_item(
+                ynode_get(ynode_get(ret->docs.n ? ret->docs.items[0] : NULL, "spec"), "containers"), 0);
         command = ynode_get(ret->container, "command");
         if (ret->container && ret->container->kind == YNODE_MAP && (!command || command->kind == YNODE_LIST))
                 return 0;

@@ -35,6 +35,18 @@ run() {
         tail -n "${shown:-2}" "$log" | cut -c1-300 | sed 's/^/    /'
 }
 
+# Fails and ends the test, because nothing that follows could pass.
+give_up() { # TEXT
+        local name
+
+        for name in "${machines[@]}" "$worker"; do
+                on "$name" journalctl -q -n 25 -u triarch-upkeep -u triarch-watch -u triarch-workers -u triarch-node-sync \
+                        -o short-precise | cut -c1-300 || true
+        done
+        fail "$1"
+        finish
+}
+
 # package MACHINE VERSION: installs a kubelet as a package manager does, which restarts nothing.
 package() {
         local minor=${2#v}

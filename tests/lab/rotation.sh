@@ -3,22 +3,9 @@
 
 pki=/etc/kubernetes/pki
 stolen=$lab_state/stolen
-sync_drop_in=/etc/systemd/system/triarch-node-sync.timer.d/often.conf
 
 rotate() { # MASTER WORD...
         run "$1" certs rotate-ca "${@:2}"
-}
-
-# Fails and ends the test, because nothing that follows could pass.
-give_up() { # TEXT
-        local name
-
-        for name in "${machines[@]}" "$worker"; do
-                on "$name" journalctl -q -n 25 -u triarch-upkeep -u triarch-watch -u triarch-workers -u triarch-node-sync \
-                        -o short-precise | cut -c1-300 || true
-        done
-        fail "$1"
-        finish
 }
 
 # rotation_is EXPRESSION: of Python, about s, which is the status on host1.
@@ -36,12 +23,6 @@ workers_synced() {
         rotation_is "not s['changing'] and all(d['type'] != 'worker' for d in s['dependents'])"
 }
 
-# Saves the minute that each command would wait for the worker's timer.
-worker_syncs_often() {
-        printf '[Timer]\nOnUnitInactiveSec=3s\nRandomizedDelaySec=0\n' | on "$worker" install -D -m 0644 /dev/stdin "$sync_drop_in"
-        on "$worker" systemctl daemon-reload
-}
-
 has_cross() { # MASTER
         [ "$(on "$1" grep -c 'BEGIN CERT' "$pki/apiserver.crt")" = 2 ]
 }
@@ -53,7 +34,7 @@ steal_disk() { # MASTER
         cp -a "$lab_state/$1/root/etc/kubernetes" "$stolen"
         cp -a "$lab_state/$1/root/etc/triarch" "$stolen/triarch"
         k create token default >"$stolen/token"
-        expect "the copy of the disk works before the rotation" [ "$(thief_gets host1) $(thief_gets_from_worker)" = "200 200 200 200 200 200" ]
+        expect "the copy of the disk works before the rotation" [ "$(thief_gets "${machines[0]}") $(thief_gets_from_worker)" = "200 200 200 200 200 200" ]
 }
 
 status_of() { # CURL-ARGUMENT...
@@ -101,6 +82,11 @@ ask_for_logs() {
                 echo "$(now_ns) ${reply//$'\n'/ }"
                 sleep 1
         done
+}
+
+old_kubeconfig_works() {
+        cp "$stolen/admin.conf" "$lab_state/$worker/root/root/old.conf"
+        on "$worker" kubectl --kubeconfig /root/old.conf logs --tail 1 old-client
 }
 
 old_pod_start() {

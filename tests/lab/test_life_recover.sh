@@ -1,12 +1,12 @@
 #!/bin/bash
 # Two of three masters are lost while pods run on a worker. `recover` continues from a snapshot on the third,
-# which is in standby for a maintenance at that moment. It then gets a new key for the Secrets and a new front proxy CA, and a new
-# master joins.
+# which is in standby for a maintenance at that moment. It then gets a new key for the Secrets, rotates all CAs and the service account
+# key, and a new master joins.
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
-# shellcheck source=tests/lab/rotate_proxy.sh
-source "$lab_dir/rotate_proxy.sh"
+# shellcheck source=tests/lab/rotation.sh
+source "$lab_dir/rotation.sh"
 
 pods() {
         k get pods -o custom-columns=:metadata.name,:status.containerStatuses[0].containerID --no-headers -l app=web,!place
@@ -25,6 +25,41 @@ in_standby() {
 advises_recovery() {
         timed on "$survivor" triarch status
         said '^Control plane is unavailable .*: quorum is lost' "triarch recover --lost ($first,$second|$second,$first)"
+}
+
+# The API server takes the user's name from a header only if it trusts the client's certificate as a front proxy.
+proxy_gets() { # MASTER DIRECTORY STATUS
+        [ "$(status_of -H 'X-Remote-User: proxied' --cert "$2/front-proxy-client.crt" --key "$2/front-proxy-client.key" \
+                "https://${machine_address[$1]}:6443/api")" = "$3" ]
+}
+
+# All commands of `certs rotate-ca`. test_life_rotate.sh has three masters, and faults.
+rotate_all_keys() {
+        local machines=("$survivor")
+
+        worker_syncs_often
+        old_pod_start
+        steal_disk "$survivor"
+        rotate "$survivor" "${quickly[@]}"
+        exited 0 'the new keys issue' || give_up "the rotation reaches the issue stage"
+        expect "kubectl logs works with the old kubeconfig" poll 60 old_kubeconfig_works
+        expect "the API server still accepts the old front proxy certificate" poll 30 proxy_gets "$survivor" "$stolen/pki" 200
+        shown=0 rotate "$survivor" status
+        expect "status shows the old and the new CAs" exited 0 ^{cluster,etcd,front-proxy}' +issue +[0-9a-f]{16} +[0-9a-f]{16} '
+
+        rotate "$survivor" finish --force "${quickly[@]}"
+        exited 0 'only the current keys are accepted' || give_up "finish drops the old keys"
+        expect_thief_refused
+        expect "the API server rejects the old front proxy certificate" poll 30 proxy_gets "$survivor" "$stolen/pki" 401
+        expect "and accepts the new one" poll 30 proxy_gets "$survivor" "$lab_state/$survivor/root$pki" 200
+
+        rotate "$survivor" undo "${quickly[@]}"
+        expect "undo does not accept a dropped CA again unless it is named" exited 2 'the last rotation is finished'
+        rotate "$survivor" undo front-proxy "${quickly[@]}"
+        expect "then it accepts the old CA again" exited 0 'the old keys are still accepted'
+        expect "and the old certificate" poll 30 proxy_gets "$survivor" "$stolen/pki" 200
+        expect "the pod that read ca.crt only at its start is served" poll 120 old_pod_is_served
+        expect "the application has not restarted" [ "$(pods)" = "$before" ]
 }
 
 workload_ensure
@@ -60,7 +95,7 @@ expect "no request to the application failed" [ "$failed" = 0 ]
 expect "a new pod starts and resolves a name" new_pod_works
 
 on "$survivor" triarch maintenance resume
-# A single master is the cheapest cluster for the three stages of secrets-encrypt.
+# A single master is the cheapest cluster for the stages of secrets-encrypt and rotate-ca.
 k create secret generic resting --from-literal value=plain-text >/dev/null
 kubelet=$(on "$worker" systemctl show -p InvocationID kubelet)
 verb=enable
@@ -73,13 +108,13 @@ expect "it does not restart the worker" [ "$(on "$worker" systemctl show -p Invo
 expect "the database has no plain text" [ "$(on "$survivor" grep -ac plain-text /var/lib/etcd/member/snap/db || true)" = 0 ]
 shown=0 run "$survivor" secrets-encrypt status -v
 expect "status shows the Secret under the new key" exited 0 '^Encryption of Secrets: enabled' "^$key +default/resting$"
-expect_proxy_rotation "$survivor"
+rotate_all_keys
 
 machine_boot "$first"
 cluster_join "$first" "$survivor"
 cluster_settle 120 "$first" "$survivor"
 expect "a new master joins, and reaches the pods" poll 30 reaches_pods "$first"
-expect "it accepts the same front proxy CAs" poll 30 proxy_gets "$first" "$lab_state/old-proxy" 200
+expect "it accepts the same front proxy CAs" poll 30 proxy_gets "$first" "$stolen/pki" 200
 expect_hardened "$first" "$survivor"
 expect "its API server decrypts the Secret" \
         [ "$(k --server "https://${machine_address[$first]}:6443" get secret resting -o 'jsonpath={.data.value}' | base64 -d)" = plain-text ]

@@ -13,11 +13,6 @@ source "$lab_dir/rotation.sh"
 
 flavor=small
 
-old_kubeconfig_works() {
-        cp "$stolen/admin.conf" "$lab_state/host1/root/root/old.conf"
-        on host1 kubectl --kubeconfig /root/old.conf logs --tail 1 old-client
-}
-
 begin_rotation() {
         worker_syncs_often
         poll 60 k get serviceaccount default

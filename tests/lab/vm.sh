@@ -96,7 +96,7 @@ vm_start() { # MACHINE
 # --- what the tests share
 
 # Ends the test with what is needed to understand a failure.
-give_up() { # MACHINE TEXT
+vm_give_up() { # MACHINE TEXT
         fail "$2"
         on "$1" sh -c 'triarch status -v; journalctl -q --no-pager -n 25 -u containerd; journalctl -q --no-pager -n 40 -u kubelet
                 journalctl -q --no-pager -n 30 -u "triarch*"; tail -n 4 /var/log/pods/*/*/*.log' 2>&1 | cut -c1-400 || true
@@ -110,7 +110,7 @@ type_in() { # MACHINE LINE
         timed on "$1" bash -c "cd /root; yes '' | $2"
         tr -d '\r' <"$log" | grep -Ev '^(Get:|Selecting|Preparing to|Unpacking|\(Reading|Setting up|debconf:|update-alternatives:)' || true
         say "  (exit status $status after $seconds s)"
-        [ "$status" = 0 ] || give_up "$1" "$2"
+        [ "$status" = 0 ] || vm_give_up "$1" "$2"
 }
 
 # Prints the command of the README's quick start that begins with TEXT.
@@ -161,7 +161,7 @@ require() { # MACHINE TEXT COMMAND...
         local begin=$SECONDS
 
         until "${@:3}" >/dev/null 2>&1; do
-                [ $((SECONDS - begin)) -lt 420 ] || give_up "$1" "$2"
+                [ $((SECONDS - begin)) -lt 420 ] || vm_give_up "$1" "$2"
                 sleep 3
         done
         say "  ok: $2 (after $((SECONDS - begin)) s)"
@@ -174,7 +174,7 @@ cut_at_line() { # MACHINE PATTERN WORD...
         while IFS= read -r line && [[ ! $line =~ $2 ]]; do
                 lines+=$'\n'$line
         done < <(on "$1" env --ignore-signal=PIPE stdbuf -oL triarch "${@:3}" 2>&1 </dev/null)
-        [ -n "$line" ] || give_up "$1" "$3 ended before it printed \"$2\":$lines"
+        [ -n "$line" ] || vm_give_up "$1" "$3 ended before it printed \"$2\":$lines"
         say "power cut: $3, after \"$line\""
         power_cycle "$1"
 }
@@ -186,7 +186,7 @@ cut_when() { # MACHINE TEST WORD...
         # shellcheck disable=SC2016
         read -r line < <(on "$1" bash -c 'exec 3<> <(:); touch /run/start; triarch "$@" &>/run/output & renice -n -20 $$ >/dev/null
                 until eval "$0"; do kill -0 $! || { tail -n 1 /run/output; exit; }; read -t 0.01 -u 3; done; echo reached' "${@:2}" </dev/null)
-        [ "$line" = reached ] || give_up "$1" "$3 $4 ended before \"$2\": $line"
+        [ "$line" = reached ] || vm_give_up "$1" "$3 $4 ended before \"$2\": $line"
         say "power cut: $3 $4, when $2"
         power_cycle "$1"
 }

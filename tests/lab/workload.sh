@@ -3,6 +3,7 @@
 
 worker=host4
 client_logs=$lab_state/$worker/root/var/log/clients
+sync_drop_in=/etc/systemd/system/triarch-node-sync.timer.d/often.conf
 
 # kubectl with the administrator's kubeconfig of the first master that is running.
 k() {
@@ -136,6 +137,12 @@ worker_join() {
         read -ra words <<<"$(join_line host1 --worker)"
         timed on "$worker" "${words[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "join --worker exited with $status"; }
+}
+
+# Saves the minute that each command would wait for the worker's timer.
+worker_syncs_often() {
+        printf '[Timer]\nOnUnitInactiveSec=3s\nRandomizedDelaySec=0\n' | on "$worker" install -D -m 0644 /dev/stdin "$sync_drop_in"
+        on "$worker" systemctl daemon-reload
 }
 
 # Prints when queries were lost since `mark`, and what triarch and Kubernetes did about CoreDNS.

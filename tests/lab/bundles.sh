@@ -8,9 +8,9 @@ use_bare_machines() {
         init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --config /root/lab/cluster.yaml)
 }
 
-# Runs the triarch under test outside any machine, as on a workstation.
+# Runs the triarch under test outside any machine, as on a workstation. `workstation` selects another unpacked package.
 workstation_triarch() {
-        "$lab_state/layer.triarch/usr/bin/triarch" "$@"
+        "${workstation:-$lab_state/layer.triarch}/usr/bin/triarch" "$@"
 }
 
 # Creates $lab_state/bundles/MINOR.tar unless it exists: the real kubelet and kubectl, Debian's containerd, runc and CNI plugins,

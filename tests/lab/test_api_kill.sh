@@ -19,6 +19,7 @@ trial() {
         sleep 0.5
         measure
         say "  API server killed: $active -> $(vip_holders), gap $gap_ms ms (with nothing happening $calm_ms ms), two MACs $overlap_ms ms"
+        on "$active" systemctl restart kubelet # resets its back-off, which would grow to five minutes
         cluster_settle
 }
 

@@ -1,11 +1,27 @@
 #!/bin/bash
 # `config apply` switches a running master and its worker to the hardened profile, and `config undo` switches them back.
+# test_bundle.sh has a cluster that is hardened from its start.
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
 
+# A pod with a join token would connect from the address of its node in the same way.
+rejoin_from_known_address() {
+        local words
+
+        on "$worker" triarch reset --force >/dev/null
+        record_owner '"host1"'
+        read -ra words <<<"$(join_words host1 --worker)"
+        run "$worker" join "${words[@]}"
+        expect "a worker cannot join from the address of a live node" said "address ${machine_address[$worker]} belongs to the node host1"
+        record_owner '"deleted"'
+        worker_join
+        expect "the address of a deleted node is free" poll 120 kubelet_is_verified host1 "$worker"
+}
+
 use_profile default
 small_cluster
+worker_syncs_often
 k create secret generic before-switch --from-literal "key=$plain_text" >/dev/null
 k run privileged --image lab.invalid/workload:1 --privileged -- serve >/dev/null
 edit host1 "agent['profile'] = 'hardened'"
@@ -23,6 +39,7 @@ profile=hardened
 expect_hardened host1
 expect "an existing Secret is encrypted too" is_encrypted host1 before-switch
 expect "the privileged pod keeps running" k exec privileged -- echo hello
+rejoin_from_known_address
 
 shown=30 run host1 config undo "${quickly[@]}"
 expect "the switch back succeeds" exited 0

@@ -65,10 +65,15 @@ mark
 run host1 config accept
 expect "config accept finds no drift to import" exited 0 'nothing to change'
 
+edit host1 'cluster["networking"]["serviceSubnet"] = "10.97.0.0/16"'
+shown=1 run host1 config apply -f /root/F --yes
+expect "an immutable field is refused with its line and the reason" exited 3 'F:[0-9]+:.*serviceSubnet .*10.97.* every Service'
+
 edit host1 'argument("apiServer", "no-such-flag", "1")'
 shown=0 run host1 config diff -f /root/F
 expect "config diff shows the change once" [ "$(grep -Ec '^ .*\+ .*--no-such-flag=1' "$log")" = 1 ]
 expect "for all masters" grep -q 'kube-apiserver.yaml' <(grep -A1 '^on all masters:' "$log")
+expect "and the restarts and the rollback" said '^host3: restarts kube-apiserver$' '^rollback: '
 timed on host1 sh -c "triarch config apply -f - ${quickly[*]} -o json </root/F >/root/events"
 on host1 cat /root/events >"$lab_out/$test_name.events"
 expect "a file from standard input is rolled out, with events" events_are "$lab_out/$test_name.events" \
@@ -77,6 +82,7 @@ expect "an unknown flag fails with the API server's message" exited 1 "on host1:
 expect "all files are rolled back" [ "$(files_of "${machines[@]}")" = "$files" ]
 run host2 rollout retry
 expect "nothing is left to retry" exited 1 'failed on host1 and was rolled back'
+expect "status has the reason" grep -E 'failed on host1.*no-such-flag' <(on host3 triarch status)
 shown=1 run host2 logs --since 5m --grep no-such-flag kube-apiserver
 expect "another master shows the failed container's log" exited 0 'host1 kube-apiserver: .*unknown flag'
 expect "and the rollback kept it" on host1 grep -rq no-such-flag /var/lib/triarch/failed-logs

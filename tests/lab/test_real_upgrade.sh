@@ -24,13 +24,10 @@ proxies_serve "$old" 100 || die "kube-proxy does not serve"
 
 say "  what does not work"
 files=$(files_of "${machines[@]}")
-edit host1 'argument("apiServer", "no-such-flag", "1")'
-shown=8 run host1 config apply -f /root/F "${quickly[@]}"
-expect "a flag is refuted, in the API server's words" eval '[ $status = 1 ] && said "failed on host1: .*unknown flag.* --no-such-flag"'
 edit host1 'docs[:] = [d for d in docs if d["kind"] != "KubeletConfiguration"]
 docs.append({"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "featureGates": {"NoSuchGate": True}})'
 shown=8 run host1 config apply -f /root/F "${quickly[@]}"
-expect "so is a gate of the kubelet" eval '[ $status = 1 ] && said "failed on host1: .*kubelet.*NoSuchGate"'
+expect "an unknown feature gate of the kubelet is rolled back" eval '[ $status = 1 ] && said "failed on host1: .*kubelet.*NoSuchGate"'
 expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
 
 say "  a mirror, and a new address"

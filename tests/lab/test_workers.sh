@@ -1,6 +1,6 @@
 #!/bin/bash
 # Settings reach two workers, of which kubeadm joined one. A setting that stops the kubelet is rolled back on the first worker. The
-# coordinating master loses power during the retry. A change that skips the workers follows, then a new VIP and a time server.
+# coordinating master loses power during the retry. A change that skips the workers follows, then a new VIP, SAN and time server.
 # shellcheck disable=SC2016 # code for eval
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
@@ -112,14 +112,27 @@ uses_new_vip() { # WORKER
                 grep -q kubelet <(on "$1" ss -Htnp dst "$new:6443")
 }
 
+serves_name() { # MASTER NAME
+        on_client openssl s_client -connect "${machine_address[$1]}:6443" -CAfile "$cluster_ca" -verify_hostname "$2" -verify_return_error </dev/null
+}
+
 new_vip() {
         local name
 
         edit host1 "agent['vip']['address'] = '$new/$prefix'
 agent['registryMirrors'] = {'registry.k8s.io': ['http://127.0.0.1:5000']}
-agent.setdefault('timeSync', {})['servers'] = ['$server_address']"
+agent.setdefault('timeSync', {})['servers'] = ['$server_address']
+cluster.setdefault('apiServer', {})['certSANs'] = ['api.example.org']"
         shown=10 run host1 config apply -f /root/F "${quickly[@]}"
         expect "one command changes the VIP everywhere" exited 0 '^workers: 2 of 2 updated$'
+        expect "the new VIP answers" livez "$new"
+        expect "so does the old one" livez
+        for name in "${machines[@]}"; do
+                expect "$name serves the new SAN" serves_name "$name" api.example.org
+                expect "its admin.conf has the new VIP" on "$name" grep -q "server: .\?https://$new:6443" /etc/kubernetes/admin.conf
+        done
+        expect "so has cluster-info" api_has /api/v1/namespaces/kube-public/configmaps/cluster-info "https://$new:6443"
+        expect "and kube-proxy" api_has /api/v1/namespaces/kube-system/configmaps/kube-proxy "https://$new:6443"
         for name in "$worker" "$second"; do
                 expect "the kubelet of $name uses the new VIP" uses_new_vip "$name"
                 expect "its containerd has the mirror" on "$name" grep -q 127.0.0.1:5000 /etc/containerd/certs.d/registry.k8s.io/hosts.toml
@@ -127,18 +140,29 @@ agent.setdefault('timeSync', {})['servers'] = ['$server_address']"
         done
 }
 
+expect_application_served() {
+        clients_report
+        experienced application
+        expect "no request to the application failed" [ "$failed" = 0 ]
+}
+
 workload_ensure
 kubeadm_worker
+worker_syncs_often
+worker=$second worker_syncs_often
 mark
 bad_setting
 expect_pods_undisturbed
 power_loss
 [ "$failures" = 0 ] || workers_report
 skip_and_continue
+expect_application_served
+capture_start
+probe_start 50
+mark
 new_vip
-clients_report
-experienced application
-expect "no request to the application failed" [ "$failed" = 0 ]
+no_gap 300 # for a client that knows only the old VIP
+expect_application_served
 [ "$failures" = 0 ] || workers_report
 masters= # the next test needs the old VIP
 finish

@@ -48,14 +48,15 @@ die() {
         exit 1
 }
 
-# wait_until SECONDS COMMAND...: try every 100 ms.
+# wait_until SECONDS COMMAND...: pauses for twice as long as the command took, but for 0.1 to 1 s.
 wait_until() {
-        local end=$((SECONDS + $1))
+        local end=$((SECONDS + $1)) tried_us pause_us
 
         shift
-        until "$@" >/dev/null 2>&1; do
+        until tried_us=${EPOCHREALTIME/[.,]/} && "$@" >/dev/null 2>&1; do
                 [ $SECONDS -lt $end ] || return 1
-                sleep 0.1
+                pause_us=$((2 * (${EPOCHREALTIME/[.,]/} - tried_us)))
+                sleep "0.$((pause_us < 100000 ? 100000 : pause_us > 999999 ? 999999 : pause_us))"
         done
 }
 

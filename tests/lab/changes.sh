@@ -199,11 +199,10 @@ api_has() { # PATH REGEX
         grep -Eq -- "$2" <<<"$(api GET "$1")"
 }
 
-# Since mark: the address was never away for longer than a planned move takes, unless this machine stood still.
+# Since mark: the address was never away for longer than a planned move takes.
 no_gap() {
         measure
         say "  longest gap $gap_ms ms, changes of owner $takeovers, two owners $overlap_ms ms"
         expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
-        [ "$gap_ms" != none ] && { [ "${gap_ms%.*}" -lt "${1:-300}" ] || stalled $((mark_ns / 1000000)) >/dev/null; } ||
-                fail "a planned move takes less than ${1:-300} ms"
+        gap_is_explained "${1:-300}" || fail "a planned move takes less than ${1:-300} ms"
 }

@@ -47,12 +47,19 @@ measure() {
         local gaps
 
         if gaps=$("$lab_dir/gap.py" "$probe_log" "$mark_ns" "$(now_ns)"); then
-                read -r gap_ms calm_ms _ <<<"$gaps"
+                read -r gap_ms calm_ms gap_began_ms <<<"$gaps"
         else
                 gap_ms=none calm_ms=none
                 fail "the client has no answer any more"
         fi
         owners_since
+}
+
+# The measured gap is shorter than MS, apart from the time in it when processes had to wait for a processor.
+gap_is_explained() { # MS
+        local gap=${gap_ms%.*}
+
+        [ "$gap" != none ] && [ $((gap - $(kept_waiting "$gap_began_ms" $((${gap_began_ms%.*} + gap))))) -lt "$1" ]
 }
 
 owners_since() {

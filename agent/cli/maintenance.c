@@ -68,7 +68,7 @@ static int has_begun(struct runner *r, const struct lock_action *a, enum lock_re
         (void)a, (void)result, (void)e;
         /* The journal may still be at an earlier request, which this process completes first. */
         if (!c->begun && !c->refused)
-                enter(w, request_step_of(&r->lock_state.journal, r->facts.effect) == REQUEST_VACATE
+                enter(w, request_step_of(&r->lock_state.journal, r->facts.step.effect) == REQUEST_VACATE
                                  ? REQUEST_VACATE
                                  : REQUEST_LOCK);
         return c->refused ? -EIO : c->begun;

@@ -71,17 +71,17 @@ static void step(struct ts_world *w, unsigned n, struct lock_facts *f) {
 
         if (!p)
                 return;
-        f->drift = p->foreign;
-        f->settle = p->settle;
-        f->check = proof_of(w, n, p, back);
+        f->step.drift = p->foreign;
+        f->step.settle = p->settle;
+        f->step.check = proof_of(w, n, p, back);
         if (p->failed)
-                f->effect = LOCK_FAILED;
+                f->step.effect = LOCK_FAILED;
         else if (back)
-                f->effect = p->applied ? LOCK_NOT_DONE : LOCK_DONE;
+                f->step.effect = p->applied ? LOCK_NOT_DONE : LOCK_DONE;
         else if (!p->applied)
-                f->effect = LOCK_NOT_DONE;
+                f->step.effect = LOCK_NOT_DONE;
         else
-                f->effect = w->now_us < p->ending_us && !w->nodes[n].ended ? LOCK_RUNNING : LOCK_DONE;
+                f->step.effect = w->now_us < p->ending_us && !w->nodes[n].ended ? LOCK_RUNNING : LOCK_DONE;
 }
 
 void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct lock_facts *f) {

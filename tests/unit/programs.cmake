@@ -14,7 +14,7 @@ add_purity_test(link_purity triarch-vrrp-link
   port_socket:setsockopt
   notice nd arp announce)
 add_purity_test(lock_purity triarch-agent-maintenance
-  "lock_[a-z_]*"
+  "lock_[a-z_]*|__assert_fail"
   lock_text:json_dumpb
   lock lock_budget lock_hold lock_journal lock_reason lock_record lock_verify)
 add_purity_test(renewal_purity triarch-agent-certs

@@ -77,10 +77,10 @@ static void read_agent_state(const struct standby_state *standby_now, struct loc
         m->busy = !m->self && m->heard && json_is_true(json_object_get(entry, "upkeep"));
 }
 
-static void copy_masters(const struct cluster_probe *l, const struct standby_state *standby_now,
+static void copy_masters(const struct cluster_probe *probe, const struct standby_state *standby_now,
                          struct lock_facts *f) {
-        for (f->n_masters = 0; f->n_masters < l->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
-                const struct master_probe *from = &l->v[f->n_masters];
+        for (f->n_masters = 0; f->n_masters < probe->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
+                const struct master_probe *from = &probe->v[f->n_masters];
                 struct lock_master *m = &f->masters[f->n_masters];
 
                 *m = (struct lock_master){ .self = from->self,
@@ -156,13 +156,13 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_co
                 note = (struct upkeep_note){ 0 };
         ret->ended = note.id && note.id == j->id && note.ended;
         if (j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE)
-                ret->effect = effect_of_command(j, &note, ret->boot);
+                ret->step.effect = effect_of_command(j, &note, ret->boot);
         else if (j->due.step == LOCK_STEP_DEFRAGMENT)
-                ret->effect = defrag_effect(j, probe);
+                ret->step.effect = defrag_effect(j, probe);
         else if (j->due.step == LOCK_STEP_ROLLOUT)
-                ret->effect = LOCK_RUNNING; /* unless the runner's step_ops correct it */
+                ret->step.effect = LOCK_RUNNING; /* unless the runner's step_ops report it */
         else
-                ret->effect = restart_effect(c, j->due.step);
-        ret->check = probe->healthy ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
+                ret->step.effect = restart_effect(c, j->due.step);
+        ret->step.check = probe->healthy ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
         ret->now_us = upkeep_now_us();
 }

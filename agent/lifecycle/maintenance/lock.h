@@ -6,11 +6,11 @@
  * result with lock_answer(), and probes again. Everything that must outlive the process is in the journal.
  * After a kill, the next process calls lock_init() with the journal from disk.
  *
- *      lock_init(&t, &journal);
+ *      lock_init(&s, &journal);
  *      for (;;) {
  *              probe(&facts);
- *              lock_next(&t, &facts, &action);
- *              lock_answer(&t, &action, perform(&action), now());
+ *              lock_next(&s, &facts, &action);
+ *              lock_answer(&s, &action, perform(&action), now());
  *      }
  *
  * The caller must:
@@ -67,6 +67,17 @@ enum lock_settle {
 /* Returns that duration. settle_us is the operator's settle time, or 0 for the default. */
 uint64_t lock_settle_us(enum lock_settle settle, uint64_t settle_us);
 
+/* The state of the step in the journal, as reported by the code that performs it. */
+struct lock_step_state {
+        enum lock_effect effect;
+        enum lock_check check;
+        enum lock_settle settle;
+        uint64_t settle_us;  /* the operator's settle time; 0: the default of rule 3 */
+        bool drift;          /* rule 9: the step's files were changed or deleted externally */
+        bool may_break_etcd; /* rule 7: it has acted, so it is to blame if not even the member list is
+                                readable */
+};
+
 struct lock_facts {
         uint64_t now_us;    /* CLOCK_BOOTTIME */
         uint64_t probed_us; /* the same clock, at the start of the probe that gathered these facts */
@@ -94,12 +105,8 @@ struct lock_facts {
         bool ineffective; /* it was defragmented during the alarm, and a retry is not useful yet */
         bool force;       /* the operator declares that the unresponsive members are down */
 
-        enum lock_effect effect;
-        enum lock_check check;
-        enum lock_settle settle;
-        uint64_t settle_us; /* the operator's settle time; 0: the default of rule 3 */
-        bool drift;         /* drift (rule 9): the step's files were changed or deleted externally */
-        bool ended;         /* the operator has run `maintenance end` since this step began */
+        struct lock_step_state step;
+        bool ended; /* the operator has run `maintenance end` since this step began */
 };
 
 enum lock_do {
@@ -177,11 +184,11 @@ struct lock_state {
         uint64_t rescue_us;                /* since when it has tried to enter standby for rule 12 */
 };
 
-void lock_init(struct lock_state *t, const struct lock_journal *j);
+void lock_init(struct lock_state *s, const struct lock_journal *j);
 /* Computes the next action and overwrites *ret. Cannot fail. */
-void lock_next(struct lock_state *t, const struct lock_facts *f, struct lock_action *ret);
+void lock_next(struct lock_state *s, const struct lock_facts *f, struct lock_action *ret);
 /* Reports the result of an action. now_us is the time at which the action finished. */
-void lock_answer(struct lock_state *t, const struct lock_action *a, enum lock_result r, uint64_t now_us);
+void lock_answer(struct lock_state *s, const struct lock_action *a, enum lock_result r, uint64_t now_us);
 
 bool lock_why_needs_operator(enum lock_why why);
 /* Formats the reason for the operator, with the master's name and the remedy: "the same change failed on

@@ -32,20 +32,20 @@ static const struct lock_master *unresponsive_voter(const struct lock_facts *f) 
         return NULL;
 }
 
-static void track_lack_of_room(struct lock_state *t, const struct lock_facts *f) {
+static void track_lack_of_room(struct lock_state *s, const struct lock_facts *f) {
         bool tight = false;
 
         for (size_t i = 0; i < f->n_masters; i++)
                 tight |= f->full && f->masters[i].self && lacks_room(&f->masters[i]);
         if (!tight)
-                t->tight_us = 0;
-        else if (t->tight_us == 0 || f->probed_us > t->tight_look_us + LOCK_GAP_US)
-                t->tight_us = f->now_us;
-        t->tight_look_us = f->probed_us;
+                s->tight_us = 0;
+        else if (s->tight_us == 0 || f->probed_us > s->tight_look_us + LOCK_GAP_US)
+                s->tight_us = f->now_us;
+        s->tight_look_us = f->probed_us;
 }
 
 /* Returns what blocks freeing space here now or, if all members have room, disarming the alarm. */
-static enum lock_why blocking_reason(const struct lock_state *t, const struct lock_facts *f,
+static enum lock_why blocking_reason(const struct lock_state *s, const struct lock_facts *f,
                                      const char **whom) {
         const struct lock_master *missing = unresponsive_voter(f), *first = first_without_room(f);
         bool asked = f->due.step == LOCK_STEP_DEFRAGMENT && f->due.by_command;
@@ -65,18 +65,18 @@ static enum lock_why blocking_reason(const struct lock_state *t, const struct lo
                 return LOCK_WHY_SNAPSHOT;
         if (f->ineffective && LOCK_RULE(IN_VAIN))
                 return LOCK_WHY_FULL_DATA;
-        return f->probed_us < t->tight_us + SETTLE_US && LOCK_RULE(SETTLE) ? LOCK_WHY_FULL : LOCK_WHY_NOTHING;
+        return f->probed_us < s->tight_us + SETTLE_US && LOCK_RULE(SETTLE) ? LOCK_WHY_FULL : LOCK_WHY_NOTHING;
 }
 
-static void free_space(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        const struct lock_journal *j = &t->journal;
+static void free_space(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        const struct lock_journal *j = &s->journal;
         bool use_standby;
 
-        if (!j->rescue || t->rescue_us == 0)
-                t->rescue_us = f->now_us;
-        use_standby = !lock_serves_alone(f) && f->now_us < t->rescue_us + STANDBY_US;
+        if (!j->rescue || s->rescue_us == 0)
+                s->rescue_us = f->now_us;
+        use_standby = !lock_serves_alone(f) && f->now_us < s->rescue_us + STANDBY_US;
         if (!j->rescue || (use_standby && !f->standby && !j->standby)) {
-                lock_write_journal(t, f, a, j->phase, j->outcome);
+                lock_write_journal(s, f, a, j->phase, j->outcome);
                 a->journal.rescue = true;
                 a->journal.standby |= use_standby && !f->standby;
         } else if (use_standby && !f->standby)
@@ -88,8 +88,8 @@ static void free_space(struct lock_state *t, const struct lock_facts *f, struct 
 }
 
 /* Ends the rescue. The standby remains if the step that the alarm interrupted needs it. */
-static void end_rescue(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        const struct lock_journal *j = &t->journal;
+static void end_rescue(const struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        const struct lock_journal *j = &s->journal;
         bool needed = j->phase >= LOCK_READY && j->phase <= LOCK_HALTED &&
                       lock_due_stops(&j->due) >= LOCK_STOPS_APISERVER;
 
@@ -97,17 +97,17 @@ static void end_rescue(const struct lock_state *t, const struct lock_facts *f, s
                 *a = (struct lock_action){ .what = LOCK_STANDBY_OFF };
                 return;
         }
-        lock_write_journal(t, f, a, j->phase, j->outcome);
+        lock_write_journal(s, f, a, j->phase, j->outcome);
         a->journal.rescue = false;
         a->journal.standby &= needed;
 }
 
-bool lock_rescue(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        const struct lock_journal *j = &t->journal;
+bool lock_rescue(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        const struct lock_journal *j = &s->journal;
         const char *whom;
         enum lock_why why;
 
-        track_lack_of_room(t, f);
+        track_lack_of_room(s, f);
         if (j->phase == LOCK_UNRECOGNIZED || (!f->full && !j->rescue) || !LOCK_RULE(RESCUE))
                 return false;
         /* This member may still be defragmenting, but rule 7 still applies to a component that is down. */
@@ -115,13 +115,13 @@ bool lock_rescue(struct lock_state *t, const struct lock_facts *f, struct lock_a
                 wait_for(f, a, LOCK_WHY_ETCD, "");
                 return j->rescue && (j->phase < LOCK_BEGUN || j->phase > LOCK_HALTED);
         }
-        t->phase_us = f->now_us; /* nothing can be verified meanwhile, so restart the timeout */
-        t->steady_us = 0;
-        why = blocking_reason(t, f, &whom);
+        s->phase_us = f->now_us; /* nothing can be verified meanwhile, so restart the timeout */
+        s->steady_us = 0;
+        why = blocking_reason(s, f, &whom);
         if (f->full && why == LOCK_WHY_NOTHING && first_without_room(f))
-                free_space(t, f, a);
+                free_space(s, f, a);
         else if (j->rescue)
-                end_rescue(t, f, a);
+                end_rescue(s, f, a);
         else if (why == LOCK_WHY_NOTHING)
                 lock_act(f, a, LOCK_DISARM_ALARM);
         else

@@ -4,25 +4,25 @@
 /* Returns true if the operator has replaced the step's files and run `maintenance end`. Those files are
  * kept. */
 static bool is_fixed_manually(const struct lock_facts *f) {
-        return f->drift && f->ended;
+        return f->step.drift && f->ended;
 }
 
 /* Returns whether this probe passed. While a step or its rollback is being verified, the step's own check
  * counts. Otherwise, and after a manual fix, the health of the whole master counts. */
-static bool probe_passed(const struct lock_state *t, const struct lock_facts *f) {
-        enum lock_phase p = t->journal.phase;
+static bool probe_passed(const struct lock_state *s, const struct lock_facts *f) {
+        enum lock_phase p = s->journal.phase;
 
         return (p == LOCK_VERIFYING || p == LOCK_ROLLING_BACK) && !is_fixed_manually(f)
-                       ? f->check == LOCK_CHECK_PASSED
+                       ? f->step.check == LOCK_CHECK_PASSED
                        : f->healthy;
 }
 
-void lock_track_settle(struct lock_state *t, const struct lock_facts *f) {
-        if (!probe_passed(t, f))
-                t->steady_us = 0;
-        else if (t->steady_us == 0 || f->probed_us > t->proof_us + LOCK_GAP_US)
-                t->steady_us = f->now_us;
-        t->proof_us = f->probed_us;
+void lock_track_settle(struct lock_state *s, const struct lock_facts *f) {
+        if (!probe_passed(s, f))
+                s->steady_us = 0;
+        else if (s->steady_us == 0 || f->probed_us > s->proof_us + LOCK_GAP_US)
+                s->steady_us = f->now_us;
+        s->proof_us = f->probed_us;
 }
 
 uint64_t lock_settle_us(enum lock_settle settle, uint64_t settle_us) {
@@ -35,112 +35,114 @@ uint64_t lock_settle_us(enum lock_settle settle, uint64_t settle_us) {
         return full_us / 2 < LOCK_BRIEF_US ? full_us / 2 : LOCK_BRIEF_US;
 }
 
-static uint64_t settled_at_us(const struct lock_state *t, const struct lock_facts *f) {
-        return t->steady_us + lock_settle_us(f->settle, f->settle_us);
+static uint64_t settled_at_us(const struct lock_state *s, const struct lock_facts *f) {
+        return s->steady_us + lock_settle_us(f->step.settle, f->step.settle_us);
 }
 
-bool lock_is_settled(const struct lock_state *t, const struct lock_facts *f) {
-        return t->steady_us != 0 && (f->probed_us >= settled_at_us(t, f) || !LOCK_RULE(STEADY));
+bool lock_is_settled(const struct lock_state *s, const struct lock_facts *f) {
+        return s->steady_us != 0 && (f->probed_us >= settled_at_us(s, f) || !LOCK_RULE(STEADY));
 }
 
 /* Waits for the next probe of a verification. The last probe is due as soon as the time is over. */
-static void keep_verifying(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
+static void keep_verifying(const struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
         lock_wait(f, a, LOCK_WHY_VERIFYING, "");
-        if (t->steady_us != 0 && !lock_is_settled(t, f) && settled_at_us(t, f) < a->until_us)
-                a->until_us = settled_at_us(t, f);
+        if (s->steady_us != 0 && !lock_is_settled(s, f) && settled_at_us(s, f) < a->until_us)
+                a->until_us = settled_at_us(s, f);
 }
 
-bool lock_within_timeout(const struct lock_state *t, const struct lock_facts *f) {
-        return f->now_us < t->phase_us + LOCK_TIMEOUT_US;
+bool lock_within_timeout(const struct lock_state *s, const struct lock_facts *f) {
+        return f->now_us < s->phase_us + LOCK_TIMEOUT_US;
 }
 
-void lock_verifying(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        const struct lock_due *due = &t->journal.due;
+void lock_verifying(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        const struct lock_due *due = &s->journal.due;
         bool rebooted =
-                !due->reboots || f->ended || !lock_same(f->boot, t->journal.boot) || !LOCK_RULE(REBOOT);
-        bool over = !lock_within_timeout(t, f), failed = f->check == LOCK_CHECK_FAILED;
+                !due->reboots || f->ended || !lock_same(f->boot, s->journal.boot) || !LOCK_RULE(REBOOT);
+        bool over = !lock_within_timeout(s, f), failed = f->step.check == LOCK_CHECK_FAILED;
         enum lock_outcome outcome = failed || !LOCK_RULE(UNKNOWN) ? LOCK_FAILED_HERE : LOCK_UNKNOWN;
 
-        if (lock_hold(t, f, a, false) || !lock_ensure_standby(t, f, a))
+        if (lock_hold(s, f, a, false) || !lock_ensure_standby(s, f, a))
                 return;
         if (!rebooted)
                 lock_wait(f, a, LOCK_WHY_REBOOT, "");
-        else if (lock_is_settled(t, f))
-                lock_write_journal(t, f, a, LOCK_ENDING, LOCK_VERIFIED);
-        else if (over && lock_cleared(t, f))
-                lock_write_journal(t, f, a, LOCK_ENDING, LOCK_OPEN);
-        else if (f->drift && LOCK_RULE(FOREIGN)) /* rule 9 */
+        else if (lock_is_settled(s, f))
+                lock_write_journal(s, f, a, LOCK_ENDING, LOCK_VERIFIED);
+        else if (over && lock_cleared(s, f))
+                lock_write_journal(s, f, a, LOCK_ENDING, LOCK_OPEN);
+        else if (f->step.drift && LOCK_RULE(FOREIGN)) /* rule 9 */
                 lock_wait(f, a, LOCK_WHY_DRIFT, "");
         else if (!failed && !over)
-                keep_verifying(t, f, a);
+                keep_verifying(s, f, a);
         else if (due->can_roll_back)
-                lock_write_journal(t, f, a, LOCK_ROLLING_BACK, outcome);
+                lock_write_journal(s, f, a, LOCK_ROLLING_BACK, outcome);
         else if (failed)
-                lock_write_journal(t, f, a, LOCK_HALTED, outcome);
+                lock_write_journal(s, f, a, LOCK_HALTED, outcome);
         else
                 lock_wait(f, a, LOCK_WHY_UNVERIFIED, "");
 }
 
 /* Returns true if the component that a rollback would stop is already down. */
-static bool is_down(const struct lock_state *t, const struct lock_facts *f) {
-        enum lock_stops stops = lock_due_stops(&t->journal.due);
+static bool is_down(const struct lock_state *s, const struct lock_facts *f) {
+        enum lock_stops stops = lock_due_stops(&s->journal.due);
 
         for (size_t i = 0; i < f->n_masters; i++)
                 if (f->masters[i].self)
                         return stops < LOCK_STOPS_ETCD ? !f->masters[i].answers : !f->masters[i].in_sync;
-        return false;
+        return lock_is_cut_off(f);
 }
 
 /* Restores the old files. A rollback stops the component again, so it needs the same lock and budget as
  * the step, unless the component is already down. */
-static void roll_back(const struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        enum lock_stops stops = lock_due_stops(&t->journal.due);
+static void roll_back(const struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        enum lock_stops stops = lock_due_stops(&s->journal.due);
         enum lock_why why;
         const char *whom = "";
 
-        if (f->drift && LOCK_RULE(FOREIGN))
+        if (f->step.drift && LOCK_RULE(FOREIGN))
                 lock_wait(f, a, LOCK_WHY_DRIFT, "");
-        else if (stops == LOCK_STOPS_NOTHING || (is_down(t, f) && LOCK_RULE(DOWN)))
+        else if (stops == LOCK_STOPS_NOTHING || (is_down(s, f) && LOCK_RULE(DOWN)))
                 lock_act(f, a, LOCK_ROLL_BACK);
-        else if ((why = lock_free(t, f, &whom)) != LOCK_WHY_NOTHING ||
-                 (why = lock_budget(f, &t->journal.due, &whom)) != LOCK_WHY_NOTHING)
+        else if ((why = lock_why_unavailable(s, f, &whom)) != LOCK_WHY_NOTHING ||
+                 (why = lock_budget(f, &s->journal.due, &whom)) != LOCK_WHY_NOTHING)
                 lock_wait(f, a, why, whom);
-        else if (lock_confirmed(t, f, a))
+        else if (lock_confirmed(s, f, a))
                 lock_act(f, a, LOCK_ROLL_BACK);
 }
 
-void lock_rolling_back(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        enum lock_outcome outcome = t->journal.outcome;
-        bool ineffective = t->tried_us >= t->phase_us && !lock_within_timeout(t, f);
+void lock_rolling_back(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        enum lock_outcome outcome = s->journal.outcome;
+        bool ineffective = s->tried_us >= s->phase_us && !lock_within_timeout(s, f);
 
-        if (lock_publish_failure(t, f, a) || lock_hold(t, f, a, false) || !lock_ensure_standby(t, f, a))
+        if (lock_publish_failure(s, f, a) || lock_hold(s, f, a, false) || !lock_ensure_standby(s, f, a))
                 return;
-        if ((f->effect == LOCK_DONE && !LOCK_RULE(BACK_PROVEN)) ||
-            ((f->effect == LOCK_DONE || is_fixed_manually(f)) && lock_is_settled(t, f)))
-                lock_write_journal(t, f, a, LOCK_ENDING, outcome);
-        else if (f->effect == LOCK_NOT_DONE && !ineffective)
-                roll_back(t, f, a);
-        else if (f->effect == LOCK_FAILED || f->check == LOCK_CHECK_FAILED || !lock_within_timeout(t, f))
-                lock_write_journal(t, f, a, LOCK_RULE(HELD) ? LOCK_HALTED : LOCK_ENDING, outcome);
+        if ((f->step.effect == LOCK_DONE && !LOCK_RULE(BACK_PROVEN)) ||
+            ((f->step.effect == LOCK_DONE || is_fixed_manually(f)) && lock_is_settled(s, f)))
+                lock_write_journal(s, f, a, LOCK_ENDING, outcome);
+        else if (f->step.effect == LOCK_NOT_DONE && !ineffective)
+                roll_back(s, f, a);
+        else if (f->step.effect == LOCK_FAILED || f->step.check == LOCK_CHECK_FAILED ||
+                 !lock_within_timeout(s, f))
+                lock_write_journal(s, f, a, LOCK_RULE(HELD) ? LOCK_HALTED : LOCK_ENDING, outcome);
         else
-                keep_verifying(t, f, a);
+                keep_verifying(s, f, a);
 }
 
-void lock_halted(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        bool old_files = t->journal.due.can_roll_back && f->effect != LOCK_DONE && f->effect != LOCK_RUNNING;
+void lock_halted(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        bool old_files =
+                s->journal.due.can_roll_back && f->step.effect != LOCK_DONE && f->step.effect != LOCK_RUNNING;
 
-        if (lock_publish_failure(t, f, a) || lock_hold(t, f, a, true) || !lock_ensure_standby(t, f, a))
+        if (lock_publish_failure(s, f, a) || lock_hold(s, f, a, true) || !lock_ensure_standby(s, f, a))
                 return;
-        if (lock_cleared(t, f) || (f->ended && lock_is_settled(t, f)))
-                lock_write_journal(t, f, a, LOCK_ENDING, t->journal.outcome);
-        else if (old_files && !f->drift && is_down(t, f) && f->now_us >= t->tried_us + LOCK_SILENT_US)
+        if (lock_cleared(s, f) || (f->ended && lock_is_settled(s, f)))
+                lock_write_journal(s, f, a, LOCK_ENDING, s->journal.outcome);
+        else if (old_files && !f->step.drift && is_down(s, f) && f->now_us >= s->tried_us + LOCK_SILENT_US)
                 lock_act(f, a, LOCK_ROLL_BACK);
         else
                 lock_wait(f, a, f->ended ? LOCK_WHY_UNVERIFIED : LOCK_WHY_HALTED, f->node);
 }
 
-void lock_ending(struct lock_state *t, const struct lock_facts *f, struct lock_action *a) {
-        const struct lock_journal *j = &t->journal;
+void lock_ending(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        const struct lock_journal *j = &s->journal;
         bool needs = lock_due_stops(&j->due) != LOCK_STOPS_NOTHING;
         const char *whom = "";
 
@@ -149,10 +151,10 @@ void lock_ending(struct lock_state *t, const struct lock_facts *f, struct lock_a
                 *a = (struct lock_action){ .what = LOCK_STANDBY_OFF };
         else if (f->read != LOCK_RECORD_READ && (needs || j->outcome == LOCK_FAILED_HERE))
                 lock_wait(f, a, lock_unread(f, &whom), whom);
-        else if (!lock_release(t, f, a)) {
+        else if (!lock_release(s, f, a)) {
                 bool later = j->outcome == LOCK_UNKNOWN || j->outcome == LOCK_FAILED_HERE;
 
-                lock_write_journal(t, f, a, later ? LOCK_LATER : LOCK_IDLE, j->outcome);
+                lock_write_journal(s, f, a, later ? LOCK_LATER : LOCK_IDLE, j->outcome);
                 a->journal.standby = false;
                 a->journal.tries += j->outcome == LOCK_UNKNOWN;
         }

@@ -246,7 +246,10 @@ static void plan(struct runner *r, struct lock_facts *f) {
         *ret = r->request;
         *r->plan_error = '\0';
         if (r->ops) {
-                r->ops->probe(r->ops, &r->etcd, j, ret->step == LOCK_STEP_NONE, f);
+                struct lock_due due = r->request;
+
+                f->step = r->ops->probe(r->ops, &r->etcd, j, f, &due);
+                f->due = due;
                 f->now_us = upkeep_now_us();
         }
         if (ret->step != LOCK_STEP_NONE ||
@@ -325,7 +328,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
 /* ---- between two rounds ---- */
 
 void runner_publish_state(struct runner *r, const char *why) {
-        enum request_step request = request_step_of(&r->lock_state.journal, r->facts.effect);
+        enum request_step request = request_step_of(&r->lock_state.journal, r->facts.step.effect);
         struct error e;
 
         update_gap_meter(r);

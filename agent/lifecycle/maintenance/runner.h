@@ -11,14 +11,16 @@
 
 /* Callbacks that implement the steps of a new generation (agent/lifecycle/rollout/steps.h). */
 struct step_ops {
-        /* Called after each probe to correct the facts about the rollout's own step. With may_plan it also
-         * does the work that needs no lock, which may take long, and sets the step that is due. */
-        void (*probe)(struct step_ops *g, const struct upkeep_etcd *x, const struct lock_journal *j,
-                      bool may_plan, struct lock_facts *f);
+        /* Called after each probe. Returns the state of the journal's step, which is f->step unless the step
+         * is the rollout's. If *due is empty, it also does the work that needs no lock, which may take long,
+         * and may ask for a step there. */
+        struct lock_step_state (*probe)(struct step_ops *ops, const struct upkeep_etcd *x,
+                                        const struct lock_journal *j, const struct lock_facts *f,
+                                        struct lock_due *due);
         /* Performs LOCK_ACT or LOCK_ROLL_BACK. */
-        enum lock_result (*act)(struct step_ops *g, const struct lock_journal *j, bool roll_back,
+        enum lock_result (*act)(struct step_ops *ops, const struct lock_journal *j, bool roll_back,
                                 uint64_t until_us, struct error *e);
-        void (*free)(struct step_ops *g);
+        void (*free)(struct step_ops *ops);
         bool active;   /* the rollout has more work here and needs another probe soon */
         char why[512]; /* what it is waiting for, or "" */
         /* While it only lets time pass: until when (CLOCK_BOOTTIME); otherwise 0. */

@@ -70,7 +70,7 @@ static bool space_text(const struct runner *r, const struct lock_action *a, char
 /* Does the same for a rollout, which provides a more specific reason than the lock. */
 static bool rollout_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
         bool verifying = a->why == LOCK_WHY_VERIFYING && r->lock_state.journal.due.step == LOCK_STEP_ROLLOUT;
-        bool requested = request_step_of(&r->lock_state.journal, r->facts.effect) == REQUEST_VERIFY;
+        bool requested = request_step_of(&r->lock_state.journal, r->facts.step.effect) == REQUEST_VERIFY;
         const char *why = r->ops ? r->ops->why : "";
 
         if (*why && (verifying || a->why == LOCK_WHY_NOTHING))

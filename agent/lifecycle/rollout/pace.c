@@ -1,14 +1,17 @@
 #include "agent/lifecycle/rollout/pace.h"
+#include <assert.h>
 
 /* etcd and the agent are members of a majority. */
 #define VOTERS   (PACE_PART(PLAN_ETCD) | PACE_PART(PLAN_AGENT))
 #define PROGRAMS (PACE_PODS | PACE_PART(PLAN_KUBELET))
 
 static enum plan_part first_of(unsigned parts) {
+        assert(parts != 0);
         return (enum plan_part)__builtin_ctz(parts);
 }
 
 static enum plan_part last_of(unsigned parts) {
+        assert(parts != 0);
         return (enum plan_part)(31 - __builtin_clz(parts));
 }
 

@@ -16,6 +16,7 @@
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/parts.h"
 #include "agent/state/generation/progress.h"
+#include <assert.h>
 #include <errno.h>
 
 #define STEP_FILE "new-step.json"
@@ -216,6 +217,7 @@ static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool 
 int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         struct step unused;
 
+        assert(!plan_part_is_pod(p));
         return put(plan, p, w, false, &unused, e);
 }
 
@@ -270,6 +272,7 @@ enum lock_result step_act(const struct config *c, struct plan *plan, struct step
         enum plan_part p = step_part(j);
         int r;
 
+        assert(j->due.step == LOCK_STEP_ROLLOUT && j->phase == LOCK_BEGUN);
         s->lock_id = j->id;
         s->baseline = baseline_of(c, p, s->parts);
         s->began_us = step_wall_us();
@@ -291,6 +294,7 @@ enum lock_result step_roll_back(const struct config *c, struct plan *plan, const
         enum plan_direction w;
         struct step s;
 
+        assert(j->phase == LOCK_ROLLING_BACK || j->phase == LOCK_HALTED);
         step_load(&s);
         w = step_rollback_direction(&s);
         for (enum plan_part pod = PLAN_ETCD; pod <= PLAN_SCHEDULER; pod++)

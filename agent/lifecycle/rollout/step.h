@@ -52,9 +52,10 @@ struct step_watch {
         bool passed;        /* the last probe passed */
         struct error lacks; /* what the verification is waiting for; its message may be "" */
 };
-/* Evaluates the step, and sets effect, check, drift and the settle time in *f. A part that the operator has
+/* Evaluates the step, and updates *state, which starts as f->step. A part that the operator has
  * fixed manually counts as not done from then on. */
 void step_verify(const struct config *c, const struct etcd_client *etcd, struct plan *plan,
-                 const struct lock_journal *j, struct step_watch *w, struct lock_facts *f);
+                 const struct lock_journal *j, struct step_watch *w, const struct lock_facts *f,
+                 struct lock_step_state *state);
 
 #endif

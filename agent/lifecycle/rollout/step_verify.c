@@ -353,7 +353,8 @@ static void record_healthy(struct verifying *x, bool passed) {
 }
 
 void step_verify(const struct config *c, const struct etcd_client *etcd, struct plan *plan,
-                 const struct lock_journal *j, struct step_watch *w, struct lock_facts *f) {
+                 const struct lock_journal *j, struct step_watch *w, const struct lock_facts *f,
+                 struct lock_step_state *state) {
         struct verifying x = { .config = c, .plan = plan, .facts = f, .watch = w, .kept = etcd->kept };
         enum plan_direction way;
         bool done;
@@ -361,11 +362,12 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, struct 
         x.lead = x.part = step_part(j);
         x.back = j->phase == LOCK_ROLLING_BACK || j->phase == LOCK_HALTED;
         x.booted = strcmp(j->boot, f->boot) != 0;
+        state->may_break_etcd = j->phase >= LOCK_VERIFYING;
         step_load(&x.step);
         *w->lacks.message = '\0';
         if (x.step.lock_id != j->id ||
             !plan_part(plan, x.part)) { /* not begun, or else the whole master's health counts */
-                f->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
+                state->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
                 *w = (struct step_watch){ 0 };
                 return;
         }
@@ -377,18 +379,18 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, struct 
         record_no_return(&x, etcd);
         way = x.back ? step_rollback_direction(&x.step) : x.step.way;
         done = is_done(&x, way);
-        f->effect = done ? LOCK_DONE : LOCK_NOT_DONE;
-        f->drift = has_drift(&x);
-        if (f->drift && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
+        state->effect = done ? LOCK_DONE : LOCK_NOT_DONE;
+        state->drift = has_drift(&x);
+        if (state->drift && f->ended && !plan_part_is_pod(x.part) && plan_is_at(plan, x.part, PLAN_NEW))
                 (void)plan_mark(plan, x.part, PLAN_AT_BETWEEN, NULL);
-        f->settle = x.back ? pace_rollback(x.step.parts) : x.step.settle;
-        f->settle_us = (uint64_t)x.step.settle_us;
-        f->check = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
-                                                                           : LOCK_CHECK_PENDING;
-        if (f->check == LOCK_CHECK_PASSED) {
+        state->settle = x.back ? pace_rollback(x.step.parts) : x.step.settle;
+        state->settle_us = (uint64_t)x.step.settle_us;
+        state->check = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
+                                                                               : LOCK_CHECK_PENDING;
+        if (state->check == LOCK_CHECK_PASSED) {
                 *w->lacks.message = '\0';
                 if (!f->healthy)
-                        f->check = LOCK_CHECK_PENDING;
+                        state->check = LOCK_CHECK_PENDING;
         }
-        record_healthy(&x, f->check == LOCK_CHECK_PASSED);
+        record_healthy(&x, state->check == LOCK_CHECK_PASSED);
 }

@@ -36,11 +36,11 @@ static bool is_our_defragmentation(const struct lock_journal *j) {
 }
 
 /* Returns true if no step has changed anything yet, so that the plan may still be replaced. */
-static bool is_open(const struct lock_journal *j, const struct lock_facts *f) {
+static bool is_open(const struct lock_journal *j, const struct lock_step_state *state) {
         if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
                 return true;
         return (is_ours(j) || is_our_defragmentation(j)) && j->phase <= LOCK_BEGUN &&
-               f->effect == LOCK_NOT_DONE;
+               state->effect == LOCK_NOT_DONE;
 }
 
 static json_t *listed_of(const struct lock_facts *f) {
@@ -73,11 +73,12 @@ static bool report_failure(struct stage *x, const struct lock_journal *j) {
 
 /* Returns true if the operator has reversed the direction. There is then no point in waiting 15 minutes to
  * verify the previous direction. A late failure on another master also ends a step that is going well. */
-static bool is_unwanted(const struct declared *d, const struct lock_journal *j, const struct lock_facts *f) {
+static bool is_unwanted(const struct declared *d, const struct lock_journal *j,
+                        const struct lock_step_state *state) {
         struct step s;
 
         step_load(&s);
-        return is_ours(j) && j->phase == LOCK_VERIFYING && (f->check == LOCK_CHECK_PENDING || d->alone) &&
+        return is_ours(j) && j->phase == LOCK_VERIFYING && (state->check == LOCK_CHECK_PENDING || d->alone) &&
                s.lock_id == j->id && s.id == d->id && s.round != d->round && d->back != (s.way == PLAN_OLD);
 }
 
@@ -110,8 +111,8 @@ static bool store(struct ops *g, const struct upkeep_etcd *etcd, struct stage *x
         return r >= 0;
 }
 
-static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct lock_journal *j, bool may_plan,
-                   struct lock_facts *f) {
+static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct lock_journal *j,
+                   const struct lock_facts *f, struct lock_step_state *state, struct lock_due *due) {
         CLEANUP(declared_done) struct declared d = { 0 };
         CLEANUP(jread_decref) json_t *listed = listed_of(f);
         struct stage x = { .config = g->config, .declared = &d, .listed = listed, .plan = &g->plan };
@@ -127,21 +128,23 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                 if (declared_load(&client, &d, &x.why) < 0)
                         return;
                 g->base.active = progress_concerns(&d, listed, g->config->node_name);
-                if (is_unwanted(&d, j, f))
-                        f->check = LOCK_CHECK_FAILED;
-                if (f->drift && f->ended &&
+                if (is_unwanted(&d, j, state))
+                        state->check = LOCK_CHECK_FAILED;
+                if (state->drift && f->ended &&
                     d.options.overwrite) /* --overwrite applied only to earlier edits */
                         d.options.overwrite = false;
                 else if (!report_failure(&x, j) && !observe(g, &x, j, f))
-                        result = g->base.active && may_plan && is_open(j, f) ? stage_next(&x) : STAGE_NOTHING;
+                        result = g->base.active && due->step == LOCK_STEP_NONE && is_open(j, state)
+                                         ? stage_next(&x)
+                                         : STAGE_NOTHING;
                 if (result == STAGE_RECORD && !store(g, etcd, &x))
                         result = STAGE_WAIT;
         }
         if (!declared_wanted(&d) && result == STAGE_NOTHING && !is_ours(j))
                 checkpoint_discard_all("");
         if (is_our_defragmentation(j)) { /* etcd runs unchanged, so it cannot fail late */
-                f->settle = LOCK_SETTLE_BRIEF;
-                f->settle_us = (uint64_t)d.options.settle_us;
+                state->settle = LOCK_SETTLE_BRIEF;
+                state->settle_us = (uint64_t)d.options.settle_us;
         }
         if (x.works)
                 g->base.rests_until_us = upkeep_now_us();
@@ -153,7 +156,7 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                          *x.why.file ? ": " : "", x.why.message);
         if (result != STAGE_STEP)
                 return;
-        f->due = x.due;
+        *due = x.due;
         g->next = (struct step){ .id = d.id,
                                  .round = d.round,
                                  .settle_us = d.options.settle_us,
@@ -163,8 +166,10 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                                  .way = d.back ? PLAN_OLD : PLAN_NEW };
 }
 
-static void probe(struct step_ops *base, const struct upkeep_etcd *etcd, const struct lock_journal *j,
-                  bool may_plan, struct lock_facts *f) {
+static struct lock_step_state probe(struct step_ops *base, const struct upkeep_etcd *etcd,
+                                    const struct lock_journal *j, const struct lock_facts *f,
+                                    struct lock_due *due) {
+        struct lock_step_state state = f->step;
         struct ops *g = (struct ops *)base;
 
         *base->why = '\0';
@@ -176,17 +181,14 @@ static void probe(struct step_ops *base, const struct upkeep_etcd *etcd, const s
                 client.timeout_ms = PROBE_TIMEOUT_MS;
                 plan_free(g->plan);
                 g->plan = plan_load();
-                step_verify(g->config, &client, g->plan, j, &g->watch, f);
+                step_verify(g->config, &client, g->plan, j, &g->watch, f, &state);
                 snprintf(base->why, sizeof base->why, "%.500s", g->watch.lacks.message);
         }
         if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
-                follow(g, etcd, j, may_plan, f);
+                follow(g, etcd, j, f, &state, due);
         base->active |= is_ours(j);
         base->active |= !vacate_release(g->config, j, f->healthy);
-        /* The member list is in the etcd that the step may have broken. In that case, report this master
-         * as down. */
-        if (is_ours(j) && j->phase >= LOCK_VERIFYING && f->read == LOCK_RECORD_UNREAD && f->n_masters == 0)
-                f->masters[f->n_masters++] = (struct lock_master){ .self = true };
+        return state;
 }
 
 static enum lock_result act(struct step_ops *base, const struct lock_journal *j, bool roll_back,

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/rollout/workers_batch.h"
+#include <assert.h>
 #include <sys/param.h>
 
 static int by_name(const void *name, const void *node) {
@@ -27,10 +28,12 @@ void workers_enter(struct workers_member *m, enum workers_step step, int64_t now
 }
 
 static void drop_member(struct workers_record *r, struct workers_member *m) {
+        assert(m >= r->members && m < r->members + r->n_members);
         memmove(m, &r->members[--r->n_members], sizeof *m);
 }
 
 void workers_released(struct workers_record *r, struct workers_member *m, int64_t now_s) {
+        assert(m->step == WORKERS_RELEASE);
         if (m->defers)
                 workers_enter(m, WORKERS_DEFERRED, now_s);
         else
@@ -207,6 +210,7 @@ static void begin_batch(struct workers_record *r, const struct workers_facts *f)
         size_t left = r->verified ? workers_batch_size(&f->goal->options, (size_t)r->total) : 1;
         size_t first = 0;
 
+        assert(r->prepared && may_change(r, f) && !has_batch(r));
         while (first < f->n_nodes && strcmp(f->nodes[first].name, r->last_chosen) <= 0)
                 first++;
         r->attempt = MAX(r->attempt + 1, f->now_s);

@@ -1,4 +1,5 @@
 #include "agent/state/keys/rotation.h"
+#include <assert.h>
 
 enum { YEAR_S = 365 * 86400 };
 
@@ -7,6 +8,7 @@ static bool reloads(enum rotation_stage stage) {
 }
 
 static bool enter(const struct rotation *now, enum rotation_stage stage, struct rotation *ret) {
+        assert(stage != ROTATION_NONE && stage != now->stage);
         *ret = *now;
         ret->stage = stage;
         ret->epoch += reloads(stage);
@@ -27,6 +29,7 @@ bool rotation_begin(const struct rotation *now, struct pki_id old, struct pki_id
 }
 
 void rotation_outlast_cross(struct rotation *first, long long cross_left_s) {
+        assert(first->stage != ROTATION_NONE);
         first->epoch += first->stage == ROTATION_ACCEPT && cross_left_s < YEAR_S;
 }
 

@@ -1,4 +1,5 @@
 #include "agent/state/keys/rules.h"
+#include <assert.h>
 #include <errno.h>
 
 bool key_goal(const struct key_state *now, enum key_request request, struct key_id *ret) {
@@ -18,6 +19,7 @@ bool key_goal(const struct key_state *now, enum key_request request, struct key_
 bool key_continues(const struct key_state *now, struct key_id goal, enum key_request request) {
         bool replaces_key = false;
 
+        assert(now->n >= 1);
         if (key_id_is_identity(goal) || request != KEY_ROTATE)
                 return key_id_is_identity(goal) == (request == KEY_DISABLE);
         for (size_t i = 0; i < now->n - now->has_next; i++)
@@ -37,6 +39,7 @@ int key_stages(const struct key_state *now, struct key_id goal, struct key_state
         struct key_state s = *now;
         int n = 0;
 
+        assert(now->n >= 1 && now->n <= KEY_STATE_MAX);
         if (!key_state_accepts(&s, goal) && KEY_RULE(READ)) {
                 s.has_next = false; /* a write stage that was rolled back may have used the old one */
                 if (!key_state_accept(&s, goal))

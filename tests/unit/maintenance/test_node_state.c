@@ -102,7 +102,7 @@ static void test_restarts(void **state) {
 }
 
 static void assert_progress(const struct lock_state *t, const struct lock_facts *f, const char *want) {
-        struct node_state s = { .request = request_step_of(&t->journal, f->effect),
+        struct node_state s = { .request = request_step_of(&t->journal, f->step.effect),
                                 .verified_s = request_verified_at(t, f) };
         CLEANUP(freep) char *stored = node_state_render(&s);
         struct step_progress p;
@@ -115,11 +115,11 @@ static void assert_progress(const struct lock_state *t, const struct lock_facts 
 
 static void test_progress_of_a_maintenance(void **state) {
         struct lock_state t = { .journal = { .phase = LOCK_BEGUN, .due.step = LOCK_STEP_COMMAND } };
-        struct lock_facts f = { .now_us = 500000000, .wall_s = 1000, .effect = LOCK_NOT_DONE };
+        struct lock_facts f = { .now_us = 500000000, .wall_s = 1000, .step.effect = LOCK_NOT_DONE };
 
         (void)state;
         assert_progress(&t, &f, "a: step 2 of 4, about 2 min left: move the VIP and pods to other nodes");
-        f.effect = LOCK_RUNNING;
+        f.step.effect = LOCK_RUNNING;
         assert_progress(&t, &f, "a: step 3 of 4: run the command or the manual work");
         t.journal.phase = LOCK_VERIFYING;
         assert_progress(&t, &f,

@@ -74,7 +74,7 @@ static void perform(struct host *h, const struct lock_action *a) {
                 return;
         case LOCK_ACT:
                 tell(h, "ACT", "");
-                f->effect = LOCK_DONE;
+                f->step.effect = LOCK_DONE;
                 return;
         case LOCK_FREE_SPACE:
                 tell(h, "MAKE ROOM", "");
@@ -91,8 +91,8 @@ static void perform(struct host *h, const struct lock_action *a) {
                         return;
                 }
                 tell(h, "TAKE BACK", "");
-                f->effect = LOCK_DONE;
-                f->check = LOCK_CHECK_PASSED;
+                f->step.effect = LOCK_DONE;
+                f->step.check = LOCK_CHECK_PASSED;
                 return;
         }
 }
@@ -109,7 +109,7 @@ static void run(struct host *h, enum lock_why until) {
                 perform(h, &a);
                 lock_answer(&h->lock_state, &a, LOCK_OK, h->facts.now_us);
                 if (a.what == LOCK_WRITE_JOURNAL && a.journal.phase == LOCK_ROLLING_BACK)
-                        h->facts.effect = LOCK_NOT_DONE;
+                        h->facts.step.effect = LOCK_NOT_DONE;
                 if (a.what == LOCK_WRITE_JOURNAL && a.journal.phase == LOCK_ENDING &&
                     a.journal.outcome == LOCK_VERIFIED)
                         h->facts.due = (struct lock_due){ 0 };
@@ -123,7 +123,7 @@ static void test_restart_of_an_api_server(void **state) {
 
         (void)state;
         host_init(&h, LOCK_STEP_APISERVER);
-        h.facts.check = LOCK_CHECK_PASSED;
+        h.facts.step.check = LOCK_CHECK_PASSED;
         run(&h, LOCK_WHY_NOTHING);
         assert_string_equal(h.story,
                             "journal asking\nturn master-0\njournal ready\njournal ready\nstandby on\n"
@@ -174,7 +174,7 @@ static void test_what_is_refuted_is_taken_back_and_told(void **state) {
         (void)state;
         host_init(&h, LOCK_STEP_SCHEDULER);
         h.facts.due.can_roll_back = true;
-        h.facts.check = LOCK_CHECK_FAILED;
+        h.facts.step.check = LOCK_CHECK_FAILED;
         run(&h, LOCK_WHY_FAILED);
         assert_string_equal(h.story, "journal asking\nturn master-0\njournal ready\njournal begun\nACT\n"
                                      "journal proving\njournal taking-back\nturn master-0\nTAKE BACK\n"
@@ -188,7 +188,7 @@ static void test_a_way_back_that_fails_waits_for_a_person(void **state) {
         (void)state;
         host_init(&h, LOCK_STEP_ROLLOUT);
         h.facts.due.can_roll_back = h.back_fails = true;
-        h.facts.check = LOCK_CHECK_FAILED;
+        h.facts.step.check = LOCK_CHECK_FAILED;
         run(&h, LOCK_WHY_HALTED);
         assert_int_equal(h.lock_state.journal.phase, LOCK_HALTED);
         h.facts.ended = true;
@@ -208,8 +208,8 @@ static void test_files_that_a_person_has_mended_stay(void **state) {
                         h.lock_state.journal.phase = LOCK_ROLLING_BACK;
                         h.lock_state.journal.outcome = LOCK_FAILED_HERE;
                 }
-                h.facts.effect = LOCK_NOT_DONE;
-                h.facts.drift = true;
+                h.facts.step.effect = LOCK_NOT_DONE;
+                h.facts.step.drift = true;
                 run(&h, LOCK_WHY_DRIFT);
                 h.facts.ended = true;
                 run(&h, back ? LOCK_WHY_FAILED : LOCK_WHY_NOTHING);
@@ -229,7 +229,7 @@ static void test_killed_after_the_stop_it_goes_on_with_the_proof(void **state) {
         assert_int_equal(disk.phase, LOCK_VERIFYING);
         h.n = 0;
         lock_init(&h.lock_state, &disk);
-        h.facts.check = LOCK_CHECK_PASSED;
+        h.facts.step.check = LOCK_CHECK_PASSED;
         run(&h, LOCK_WHY_NOTHING);
         assert_string_equal(h.story,
                             "turn master-0\nturn master-0\njournal ending\nturn free\njournal idle\n");
@@ -363,6 +363,29 @@ static void test_a_witness_votes_and_is_no_other_api_server(void **state) {
         assert_int_equal(lock_budget(&h.facts, &machine, NULL), LOCK_WHY_NOTHING);
 }
 
+static enum lock_do rollback_without_etcd(bool may_break_etcd, size_t n_masters) {
+        static const struct lock_step_type etcd = { .word = "new-etcd", .stops = LOCK_STOPS_ETCD };
+        struct lock_journal j = { .id = 7, .phase = LOCK_ROLLING_BACK, .standby = true };
+        struct lock_action a;
+        struct host h;
+
+        host_init(&h, LOCK_STEP_NONE);
+        j.due = (struct lock_due){ .step = LOCK_STEP_ROLLOUT, .type = &etcd, .can_roll_back = true };
+        lock_init(&h.lock_state, &j);
+        h.facts.read = LOCK_RECORD_UNREAD;
+        h.facts.n_masters = n_masters;
+        h.facts.step.may_break_etcd = may_break_etcd;
+        lock_next(&h.lock_state, &h.facts, &a);
+        return a.what;
+}
+
+static void test_a_step_that_broke_etcd_rolls_back_without_a_member_list(void **state) {
+        (void)state;
+        assert_int_equal(rollback_without_etcd(true, 0), LOCK_ROLL_BACK);
+        assert_int_equal(rollback_without_etcd(false, 0), LOCK_STANDBY_ON);
+        assert_int_equal(rollback_without_etcd(true, 3), LOCK_STANDBY_ON);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_restart_of_an_api_server),
@@ -376,6 +399,7 @@ int main(void) {
                 cmocka_unit_test(test_a_dead_machine_keeps_its_turn_until_a_person_takes_it),
                 cmocka_unit_test(test_a_record_of_a_later_release_is_left_alone),
                 cmocka_unit_test(test_budgets),
+                cmocka_unit_test(test_a_step_that_broke_etcd_rolls_back_without_a_member_list),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

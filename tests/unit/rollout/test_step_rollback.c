@@ -29,6 +29,7 @@ static unsigned restored_pods(enum lock_phase phase, bool other_answers) {
         struct config config = { .cri_socket = socket };
         struct etcd_client etcd = { 0 };
         struct step_watch watch = { 0 };
+        struct lock_step_state step_state = { 0 };
         struct error e;
         unsigned old = 0;
 
@@ -40,10 +41,11 @@ static unsigned restored_pods(enum lock_phase phase, bool other_answers) {
                 assert_int_equal(text_file_replace(manifests[p], 0600, "new", &e), 0);
         }
         assert_int_equal(step_store(&step, &e), 0);
-        step_verify(&config, &etcd, plan, &journal, &watch, &facts);
+        step_verify(&config, &etcd, plan, &journal, &watch, &facts, &step_state);
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
                 old |= plan_is_at(plan, p, PLAN_OLD) ? PACE_PART(p) : 0;
-        assert_int_equal(facts.effect, phase == LOCK_VERIFYING ? LOCK_DONE : LOCK_NOT_DONE);
+        assert_true(step_state.may_break_etcd);
+        assert_int_equal(step_state.effect, phase == LOCK_VERIFYING ? LOCK_DONE : LOCK_NOT_DONE);
         return old;
 }
 

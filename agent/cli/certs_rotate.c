@@ -36,7 +36,7 @@ static void drop_accepted(const struct input *in, struct users *u) {
 
 static int check_users(const struct session *s, const struct input *in, const struct proposal *p,
                        struct error *e) {
-        const json_t *last = json_array_get(p->route, json_array_size(p->route) - 1);
+        const json_t *last = route_goal(p->route);
         struct reporter reporter = { .out = stdout, .json = in->flags.json };
         CLEANUP(users_done) struct users users = { 0 };
         struct rotations next;
@@ -97,7 +97,7 @@ static int change(struct session *s, const struct input *in, struct error *e) {
         const struct declared *d = &s->declared;
         int r;
 
-        if (rotation_route_changes(d->current_gen, d->route))
+        if (route_changes(d->current_gen, d->route, ROTATION_FIELD))
                 return (r = control(s, in, e)) < 0 ? r : conclude(s, in, e);
         if ((r = rollout_check_idle(s, e)) < 0 || (r = rotation_route("", s, &in->request, &p, e)) < 0)
                 return r;

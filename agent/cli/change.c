@@ -2,13 +2,11 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/duration.h"
 #include "agent/cli/change_follow.h"
-#include "agent/cli/change_preview.h"
 #include "agent/cli/maintenance_common.h"
 #include "agent/cli/preview_text.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/workers_follow.h"
-#include "agent/lifecycle/rollout/survey.h"
-#include "agent/state/generation/files.h"
+#include "agent/lifecycle/rollout/workers_preview.h"
 #include <errno.h>
 
 #define SETTLE_MIN_US UINT64_C(1000000)
@@ -61,31 +59,19 @@ static void report_steps(struct reporter *r, json_t *steps) {
 }
 
 static int make_preview(const struct session *s, const struct proposal *p, const struct change_flags *f,
-                        const struct declared_options *options, json_t **ret, struct error *e) {
-        const struct preview_request q = {
-                p->kind, f->overwrite, f->pull, options->archive, s->declared.current_gen, p->route
-        };
+                        const struct declared_options *options, struct preview *ret, struct error *e) {
         struct workers_options workers = WORKERS_DEFAULTS;
         int r = f->max_unavailable ? workers_parse_max_unavailable(f->max_unavailable, &workers, e) : 0;
 
-        for (size_t i = 0; i < json_array_size(p->route) && r == 0; i++)
-                r = generation_files_attach(json_array_get(p->route, i), p->files, &s->declared, "", s->own,
-                                            e);
-        if (r < 0 || (r = preview_make(s, &q, p->findings, ret, e)) < 0)
+        if (r < 0 || (r = preview_make(s, p, options, f->pull, ret, e)) < 0)
                 return r;
         if (f->masters_only)
-                json_object_set_new(*ret, "workers", json_array());
-        json_object_set_new(
-                *ret, "workerBatch",
-                json_integer(f->skip_workers ? 0
-                                             : (json_int_t)workers_batch_size(
-                                                       &workers, survey_count_synced(
-                                                                         json_object_get(*ret, "workers")))));
-        return json_object_set_new(*ret, "steps", rollout_steps_of(s, p, options, *ret)) < 0 ? error_memory(e)
-                                                                                             : 0;
+                preview_workers_done(&ret->workers);
+        ret->workers.batch = f->skip_workers ? 0 : workers_batch_size(&workers, ret->workers.synced);
+        return 0;
 }
 
-static int check_preview(const json_t *shown, struct error *e) {
+static int check_preview(const struct preview *shown, struct error *e) {
         size_t errors = preview_errors(shown);
 
         fflush(stdout);
@@ -99,7 +85,7 @@ static int check_preview(const json_t *shown, struct error *e) {
 int change_show(const struct session *s, const struct proposal *p, const struct change_flags *f,
                 struct error *e) {
         const struct preview_style style = { f->diff, p->kind == DECLARED_UPGRADE && !f->verbose, f->next };
-        CLEANUP(jread_decref) json_t *shown = NULL;
+        CLEANUP(preview_done) struct preview shown = { 0 };
         struct reporter reporter = reporter_of(f);
         struct declared_options options = { 0 };
         int r;
@@ -107,13 +93,13 @@ int change_show(const struct session *s, const struct proposal *p, const struct 
         if ((r = read_options(f, &options, e)) < 0 || (r = make_preview(s, p, f, &options, &shown, e)) < 0)
                 return r;
         if (f->json)
-                return (r = print_json(json_incref(shown), e)) < 0 ? r : check_preview(shown, e);
-        preview_print(shown, &style, stdout);
+                return (r = print_json(preview_json(&shown), e)) < 0 ? r : check_preview(&shown, e);
+        preview_print(&shown, &style, stdout);
         if (style.brief && !style.diff)
                 puts("details: add --diff for the changed files, or -v for the steps and notes");
-        else if (!style.brief && preview_errors(shown) == 0)
-                report_steps(&reporter, json_object_get(shown, "steps"));
-        return check_preview(shown, e);
+        else if (!style.brief && preview_errors(&shown) == 0)
+                report_steps(&reporter, shown.steps);
+        return check_preview(&shown, e);
 }
 
 int change_confirm(const struct change_flags *f, struct error *e) {
@@ -135,9 +121,10 @@ int change_confirm(const struct change_flags *f, struct error *e) {
 
 /* Follows the rollout unless --no-wait is set, then lists the workers that need action, and follows the
  * others. `shown` is the preview, or NULL if another command started the change. */
-static int follow_rollout(struct session *s, const struct change_flags *f, const json_t *shown,
+static int follow_rollout(struct session *s, const struct change_flags *f, const struct preview *shown,
                           struct error *e) {
-        CLEANUP(jread_decref) json_t *workers = NULL;
+        CLEANUP(preview_workers_done) struct preview_workers due = { 0 };
+        const struct preview_workers *workers = shown ? &shown->workers : &due;
         struct reporter reporter = reporter_of(f);
         int r;
 
@@ -154,19 +141,17 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
         if ((r = change_follow(s, &reporter, e)) < 0 || s->declared.result != DECLARED_VERIFIED ||
             f->masters_only)
                 return r;
-        workers = shown ? json_incref(json_object_get(shown, "workers")) : survey_workers_due(s);
-        reporter_event(&reporter, "workers", json_pack("{s:O}", "workers", workers));
+        if (!shown && !workers_preview_due(s, &due))
+                return change_has_workers_left(s, f) ? workers_follow(s, &reporter, e) : 0;
+        reporter_event(&reporter, "workers", json_pack("{s:o}", "workers", preview_workers_json(workers)));
         if (!f->json)
                 preview_print_workers(workers, stdout);
-        return (workers ? survey_changes_synced(workers) : change_has_workers_left(s, f))
-                       ? workers_follow(s, &reporter, e)
-                       : 0;
+        return workers->changed ? workers_follow(s, &reporter, e) : 0;
 }
 
 /* Describes the end of the route, because that keeps the current encryption keys. */
 static void announce_undo(const struct declared *d, const struct proposal *p, struct reporter *r) {
-        json_t *last = json_array_get(p->route, json_array_size(p->route) - 1);
-        CLEANUP(jread_decref) json_t *goal = json_copy(last);
+        CLEANUP(jread_decref) json_t *goal = json_copy(route_goal(p->route));
         char reverts[ROLLOUT_REVERTS];
 
         if (json_object_set(goal, "number", json_object_get(d->previous, "number")) == 0)
@@ -174,16 +159,16 @@ static void announce_undo(const struct declared *d, const struct proposal *p, st
 }
 
 static int begin_workers(const struct session *s, const struct proposal *p, const struct change_flags *f,
-                         const json_t *shown, struct error *e) {
+                         const struct preview *shown, struct error *e) {
         const struct workers_request q = workers_request_of(f);
 
         if (f->masters_only)
                 return workers_leave(s, p->route, e);
-        return workers_begin(s, p->route, &q, survey_count_synced(json_object_get(shown, "workers")) > 0, e);
+        return workers_begin(s, p->route, &q, shown->workers.synced > 0, e);
 }
 
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e) {
-        CLEANUP(jread_decref) json_t *shown = NULL;
+        CLEANUP(preview_done) struct preview shown = { 0 };
         struct reporter reporter = reporter_of(f);
         struct declared_options options = { 0 };
         int r;
@@ -192,18 +177,18 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
                 announce_undo(&s->declared, p, &reporter);
         if ((r = read_options(f, &options, e)) < 0 || (r = make_preview(s, p, f, &options, &shown, e)) < 0)
                 return r;
-        reporter_event(&reporter, "preview", json_pack("{s:O}", "preview", shown));
+        reporter_event(&reporter, "preview", json_pack("{s:o}", "preview", preview_json(&shown)));
         if (!f->json)
-                preview_print(shown, &(struct preview_style){ .diff = f->diff }, stdout);
-        if ((r = check_preview(shown, e)) < 0)
+                preview_print(&shown, &(struct preview_style){ .diff = f->diff }, stdout);
+        if ((r = check_preview(&shown, e)) < 0)
                 return r;
         if (json_array_size(p->route) == 0)
                 return change_has_workers_left(s, f) ? change_rejoin_workers(s, f, e) : 0;
-        report_steps(&reporter, json_object_get(shown, "steps"));
-        if ((r = change_confirm(f, e)) < 0 || (r = begin_workers(s, p, f, shown, e)) < 0 ||
-            (r = rollout_start(s, p, &options, shown, e)) < 0)
+        report_steps(&reporter, shown.steps);
+        if ((r = change_confirm(f, e)) < 0 || (r = begin_workers(s, p, f, &shown, e)) < 0 ||
+            (r = rollout_start(s, p, &options, &shown, e)) < 0)
                 return r;
-        return follow_rollout(s, f, shown, e);
+        return follow_rollout(s, f, &shown, e);
 }
 
 /* ---- controlling a rollout in progress ---- */

@@ -1,6 +1,6 @@
 #include "agent/cli/change_follow.h"
 #include "agent/base/common/clean.h"
-#include "agent/cli/change_preview.h"
+#include "agent/lifecycle/rollout/preview.h"
 #include "agent/lifecycle/rollout/workers.h"
 
 enum { PAUSE_MS = 500, RESTART_S = 90 };
@@ -99,7 +99,6 @@ static int conclude(const struct session *s, const struct rollout_status *status
 static int check_workers(const struct session *s, const struct rollout_status *status, struct reporter *r,
                          struct error *e) {
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
-        CLEANUP(jread_decref) json_t *current = NULL;
         const struct declared *d = &s->declared;
         int k;
 
@@ -107,12 +106,11 @@ static int check_workers(const struct session *s, const struct rollout_status *s
             workers_state_load(&s->etcd.client, d, &w, e) < 0 || !w.goal.applies ||
             !workers_have_stopped(&w) || (k = workers_verdict(&w.record, e)) == 0)
                 return 0;
-        current = preview_versions(d->current_gen);
         reporter_say(r, "note", "workers: %s", w.record.text);
         reporter_say(r, "note",
                      "the downgrade continues when the workers are updated. To cancel it, run `triarch "
                      "upgrade apply %s`",
-                     json_text(current, "kubernetesVersion"));
+                     preview_versions(d->current_gen).kubernetes);
         reporter_event(r, "result",
                        json_pack("{s:b, s:o}", "ok", false, "status", rollout_status_json(s, status)));
         return k;

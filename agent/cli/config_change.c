@@ -25,7 +25,7 @@ static int show(struct session *s, const struct input *in, struct error *e) {
                 return print_json(json_pack("{s:O, s:O?, s:O}", "proven", d->current_gen, "wanted",
                                             declared_wanted(d), "status", status),
                                   e);
-        printf(DESIRED_GENERATION "%lld\n", (long long)generation_number(d->current_gen));
+        printf(PROPOSAL_GENERATION "%lld\n", (long long)generation_number(d->current_gen));
         if (declared_wanted(d))
                 change_status_text(stdout, "# ", status);
         if (generation_patches_dir(patches, dir))
@@ -41,23 +41,24 @@ static int show(struct session *s, const struct input *in, struct error *e) {
 
 static int diff(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
         const json_t *current_gen = s->declared.current_gen;
         int r;
 
         if ((r = rollout_check_idle(s, e)) < 0 ||
             (in->file && (r = proposal_file_read(in->file, &file, e)) < 0) ||
-            (r = in->file ? proposal_parse(s, current_gen, &file, &w, p.findings, e)
-                          : proposal_read_generation(s, current_gen, &w, e)) < 0 ||
-            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
+            (r = in->file ? proposal_config_parse(file.text, file.name, current_gen, s->own, &pc, p.findings,
+                                                  e)
+                          : proposal_read_generation(s, current_gen, &pc, e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
                 return r;
         return change_show(s, &p, &in->flags, e);
 }
 
 static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
         int r = proposal_file_read(in->file, &file, e);
 
@@ -71,15 +72,16 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
             proposal_is_last_change(s, &file))
                 return change_rejoin_workers(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0 ||
-            (r = proposal_parse(s, s->declared.current_gen, &file, &w, p.findings, e)) < 0 ||
-            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
+            (r = proposal_config_parse(file.text, file.name, s->declared.current_gen, s->own, &pc, p.findings,
+                                       e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
 }
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array(), .undoes = true };
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         const struct declared *d = &s->declared;
         int r;
 
@@ -91,22 +93,23 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
                 return error_set(e, EXIT_FAILED,
                                  "cannot roll back: there is no generation before generation %lld",
                                  (long long)generation_number(d->current_gen));
-        if ((r = proposal_read_generation(s, d->previous, &w, e)) < 0 ||
-            (r = proposal_check_undo(s, w.config, e)) < 0 ||
-            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
+        if ((r = proposal_read_generation(s, d->previous, &pc, e)) < 0 ||
+            (r = proposal_check_undo(s, pc.config, e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
 }
 
 static int adopt(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .kind = DECLARED_ADOPT, .findings = json_array() };
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         int r;
 
         if (declared_wanted(&s->declared) && s->declared.kind == DECLARED_ADOPT)
                 return change_rejoin(s, &in->flags, e);
-        if ((r = rollout_check_idle(s, e)) < 0 || (r = desired_from_live(&s->declared, s->own, &w, e)) < 0 ||
-            (r = proposal_route(s, in->flags.overwrite, &w, &p, e)) < 0)
+        if ((r = rollout_check_idle(s, e)) < 0 ||
+            (r = proposal_config_from_live(&s->declared, s->own, &pc, e)) < 0 ||
+            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
                 return r;
         if (json_array_size(p.route) == 0 && s->declared.revision == 0)
                 finding_add(p.findings, FINDING_NOTE,

@@ -136,7 +136,7 @@ static int begin_alone(const struct maintenance *m, struct error *e) {
 }
 
 static int end_other(const struct config *config, const char *node, struct error *e) {
-        int r = upkeep_end_other(config, rollout_steps, node, e);
+        int r = upkeep_end_other(config, step_types, node, e);
 
         if (r == 0)
                 clean_line(stdout, "%s no longer holds the maintenance lock", node);
@@ -144,7 +144,7 @@ static int end_other(const struct config *config, const char *node, struct error
 }
 
 static int end_own(const struct config *config, struct error *e) {
-        int r = upkeep_end_own(config, rollout_steps, e);
+        int r = upkeep_end_own(config, step_types, e);
 
         if (r == 0)
                 puts("this machine is not in maintenance");

@@ -24,6 +24,6 @@ int maintenance_config(struct config **ret, struct error *e) {
 int maintenance_runner(struct runner *r, struct error *e) {
         int k = runner_init(r, e);
 
-        r->rollout_steps = rollout_steps;
-        return k < 0 || (r->ops = rollout_ops_new(r->config)) ? k : error_memory(e);
+        r->rollout_steps = step_types;
+        return k < 0 || (r->ops = driver_new(r->config)) ? k : error_memory(e);
 }

@@ -1,10 +1,10 @@
-#include "agent/cli/preview_diff.h"
+/* The diffs in a preview. Each file's diff is printed once for the masters that share it. */
 #include "agent/base/common/clean.h"
-#include "agent/base/common/jread.h"
+#include "agent/cli/preview_text.h"
 #include <string.h>
 
-void preview_print_masters(const json_t *masters, uint64_t mask, FILE *f) {
-        size_t n = json_array_size(masters);
+void preview_print_masters(const struct preview *p, uint64_t mask, FILE *f) {
+        size_t n = p->n_masters;
         const char *separator = "";
 
         if (n > 1 && mask == (UINT64_C(1) << n) - 1) {
@@ -14,7 +14,7 @@ void preview_print_masters(const json_t *masters, uint64_t mask, FILE *f) {
         for (size_t i = 0; i < n; i++)
                 if (mask >> i & 1) {
                         fputs(separator, f);
-                        clean_print(f, json_text(json_array_get(masters, i), "node"), false);
+                        clean_print(f, p->masters[i].node, false);
                         separator = ", ";
                 }
 }
@@ -59,16 +59,12 @@ static bool same_section(const char *a, const char *b) {
         return a == a_end && b == b_end;
 }
 
-static const char *diff_of(const json_t *masters, size_t i) {
-        return json_text(json_array_get(masters, i), "differences");
-}
-
 /* Returns the mask of the masters that have this section. */
-static uint64_t holders_of(const json_t *masters, const char *section) {
+static uint64_t holders_of(const struct preview *p, const char *section) {
         uint64_t mask = 0;
 
-        for (size_t i = 0; i < json_array_size(masters); i++)
-                for (const char *s = diff_of(masters, i); *s; s = section_end(s))
+        for (size_t i = 0; i < p->n_masters; i++)
+                for (const char *s = p->masters[i].differences; *s; s = section_end(s))
                         if (same_section(s, section))
                                 mask |= UINT64_C(1) << i;
         return mask;
@@ -84,32 +80,31 @@ static void print_indented(const char *s, const char *end, FILE *f) {
 }
 
 /* Prints the sections that master `i` is the first to have: either those that others share, or its own. */
-static void print_sections(const json_t *masters, size_t i, bool shared, FILE *f) {
+static void print_sections(const struct preview *p, size_t i, bool shared, FILE *f) {
         const uint64_t own = UINT64_C(1) << i;
         uint64_t heading = 0;
 
-        for (const char *s = diff_of(masters, i); *s; s = section_end(s)) {
-                uint64_t mask = holders_of(masters, s);
+        for (const char *s = p->masters[i].differences; *s; s = section_end(s)) {
+                uint64_t mask = holders_of(p, s);
 
                 if (mask & (own - 1) || (mask != own) != shared)
                         continue;
                 if (mask != heading) {
                         fputs("\non ", f);
-                        preview_print_masters(masters, heading = mask, f);
+                        preview_print_masters(p, heading = mask, f);
                         fputs(":\n", f);
                 }
                 print_indented(s, section_end(s), f);
         }
 }
 
-void preview_print_diffs(const json_t *preview, FILE *f) {
-        const json_t *masters = json_object_get(preview, "masters");
-        const char *addons = json_text(preview, "addons");
+void preview_print_diffs(const struct preview *p, FILE *f) {
+        const char *addons = p->addons;
 
         for (int shared = 1; shared >= 0; shared--)
-                for (size_t i = 0; i < json_array_size(masters); i++)
-                        print_sections(masters, i, shared, f);
-        if (!*addons)
+                for (size_t i = 0; i < p->n_masters; i++)
+                        print_sections(p, i, shared, f);
+        if (!addons || !*addons)
                 return;
         fputs("\nadd-ons, updated last:\n", f);
         print_indented(addons, addons + strlen(addons), f);

@@ -1,11 +1,9 @@
-/* The preview of a change (change_preview.h) as text. Findings and diffs that several masters share are
+/* The preview of a change as text. Findings and diffs that several masters share are
  * printed once. */
 #ifndef AGENT_CLI_PREVIEW_TEXT_H
 #define AGENT_CLI_PREVIEW_TEXT_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stdio.h>
+#include "agent/lifecycle/rollout/preview.h"
 
 struct preview_style {
         bool diff;        /* an upgrade shows its diffs; other changes always do */
@@ -14,8 +12,12 @@ struct preview_style {
 };
 
 /* Prints everything but the steps. An upgrade begins with the verdict and a table of versions. */
-void preview_print(const json_t *preview, const struct preview_style *style, FILE *f);
+void preview_print(const struct preview *p, const struct preview_style *style, FILE *f);
 /* Prints the commands for the workers that need action. */
-void preview_print_workers(const json_t *workers, FILE *f);
+void preview_print_workers(const struct preview_workers *all, FILE *f);
+/* Prints the diffs of the masters and of the add-ons. */
+void preview_print_diffs(const struct preview *p, FILE *f);
+/* Prints "all masters", or the names of those in `mask`, which has a bit for each index in p->masters. */
+void preview_print_masters(const struct preview *p, uint64_t mask, FILE *f);
 
 #endif

@@ -62,7 +62,7 @@ json_t *rotation_users_json(const struct users *u) {
         json_t *list = json_array();
 
         for (size_t i = 0; i < u->n; i++)
-                json_array_append_new(list, json_pack("{s:s, s:o}", "type", user_type_word(u->v[i].type),
+                json_array_append_new(list, json_pack("{s:s, s:o}", "type", users_type_word(u->v[i].type),
                                                       "name", finding_string(u->v[i].name)));
         return list;
 }
@@ -124,7 +124,7 @@ static int gather(const struct session *s, struct report *r, struct error *e) {
 
         for (enum pki_kind kind = 0; kind < PKI_KINDS; kind++)
                 read_row(s->own, kind, &r->rows[kind]);
-        r->changing = rotation_route_changes(s->declared.current_gen, s->declared.route);
+        r->changing = route_changes(s->declared.current_gen, s->declared.route, ROTATION_FIELD);
         return k < 0 || r->changing || !rotations_exist(&r->now) ? k
                                                                  : rotation_users_of(s, NULL, &r->users, e);
 }

@@ -41,7 +41,7 @@ static int gather(const struct session *s, struct report *ret, struct error *e) 
 
         if ((r = generation_keys(d->current_gen, s->own, &keys, e)) < 0)
                 return r;
-        ret->changing = encryption_changes(d->current_gen, d->route);
+        ret->changing = route_changes(d->current_gen, d->route, ENCRYPTION_FIELD);
         if (ret->changing && !d->back && (r = generation_keys(declared_wanted(d), s->own, &wanted, e)) == 0 &&
             wanted.n > keys.n)
                 keys = wanted;

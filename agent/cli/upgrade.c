@@ -1,9 +1,7 @@
 #include "agent/cli/change.h"
-#include "agent/cli/change_preview.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/rollout/bundle.h"
-#include "agent/lifecycle/rollout/rendered.h"
 #include "agent/lifecycle/rollout/route.h"
 #include "agent/state/render/live_config.h"
 
@@ -20,7 +18,7 @@ struct input {
  * to standard error. */
 static int use_bundle(const struct session *s, const struct input *in, const json_t *route, bool share,
                       struct error *e) {
-        const json_t *goal = json_array_get(route, json_array_size(route) - 1);
+        const json_t *goal = route_goal(route);
         CLEANUP(closep) int out = in->flags.json ? dup(STDOUT_FILENO) : -1;
         int r;
 
@@ -88,10 +86,10 @@ static char *next_command(const struct input *in, const char *goal, const char *
 }
 
 static int plan(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(jread_decref) json_t *runs = preview_versions(s->declared.current_gen);
+        const struct preview_generation runs = preview_versions(s->declared.current_gen);
         char patch[ROUTE_VERSION], minor[ROUTE_VERSION], goal[ROUTE_VERSION];
         CLEANUP(proposal_done) struct proposal p = { 0 };
-        const char *now = json_text(runs, "kubernetesVersion");
+        const char *now = runs.kubernetes;
         struct change_flags flags = in->flags;
         CLEANUP(freep) char *next = NULL;
         int r = rollout_check_idle(s, e);
@@ -122,15 +120,13 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
 }
 
 static bool has_version(const json_t *generation, const char *version) {
-        CLEANUP(jread_decref) json_t *versions = preview_versions(generation);
-
-        return !strcmp(json_text(versions, "kubernetesVersion"), version);
+        return !strcmp(preview_versions(generation).kubernetes, version);
 }
 
 static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { 0 };
         const struct declared *d = &s->declared;
-        const json_t *last = json_array_get(d->route, json_array_size(d->route) - 1);
+        const json_t *last = route_goal(d->route);
         char goal[ROUTE_VERSION];
         int r = route_version(in->version, goal, e);
 
@@ -147,19 +143,18 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
 }
 
 static int check_undo(const struct declared *d, struct error *e) {
-        CLEANUP(jread_decref)
-        json_t *now = preview_versions(d->current_gen), *before = preview_versions(d->previous);
+        const struct preview_generation now = preview_versions(d->current_gen),
+                                        before = preview_versions(d->previous);
 
-        if (!d->previous || live_config_compare(json_text(before, "kubernetesVersion"),
-                                                json_text(now, "kubernetesVersion")) >= 0)
+        if (!d->previous || live_config_compare(before.kubernetes, now.kubernetes) >= 0)
                 return error_set(e, EXIT_FAILED,
                                  "nothing to roll back: the last change was not a Kubernetes upgrade");
-        if (rendered_minor(json_text(now, "etcd")) == rendered_minor(json_text(before, "etcd")))
+        if (rendered_minor(now.etcd) == rendered_minor(before.etcd))
                 return 0;
         return error_set(e, EXIT_FAILED,
                          "cannot roll back: all etcd members run %s, and etcd cannot be downgraded to %s. "
                          "`triarch recover` restores the data from a snapshot, but not the previous version",
-                         json_text(now, "etcd"), json_text(before, "etcd"));
+                         now.etcd, before.etcd);
 }
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
@@ -167,16 +162,14 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
         struct proposal p = { .kind = DECLARED_DOWNGRADE, .route = json_array(), .findings = json_array() };
         CLEANUP(config_freep) struct config *c = NULL;
         const struct declared *d = &s->declared;
-        json_t *g = NULL;
         int r;
 
         if (declared_wanted(d) && d->kind >= DECLARED_UPGRADE)
                 return change_undo(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0 || (r = check_undo(d, e)) < 0 ||
             (r = generation_config(d->previous, s->own, &c, e)) < 0 ||
-            (r = generation_new(d->last + 1, c, generation_patches(d->previous), &g, e)) < 0)
+            (r = route_add(d, p.route, c, generation_patches(d->previous), e)) < 0)
                 return r;
-        json_array_append_new(p.route, g);
         r = use_bundle(s, in, p.route, true, e);
         return r < 0 ? r : change_apply(s, &p, &in->flags, e);
 }

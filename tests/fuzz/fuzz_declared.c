@@ -1,8 +1,7 @@
 /* The record of what is declared, a question, a plan, a kubelet's flags, and configurations that are merged.
  * What is accepted as a record can be gone on with, and is read again as the same. */
-#include "agent/lifecycle/rollout/inspect.h"
 #include "agent/lifecycle/rollout/plan.h"
-#include "agent/lifecycle/rollout/preview.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/state/generation/merge.h"
 #include "agent/state/generation/progress.h"
 #include "tests/fuzz/exact.h"
@@ -66,7 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 again(&d);
         again_plan((const char *)data, size);
         (void)preview_request_read(o, &q);
-        inspect_flags("f", text, "v1.37.0", findings);
+        (void)preview_master_of(o);
+        preview_check_flags("f", text, "v1.37.0", findings);
         merge(text);
         return 0;
 }

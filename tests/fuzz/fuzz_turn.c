@@ -23,7 +23,7 @@ static void again_journal(const struct lock_journal *j) {
 
         if (n < 0)
                 abort();
-        lock_journal_parse(text, (size_t)n, rollout_steps, &same);
+        lock_journal_parse(text, (size_t)n, step_types, &same);
         if (same.phase != j->phase || lock_journal_render(&same, second, sizeof second) != n ||
             memcmp(text, second, (size_t)n) != 0)
                 abort();
@@ -49,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 return 0;
         if (lock_record_parse((const char *)copy, size, &record) == 0)
                 again_record(&record);
-        lock_journal_parse((const char *)copy, size, rollout_steps, &journal);
+        lock_journal_parse((const char *)copy, size, step_types, &journal);
         if (journal.phase != LOCK_UNRECOGNIZED)
                 again_journal(&journal);
         if (o)

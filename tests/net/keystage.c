@@ -10,6 +10,7 @@
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/rollout/encryption.h"
 #include "agent/lifecycle/rollout/encryption_purge.h"
+#include "agent/lifecycle/rollout/list.h"
 #include "agent/lifecycle/rollout/rendered.h"
 #include "agent/state/generation/keys.h"
 #include <errno.h>
@@ -20,7 +21,7 @@ static int fetch(struct session *s, const char *dir, struct error *e) {
         struct key_state keys;
         int r = generation_keys(declared_wanted(&s->declared), s->own, &keys, e);
 
-        if (r < 0 || (r = desired_set(&s->own->cert_dir, dir)) < 0)
+        if (r < 0 || (r = proposal_set(&s->own->cert_dir, dir)) < 0)
                 return r;
         return generation_keys_fetch(&s->etcd.client, s->own, &keys, e);
 }
@@ -29,18 +30,19 @@ static int enter(struct session *s, size_t n, struct error *e) {
         const struct declared *d = &s->declared;
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(plan_freep) struct plan *plan = NULL;
-        const struct hop l = { .own = s->own,
-                               .from = n ? json_array_get(d->route, n - 1) : d->current_gen,
-                               .to = json_array_get(d->route, n),
-                               .findings = findings };
-        int r = plan_make(&l, &plan, e);
+        const struct transition t = { .own = s->own,
+                                      .from = n ? json_array_get(d->route, n - 1) : d->current_gen,
+                                      .to = json_array_get(d->route, n),
+                                      .findings = findings };
+        int r = plan_make(&t, &plan, e);
 
         if (r < 0)
                 return r;
-        encryption_check(&l, l.to, plan);
+        encryption_feature.check_plan(&t, t.to, plan);
         if (finding_first_error(findings))
                 return error_set(e, EXIT_FAILED, "%s", finding_first_error(findings));
-        if ((r = encryption_prepare(&s->etcd.client, plan, e)) < 0 ||
+        if ((r = encryption_feature.prepare(
+                     &(struct feature_context){ s->own, &s->etcd.client, &s->declared, plan }, e)) < 0 ||
             (r = plan_put_files(plan, PLAN_APISERVER, PLAN_NEW, e)) < 0)
                 return r;
         return plan_put_files(plan, PLAN_AGENT, PLAN_NEW, e);

@@ -6,6 +6,7 @@
  * rotatestage verify      checks the servers
  * rotatestage publish     updates the cluster's objects, and makes the stage the current generation */
 #include "agent/cli/change.h"
+#include "agent/lifecycle/rollout/list.h"
 #include "agent/lifecycle/rollout/rotation_publish.h"
 #include "agent/state/generation/keys.h"
 #include <errno.h>
@@ -16,7 +17,7 @@ static int fetch(struct session *s, const char *dir, struct error *e) {
 
         if ((r = generation_rotations(s->declared.current_gen, s->own, &from, e)) < 0 ||
             (r = generation_rotations(declared_wanted(&s->declared), s->own, &to, e)) < 0 ||
-            (r = desired_set(&s->own->cert_dir, dir)) < 0)
+            (r = proposal_set(&s->own->cert_dir, dir)) < 0)
                 return r;
         return generation_signers_fetch(&s->etcd.client, s->own, &from, &to, e);
 }
@@ -35,18 +36,20 @@ static int put(const struct plan *plan, enum plan_direction w, struct error *e) 
 static int enter(struct session *s, struct error *e) {
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(plan_freep) struct plan *plan = NULL;
-        const struct hop l = { .own = s->own,
-                               .from = s->declared.current_gen,
-                               .to = declared_wanted(&s->declared),
-                               .findings = findings };
-        int r = plan_make(&l, &plan, e);
+        const struct transition t = { .own = s->own,
+                                      .from = s->declared.current_gen,
+                                      .to = declared_wanted(&s->declared),
+                                      .findings = findings };
+        int r = plan_make(&t, &plan, e);
 
         if (r < 0)
                 return r;
-        rotation_check(&l, l.to);
+        rotation_feature.check_plan(&t, t.to, plan);
         if (finding_first_error(findings))
                 return error_set(e, EXIT_FAILED, "%s", finding_first_error(findings));
-        if ((r = rotation_prepare(&s->etcd.client, plan, e)) < 0 || (r = plan_store(plan, e)) < 0)
+        if ((r = rotation_feature.prepare(
+                     &(struct feature_context){ s->own, &s->etcd.client, &s->declared, plan }, e)) < 0 ||
+            (r = plan_store(plan, e)) < 0)
                 return r;
         return put(plan, PLAN_NEW, e);
 }
@@ -61,7 +64,7 @@ static int conclude(struct session *s, struct error *e) {
 
 static int follow_plan(struct session *s, const char *verb, struct error *e) {
         CLEANUP(plan_freep) struct plan *plan = plan_load();
-        bool snapshot;
+        const char *snapshot;
         int r;
 
         if (!plan)
@@ -69,7 +72,8 @@ static int follow_plan(struct session *s, const char *verb, struct error *e) {
         if (!strcmp(verb, "verify"))
                 return rotation_verified(plan, e) ? 0 : -EAGAIN;
         if (!strcmp(verb, "publish"))
-                r = rotation_publish(&s->etcd.client, plan, PLAN_NEW, &snapshot, e);
+                r = rotation_publish(&(struct feature_context){ s->own, &s->etcd.client, &s->declared, plan },
+                                     &snapshot, e);
         else if ((r = put(plan, PLAN_OLD, e)) == 0)
                 json_array_clear(s->declared.route);
         return r < 0 ? r : declared_wanted(&s->declared) ? conclude(s, e) : session_store(s, e);

@@ -124,7 +124,7 @@ char *finish_render(const struct finish_record *f) {
 
 int finish_load(const struct etcd_client *c, struct finish_record *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        int r = etcd_get(c, WATCH_ADOPTION_KEY, &v, e);
+        int r = etcd_get(c, SESSION_ADOPTION_KEY, &v, e);
 
         *ret = (struct finish_record){ 0 };
         if (r < 0)
@@ -133,7 +133,7 @@ int finish_load(const struct etcd_client *c, struct finish_record *ret, struct e
                 return error_set(e, EXIT_FAILED,
                                  "etcd key %s has a format that this release does not recognize. Update "
                                  "triarch",
-                                 WATCH_ADOPTION_KEY);
+                                 SESSION_ADOPTION_KEY);
         ret->revision = v.revision;
         ret->at = v.at;
         ret->lease = v.lease;
@@ -144,12 +144,13 @@ int finish_store(const struct etcd_client *c, const struct finish_record *f, str
         const struct etcd_value before = { .revision = f->revision, .lease = f->lease };
         CLEANUP(freep) char *text = finish_render(f);
 
-        return text ? etcd_put_over(c, WATCH_ADOPTION_KEY, &before, text, strlen(text), e) : error_memory(e);
+        return text ? etcd_put_over(c, SESSION_ADOPTION_KEY, &before, text, strlen(text), e)
+                    : error_memory(e);
 }
 
 void finish_wait(const struct etcd_client *c, const struct finish_record *f, unsigned timeout_ms) {
         struct error unused; /* the next load reports a lasting failure */
 
-        if (etcd_watch(c, WATCH_ADOPTION_KEY, f->at, timeout_ms, &unused) < 0)
+        if (etcd_watch(c, SESSION_ADOPTION_KEY, f->at, timeout_ms, &unused) < 0)
                 wait_pause(RETRY_MS);
 }

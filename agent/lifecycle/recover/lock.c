@@ -25,7 +25,7 @@ int recover_lock_reset(const struct recover *x, struct error *e) {
         if ((r = root_path(path, x->root, LOCK_JOURNAL)) < 0 ||
             (r = file_read(path, LOCK_JOURNAL_MAX, &before, &size)) < 0)
                 return r == -ENOENT ? 0 : error_errno(e, r, path, "failed to read");
-        lock_journal_parse(before, size, rollout_steps, &j);
+        lock_journal_parse(before, size, step_types, &j);
         if (j.phase == LOCK_UNRECOGNIZED)
                 return 0;
         /* No other master is left to hold the VIP. */

@@ -1,10 +1,11 @@
 #include "agent/lifecycle/rollout/bundle.h"
-#include "agent/lifecycle/rollout/kubelet.h"
+#include "agent/lifecycle/node/package.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/bundle/installed.h"
 #include "agent/machine/bundle/node_fetch.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/runtime/containerd_config.h"
+#include "agent/state/render/live_config.h"
 #include <errno.h>
 
 #define PREFIX "bundle:"
@@ -72,51 +73,62 @@ static int obtain(const struct config *own, const char *reference, char ret_imag
 }
 
 /* Without a bundle, the upgrade would wait for a package that cannot replace this kubelet. */
-static void check_kubelet(const struct hop *l, const json_t *route) {
+static void check_kubelet(const struct transition *t, const json_t *route) {
         const json_t *goal = json_array_get(route, json_array_size(route) - 1);
         CLEANUP(config_freep) struct config *c = NULL;
         char installed[KUBELET_VERSION];
         struct error unused;
 
-        if (l->kind < DECLARED_UPGRADE || !goal || !bundle_owns("", BUNDLE_KUBELET) ||
-            generation_config(goal, l->own, &c, &unused) < 0 || has_bundle(c->kubernetes_version) ||
-            kubelet_will_do(kubelet_installed(installed), l->own->kubernetes_version, c->kubernetes_version))
+        if (t->kind < DECLARED_UPGRADE || !goal || !bundle_owns("", BUNDLE_KUBELET) ||
+            generation_config(goal, t->own, &c, &unused) < 0 || has_bundle(c->kubernetes_version) ||
+            kubelet_will_do(kubelet_installed(installed), t->own->kubernetes_version, c->kubernetes_version))
                 return;
         finding_add(
-                l->findings, FINDING_ERROR,
+                t->findings, FINDING_ERROR,
                 "the kubelet was installed from a bundle, and this master has no bundle for %s. Use --bundle "
                 "FILE or --download",
                 c->kubernetes_version);
 }
 
-bool rollout_bundle_prepare(const struct hop *l, const json_t *route, const char *archive, bool fetch,
+bool rollout_bundle_prepare(const struct transition *t, const json_t *route, const char *archive, bool fetch,
                             char ret[PATH_MAX]) {
         struct error why;
 
         if (!rollout_bundle_is_reference(archive)) {
                 snprintf(ret, PATH_MAX, "%s", archive);
-                check_kubelet(l, route);
+                check_kubelet(t, route);
                 return true;
         }
         if (!fetch) {
-                finding_add(l->findings, FINDING_NOTE, "%s",
+                finding_add(t->findings, FINDING_NOTE, "%s",
                             bundle_owns("", BUNDLE_KUBELET)
                                     ? "the images and the kubelet will come from the bundle"
                                     : "the images will come from the bundle, but the kubelet is a "
                                       "package's, which you must upgrade when triarch asks for it");
                 return false;
         }
-        if (obtain(l->own, archive, ret, &why) < 0) {
-                finding_add_error(l->findings, &why);
+        if (obtain(t->own, archive, ret, &why) < 0) {
+                finding_add_error(t->findings, &why);
                 return false;
         }
-        if (!runtime_is_containerd(l->own)) /* other runtimes can only pull */
+        if (!runtime_is_containerd(t->own)) /* other runtimes can only pull */
                 *ret = '\0';
         return true;
 }
 
-bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w) {
-        return plan->kubelet[w] && bundle_owns("", BUNDLE_KUBELET) && has_bundle(plan->kubelet[w]);
+bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w, struct error *e) {
+        const char *goal = plan->kubelet[w], *other = plan->kubelet[plan_other_direction(w)];
+        char installed[KUBELET_VERSION], command[KUBELET_TEXT];
+
+        if (!goal || (bundle_owns("", BUNDLE_KUBELET) && has_bundle(goal)) ||
+            kubelet_will_do(kubelet_installed(installed), other, goal))
+                return true;
+        error_set(e, EXIT_FAILED,
+                  "waiting for kubelet package %s (installed: %s). Enable the package repository for 1.%u on "
+                  "that master, then run: %s",
+                  goal, *installed ? installed : "none", rendered_minor(goal),
+                  kubelet_command("", goal, live_config_compare(goal, other) < 0, command));
+        return false;
 }
 
 /* A rollback could copy the programs from the previous bundle, but not on a full disk. */

@@ -17,12 +17,13 @@ int rollout_bundle_offer(const struct bundle_source *s, const struct config *own
 bool rollout_bundle_is_reference(const char *archive);
 
 /* Checks that this master can get the kubelet for the route, and with `fetch` gets the bundle that `archive`
- * names. Problems go to l->findings. Returns true if the caller must go on to check the images, with the
+ * names. Problems go to t->findings. Returns true if the caller must go on to check the images, with the
  * image archive, or "", in `ret`. */
-bool rollout_bundle_prepare(const struct hop *l, const json_t *route, const char *archive, bool fetch,
+bool rollout_bundle_prepare(const struct transition *t, const json_t *route, const char *archive, bool fetch,
                             char ret[PATH_MAX]);
-/* Tests whether rollout_bundle_put() will provide the kubelet for that direction. */
-bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w);
+/* Returns true if a bundle or the installed package provides the kubelet for that direction. Otherwise *e
+ * has the command to run. */
+bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w, struct error *e);
 /* Replaces the kubelet if it is ours, and removes the bundles that the plan does not use. */
 int rollout_bundle_put(const struct plan *plan, enum plan_direction w, struct error *e);
 

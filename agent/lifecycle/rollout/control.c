@@ -1,27 +1,12 @@
 #include "agent/lifecycle/rollout/control.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/jread.h"
-#include "agent/lifecycle/rollout/forecast.h"
 #include "agent/lifecycle/rollout/no_return.h"
-#include "agent/lifecycle/rollout/plan.h"
 #include "agent/lifecycle/rollout/stage.h"
-#include "agent/lifecycle/rollout/watch.h"
 #include <errno.h>
 #include <sys/random.h>
 
 enum { TRIES = 5 };
-
-/* The record has an etcd lease before the switch starts and after it has completed. */
-int rollout_check_adoption(const struct etcd_client *c, struct error *e) {
-        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        int r = etcd_get(c, WATCH_ADOPTION_KEY, &v, e);
-
-        if (r < 0 || v.revision == 0 || v.lease != 0)
-                return r;
-        return error_file(e, -EBUSY, NULL,
-                          "the masters are switching from VRRP to the lease. Run `triarch adopt --finish` to "
-                          "wait for the result");
-}
 
 int rollout_check_idle(const struct session *s, struct error *e) {
         const struct declared *d = &s->declared;
@@ -37,25 +22,8 @@ int rollout_check_idle(const struct session *s, struct error *e) {
                 error_set(e, EXIT_FAILED,
                           "a master is joining. Wait until `triarch master list` shows it as a voter");
         else
-                return rollout_check_adoption(&s->etcd.client, e);
+                return session_check_adoption(&s->etcd.client, e);
         return -EBUSY;
-}
-
-static json_t *names_with(const json_t *answers, const char *flag) {
-        json_t *names = json_array();
-        const json_t *a;
-        size_t i;
-
-        json_array_foreach(answers, i, a) {
-                if (json_is_true(json_object_get(a, flag)))
-                        json_array_append(names, json_object_get(a, "node"));
-        }
-        return names;
-}
-
-static void replace(json_t **list, json_t *new) {
-        json_decref(*list);
-        *list = new;
 }
 
 /* Removes the failures of earlier generations from the maintenance lock's record. They block nothing, and
@@ -80,39 +48,9 @@ static void clear_old_failures(struct session *s) {
                 (void)etcd_put_if(&s->etcd.client, LOCK_KEY, revision, text, (size_t)n, &unused);
 }
 
-static void begin(struct declared *d, const struct proposal *p, const struct declared_options *options,
-                  const json_t *shown, int64_t id) {
-        const json_t *masters = json_object_get(shown, "masters");
-
-        d->kind = p->kind;
-        d->options = *options;
-        d->options.undoes = p->undoes;
-        replace(&d->route, json_copy(p->route));
-        replace(&d->order, json_array());
-        for (size_t i = 0; i < json_array_size(masters); i++)
-                json_array_append(d->order, json_object_get(json_array_get(masters, i), "node"));
-        replace(&d->witnesses, names_with(masters, "witness"));
-        replace(&d->late, names_with(masters, "late"));
-        progress_begin(d, id);
-}
-
-json_t *rollout_steps_of(const struct session *s, const struct proposal *p,
-                         const struct declared_options *options, const json_t *shown) {
-        CLEANUP(forecast_done) struct forecast forecast = { 0 };
-        CLEANUP(declared_done) struct declared d = { 0 };
-        CLEANUP(outline_done) struct outline outline = { 0 };
-
-        if (json_array_size(p->route) == 0 || declared_copy(&s->declared, &d) < 0)
-                return json_array();
-        begin(&d, p, options, shown, 1);
-        outline_of_preview(shown, &outline);
-        return forecast_make(&d, s->listed, &outline, &forecast) < 0 ? json_array()
-                                                                     : forecast_list(&forecast);
-}
-
 int rollout_start(struct session *s, const struct proposal *p, const struct declared_options *options,
-                  const json_t *shown, struct error *e) {
-        CLEANUP(outline_done) struct outline outline = { 0 };
+                  const struct preview *shown, struct error *e) {
+        CLEANUP(forecast_input_done) struct forecast_input input = { 0 };
         int64_t id;
         int r;
 
@@ -121,13 +59,13 @@ int rollout_start(struct session *s, const struct proposal *p, const struct decl
         /* The other masters fetch a new key from this one, so it must survive a power loss. */
         if ((r = ring_store("", s->own->cert_dir, &p->ring, e)) < 0)
                 return r;
-        begin(&s->declared, p, options, shown, (id & INT64_MAX) | 1);
+        preview_begin(shown, options, (id & INT64_MAX) | 1, &s->declared);
+        s->declared.options.undoes = p->undoes;
         clear_old_failures(s);
         if ((r = session_store(s, e)) < 0)
                 return r;
-        outline_of_preview(shown, &outline);
-        outline.steps = (unsigned)json_array_size(json_object_get(shown, "steps"));
-        outline_store(&s->etcd.client, s->declared.id, &outline);
+        preview_forecast_input(shown, &input);
+        forecast_input_store(&s->etcd.client, s->declared.id, &input);
         return 0;
 }
 

@@ -3,18 +3,13 @@
 #ifndef AGENT_ROLLOUT_CONTROL_H
 #define AGENT_ROLLOUT_CONTROL_H
 
-#include "agent/lifecycle/rollout/proposal.h"
+#include "agent/lifecycle/rollout/preview.h"
 
 /* Returns -EBUSY and sets *e if a rollout or a join is in progress. */
 int rollout_check_idle(const struct session *s, struct error *e);
-/* Returns -EBUSY while `adopt --finish` rewrites the masters' configuration, or an error of etcd. */
-int rollout_check_adoption(const struct etcd_client *c, struct error *e);
-/* Returns the steps that rollout_start() would lead to, as a list of step_list_add(). */
-json_t *rollout_steps_of(const struct session *s, const struct proposal *p,
-                         const struct declared_options *options, const json_t *shown);
 /* Stores the proposal as a new rollout. `shown` is its preview, which gives the order of the masters. */
 int rollout_start(struct session *s, const struct proposal *p, const struct declared_options *options,
-                  const json_t *shown, struct error *e);
+                  const struct preview *shown, struct error *e);
 
 /* Changes s->declared in memory, and returns 0 to have it stored. */
 typedef int (*rollout_update_fn)(struct session *s, const void *userdata, struct error *e);

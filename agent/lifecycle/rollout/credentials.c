@@ -52,13 +52,13 @@ static int rename_to(const struct certificate *x, const struct config *c, const 
         return r;
 }
 
-static int plan_certificates(const struct hop *l, const struct rendered *before, const struct rendered *after,
-                             struct plan *plan, struct error *e) {
+static int plan_certificates(const struct transition *t, const struct rendered *before,
+                             const struct rendered *after, struct plan *plan, struct error *e) {
         const struct config *c = after->config;
 
         for (const struct certificate *x = certificates; x < certificates + ARRAY_SIZE(certificates); x++) {
                 bool here = x == certificates ? !c->witness : !c->etcd_external.endpoints.n;
-                int r = here && (l->overwrite || fields_differ_in(before->text, after->text, x->fields))
+                int r = here && (t->overwrite || fields_differ_in(before->text, after->text, x->fields))
                                 ? rename_to(x, c, before->config, true, e)
                                 : PKI_RENEW_KEPT;
 
@@ -98,7 +98,7 @@ bool credentials_kubelet_is_local(const struct config *c) {
 
 /* ---- both ---- */
 
-int credentials_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+int credentials_plan(const struct transition *t, const struct rendered *before, const struct rendered *after,
                      struct plan *plan, struct error *e) {
         char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
 
@@ -114,7 +114,7 @@ int credentials_plan(const struct hop *l, const struct rendered *before, const s
                                 plan_names_add(&plan_part_add(plan, p)->kubeconfigs, kubeconfigs[i]);
                 }
         }
-        return plan_certificates(l, before, after, plan, e);
+        return plan_certificates(t, before, after, plan, e);
 }
 
 void credentials_print(const struct plan *plan, FILE *f) {

@@ -6,7 +6,7 @@
 
 #include "agent/lifecycle/rollout/plan.h"
 
-int credentials_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+int credentials_plan(const struct transition *t, const struct rendered *before, const struct rendered *after,
                      struct plan *plan, struct error *e);
 void credentials_print(const struct plan *plan, FILE *f);
 /* Applies PLAN_CREDENTIALS, or PLAN_KUBELET, whose kubeconfig takes effect when the kubelet restarts. */

@@ -1,12 +1,10 @@
-#include "agent/lifecycle/rollout/desired.h"
+/* The proposed configuration, as read from the operator's file. */
 #include "agent/base/common/paths.h"
 #include "agent/base/util/file.h"
+#include "agent/lifecycle/rollout/proposal.h"
 #include "agent/lifecycle/rollout/rendered.h"
 #include "agent/machine/runtime/containerd_config.h"
-#include "agent/state/generation/keys.h"
 #include "agent/state/generation/merge.h"
-#include "agent/state/keys/rotation.h"
-#include "agent/state/keys/rules.h"
 #include "agent/state/render/values.h"
 #include <errno.h>
 
@@ -29,13 +27,13 @@ static void reading_done(struct reading *x) {
         secret_free(x->text); /* it may hold tokens */
 }
 
-void desired_done(struct desired *w) {
-        config_free(w->config);
-        json_decref(w->patches);
-        file_set_done(&w->files);
+void proposal_config_done(struct proposal_config *pc) {
+        config_free(pc->config);
+        json_decref(pc->patches);
+        file_set_done(&pc->files);
 }
 
-int desired_set(char **text, const char *value) {
+int proposal_set(char **text, const char *value) {
         char *copy = value ? strdup(value) : NULL;
 
         if (value && !copy)
@@ -43,23 +41,6 @@ int desired_set(char **text, const char *value) {
         free(*text);
         *text = copy;
         return 0;
-}
-
-int desired_keep_keys(struct desired *w, const json_t *generation, const struct config *own,
-                      struct error *e) {
-        struct key_state keys, given = key_state_of(w->config);
-        struct rotations rotations, given_rotations = rotations_of(w->config);
-        int r = generation_keys(generation, own, &keys, e);
-
-        if (r < 0 || (r = generation_rotations(generation, own, &rotations, e)) < 0)
-                return r;
-        if (!key_state_is_off(&keys) && config_argument(&w->config->api_server.extra_args, KEY_FLAG))
-                return error_set(e, EXIT_INPUT, KEY_FLAG_CONFLICT);
-        keys = key_kept(&keys, &given);
-        rotations = rotation_kept(&rotations, &given_rotations);
-        return key_state_put(&keys, w->config) < 0 || rotations_put(&rotations, w->config) < 0
-                       ? error_memory(e)
-                       : 0;
 }
 
 static const struct ynode *given(const struct reading *x, const char *kind, const char *path) {
@@ -75,8 +56,8 @@ static int check_generation(const char *text, const char *name, const json_t *cu
         for (const char *s = text; s; s = (s = strchr(s, '\n')) ? s + 1 : NULL, line++) {
                 long long number;
 
-                if (strncmp(s, DESIRED_GENERATION, strlen(DESIRED_GENERATION)) != 0 ||
-                    (number = strtoll(s + strlen(DESIRED_GENERATION), NULL, 10)) ==
+                if (strncmp(s, PROPOSAL_GENERATION, strlen(PROPOSAL_GENERATION)) != 0 ||
+                    (number = strtoll(s + strlen(PROPOSAL_GENERATION), NULL, 10)) ==
                             generation_number(current_gen))
                         continue;
                 return error_at(e, name, line, 0,
@@ -352,14 +333,14 @@ static int read_config(struct reading *x, struct config **ret) {
 }
 
 /* Shared files stay if the text omits them, or names the current ones and this master has lost its copy. */
-static int read_files(const struct reading *x, struct desired *w, struct error *e) {
+static int read_files(const struct reading *x, struct proposal_config *pc, struct error *e) {
         const struct ynode *at = given(x, "AgentConfiguration", "files.directory");
-        const char *dir = w->config->files_dir, *current = x->current_gen->files_dir;
+        const char *dir = pc->config->files_dir, *current = x->current_gen->files_dir;
         int r;
 
         if (!at || (dir && current && !strcmp(dir, current) && access(dir, F_OK) < 0))
-                return desired_set(&w->config->files_dir, current) < 0 ? error_memory(e) : 0;
-        if ((r = file_set_import("", w->config, &w->files, e)) < 0 && !*e->file) {
+                return proposal_set(&pc->config->files_dir, current) < 0 ? error_memory(e) : 0;
+        if ((r = file_set_import("", pc->config, &pc->files, e)) < 0 && !*e->file) {
                 snprintf(e->file, sizeof e->file, "%s", x->name);
                 e->line = at->line;
                 e->column = at->column;
@@ -367,13 +348,14 @@ static int read_files(const struct reading *x, struct desired *w, struct error *
         return r;
 }
 
-int desired_parse(const char *text, const char *name, const json_t *current_gen, const struct config *own,
-                  struct desired *ret, json_t *findings, struct error *e) {
+int proposal_config_parse(const char *text, const char *name, const json_t *current_gen,
+                          const struct config *own, struct proposal_config *ret, json_t *findings,
+                          struct error *e) {
         CLEANUP(reading_done) struct reading x = { .name = name, .own = own, .e = e };
         size_t size;
         int r;
 
-        *ret = (struct desired){ 0 };
+        *ret = (struct proposal_config){ 0 };
         if ((r = ydocs_parse(text, strlen(text), name, &x.given, e)) < 0 ||
             (r = check_generation(text, name, current_gen, e)) < 0 ||
             (r = generation_config(current_gen, own, &x.current_gen, e)) < 0)

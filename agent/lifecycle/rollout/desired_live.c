@@ -1,6 +1,6 @@
 /* `config accept`: turns the changes made by kubeadm or the operator into a generation. */
-#include "agent/lifecycle/rollout/desired.h"
 #include "agent/lifecycle/rollout/plan.h"
+#include "agent/lifecycle/rollout/proposal.h"
 #include "agent/state/generation/merge.h"
 #include "agent/state/render/live_config.h"
 #include <errno.h>
@@ -145,7 +145,7 @@ static int gather(const json_t *current_gen, const struct config *own, struct co
         int r;
 
         if ((r = generation_config(current_gen, own, &c, e)) < 0 ||
-            (r = desired_set(&c->patches_dir, own->patches_dir)) < 0 ||
+            (r = proposal_set(&c->patches_dir, own->patches_dir)) < 0 ||
             (r = live_config(c, "", true, &now, e)) < 0)
                 return r;
         if (config_render(c, true, &base, &size) < 0 || config_render(own, true, &mine, &size) < 0 ||
@@ -156,8 +156,8 @@ static int gather(const json_t *current_gen, const struct config *own, struct co
         return config_parse(both, strlen(both), "the running configuration", &flags, ret, e);
 }
 
-int desired_from_live(const struct declared *d, const struct config *own, struct desired *ret,
-                      struct error *e) {
+int proposal_config_from_live(const struct declared *d, const struct config *own, struct proposal_config *ret,
+                              struct error *e) {
         static const char *const fields[][3] = {
                 { "etcd.local.extraArgs" },
                 { "apiServer.extraArgs", "apiServer.extraVolumes" },
@@ -170,7 +170,7 @@ int desired_from_live(const struct declared *d, const struct config *own, struct
         size_t size;
         int r;
 
-        *ret = (struct desired){ .patches = json_incref(generation_patches(current_gen)) };
+        *ret = (struct proposal_config){ .patches = json_incref(generation_patches(current_gen)) };
         if (own->witness)
                 return error_set(e, EXIT_FAILED,
                                  "a witness has no control plane to adopt. Run this command on a master");

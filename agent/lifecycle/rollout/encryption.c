@@ -1,27 +1,19 @@
 #include "agent/lifecycle/rollout/encryption.h"
 #include "agent/base/clients/etcd_own.h"
+#include "agent/lifecycle/rollout/encryption_dry_run.h"
 #include "agent/lifecycle/rollout/encryption_purge.h"
-#include "agent/lifecycle/rollout/route.h"
-#include "agent/state/generation/fields.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/render/encryption.h"
 #include <inttypes.h>
 
-#define ANSWER_FIELD "keyRing"
-
 enum { SCAN_MS = 5000 };
-
-static const char *const keys_field[] = { "keys.encryption", NULL };
-
-static const json_t *last_of(const json_t *route) {
-        return json_array_get(route, json_array_size(route) - 1);
-}
 
 /* ---- the route ---- */
 
 int encryption_route(const struct session *s, enum key_request request, bool hold, struct proposal *p,
                      struct error *e) {
-        const json_t *base = last_of(p->route) ? last_of(p->route) : s->declared.current_gen;
+        const json_t *base = route_goal(p->route) ? route_goal(p->route) : s->declared.current_gen;
         CLEANUP(config_freep) struct config *c = NULL;
         struct key_state now, stages[KEY_STAGES];
         struct key_id goal;
@@ -42,39 +34,48 @@ int encryption_route(const struct session *s, enum key_request request, bool hol
                         return error_memory(e);
                 if ((r = route_add(&s->declared, p->route, c, generation_patches(base), e)) < 0)
                         return r;
-                if (key_drops(&now, &stages[i]) && generation_set_rewrites((json_t *)last_of(p->route)) < 0)
+                if (key_drops(&now, &stages[i]) && generation_set_rewrites(route_goal(p->route)) < 0)
                         return error_memory(e);
         }
         return 0;
 }
 
-int encryption_route_if_off(const struct session *s, const struct config *goal, struct proposal *p,
-                            struct error *e) {
-        const struct key_state now = key_state_of(goal);
+/* Enables the encryption, unless the Secrets are encrypted or the operator has set the flag. */
+static int route_after(const struct session *s, const struct proposal_config *pc, struct proposal *p,
+                       struct error *e) {
+        const struct key_state now = key_state_of(pc->config);
         struct key_state unused;
 
-        if (!key_id_is_identity(now.v[0]) || config_argument(&goal->api_server.extra_args, KEY_FLAG) ||
+        if (!pc->encrypts || !key_id_is_identity(now.v[0]) ||
+            config_argument(&pc->config->api_server.extra_args, KEY_FLAG) ||
             !encryption_running("", s->own, &unused))
                 return 0;
         return encryption_route(s, KEY_ENABLE, false, p, e);
 }
 
-bool encryption_changes(const json_t *from, const json_t *route) {
-        for (size_t i = 0; i < json_array_size(route); i++)
-                if (fields_differ_in(generation_text(from), generation_text(json_array_get(route, i)),
-                                     keys_field))
-                        return true;
-        return false;
+static int keep(struct config *c, const json_t *generation, const struct config *own, struct error *e) {
+        struct key_state keys, given = key_state_of(c);
+        int r = generation_keys(generation, own, &keys, e);
+
+        if (r < 0)
+                return r;
+        if (!key_state_is_off(&keys) && config_argument(&c->api_server.extra_args, KEY_FLAG))
+                return error_set(e, EXIT_INPUT, KEY_FLAG_CONFLICT);
+        keys = key_kept(&keys, &given);
+        return key_state_put(&keys, c) < 0 ? error_memory(e) : 0;
 }
 
-const char *encryption_stage(const json_t *from, const json_t *to, const struct config *own) {
+static void describe(const struct transition *t, struct preview_generation *ret) {
         struct key_state before, after;
         struct error unused;
 
-        if (generation_keys(from, own, &before, &unused) < 0 ||
-            generation_keys(to, own, &after, &unused) < 0 || key_state_same(&before, &after))
-                return NULL;
-        return key_drops(&before, &after) ? "close" : after.has_next ? "read" : "write";
+        if (generation_keys(t->from, t->own, &before, &unused) < 0 ||
+            generation_keys(t->to, t->own, &after, &unused) < 0 || key_state_same(&before, &after))
+                return;
+        ret->key = "encryption";
+        ret->value = key_drops(&before, &after) ? "close" : after.has_next ? "read" : "write";
+        ret->follows_goal = true;
+        snprintf(ret->purpose, sizeof ret->purpose, "the %s stage of the encryption of Secrets", ret->value);
 }
 
 bool encryption_is_in_progress(const struct session *s, enum key_request request, bool hold) {
@@ -82,9 +83,10 @@ bool encryption_is_in_progress(const struct session *s, enum key_request request
         struct key_state now, last;
         struct error unused;
 
-        return encryption_changes(d->current_gen, d->route) &&
+        return route_changes(d->current_gen, d->route, ENCRYPTION_FIELD) &&
                generation_keys(d->current_gen, s->own, &now, &unused) == 0 &&
-               generation_keys(last_of(d->route), s->own, &last, &unused) == 0 && (hold || !last.has_next) &&
+               generation_keys(route_goal(d->route), s->own, &last, &unused) == 0 &&
+               (hold || !last.has_next) &&
                key_continues(&now, last.v[last.has_next ? last.n - 1 : 0], request);
 }
 
@@ -110,7 +112,8 @@ int encryption_hold(struct session *s, const void *userdata, struct error *e) {
 /* ---- one master ---- */
 
 /* Checks that the new manifest has exactly the state of its configuration, whatever patches do. */
-static void check_manifest(const struct hop *l, const struct plan *plan, const struct key_state *keys) {
+static void check_manifest(const struct transition *t, const struct plan *plan,
+                           const struct key_state *keys) {
         const char *text = plan->parts[PLAN_APISERVER].files[0].text[PLAN_NEW], *overrides;
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         struct key_state planned;
@@ -119,12 +122,12 @@ static void check_manifest(const struct hop *l, const struct plan *plan, const s
         if (!text || key_state_is_off(keys) || static_pod_parse(text, strlen(text), "", &api, &unused) < 0)
                 return;
         if (!encryption_of_pod(&api, &planned) || !key_state_same(&planned, keys))
-                finding_add(l->findings, FINDING_ERROR,
+                finding_add(t->findings, FINDING_ERROR,
                             "a patch or an argument sets --" KEY_FLAG ", but triarch encrypts the Secrets. "
                             "Remove it, or run `triarch secrets-encrypt disable` first");
         if ((overrides = static_pod_flag(&api, "etcd-servers-overrides")) && strstr(overrides, "/secrets#"))
                 finding_add(
-                        l->findings, FINDING_ERROR,
+                        t->findings, FINDING_ERROR,
                         "--etcd-servers-overrides stores the Secrets in another etcd, where triarch cannot "
                         "verify their encryption. Use an encryption configuration of your own");
 }
@@ -150,21 +153,22 @@ static int count_orphan(void *userdata, const char *name, const char *provider) 
 }
 
 /* The repair of a master whose state differs from the cluster's rewrites no Secrets. */
-static void check_repair(const struct hop *l, const struct key_state *runs, const struct key_state *to) {
+static void check_repair(const struct transition *t, const struct key_state *runs,
+                         const struct key_state *to) {
         struct orphans o = { .runs = runs, .to = to };
         struct etcd_client etcd;
         struct etcd_files files;
         struct error e;
 
-        if (l->own->witness || !key_drops(runs, to))
+        if (t->own->witness || !key_drops(runs, to))
                 return;
-        if (etcd_own_client(l->own, "", SCAN_MS, &files, &etcd, &e) < 0 ||
-            purge_scan(l->own, &etcd, count_orphan, &o, &e) < 0)
-                finding_add(l->findings, FINDING_ERROR,
+        if (etcd_own_client(t->own, "", SCAN_MS, &files, &etcd, &e) < 0 ||
+            purge_scan(t->own, &etcd, count_orphan, &o, &e) < 0)
+                finding_add(t->findings, FINDING_ERROR,
                             "failed to check which encryption keys the Secrets need: %s", e.message);
         else if (o.n)
                 finding_add(
-                        l->findings, FINDING_ERROR,
+                        t->findings, FINDING_ERROR,
                         "the change would make %" PRIu64 " Secret%s unreadable, such as %s, because this API "
                         "server would no longer accept the provider %s. `triarch secrets-encrypt status "
                         "-v` lists them. Save and delete them through this API server, repeat the change, "
@@ -183,63 +187,69 @@ static int planned_state(const struct plan *plan, struct rendered *ret_after, st
         return r;
 }
 
-void encryption_check(const struct hop *l, const json_t *next, const struct plan *plan) {
+static void check_plan(const struct transition *t, const json_t *next, const struct plan *plan) {
         CLEANUP(rendered_done) struct rendered after = { 0 };
-        const struct key_state configured = key_state_of(l->own);
+        const struct key_state configured = key_state_of(t->own);
         struct key_state from, to, last, planned, runs;
         struct error e;
 
-        if (generation_keys(l->from, l->own, &from, &e) < 0 || generation_keys(next, l->own, &to, &e) < 0 ||
-            generation_keys(l->to, l->own, &last, &e) < 0 || planned_state(plan, &after, &planned, &e) < 0) {
-                finding_add_error(l->findings, &e);
+        if (generation_keys(t->from, t->own, &from, &e) < 0 || generation_keys(next, t->own, &to, &e) < 0 ||
+            generation_keys(t->to, t->own, &last, &e) < 0 || planned_state(plan, &after, &planned, &e) < 0) {
+                finding_add_error(t->findings, &e);
                 return;
         }
-        if (!encryption_running("", l->own, &runs) && !key_state_same(&from, &last))
-                finding_add(l->findings, FINDING_ERROR,
+        if (!encryption_running("", t->own, &runs) && !key_state_same(&from, &last))
+                finding_add(t->findings, FINDING_ERROR,
                             "the API server has an encryption configuration of your own (--" KEY_FLAG
                             "). triarch does not change it");
         else if (!key_may_begin(&runs, &from, &to) || !key_may_begin(&configured, &from, &to))
-                finding_add(l->findings, FINDING_ERROR, RENDERED_OTHER_KEYS);
+                finding_add(t->findings, FINDING_ERROR, RENDERED_OTHER_KEYS);
         else if (key_drops(&from, &to) && !generation_rewrites(next))
-                finding_add(l->findings, FINDING_ERROR,
+                finding_add(t->findings, FINDING_ERROR,
                             "the change would drop an encryption key that Secrets may need. Use `triarch "
                             "secrets-encrypt` to change keys");
         else
-                check_manifest(l, plan, &planned);
+                check_manifest(t, plan, &planned);
         if (key_state_same(&from, &to))
-                check_repair(l, &runs, &to);
+                check_repair(t, &runs, &to);
 }
 
-int encryption_prepare(const struct etcd_client *c, const struct plan *plan, struct error *e) {
+static int prepare(const struct feature_context *c, struct error *e) {
         CLEANUP(rendered_done) struct rendered after = { 0 };
         struct key_state keys;
-        int r = planned_state(plan, &after, &keys, e);
+        int r = planned_state(c->plan, &after, &keys, e);
 
-        if (r < 0 || key_state_is_off(&keys) || (r = generation_keys_fetch(c, after.config, &keys, e)) < 0)
+        if (r < 0 || key_state_is_off(&keys) ||
+            (r = generation_keys_fetch(c->etcd, after.config, &keys, e)) < 0)
                 return r;
         r = ring_install("", after.config->cert_dir, &keys, e);
         return r < 0 ? r : 0;
 }
 
-/* ---- between masters ---- */
+static int rewrite(const struct feature_context *c, struct error *e) {
+        static struct purge progress;
 
-void encryption_answer(json_t *answer) {
-        json_object_set_new(answer, ANSWER_FIELD, json_true());
+        return purge_step(c->own, c->etcd, c->declared, &progress, e);
 }
 
-void encryption_check_releases(const json_t *route, const json_t *answers, json_t *findings) {
-        bool needed = false;
-        const json_t *answer;
-        size_t i;
-
-        for (i = 0; i < json_array_size(route); i++)
-                needed |= fields_differ_in("", generation_text(json_array_get(route, i)), keys_field);
-        json_array_foreach(answers, i, answer) {
-                if (needed && json_is_true(json_object_get(answer, "done")) &&
-                    !json_object_get(answer, ANSWER_FIELD))
-                        finding_add(findings, FINDING_ERROR,
-                                    "%s runs a triarch release that cannot encrypt Secrets. Upgrade the "
-                                    "triarch package on it first",
-                                    json_text(answer, "node"));
-        }
+static bool needs_mark(const struct preview *p) {
+        return route_changes(NULL, p->request.route, ENCRYPTION_FIELD);
 }
+
+const struct feature encryption_feature = {
+        .field = ENCRYPTION_FIELD,
+        .rollback = "run `triarch rollout undo` during the rollout to return to the previous stage. "
+                    "Afterwards, only `triarch secrets-encrypt` changes the encryption",
+        .keep = keep,
+        .route_after = route_after,
+        .check_last = encryption_dry_run,
+        .describe = describe,
+        .mark = "keyRing",
+        .too_old =
+                "runs a triarch release that cannot encrypt Secrets. Upgrade the triarch package on it first",
+        .needs_mark = needs_mark,
+        .check_plan = check_plan,
+        .prepare = prepare,
+        .rewrite = rewrite,
+        .needs_defragment = purge_needs_defragment,
+};

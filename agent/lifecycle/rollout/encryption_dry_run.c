@@ -2,8 +2,6 @@
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/rollout/encryption_purge.h"
-#include "agent/lifecycle/rollout/finding.h"
-#include "agent/lifecycle/rollout/rendered.h"
 #include "agent/state/generation/keys.h"
 #include <errno.h>
 
@@ -61,11 +59,11 @@ static int try_secret(void *userdata, const char *name, const char *provider) {
         return d->stopped ? -ECANCELED : 0;
 }
 
-void encryption_dry_run(const struct config *own, const struct etcd_client *etcd, const json_t *route,
-                        json_t *findings) {
-        const json_t *last = json_array_get(route, json_array_size(route) - 1);
+void encryption_dry_run(const struct preview_check *c) {
+        const struct config *own = c->session->own;
+        json_t *last = route_goal(c->preview->request.route), *findings = c->preview->findings;
         struct dry_run d = { .all = wait_begin(ALL_US, 0), .findings = findings };
-        struct etcd_client client = *etcd;
+        struct etcd_client client = c->session->etcd.client;
         struct error e;
         int r;
 

@@ -3,13 +3,12 @@
 #ifndef AGENT_ROLLOUT_ENCRYPTION_DRY_RUN_H
 #define AGENT_ROLLOUT_ENCRYPTION_DRY_RUN_H
 
-#include "agent/base/config/settings.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/state/keys/secrets.h"
 
 /* Adds an error for the first Secrets that the route must rewrite and that the API server rejects. In a large
  * cluster it tries all Secrets for 20 seconds, and then one of each remaining namespace. */
-void encryption_dry_run(const struct config *own, const struct etcd_client *etcd, const json_t *route,
-                        json_t *findings);
+void encryption_dry_run(const struct preview_check *c);
 /* Tells whether the error of a dry run shows that the real rewrite would fail. Pure. */
 bool encryption_is_rejection(int r, const struct error *e);
 

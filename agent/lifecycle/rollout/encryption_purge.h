@@ -6,6 +6,7 @@
 
 #include "agent/state/generation/record.h"
 #include "agent/state/keys/secrets.h"
+#include <errno.h>
 
 struct purge { /* this process's progress; it starts zeroed */
         int64_t id, round, generation;
@@ -13,9 +14,9 @@ struct purge { /* this process's progress; it starts zeroed */
         uint64_t clean_us; /* when the rewrite completed (CLOCK_BOOTTIME) */
 };
 enum purge_result {
-        PURGE_DONE,    /* d->compacted is set */
-        PURGE_WORKING, /* call again at once; *e has the progress */
-        PURGE_WAITING, /* *e has the reason */
+        PURGE_DONE,              /* d->compacted is set */
+        PURGE_WORKING,           /* call again at once; *e has the progress */
+        PURGE_WAITING = -EAGAIN, /* *e has the reason */
 };
 /* Works for a few seconds. */
 enum purge_result purge_step(const struct config *own, const struct etcd_client *etcd, struct declared *d,

@@ -41,7 +41,7 @@ static bool is_hidden(const char *root, const char *host) {
                (!strncmp(host, "/tmp/", 5) || !strncmp(host, "/var/tmp/", 9) || !strncmp(host, "/dev/", 5));
 }
 
-static void report(const struct hop *l, const struct plan *plan, const struct named_files *now,
+static void report(const struct transition *t, const struct plan *plan, const struct named_files *now,
                    const struct named_file *f) {
         const struct named_file *before = find_same(now, f);
         char text[NAMED_TEXT_SIZE];
@@ -53,33 +53,33 @@ static void report(const struct hop *l, const struct plan *plan, const struct na
          * rollout, because a storage service may provide it only later. */
         blocks = restarts(plan, f->program) && !f->optional && !f->volume &&
                  !(f->state == NAMED_UNMOUNTED && before && before->state == NAMED_UNMOUNTED);
-        finding_add(l->findings, blocks ? FINDING_ERROR : FINDING_WARNING, "%s", text);
+        finding_add(t->findings, blocks ? FINDING_ERROR : FINDING_WARNING, "%s", text);
 }
 
 /* An edit in the stored directory is drift, unless this change is the one that adopts it. */
-static void check_stored(const char *root, const struct hop *l, const struct file_set *wanted) {
+static void check_stored(const char *root, const struct transition *t, const struct file_set *wanted) {
         CLEANUP(file_set_done) struct file_set found = { 0 };
-        const char *dir = l->own->files_dir;
+        const char *dir = t->own->files_dir;
         struct error e;
         int r;
 
         if (!file_set_is_stored(dir) || (r = file_set_load(root, dir, &found, &e)) == 0 ||
             (r == -ESTALE && !strcmp(found.dir, wanted->dir)))
                 return;
-        if (r == -ENOENT || l->overwrite)
-                finding_add(l->findings, FINDING_WARNING, "the shared files in %s %s. %s", dir,
+        if (r == -ENOENT || t->overwrite)
+                finding_add(t->findings, FINDING_WARNING, "the shared files in %s %s. %s", dir,
                             r == -ENOENT ? "are missing" : "were edited manually",
-                            l->overwrite ? "They will be restored"
+                            t->overwrite ? "They will be restored"
                                          : "`triarch config apply --overwrite` restores them");
         else
-                finding_add(l->findings, l->from == l->to ? FINDING_WARNING : FINDING_ERROR,
+                finding_add(t->findings, t->from == t->to ? FINDING_WARNING : FINDING_ERROR,
                             "the shared files in %s were edited manually. To keep the edit, apply the output "
                             "of `triarch config show` on this master. To discard it, add --overwrite",
                             dir);
 }
 
-json_t *change_files_inspect(const char *root, const struct hop *l, const struct plan *plan) {
-        CLEANUP(named_files_done) struct named_files now = { .root = root, .config = l->own };
+json_t *change_files_check(const char *root, const struct transition *t, const struct plan *plan) {
+        CLEANUP(named_files_done) struct named_files now = { .root = root, .config = t->own };
         CLEANUP(named_files_done) struct named_files next = { .root = root };
         CLEANUP(file_set_done) struct file_set set = { 0 };
         CLEANUP(rendered_done) struct rendered after = { 0 };
@@ -87,11 +87,11 @@ json_t *change_files_inspect(const char *root, const struct hop *l, const struct
         struct error e;
 
         if (plan_rendered(plan, PLAN_NEW, &after, &e) < 0 ||
-            generation_files(l->to, root, l->own, &set, &e) < 0) {
-                finding_add_error(l->findings, &e);
+            generation_files(t->to, root, t->own, &set, &e) < 0) {
+                finding_add_error(t->findings, &e);
                 return digests;
         }
-        check_stored(root, l, &set);
+        check_stored(root, t, &set);
         next.config = after.config;
         next.set = set.n ? &set : NULL;
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
@@ -101,7 +101,7 @@ json_t *change_files_inspect(const char *root, const struct hop *l, const struct
         for (size_t i = 0; i < next.n; i++) {
                 const struct named_file *f = &next.v[i];
 
-                report(l, plan, &now, f);
+                report(t, plan, &now, f);
                 /* Keys that are already in use differ for a while during a manual rotation. */
                 if (*f->digest && !f->shared)
                         json_object_set_new(digests, f->host,
@@ -109,7 +109,7 @@ json_t *change_files_inspect(const char *root, const struct hop *l, const struct
                                                       named_file_is_encryption(f) && !find_same(&now, f)));
         }
         if (now.failed || next.failed)
-                finding_add(l->findings, FINDING_ERROR, "failed to check the files: out of memory");
+                finding_add(t->findings, FINDING_ERROR, "failed to check the files: out of memory");
         return digests;
 }
 
@@ -189,12 +189,12 @@ static void print_file(FILE *f, const char *name, const char *old, const char *n
                 diff_print(f, "    ", old ? old : "", new);
 }
 
-void change_files_print(const char *root, const struct hop *l, FILE *f) {
+void change_files_print(const char *root, const struct transition *t, FILE *f) {
         CLEANUP(file_set_done) struct file_set old = { 0 }, new = { 0 };
         struct error unused;
 
-        (void)generation_files(l->from, root, l->own, &old, &unused);
-        if (generation_files(l->to, root, l->own, &new, &unused) < 0) /* change_files_inspect() reports it */
+        (void)generation_files(t->from, root, t->own, &old, &unused);
+        if (generation_files(t->to, root, t->own, &new, &unused) < 0) /* change_files_check() reports it */
                 return;
         for (size_t i = 0; i < new.n; i++)
                 print_file(f, new.v[i].name, file_set_text(&old, new.v[i].name), new.v[i].text);
@@ -203,15 +203,15 @@ void change_files_print(const char *root, const struct hop *l, FILE *f) {
                         print_file(f, old.v[i].name, old.v[i].text, NULL);
 }
 
-int change_files_prepare(const char *root, const struct hop *l, struct error *e) {
+int change_files_prepare(const char *root, const struct transition *t, struct error *e) {
         CLEANUP(file_set_done) struct file_set old = { 0 }, new = { 0 };
         int r;
 
-        if ((r = generation_files(l->to, root, l->own, &new, e)) < 0 ||
+        if ((r = generation_files(t->to, root, t->own, &new, e)) < 0 ||
             (r = file_set_store(root, &new, e)) < 0)
                 return r;
         /* Losing the old files must not block the change that replaces them. */
-        if (generation_files(l->from, root, l->own, &old, e) < 0)
+        if (generation_files(t->from, root, t->own, &old, e) < 0)
                 return 0;
         return (r = file_set_store(root, &old, e)) < 0 ? r : 0;
 }

@@ -6,13 +6,13 @@
 #include "agent/lifecycle/rollout/plan.h"
 
 /* Adds a finding for each file that a program would lack after the plan. It is an error if the change would
- * restart that program. Returns the "files" of preview_local.h: {HOST PATH: {"digest", "mustMatch"}}. */
-json_t *change_files_inspect(const char *root, const struct hop *l, const struct plan *plan);
+ * restart that program. Returns the "files" of preview_wire.h: {HOST PATH: {"digest", "mustMatch"}}. */
+json_t *change_files_check(const char *root, const struct transition *t, const struct plan *plan);
 /* Adds a finding for each file that differs between the answers of two masters. */
 void change_files_compare(const json_t *answers, json_t *findings);
 /* Prints which shared files change. Shows lines only for kinds of files that cannot hold secrets. */
-void change_files_print(const char *root, const struct hop *l, FILE *f);
+void change_files_print(const char *root, const struct transition *t, FILE *f);
 /* Stores the shared files of both generations, so that neither the rollout nor a rollback needs etcd. */
-int change_files_prepare(const char *root, const struct hop *l, struct error *e);
+int change_files_prepare(const char *root, const struct transition *t, struct error *e);
 
 #endif

@@ -34,25 +34,25 @@ void forecast_done(struct forecast *f) {
 /* ---- one step ---- */
 
 /* Returns the work of a master that belongs to the current stage. */
-static unsigned work_of(const struct declared *d, const struct outline *o, const char *node) {
-        unsigned all = outline_work(o, generation_number(declared_wanted(d)), node), work = 0;
+static unsigned work_of(const struct declared *d, const struct forecast_input *in, const char *node) {
+        unsigned all = forecast_work(in, generation_number(declared_wanted(d)), node), work = 0;
 
         for (enum plan_part p = 0; p < PLAN_PARTS; p++)
                 if (stage_has_part(d, node, p))
-                        work |= all & (WORK_PART(p) | (p == PLAN_KUBELET ? WORK_DRAIN : 0));
-        return work | (all & (WORK_UNKNOWN | (work & WORK_PART(PLAN_ETCD) ? WORK_ETCD_MINOR : 0)));
+                        work |= all & (PACE_PART(p) | (p == PLAN_KUBELET ? FORECAST_DRAIN : 0));
+        return work | (all & (FORECAST_UNKNOWN | (work & PACE_PART(PLAN_ETCD) ? FORECAST_ETCD_MINOR : 0)));
 }
 
 static void describe_work(const struct declared *d, unsigned work, char out[STEP_TASK]) {
         const char *separator = " ";
-        size_t n =
-                (size_t)snprintf(out, STEP_TASK, "%s%s%s", work & WORK_DRAIN ? "drain, then " : "",
-                                 d->back ? "roll back" : "update", work & WORK_UNKNOWN ? " this master" : "");
+        size_t n = (size_t)snprintf(out, STEP_TASK, "%s%s%s", work & FORECAST_DRAIN ? "drain, then " : "",
+                                    d->back ? "roll back" : "update",
+                                    work & FORECAST_UNKNOWN ? " this master" : "");
 
         for (unsigned i = 0; i < PLAN_PARTS; i++) {
                 enum plan_part p = (enum plan_part)(progress_descends(d) ? PLAN_PARTS - 1 - i : i);
 
-                if (!(work & WORK_PART(p)))
+                if (!(work & PACE_PART(p)))
                         continue;
                 n += (size_t)snprintf(out + n, STEP_TASK - n, "%s%s", separator,
                                       parts[p].title ? parts[p].title : plan_part_name(p));
@@ -66,13 +66,13 @@ static int64_t wait_seconds_of(const struct declared *d, enum lock_settle settle
 
 /* Plays a master's steps, and notes their effect on the later ones in the record. */
 static int64_t work_seconds(struct declared *d, const char *node, unsigned work) {
-        unsigned all = work & (WORK_DRAIN - 1);
+        unsigned all = work & (FORECAST_DRAIN - 1);
         struct pace_work w = pace_work_of(d, all, all);
         struct pace_step s = { 0 };
-        int64_t seconds = (work & WORK_DRAIN ? DRAIN_S : 0) +
-                          (work & WORK_UNKNOWN ? UNKNOWN_S + wait_seconds_of(d, LOCK_SETTLE_FULL) : 0);
+        int64_t seconds = (work & FORECAST_DRAIN ? DRAIN_S : 0) +
+                          (work & FORECAST_UNKNOWN ? UNKNOWN_S + wait_seconds_of(d, LOCK_SETTLE_FULL) : 0);
 
-        w.etcd_minor = work & WORK_ETCD_MINOR;
+        w.etcd_minor = work & FORECAST_ETCD_MINOR;
         for (; w.parts; w.parts &= ~s.parts) {
                 s = pace_next(&w);
                 seconds += parts[s.lead].seconds + wait_seconds_of(d, s.settle);
@@ -96,9 +96,9 @@ static bool is_step(struct forecast_step *ret, const char *task, int64_t seconds
 }
 
 /* Describes the master's share of the current stage. Returns false if that is not worth a step. */
-static bool describe(struct declared *d, const json_t *listed, const struct outline *o, const char *node,
-                     struct forecast_step *ret) {
-        bool addons = o->addons && json_array_size(d->route) == 1;
+static bool describe(struct declared *d, const json_t *listed, const struct forecast_input *in,
+                     const char *node, struct forecast_step *ret) {
+        bool addons = in->addons && json_array_size(d->route) == 1;
         unsigned work;
 
         *ret = (struct forecast_step){ .stage = d->stage };
@@ -118,7 +118,7 @@ static bool describe(struct declared *d, const json_t *listed, const struct outl
         if (d->stage == DECLARED_PUBLISH)
                 return is_step(ret, addons ? "update ConfigMaps and add-ons" : "update ConfigMaps",
                                publish_seconds(d, listed, addons));
-        work = work_of(d, o, node);
+        work = work_of(d, in, node);
         describe_work(d, work, ret->task);
         ret->seconds = work_seconds(d, node, work);
         return work != 0;
@@ -136,7 +136,7 @@ static int append(struct forecast *f, const struct forecast_step *step) {
         return 0;
 }
 
-int forecast_make(const struct declared *d, const json_t *listed, const struct outline *o,
+int forecast_make(const struct declared *d, const json_t *listed, const struct forecast_input *in,
                   struct forecast *ret) {
         CLEANUP(declared_done) struct declared x = { 0 };
         const char *now = progress_next_master(d, listed), *node;
@@ -156,14 +156,14 @@ int forecast_make(const struct declared *d, const json_t *listed, const struct o
                         ret->current = ret->n;
                         found = true;
                 }
-                if (describe(&x, listed, o, node, &step) && (r = append(ret, &step)) < 0)
+                if (describe(&x, listed, in, node, &step) && (r = append(ret, &step)) < 0)
                         return r;
                 progress_done(&x, listed, node);
         }
         if (ret->current == ret->n && ret->n > 0) /* only masters without work are left */
                 ret->current--;
-        if (!d->back && !d->first_hop && o->steps > ret->n)
-                ret->earlier = o->steps - ret->n;
+        if (!d->back && !d->first_hop && in->steps > ret->n)
+                ret->earlier = in->steps - ret->n;
         return 0;
 }
 

@@ -50,18 +50,18 @@ static void note_ports(const struct config *from, const struct config *to, json_
                                       "firewall");
 }
 
-void host_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+void host_plan(const struct transition *t, const struct rendered *before, const struct rendered *after,
                struct plan *plan) {
         static const char *const time[] = { "timeSync.servers", NULL };
         static const char *const registries[] = { "registryMirrors", "registries", NULL };
         const struct config *c = after->config;
         /* The operator manages the runtime of an adopted master, until a registry is configured in
          * triarch. */
-        bool sandbox = l->kind != DECLARED_ADOPT && sandbox_differs(before->config, c) &&
+        bool sandbox = t->kind != DECLARED_ADOPT && sandbox_differs(before->config, c) &&
                        managed_noted("", "file", RUNTIME_CONFIG);
         bool mirrors = fields_differ_in(before->text, after->text, registries);
 
-        note_ports(before->config, c, l->findings);
+        note_ports(before->config, c, t->findings);
         if (fields_differ_in(before->text, after->text, time) && !is_skipped(c, "host", "host/time"))
                 plan_part_add(plan, PLAN_HOST)->time = true;
         if (name_moves(before->config, c) && !is_skipped(c, "host", "host/names"))
@@ -69,7 +69,7 @@ void host_plan(const struct hop *l, const struct rendered *before, const struct 
         if ((sandbox || mirrors) && runtime_is_containerd(c) && !is_skipped(c, "runtime", "runtime"))
                 plan_part_add(plan, PLAN_HOST)->runtime = true;
         else if (mirrors)
-                finding_add(l->findings, FINDING_WARNING,
+                finding_add(t->findings, FINDING_WARNING,
                             "triarch does not configure the container runtime at %s. Configure its "
                             "registries manually",
                             c->cri_socket);

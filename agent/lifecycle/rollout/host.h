@@ -6,7 +6,7 @@
 
 #include "agent/lifecycle/rollout/plan.h"
 
-void host_plan(const struct hop *l, const struct rendered *before, const struct rendered *after,
+void host_plan(const struct transition *t, const struct rendered *before, const struct rendered *after,
                struct plan *plan);
 void host_print(const struct plan *plan, FILE *f);
 /* Applies the changes, or restores the old files. Returns -EBUSY if another triarch process is changing these

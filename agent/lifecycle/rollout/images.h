@@ -4,10 +4,11 @@
 
 #include "agent/lifecycle/rollout/rendered.h"
 
-/* Checks the images of each generation in the route, using it as l->to. With `fetch`, it loads them from
+/* Checks the images of each generation in the route, using it as t->to. With `fetch`, it loads them from
  * the archive ("" for none) and then pulls from registries; each image that fails is an error in
- * l->findings. Without `fetch`, each missing image is a note. Returns a negative errno with *e if the
+ * t->findings. Without `fetch`, each missing image is a note. Returns a negative errno with *e if the
  * runtime does not respond. */
-int change_images(const struct hop *l, const json_t *route, const char *archive, bool fetch, struct error *e);
+int change_images(const struct transition *t, const json_t *route, const char *archive, bool fetch,
+                  struct error *e);
 
 #endif

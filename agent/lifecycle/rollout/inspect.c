@@ -1,5 +1,6 @@
-#include "agent/lifecycle/rollout/inspect.h"
-#include "agent/lifecycle/rollout/kubelet.h"
+/* The checks for conditions on this master that block a change, other than drift in its files. */
+#include "agent/lifecycle/node/package.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/machine/runtime/cri.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/fields.h"
@@ -27,7 +28,7 @@ static json_t *tag_of(const char *name) {
         return finding_string(known ? image.tag : "");
 }
 
-json_t *inspect_versions(const struct config *own) {
+json_t *preview_check_versions(const struct config *own) {
         char kubelet[KUBELET_VERSION], runtime[160] = "";
         struct cri_version v;
         struct error unused;
@@ -60,7 +61,7 @@ static void check_argument(const char *where, const char *component, const char 
         } while ((s = strchr(s, ',')) && *++s);
 }
 
-void inspect_flags(const char *file, const char *text, const char *version, json_t *findings) {
+void preview_check_flags(const char *file, const char *text, const char *version, json_t *findings) {
         CLEANUP(freep) char *copy = strdup(text);
         char *lines = NULL;
 
@@ -104,8 +105,8 @@ static void check_pod(const struct config *next, const char *name, const char *t
         }
 }
 
-void inspect_gates(const char *where, const char *text, const char *version, const char *how,
-                   json_t *findings) {
+void preview_check_gates(const char *where, const char *text, const char *version, const char *how,
+                         json_t *findings) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const struct ynode *gates = NULL;
         struct error unused;
@@ -133,8 +134,9 @@ static void check_removed(const struct config *now, const struct config *next, j
                         check_pod(next, plan_part_name(p), text, findings);
         }
         (void)rendered_file(next, now, "kubelet-config", &kubelet, &unused);
-        inspect_gates("KubeletConfiguration.", kubelet, version, BY_APPLY, findings);
-        inspect_gates("KubeProxyConfiguration.", next->kube_proxy_config_text, version, BY_APPLY, findings);
+        preview_check_gates("KubeletConfiguration.", kubelet, version, BY_APPLY, findings);
+        preview_check_gates("KubeProxyConfiguration.", next->kube_proxy_config_text, version, BY_APPLY,
+                            findings);
         for (size_t i = 0; i < next->kubelet_extra_args.n; i++)
                 check_argument("kubeletExtraArgs", "kubelet", version, next->kubelet_extra_args.items[i].name,
                                next->kubelet_extra_args.items[i].value, BY_APPLY, findings);
@@ -142,7 +144,7 @@ static void check_removed(const struct config *now, const struct config *next, j
                 CLEANUP(freep) char *text = NULL;
 
                 if (text_file_read(files[i], &text, &unused) == 0 && text)
-                        inspect_flags(files[i], text, version, findings);
+                        preview_check_flags(files[i], text, version, findings);
         }
 }
 
@@ -181,23 +183,23 @@ static void check_machine(const struct config *now, const struct config *next, j
 }
 
 /* The new configuration may not even be valid, so the checks use the old one with the new versions. */
-void inspect_upgrade(const struct hop *l) {
+void preview_check_upgrade(const struct transition *t) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         CLEANUP(rendered_done) struct rendered now = { 0 };
-        const char *text = generation_text(l->to);
+        const char *text = generation_text(t->to);
         const struct ynode *cluster, *version, *tag;
         struct config next;
         struct error e;
 
-        if (rendered_before(l, &now, &e) < 0 || ydocs_parse(text, strlen(text), "", &docs, &e) < 0) {
-                finding_add_error(l->findings, &e);
+        if (rendered_before(t, &now, &e) < 0 || ydocs_parse(text, strlen(text), "", &docs, &e) < 0) {
+                finding_add_error(t->findings, &e);
                 return;
         }
         cluster = fields_document(&docs, "ClusterConfiguration");
         version = fields_value(cluster, "kubernetesVersion");
         tag = fields_value(cluster, "etcd.local.imageTag");
         if (!tmpl_version_find(field_text(version))) {
-                finding_add(l->findings, FINDING_ERROR,
+                finding_add(t->findings, FINDING_ERROR,
                             "the installed triarch release does not support Kubernetes %s. Update triarch",
                             field_text(version));
                 return;
@@ -205,8 +207,8 @@ void inspect_upgrade(const struct hop *l) {
         next = *now.config;
         next.kubernetes_version = version->value;
         next.etcd_image_tag = tag ? tag->value : NULL;
-        check_removed(now.config, &next, l->findings);
-        check_machine(now.config, &next, l->findings);
+        check_removed(now.config, &next, t->findings);
+        check_machine(now.config, &next, t->findings);
 }
 
 /* ---- the plan ---- */
@@ -244,9 +246,9 @@ static void report_clients(const char *table, const struct vrrp_ip *address, jso
                                     vrrp_ip_text(&from).v, vrrp_ip_text(address).v);
 }
 
-static void check_addresses(const struct hop *l, const struct plan *plan) {
+static void check_addresses(const struct transition *t, const struct plan *plan) {
         CLEANUP(rendered_done) struct rendered after = { 0 };
-        const struct vip_list *now = &l->own->vips;
+        const struct vip_list *now = &t->own->vips;
         struct error unused;
 
         if (plan_rendered(plan, PLAN_NEW, &after, &unused) < 0)
@@ -257,20 +259,20 @@ static void check_addresses(const struct hop *l, const struct plan *plan) {
 
                         if (config_is_vip(&after.config->vips.items[g], ip))
                                 continue;
-                        report_clients("/proc/net/tcp", ip, l->findings);
-                        report_clients("/proc/net/tcp6", ip, l->findings);
+                        report_clients("/proc/net/tcp", ip, t->findings);
+                        report_clients("/proc/net/tcp6", ip, t->findings);
                 }
 }
 
-void inspect_plan(const struct hop *l, const struct plan *plan) {
+void preview_check_plan(const struct transition *t, const struct plan *plan) {
         struct cri_version unused;
         bool pods = false;
         struct error e;
 
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
                 pods |= plan_part(plan, p) != NULL;
-        if (pods && ask_runtime(l->own, &unused, &e) < 0)
-                finding_add(l->findings, FINDING_ERROR,
+        if (pods && ask_runtime(t->own, &unused, &e) < 0)
+                finding_add(t->findings, FINDING_ERROR,
                             "new pods cannot be verified without the container runtime: %s", e.message);
-        check_addresses(l, plan);
+        check_addresses(t, plan);
 }

@@ -58,6 +58,10 @@ bool plan_names_have(const struct plan_names *names, const char *name) {
         return false;
 }
 
+int plan_config(const struct plan *plan, enum plan_direction w, struct config **ret, struct error *e) {
+        return config_parse(plan->config[w], strlen(plan->config[w]), "the plan", NULL, ret, e);
+}
+
 int plan_rendered(const struct plan *plan, enum plan_direction w, struct rendered *ret, struct error *e) {
         return rendered_open(plan->config[w], plan->patches[w], ret, e);
 }

@@ -92,9 +92,9 @@ struct plan_work *plan_part_add(struct plan *plan, enum plan_part p);
 void plan_names_add(struct plan_names *names, const char *name);
 bool plan_names_have(const struct plan_names *names, const char *name);
 
-/* Makes the plan without changing anything. Blocking problems go to l->findings. Returns a negative errno
+/* Makes the plan without changing anything. Blocking problems go to t->findings. Returns a negative errno
  * with *e if no plan can be made. */
-int plan_make(const struct hop *l, struct plan **ret, struct error *e);
+int plan_make(const struct transition *t, struct plan **ret, struct error *e);
 /* Describe the plan for the operator: the diff of each file, and an array of the programs that restart. */
 void plan_print(const struct plan *plan, FILE *f);
 json_t *plan_restarts(const struct plan *plan);
@@ -128,5 +128,7 @@ int plan_keep_drifted(const struct plan *plan, const struct plan_file *file, enu
 int plan_keep_begun(struct plan *plan, const struct plan *before);
 
 int plan_rendered(const struct plan *plan, enum plan_direction w, struct rendered *ret, struct error *e);
+/* Only parses the configuration, which works before the network is up. */
+int plan_config(const struct plan *plan, enum plan_direction w, struct config **ret, struct error *e);
 
 #endif

@@ -186,7 +186,7 @@ void pod_restart_hide_all(void) {
         }
 }
 
-bool old_pods_wait(struct old_pods *o, unsigned running, double elapsed_s) {
+bool pod_restart_waits(struct pod_restart_wait *o, unsigned running, double elapsed_s) {
         if (!o->outage && o->running & ~running & (PACE_PART(PLAN_ETCD) | PACE_PART(PLAN_APISERVER))) {
                 o->outage = true;
                 o->outage_s = elapsed_s;
@@ -229,7 +229,7 @@ bool pod_restart_by_kubelet(const struct config *c, unsigned failures) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct waiting w = wait_begin(0, 0);
         struct restarting x = { .config = c };
-        struct old_pods old = { 0 };
+        struct pod_restart_wait old = { 0 };
         struct error unused;
         unsigned pods = 0;
 
@@ -240,7 +240,7 @@ bool pod_restart_by_kubelet(const struct config *c, unsigned failures) {
                 do {
                         wait_pause(SAMPLE_MS);
                         pods = still_running(&x, pods);
-                } while (old_pods_wait(&old, pods, wait_seconds(&w)) && worth_waiting(b, failures));
+                } while (pod_restart_waits(&old, pods, wait_seconds(&w)) && worth_waiting(b, failures));
         }
         return start(&x, &unused) == 0 && !pods;
 }

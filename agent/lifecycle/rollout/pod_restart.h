@@ -30,14 +30,14 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
 void pod_restart_hide_all(void);
 bool pod_restart_by_kubelet(const struct config *c, unsigned failures);
 
-struct old_pods { /* starts as zero */
+struct pod_restart_wait { /* starts as zero */
         unsigned running;
         bool outage; /* etcd or the API server has exited, at outage_s */
         double outage_s;
 };
 /* Takes a sample of the old pods that run (PACE_PART), and returns true if that wait continues. Waiting costs
  * nothing while they serve, so the limit is generous until then and short afterwards. Pure. */
-bool old_pods_wait(struct old_pods *o, unsigned running, double elapsed_s);
+bool pod_restart_waits(struct pod_restart_wait *o, unsigned running, double elapsed_s);
 
 /* Puts back the manifests that are still hidden, because a process was killed or the power failed. */
 void pod_restart_resume(void);

@@ -271,7 +271,7 @@ static int check_templates(struct kube *k, struct search *s, struct error *e) {
         return r;
 }
 
-int pod_security_survey(struct kube *k, unsigned minor, json_t *findings, struct error *e) {
+int pod_security_check(struct kube *k, unsigned minor, json_t *findings, struct error *e) {
         CLEANUP(jread_decref)
         json_t *labeled = json_object(), *workloads = json_object(), *owners = json_object();
         struct search s = { minor, labeled, workloads, owners, NULL, findings };

@@ -1,11 +1,9 @@
-#include "agent/lifecycle/rollout/pool.h"
+/* The checks before a change of serviceAddresses. */
 #include "agent/failover/services/availability.h"
 #include "agent/lifecycle/rollout/pool_forecast.h"
-#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/state/generation/document.h"
 #include "agent/state/generation/fields.h"
-
-#define ANSWER_FIELD "serviceAddresses"
 
 static void add_finding(void *findings, bool error, const char *text) {
         finding_add(findings, error ? FINDING_ERROR : FINDING_WARNING, "%s", text);
@@ -15,17 +13,19 @@ static bool is_same(const struct pool *a, const struct pool *b) {
         return a->n == b->n && !memcmp(a->v, b->v, a->n * sizeof *a->v);
 }
 
-static void forecast(const struct config *own, const struct config *to, json_t *findings) {
+static void check_services(const struct config *own, const struct config *to, json_t *findings) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error e;
 
-        if (to->pool.n > 0 && (rendered_kube(own, &k, &e) < 0 || pool_forecast(k, to, findings, &e) < 0))
+        if (to->pool.n > 0 && (rendered_kube(own, &k, &e) < 0 || pool_preview(k, to, findings, &e) < 0))
                 finding_add(findings, FINDING_WARNING,
                             "failed to check which addresses the Services will get: %s", e.message);
 }
 
-void pool_survey(const struct config *own, const struct config *from, const struct config *to,
-                 json_t *findings) {
+/* Checks the addresses that are added or removed against the VIPs, the network and the cluster. */
+static void check_config(const struct preview_check *c) {
+        const struct config *own = c->session->own, *from = c->from.config, *to = c->to.config;
+        json_t *findings = c->preview->findings;
         const struct pool_findings report = { add_finding, findings };
         const struct vip_config *vip = config_vip(from);
         CLEANUP(kube_freep) struct kube *k = NULL;
@@ -33,7 +33,7 @@ void pool_survey(const struct config *own, const struct config *from, const stru
 
         if (is_same(&from->pool, &to->pool)) {
                 if (from->service_class_only != to->service_class_only)
-                        forecast(own, to, findings);
+                        check_services(own, to, findings);
                 return;
         }
         pool_check_vips(from, to, &report);
@@ -44,34 +44,29 @@ void pool_survey(const struct config *own, const struct config *from, const stru
                             "serviceAddresses cannot be changed without checking the Nodes and Services: %s",
                             e.message);
         else
-                forecast(own, to, findings);
+                check_services(own, to, findings);
 }
 
-static bool goal_has(const json_t *route, const char *field) {
-        const json_t *last = json_array_get(route, json_array_size(route) - 1);
-
-        return last && fields_differ_in("", generation_text(last), (const char *const[]){ field, NULL });
+static bool has(const json_t *goal, const char *field) {
+        return goal && fields_differ_in("", generation_text(goal), (const char *const[]){ field, NULL });
 }
 
-void pool_answer(const struct config *own, const json_t *route, json_t *answer) {
-        json_object_set_new(answer, ANSWER_FIELD, json_true());
-        if (!own->witness && own->pool.n == 0 && goal_has(route, "serviceAddresses"))
-                pool_check_machine(
-                        &(struct pool_findings){ add_finding, json_object_get(answer, "findings") });
+static void check_machine(const struct transition *t) {
+        if (!t->own->witness && t->own->pool.n == 0 && t->to != t->from && has(t->to, "serviceAddresses"))
+                pool_check_machine(&(struct pool_findings){ add_finding, t->findings });
 }
 
-void pool_check_releases(const json_t *route, const json_t *answers, json_t *findings) {
-        const json_t *answer;
-        size_t i;
+static bool needs_mark(const struct preview *p) {
+        const json_t *goal = route_goal(p->request.route);
 
-        if (!goal_has(route, "serviceAddresses") && !goal_has(route, "serviceClassOnly"))
-                return;
-        json_array_foreach(answers, i, answer) {
-                if (json_is_true(json_object_get(answer, "done")) && !json_object_get(answer, ANSWER_FIELD))
-                        finding_add(findings, FINDING_ERROR,
-                                    "%s runs a triarch release that does not support serviceAddresses. "
-                                    "Upgrade the "
-                                    "triarch package on it first",
-                                    json_text(answer, "node"));
-        }
+        return has(goal, "serviceAddresses") || has(goal, "serviceClassOnly");
 }
+
+const struct feature pool_feature = {
+        .check_config = check_config,
+        .mark = "serviceAddresses",
+        .too_old = "runs a triarch release that does not support serviceAddresses. Upgrade the triarch "
+                   "package on it first",
+        .needs_mark = needs_mark,
+        .check_machine = check_machine,
+};

@@ -56,7 +56,7 @@ static bool report_service(const struct pool *pool, const struct services *all, 
         return s->refusal.kind != REFUSAL_NONE;
 }
 
-void pool_forecast_plan(const struct pool *pool, struct services *all, json_t *findings) {
+void pool_preview_plan(const struct pool *pool, struct services *all, json_t *findings) {
         struct claims claims = { 0 }; /* the plan restores them from the Services */
         size_t n = 0;
 
@@ -160,13 +160,13 @@ static int on_workload(void *findings, const json_t *workload, bool deleted) {
         return 0;
 }
 
-int pool_forecast(struct kube *k, const struct config *to, json_t *findings, struct error *e) {
+int pool_preview(struct kube *k, const struct config *to, json_t *findings, struct error *e) {
         CLEANUP(services_done) struct services all = { .class_only = to->service_class_only };
         int r = each(k, "v1", "Service", on_service, &all, e);
 
         if (r < 0)
                 return r;
-        pool_forecast_plan(&to->pool, &all, findings);
+        pool_preview_plan(&to->pool, &all, findings);
         if ((r = check_local(k, &all, findings, e)) < 0 || all.class_only ||
             (r = each(k, "apps/v1", "Deployment", on_workload, findings, e)) < 0)
                 return r;

@@ -1,167 +1,288 @@
 #include "agent/lifecycle/rollout/preview.h"
-#include "agent/base/clients/etcd_kv.h"
-#include "agent/base/common/wait.h"
-#include "agent/lifecycle/rollout/preview_local.h"
-#include <errno.h>
-#include <sys/random.h>
+#include "agent/base/clients/unit.h"
+#include "agent/lifecycle/rollout/files.h"
+#include "agent/lifecycle/rollout/preview_check.h"
+#include "agent/state/generation/fields.h"
+#include "agent/state/generation/files.h"
+#include "templates/versions.h"
+#include <assert.h>
 
-#define QUESTIONS DECLARED_PREFIX "question/"
-#define ANSWERS   DECLARED_PREFIX "answer/"
+enum { START_S = 10 };
 
-enum { ID_BYTES = 8, KEY = 512, PAUSE_MS = 100, ACK_S = 20, ANSWER_S = 120, FETCH_S = 1800 };
+/* Reads the versions from the YAML text, because an upgrade's generation may not be a valid configuration.
+ * The masters report that case. */
+struct preview_generation preview_versions(const json_t *generation) {
+        struct preview_generation g = { .number = generation_number(generation) };
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const char *text = generation_text(generation), *version, *etcd;
+        const struct ynode *cluster;
+        struct error unused;
 
-static const char *answer_key(const char *id, const char *node, char out[KEY]) {
-        snprintf(out, KEY, ANSWERS "%.32s/%.253s", id, node);
-        return out;
+        (void)ydocs_parse(text, strlen(text), "", &docs, &unused);
+        cluster = fields_document(&docs, "ClusterConfiguration");
+        version = field_text(fields_value(cluster, "kubernetesVersion"));
+        etcd = field_text(fields_value(cluster, "etcd.local.imageTag"));
+        if (!*etcd && !fields_value(cluster, "etcd.external") && tmpl_version_find(version))
+                etcd = tmpl_version_find(version)->etcd;
+        snprintf(g.kubernetes, sizeof g.kubernetes, "%s", version);
+        snprintf(g.etcd, sizeof g.etcd, "%s", etcd);
+        return g;
 }
 
-/* Sets *ret to NULL if the key does not exist. */
-static int get_json(const struct etcd_client *c, const char *key, json_t **ret, struct error *e) {
-        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        int r = etcd_get(c, key, &v, e);
+/* ---- the masters ---- */
 
-        *ret = r == 0 && v.revision ? jread_parse(v.data, v.size) : NULL;
-        return r;
+struct preview_master preview_master_of(json_t *answer) {
+        const json_t *runs = json_object_get(answer, "runs"), *restarts = json_object_get(answer, "restarts");
+        struct preview_master m = { .answer = answer,
+                                    .findings = json_object_get(answer, "findings"),
+                                    .node = json_text(answer, "node"),
+                                    .differences = json_text(answer, "differences"),
+                                    .api_server = json_text(runs, "apiServer"),
+                                    .etcd = json_text(runs, "etcd"),
+                                    .kubelet = json_text(runs, "kubelet"),
+                                    .runtime = json_text(runs, "runtime"),
+                                    .responded = runs != NULL,
+                                    .witness = json_is_true(json_object_get(answer, "witness")),
+                                    .late = json_is_true(json_object_get(answer, "late")) };
+
+        for (size_t i = 0; i + 1 < ARRAY_SIZE(m.restarts); i++)
+                m.restarts[i] = json_string_value(json_array_get(restarts, i));
+        return m;
 }
 
-static int put_json(const struct etcd_client *c, const char *key, uint64_t lease, const json_t *o,
-                    struct error *e) {
-        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        CLEANUP(freep) char *text = json_dumps(o, JSON_COMPACT);
-        int r = text ? etcd_get(c, key, &v, e) : error_memory(e);
+/* Sorts the masters into rollout order: first this master, where the operator is, then the witnesses, so
+ * that the last etcd member changes as late as possible. */
+static void add_masters(struct preview *p, const char *own) {
+        assert(json_array_size(p->answers) <= ARRAY_SIZE(p->masters));
+        for (unsigned rank = 0; rank < 3; rank++)
+                for (size_t i = 0; i < json_array_size(p->answers); i++) {
+                        const struct preview_master m = preview_master_of(json_array_get(p->answers, i));
 
-        v.lease = lease;
-        r = r < 0 || !text ? r : etcd_put_over(c, key, &v, text, strlen(text), e);
-        return r < 0 ? r : 0;
+                        if (rank == (m.witness ? 1 : strcmp(m.node, own) ? 2 : 0))
+                                p->masters[p->n_masters++] = m;
+                }
 }
 
-/* ---- asking ---- */
-
-static json_t *no_answer(const char *node, bool ack) {
-        json_t *findings = json_array();
-
-        if (ack)
-                finding_add(findings, FINDING_ERROR,
-                            "the master started to answer but did not finish. Check `journalctl -u "
-                            "triarch-watch` on it");
-        else
-                finding_add(findings, FINDING_ERROR,
-                            "the master did not respond, and a change needs every master. Power it on, "
-                            "update triarch on it, or check triarch-watch.service. If it is permanently "
-                            "lost, run `triarch master remove %s`",
-                            node);
-        return json_pack("{s:s, s:o}", "node", node, "findings", findings);
+static bool restarts(const struct preview *p, const char *name) {
+        for (size_t i = 0; i < p->n_masters; i++)
+                for (const char *const *one = p->masters[i].restarts; *one; one++)
+                        if (!strcmp(*one, name))
+                                return true;
+        return false;
 }
 
-static int await(const struct etcd_client *c, const char *id, const char *node, struct waiting *ack,
-                 struct waiting *whole, json_t *answers, struct error *e) {
-        char key[KEY];
+/* Warns that restarts interrupt the API if there are too few masters. Lock rule 5 allows such restarts
+ * when a command requests them. */
+static void warn_of_downtime(const struct preview *p) {
+        size_t n = p->n_masters;
 
-        for (;;) {
-                CLEANUP(jread_decref) json_t *o = NULL;
-                int r = get_json(c, answer_key(id, node, key), &o, e);
+        if (n < 3 && (restarts(p, "etcd") || restarts(p, "triarch-agent") ||
+                      (n == 1 && restarts(p, "kube-apiserver"))))
+                finding_add(
+                        p->findings, FINDING_WARNING,
+                        "with only %zu master%s, these restarts make the Kubernetes API briefly unavailable",
+                        n, n == 1 ? "" : "s");
+}
 
-                if (r < 0)
-                        return r;
-                if (json_is_true(json_object_get(o, "done")))
-                        return json_array_append(answers, o) < 0 ? error_memory(e) : 0;
-                if (!wait_more(o ? whole : ack))
-                        return json_array_append_new(answers, no_answer(node, o != NULL)) < 0
-                                       ? error_memory(e)
-                                       : 0;
-                if (wait_seconds(whole) > 5 && wait_should_report(whole))
-                        fprintf(stderr, "triarch: waiting for %s to respond (up to %u s)\n", node,
-                                wait_left_s(o ? whole : ack));
+void preview_check_releases(const struct preview *p) {
+        const json_t *a;
+        size_t i;
+
+        FEATURE_FOREACH(f, needs_mark) {
+                json_array_foreach(p->answers, i, a) {
+                        if (json_is_true(json_object_get(a, "done")) && !json_object_get(a, f->mark) &&
+                            f->needs_mark(p))
+                                finding_add(p->findings, FINDING_ERROR, "%s %s", json_text(a, "node"),
+                                            f->too_old);
+                }
         }
 }
 
-int preview_ask(const struct etcd_client *c, const struct preview_request *q, const json_t *listed,
-                json_t **ret, struct error *e) {
-        unsigned limit_s = q->fetch ? FETCH_S : ANSWER_S;
-        CLEANUP(jread_decref) json_t *o = NULL, *answers = json_array();
-        struct waiting ack, whole;
-        char id[2 * ID_BYTES + 1], key[KEY];
-        uint8_t bytes[ID_BYTES];
-        struct error unused;
-        uint64_t lease;
+/* ---- the route ---- */
+
+static void add_generations(struct preview *p, const struct config *own) {
+        struct transition t = { .own = own, .from = p->request.from, .kind = p->request.kind };
+
+        assert(json_array_size(p->request.route) <= DECLARED_ROUTE);
+        p->generations[0] = preview_versions(t.from);
+        for (; (t.to = json_array_get(p->request.route, p->n_route)); t.from = t.to) {
+                p->generations[++p->n_route] = preview_versions(t.to);
+                FEATURE_CALL(describe, &t, &p->generations[p->n_route]);
+        }
+}
+
+/* Returns NULL if the change has a point of no return. */
+static const char *rollback_hint(const struct preview *p, const struct preview_generation *goal) {
+        const struct preview_request *q = &p->request;
+
+        FEATURE_FOREACH(f, rollback) {
+                if (route_changes(q->from, q->route, f->field))
+                        return f->rollback;
+        }
+        if (q->kind == DECLARED_ADOPT)
+                return "run `triarch config undo`, unless this change adopts a new version";
+        if (q->kind == DECLARED_CONFIG)
+                return "run `triarch config undo`, during or after the rollout";
+        if (q->kind == DECLARED_DOWNGRADE)
+                return "run `triarch upgrade apply` with the current version, during or after the rollout";
+        if (rendered_minor(goal->etcd) != rendered_minor(goal[-1].etcd))
+                return NULL;
+        return "run `triarch upgrade undo`, during or after the rollout (etcd keeps its minor version)";
+}
+
+static void add_rollback(struct preview *p) {
+        const struct preview_generation *goal = &p->generations[p->n_route];
+        const char *hint = p->n_route ? rollback_hint(p, goal) : "";
+
+        if (hint)
+                snprintf(p->rollback, sizeof p->rollback, "%s", hint);
+        else
+                snprintf(p->rollback, sizeof p->rollback,
+                         "run `triarch upgrade undo` before the last etcd member is upgraded to 3.%u, on %s. "
+                         "That is the point of no return; use --hold to stop before it.%s",
+                         rendered_minor(goal->etcd), p->n_masters ? p->masters[p->n_masters - 1].node : "",
+                         p->n_route > 1
+                                 ? " An intermediate etcd version is not rolled back once all members run it."
+                                 : "");
+}
+
+/* ---- the steps ---- */
+
+static void replace(json_t **list, json_t *new) {
+        json_decref(*list);
+        *list = new;
+}
+
+void preview_begin(const struct preview *p, const struct declared_options *options, int64_t id,
+                   struct declared *d) {
+        d->kind = p->request.kind;
+        d->options = *options;
+        replace(&d->route, json_copy(p->request.route));
+        replace(&d->order, json_array());
+        replace(&d->witnesses, json_array());
+        replace(&d->late, json_array());
+        for (const struct preview_master *m = p->masters; m < p->masters + p->n_masters; m++) {
+                json_array_append_new(d->order, json_string(m->node));
+                if (m->witness)
+                        json_array_append_new(d->witnesses, json_string(m->node));
+                if (m->late)
+                        json_array_append_new(d->late, json_string(m->node));
+        }
+        progress_begin(d, id);
+}
+
+void preview_forecast_input(const struct preview *p, struct forecast_input *ret) {
+        *ret = (struct forecast_input){ (unsigned)json_array_size(p->steps), p->addons && *p->addons,
+                                        json_object() };
+        for (size_t i = 0; i < p->n_route; i++) {
+                json_t *nodes = json_object(), *names;
+
+                for (const struct preview_master *m = p->masters; m < p->masters + p->n_masters; m++)
+                        if ((names = json_array_get(json_object_get(m->answer, "work"), i)))
+                                json_object_set(nodes, m->node, names);
+                forecast_input_set(ret, p->generations[i + 1].number, nodes);
+        }
+}
+
+static json_t *steps_of(const struct session *s, const struct preview *p,
+                        const struct declared_options *options) {
+        CLEANUP(forecast_done) struct forecast forecast = { 0 };
+        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(forecast_input_done) struct forecast_input input = { 0 };
+
+        if (p->n_route == 0 || declared_copy(&s->declared, &d) < 0)
+                return json_array();
+        preview_begin(p, options, 1, &d);
+        preview_forecast_input(p, &input);
+        return forecast_make(&d, s->listed, &input, &forecast) < 0 ? json_array() : forecast_list(&forecast);
+}
+
+/* ---- the whole ---- */
+
+void preview_workers_done(struct preview_workers *all) {
+        for (size_t i = 0; i < all->n; i++)
+                free(all->v[i].action);
+        free(all->v);
+        *all = (struct preview_workers){ 0 };
+}
+
+void preview_done(struct preview *p) {
+        preview_workers_done(&p->workers);
+        free(p->addons);
+        json_decref(p->steps);
+        json_decref(p->answers);
+}
+
+int preview_make(const struct session *s, const struct proposal *proposal,
+                 const struct declared_options *options, bool fetch, struct preview *ret, struct error *e) {
+        const struct preview_request q = { proposal->kind,   options->overwrite,      fetch,
+                                           options->archive, s->declared.current_gen, proposal->route };
         int r;
 
-        if (getrandom(bytes, sizeof bytes, 0) != sizeof bytes)
-                return error_errno(e, -errno, NULL, "failed to get random bytes");
-        hex_encode(bytes, sizeof bytes, id);
-        snprintf(key, sizeof key, QUESTIONS "%s", id);
-        o = json_pack("{s:i, s:s, s:s, s:b, s:b, s:s, s:O, s:O}", "format", 1, "id", id, "kind",
-                      declared_kind_word(q->kind), "overwrite", q->overwrite, "fetch", q->fetch, "archive",
-                      q->archive, "from", q->from, "route", q->route);
-        if ((r = etcd_lease_grant(c, limit_s, &lease, e)) < 0 || (r = put_json(c, key, lease, o, e)) < 0)
+        *ret = (struct preview){ .request = q, .findings = proposal->findings };
+        for (size_t i = 0; i < json_array_size(q.route); i++)
+                if ((r = generation_files_attach(json_array_get(q.route, i), proposal->files, &s->declared,
+                                                 "", s->own, e)) < 0)
+                        return r;
+        session_wake(UNIT_WATCH, START_S);
+        if ((r = preview_ask(&s->etcd.client, &q, s->listed, &ret->answers, e)) < 0)
                 return r;
-        ack = wait_begin(ACK_S * UINT64_C(1000000), PAUSE_MS);
-        whole = wait_begin(limit_s * UINT64_C(1000000), PAUSE_MS);
-        for (size_t i = 0; i < json_array_size(listed) && r == 0; i++)
-                r = await(c, id, json_string_value(json_array_get(listed, i)), &ack, &whole, answers, e);
-        (void)etcd_delete(c, key, &unused);
-        (void)etcd_delete_prefix(c, answer_key(id, "", key), &unused);
-        if (r == 0)
-                *ret = TAKE_PTR(answers);
-        return r;
+        add_masters(ret, s->own->node_name);
+        preview_check_cluster(s, ret);
+        warn_of_downtime(ret);
+        change_files_compare(ret->answers, ret->findings);
+        preview_check_releases(ret);
+        add_generations(ret, s->own);
+        add_rollback(ret);
+        return (ret->steps = steps_of(s, ret, options)) ? 0 : error_memory(e);
 }
 
-/* ---- answering ---- */
+size_t preview_errors(const struct preview *p) {
+        size_t n = 0;
 
-int preview_request_read(const json_t *o, struct preview_request *ret) {
-        uint8_t id[ID_BYTES];
-        const char *kind = "";
-        const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
-                { .name = "kind", .type = JREAD_TEXT, .target = &kind, .size = 32 },
-                { .name = "overwrite", .type = JREAD_BOOL, .target = &ret->overwrite },
-                { .name = "fetch", .type = JREAD_BOOL, .target = &ret->fetch },
-                { .name = "archive", .type = JREAD_TEXT, .target = &ret->archive, .size = PATH_MAX - 1 },
-                { .name = "from", .type = JREAD_OBJECT, .target = &ret->from },
-                { .name = "route", .type = JREAD_ARRAY, .target = &ret->route, .size = DECLARED_ROUTE },
-                { 0 },
-        };
-        int r = jread_object(o, fields, NULL);
-
-        if (r < 0 || !generation_is_valid(ret->from))
-                return r < 0 ? r : -EBADMSG;
-        for (size_t i = 0; i < json_array_size(ret->route); i++)
-                if (!generation_is_valid(json_array_get(ret->route, i)))
-                        return -EBADMSG;
-        for (ret->kind = 0; ret->kind < DECLARED_KINDS; ret->kind++)
-                if (!strcmp(kind, declared_kind_word(ret->kind)))
-                        return 0;
-        return -EPROTO;
+        for (size_t at = 0; finding_next(p->findings, FINDING_ERROR, &at);)
+                n++;
+        for (size_t i = 0; i < p->n_masters; i++)
+                for (size_t at = 0; finding_next(p->masters[i].findings, FINDING_ERROR, &at);)
+                        n++;
+        return n;
 }
 
-struct answering {
-        const struct etcd_client *client;
-        const struct config *own;
-        struct error *e;
-};
+/* ---- JSON output ---- */
 
-/* Answers one question. A question that is not understood gets no answer. */
-static int answer_one(void *userdata, const struct etcd_value *v) {
-        CLEANUP(jread_decref)
-        json_t *o = jread_parse(v->data, v->size), *before = NULL, *ack = NULL, *all = NULL;
-        const struct answering *x = userdata;
-        struct preview_request q;
-        char key[KEY];
-        int r;
+json_t *preview_workers_json(const struct preview_workers *all) {
+        json_t *list = json_array();
 
-        if (preview_request_read(o, &q) < 0)
-                return 0;
-        answer_key(json_text(o, "id"), x->own->node_name, key);
-        if ((r = get_json(x->client, key, &before, x->e)) < 0 ||
-            json_is_true(json_object_get(before, "done")))
-                return r;
-        ack = json_pack("{s:i, s:s, s:b}", "format", 1, "node", x->own->node_name, "done", false);
-        if ((r = put_json(x->client, key, v->lease, ack, x->e)) < 0)
-                return r;
-        all = answer_make(x->own, &q);
-        return put_json(x->client, key, v->lease, all, x->e);
+        for (size_t i = 0; i < all->n; i++) {
+                const struct preview_worker *w = &all->v[i];
+
+                json_array_append_new(list,
+                                      json_pack("{s:s, s:s, s:s, s:b, s:s*, s:o*}", "name", w->name,
+                                                "kubelet", w->kubelet, "command", w->syncs ? "" : w->action,
+                                                "sync", w->syncs, "changes", w->syncs ? w->action : NULL,
+                                                "drains", w->syncs ? json_boolean(w->drains) : NULL));
+        }
+        return list;
 }
 
-int preview_answer_all(const struct etcd_client *c, const struct config *own, struct error *e) {
-        return etcd_each(c, QUESTIONS, answer_one, &(struct answering){ c, own, e }, e);
+json_t *preview_json(const struct preview *p) {
+        const struct preview_generation *now = p->generations;
+        json_t *route = json_array(), *masters = json_array();
+
+        for (const struct preview_generation *g = now + 1; g <= now + p->n_route; g++) {
+                json_t *o = json_pack("{s:I, s:s, s:s}", "generation", (json_int_t)g->number,
+                                      "kubernetesVersion", g->kubernetes, "etcd", g->etcd);
+
+                if (g->key)
+                        json_object_set_new(o, g->key, json_string(g->value ? g->value : g->purpose));
+                json_array_append_new(route, o);
+        }
+        for (size_t i = 0; i < p->n_masters; i++)
+                json_array_append(masters, p->masters[i].answer);
+        return json_pack("{s:I, s:s, s:s, s:s, s:o, s:o, s:s, s:o, s:O, s:s, s:I, s:O}", "generation",
+                         (json_int_t)now->number, "kubernetesVersion", now->kubernetes, "etcd", now->etcd,
+                         "kind", declared_kind_word(p->request.kind), "route", route, "masters", masters,
+                         "addons", p->addons ? p->addons : "", "workers", preview_workers_json(&p->workers),
+                         "findings", p->findings, "wayBack", p->rollback, "workerBatch",
+                         (json_int_t)p->workers.batch, "steps", p->steps);
 }

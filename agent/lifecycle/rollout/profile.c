@@ -1,11 +1,14 @@
-#include "agent/lifecycle/rollout/profile.h"
+/* The parts of a rollout that change `profile` or `kubeletServingCertificates` (agent/base/config/profile.h).
+ * API servers may verify kubelets only while all kubelets have signed certificates, so the route between
+ * `unmanaged` and `verified` leads through `signed`. */
+#include "agent/base/config/profile.h"
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/text_file.h"
-#include "agent/base/config/profile.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/rollout/pod_security.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/lifecycle/rollout/stale_tokens.h"
 #include "agent/lifecycle/rollout/workers.h"
 #include "agent/setup/approver/claims.h"
@@ -16,24 +19,35 @@
 
 enum { HANDSHAKE_MS = 3000, UNIT_S = 30, NODES_NAMED = 10 };
 
-bool profile_needs_signed_hop(const struct config *from, const struct config *to) {
-        return (profile_verifies_kubelets(to) && !profile_signs_kubelets(from)) ||
-               (profile_verifies_kubelets(from) && !profile_signs_kubelets(to));
+/* Adds the goal with signed kubelet certificates that no API server verifies. */
+static int route_before(const struct declared *d, const struct config *now, const struct proposal_config *pc,
+                        json_t *route, struct error *e) {
+        struct config between = *pc->config; /* a shallow copy */
+        bool needed = (profile_verifies_kubelets(pc->config) && !profile_signs_kubelets(now)) ||
+                      (profile_verifies_kubelets(now) && !profile_signs_kubelets(pc->config));
+
+        between.kubelet_certs = KUBELET_CERTS_SIGNED;
+        return needed ? route_add(d, route, &between, pc->patches, e) : 0;
 }
 
-const char *profile_kubelet_stage(const json_t *from, const json_t *to, const struct config *own) {
+static void describe(const struct transition *t, struct preview_generation *ret) {
+        const char *text;
         CLEANUP(config_freep) struct config *before = NULL, *after = NULL;
 
-        if (generation_config(from, own, &before, NULL) < 0 || generation_config(to, own, &after, NULL) < 0 ||
+        if (generation_config(t->from, t->own, &before, NULL) < 0 ||
+            generation_config(t->to, t->own, &after, NULL) < 0 ||
             profile_kubelet_certs(before) == profile_kubelet_certs(after))
-                return NULL;
+                return;
         if (profile_kubelet_certs(after) == KUBELET_CERTS_VERIFIED)
-                return "the API servers verify the kubelets' serving certificates";
-        if (!profile_signs_kubelets(after))
-                return "the kubelets stop requesting serving certificates";
-        return profile_signs_kubelets(before)
-                       ? "the API servers stop verifying the kubelets' serving certificates"
-                       : "the kubelets get serving certificates from the cluster's CA";
+                text = "the API servers verify the kubelets' serving certificates";
+        else if (!profile_signs_kubelets(after))
+                text = "the kubelets stop requesting serving certificates";
+        else if (profile_signs_kubelets(before))
+                text = "the API servers stop verifying the kubelets' serving certificates";
+        else
+                text = "the kubelets get serving certificates from the cluster's CA";
+        ret->key = "kubeletCertificates";
+        snprintf(ret->purpose, sizeof ret->purpose, "%s", text);
 }
 
 /* ---- before the change ---- */
@@ -62,18 +76,20 @@ static int check_addresses(struct kube *k, const struct config *to, json_t *find
         return r;
 }
 
-void profile_survey(const struct config *own, const struct config *from, const struct config *to,
-                    json_t *findings) {
+/* Reports the pods that the new profile would reject or lock out, and the addresses that are not approved. */
+static void check_config(const struct preview_check *c) {
+        const struct config *own = c->session->own, *from = c->from.config, *to = c->to.config;
+        json_t *findings = c->preview->findings;
         bool baseline = profile_enforces_baseline(to) && !profile_enforces_baseline(from);
         bool signs = profile_signs_kubelets(to) && !profile_signs_kubelets(from);
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error e;
 
-        stale_tokens_survey(own, from, to, findings);
+        stale_tokens_check(own, from, to, findings);
         if (!baseline && !signs)
                 return;
         if (rendered_kube(own, &k, &e) < 0 ||
-            (baseline && pod_security_survey(k, rendered_minor(to->kubernetes_version), findings, &e) < 0) ||
+            (baseline && pod_security_check(k, rendered_minor(to->kubernetes_version), findings, &e) < 0) ||
             (signs && check_addresses(k, to, findings, &e) < 0))
                 finding_add(findings, FINDING_ERROR,
                             "failed to check the pods and nodes for the new profile: %s", e.message);
@@ -161,10 +177,9 @@ static int check_kubelets(const struct config *own, struct error *e) {
 }
 
 /* The workers' rollout knows best why a worker has no certificate yet. */
-static int wait_for_kubelets(const struct etcd_client *c, const struct declared *d, const struct config *own,
-                             struct error *e) {
+static int wait_for_kubelets(const struct feature_context *c, struct error *e) {
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
-        int r = workers_state_load(c, d, &w, e);
+        int r = workers_state_load(c->etcd, c->declared, &w, e);
 
         if (r < 0)
                 return r;
@@ -173,7 +188,7 @@ static int wait_for_kubelets(const struct etcd_client *c, const struct declared 
                 return error_set(e, EXIT_FAILED,
                                  "waiting for the workers to request their serving certificates");
         }
-        if ((r = check_kubelets(own, e)) == 0 || !workers_are_behind(&w))
+        if ((r = check_kubelets(c->own, e)) == 0 || !workers_are_behind(&w))
                 return r;
         if (w.goal.skipped)
                 return error_set(e, EXIT_FAILED,
@@ -190,56 +205,62 @@ static bool verifies(const json_t *generation) {
                profile_verifies_kubelets(c);
 }
 
-bool profile_waits_for_kubelets(const struct declared *d) {
+/* Tells whether the rollout is about to make the API servers verify kubelets. */
+static bool waits_for_workers(const struct declared *d) {
         return declared_wanted(d) && !d->back && d->stage == DECLARED_PREPARE &&
                verifies(declared_wanted(d)) && !verifies(d->current_gen);
 }
 
-int profile_prepare(const struct etcd_client *c, const struct declared *d, const struct config *own,
-                    struct error *e) {
+static int prepare(const struct feature_context *c, struct error *e) {
         CLEANUP(config_freep) struct config *to = NULL;
         int r;
 
-        if (own->witness)
+        if (c->own->witness)
                 return 0;
-        if ((r = generation_config(declared_wanted(d), own, &to, e)) < 0 ||
+        if ((r = generation_config(declared_wanted(c->declared), c->own, &to, e)) < 0 ||
             (r = profile_files_prepare("", to, e)) < 0)
                 return r;
-        return profile_waits_for_kubelets(d) ? wait_for_kubelets(c, d, own, e) : 0;
+        return waits_for_workers(c->declared) ? wait_for_kubelets(c, e) : 0;
 }
 
 /* ---- after this master's files have changed ---- */
 
-static int parse_both(const char *before, const char *after, struct config **ret_old, struct config **ret_new,
-                      struct error *e) {
-        int r = config_parse(before, strlen(before), "the plan", NULL, ret_old, e);
-
-        return r < 0 ? r : config_parse(after, strlen(after), "the plan", NULL, ret_new, e);
-}
-
 /* The link makes triarch monitor that certificate, and leave kubelet.crt to expire (pki/leaf.h). */
-int profile_forget_certificate(const char *before, const char *after, struct error *e) {
-        CLEANUP(config_freep) struct config *old = NULL, *new = NULL;
+static int forget_certificate(struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        int r = parse_both(before, after, &old, &new, e);
+        int r = text_file_read(PKI_KUBELET_HOME "/config.yaml", &text, e);
 
-        if (r < 0 || !profile_signs_kubelets(old) || profile_signs_kubelets(new) ||
-            (r = text_file_read(PKI_KUBELET_HOME "/config.yaml", &text, e)) < 0 ||
-            (text && strstr(text, "\nserverTLSBootstrap: true\n")))
+        if (r < 0 || (text && strstr(text, "\nserverTLSBootstrap: true\n")))
                 return r;
         r = file_remove(PKI_KUBELET_SERVER);
         return r < 0 ? error_errno(e, r, PKI_KUBELET_SERVER, "failed to remove") : 0;
 }
 
-int profile_activate(const char *before, const char *after, struct error *e) {
+static int activate(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         CLEANUP(config_freep) struct config *old = NULL, *new = NULL;
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        int r = parse_both(before, after, &old, &new, e);
+        int r = 0;
 
-        if (r < 0 || (new->profile == PROFILE_HARDENED && (r = profile_restrict_kubelet("", e)) < 0))
+        if ((p != PLAN_KUBELET && p != PLAN_AGENT) ||
+            (r = plan_config(plan, plan_other_direction(w), &old, e)) < 0 ||
+            (r = plan_config(plan, w, &new, e)) < 0)
+                return r;
+        if (p == PLAN_KUBELET)
+                return profile_signs_kubelets(old) && !profile_signs_kubelets(new) ? forget_certificate(e)
+                                                                                   : 0;
+        if (new->profile == PROFILE_HARDENED && (r = profile_restrict_kubelet("", e)) < 0)
                 return r;
         if ((!profile_signs_kubelets(old) && !profile_signs_kubelets(new)) || (r = unit_bus_open(&b, e)) < 0)
                 return r;
         return profile_signs_kubelets(new) ? unit_restart(b, UNIT_APPROVER, UNIT_S, e)
                                            : unit_stop(b, UNIT_APPROVER, UNIT_S, e);
 }
+
+const struct feature profile_feature = {
+        .route_before = route_before,
+        .check_config = check_config,
+        .describe = describe,
+        .prepare = prepare,
+        .waits_for_workers = waits_for_workers,
+        .activate = activate,
+};

@@ -1,7 +1,7 @@
 #include "agent/lifecycle/rollout/proposal.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/rollout/encryption.h"
+#include "agent/lifecycle/rollout/feature.h"
 #include "agent/lifecycle/rollout/rendered.h"
 #include "agent/lifecycle/rollout/route.h"
 
@@ -25,53 +25,45 @@ int proposal_file_read(const char *file, struct proposal_file *ret, struct error
         return r;
 }
 
-int proposal_parse(const struct session *s, const json_t *base, const struct proposal_file *file,
-                   struct desired *ret, json_t *findings, struct error *e) {
-        return desired_parse(file->text, file->name, base, s->own, ret, findings, e);
-}
-
-int proposal_read_generation(const struct session *s, const json_t *generation, struct desired *ret,
+int proposal_read_generation(const struct session *s, const json_t *generation, struct proposal_config *ret,
                              struct error *e) {
         ret->patches = json_incref(generation_patches(generation));
         return generation_config(generation, s->own, &ret->config, e);
 }
 
-int proposal_route(const struct session *s, bool overwrite, struct desired *w, struct proposal *p,
+int proposal_route(const struct session *s, bool overwrite, struct proposal_config *pc, struct proposal *p,
                    struct error *e) {
         const struct declared *d = &s->declared;
-        json_t *again = NULL;
         int r;
 
-        p->files = &w->files;
-        if ((r = desired_keep_keys(w, d->current_gen, s->own, e)) < 0 ||
-            (r = route_to_config(d, s->own, w, &p->route, p->findings, e)) < 0 ||
-            (w->encrypts && (r = encryption_route_if_off(s, w->config, p, e)) < 0) ||
-            json_array_size(p->route) > 0 || !overwrite ||
-            (r = generation_new(d->last + 1, w->config, w->patches, &again, e)) < 0)
+        p->files = &pc->files;
+        if ((r = FEATURE_TRY(keep, pc->config, d->current_gen, s->own, e)) < 0 ||
+            (r = route_to_config(d, s->own, pc, &p->route, p->findings, e)) < 0 ||
+            (r = FEATURE_TRY(route_after, s, pc, p, e)) < 0 || json_array_size(p->route) > 0 || !overwrite)
                 return r;
-        return json_array_append_new(p->route, again) < 0 ? error_memory(e) : 0;
+        return route_add(d, p->route, pc->config, pc->patches, e);
 }
 
 static bool leads_to(const struct session *s, json_t *base, const struct proposal_file *file,
                      const json_t *goal) {
         struct declared before = s->declared; /* a shallow copy: owns nothing */
         CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         const json_t *last;
         struct error unused;
 
         before.current_gen = base;
-        if (proposal_parse(s, base, file, &w, NULL, &unused) < 0 ||
-            desired_keep_keys(&w, goal, s->own, &unused) < 0 ||
-            route_to_config(&before, s->own, &w, &route, NULL, &unused) < 0)
+        if (proposal_config_parse(file->text, file->name, base, s->own, &pc, NULL, &unused) < 0 ||
+            FEATURE_TRY(keep, pc.config, goal, s->own, &unused) < 0 ||
+            route_to_config(&before, s->own, &pc, &route, NULL, &unused) < 0)
                 return false;
-        last = json_array_get(route, json_array_size(route) - 1);
+        last = route_goal(route);
         return generation_same(last ? last : base, goal);
 }
 
 bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file) {
         const struct declared *d = &s->declared;
-        const json_t *goal = json_array_get(d->route, json_array_size(d->route) - 1);
+        const json_t *goal = route_goal(d->route);
 
         return goal && d->kind == DECLARED_CONFIG &&
                leads_to(s, !d->first_hop && d->previous ? d->previous : d->current_gen, file, goal);
@@ -85,14 +77,15 @@ bool proposal_is_last_change(const struct session *s, const struct proposal_file
 
 bool proposal_cancels_undo(const struct session *s, const struct proposal_file *file) {
         CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         const struct declared *d = &s->declared;
         struct error unused;
 
         return declared_wanted(d) && d->options.undoes &&
-               proposal_parse(s, d->current_gen, file, &w, NULL, &unused) == 0 &&
-               desired_keep_keys(&w, d->current_gen, s->own, &unused) == 0 &&
-               route_to_config(d, s->own, &w, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
+               proposal_config_parse(file->text, file->name, d->current_gen, s->own, &pc, NULL, &unused) ==
+                       0 &&
+               FEATURE_TRY(keep, pc.config, d->current_gen, s->own, &unused) == 0 &&
+               route_to_config(d, s->own, &pc, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
 }
 
 int proposal_check_undo(const struct session *s, const struct config *before, struct error *e) {

@@ -65,13 +65,14 @@ int rendered_remember_patches(const struct config *own, struct error *e) {
         return r < 0 ? error_errno(e, r, UPKEEP_DIR "/" OWN_PATCHES, "failed to write") : 0;
 }
 
-static int choose_patches(const struct hop *l, const json_t *patches, struct config *c, struct error *e) {
+static int choose_patches(const struct transition *t, const json_t *patches, struct config *c,
+                          struct error *e) {
         CLEANUP(jread_decref) json_t *remembered = NULL;
         char dir[PATH_MAX];
 
         if (patches)
                 return set_patches_dir(c, generation_patches_dir(patches, dir), e);
-        if (!generation_owns_dir(l->own->patches_dir))
+        if (!generation_owns_dir(t->own->patches_dir))
                 return 0;
         remembered = state_file_load("", OWN_PATCHES);
         return set_patches_dir(c, json_text(remembered, "directory"), e);
@@ -80,18 +81,18 @@ static int choose_patches(const struct hop *l, const json_t *patches, struct con
 /* ---- the configuration ---- */
 
 static void on_deviation(void *userdata, const char *path, bool conflict) {
-        const struct hop *l = userdata;
+        const struct transition *t = userdata;
 
-        if (l->overwrite)
-                finding_add(l->findings, FINDING_WARNING,
+        if (t->overwrite)
+                finding_add(t->findings, FINDING_WARNING,
                             TRIARCH_CONFIG_FILE ": this master's value of %s will be overwritten", path);
         else if (!strncmp(path, "keys.rotation", strlen("keys.rotation")))
-                return;                                    /* rotation_check() reports it */
+                return;                                    /* its feature's check_plan hook reports it */
         else if (!strncmp(path, "keys.", strlen("keys."))) /* `config accept` never takes keys */
-                finding_add(l->findings, FINDING_ERROR, RENDERED_OTHER_KEYS);
+                finding_add(t->findings, FINDING_ERROR, RENDERED_OTHER_KEYS);
         else
                 finding_add(
-                        l->findings, conflict ? FINDING_ERROR : FINDING_NOTE,
+                        t->findings, conflict ? FINDING_ERROR : FINDING_NOTE,
                         TRIARCH_CONFIG_FILE
                         ": %s on this master differs from the cluster's value %s. Run `triarch config "
                         "accept` "
@@ -100,32 +101,32 @@ static void on_deviation(void *userdata, const char *path, bool conflict) {
 }
 
 /* Merges the shared fields first, so that a master's name or node IP is not mistaken for drift. */
-static int merged_text(const struct hop *l, const struct merge *m, const json_t *from, const json_t *to,
-                       char **ret) {
+static int merged_text(const struct transition *t, const struct merge *m, const json_t *from,
+                       const json_t *to, char **ret) {
         CLEANUP(freep) char *all = NULL, *shared = NULL, *merged = NULL;
         size_t size;
         int r;
 
-        if ((r = config_render(l->own, false, &all, &size)) < 0 ||
-            (r = config_render(l->own, true, &shared, &size)) < 0 ||
+        if ((r = config_render(t->own, false, &all, &size)) < 0 ||
+            (r = config_render(t->own, true, &shared, &size)) < 0 ||
             (r = merge_texts(m, shared, generation_text(from), generation_text(to), &merged)) < 0)
                 return r;
         return merge_texts(&(struct merge){ 0 }, all, shared, merged, ret);
 }
 
-static int render_generation(const struct hop *l, const struct merge *m, const json_t *from, const json_t *to,
-                             struct rendered *ret, struct error *e) {
+static int render_generation(const struct transition *t, const struct merge *m, const json_t *from,
+                             const json_t *to, struct rendered *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char name[48];
         size_t size;
-        int r = merged_text(l, m, from, to, &text);
+        int r = merged_text(t, m, from, to, &text);
 
         *ret = (struct rendered){ 0 };
         snprintf(name, sizeof name, "generation %lld", (long long)generation_number(to));
         if (r < 0)
                 return error_errno(e, r, name, "failed to merge with " TRIARCH_CONFIG_FILE);
         if ((r = config_parse(text, strlen(text), name, NULL, &ret->config, e)) < 0 ||
-            (r = choose_patches(l, generation_patches(to), ret->config, e)) < 0)
+            (r = choose_patches(t, generation_patches(to), ret->config, e)) < 0)
                 return r;
         if (config_render(ret->config, false, &ret->text, &size) < 0)
                 return error_memory(e);
@@ -133,8 +134,8 @@ static int render_generation(const struct hop *l, const struct merge *m, const j
         return r < 0 ? r : copy_patches(ret, generation_patches(to), e);
 }
 
-int rendered_before(const struct hop *l, struct rendered *ret, struct error *e) {
-        int r = render_generation(l, &(struct merge){ 0 }, l->to, l->from, ret, e);
+int rendered_before(const struct transition *t, struct rendered *ret, struct error *e) {
+        int r = render_generation(t, &(struct merge){ 0 }, t->to, t->from, ret, e);
 
         /* If the directory was deleted after init, the patched files on this master count as drift. */
         if (r == 0 && ret->config->patches_dir && access(ret->config->patches_dir, F_OK) < 0)
@@ -142,10 +143,10 @@ int rendered_before(const struct hop *l, struct rendered *ret, struct error *e) 
         return r;
 }
 
-int rendered_after(const struct hop *l, struct rendered *ret, struct error *e) {
-        const struct merge m = { l->overwrite ? MERGE_EVEN : MERGE_KEEP, on_deviation, (void *)l };
+int rendered_after(const struct transition *t, struct rendered *ret, struct error *e) {
+        const struct merge m = { t->overwrite ? MERGE_EVEN : MERGE_KEEP, on_deviation, (void *)t };
 
-        return render_generation(l, &m, l->from, l->to, ret, e);
+        return render_generation(t, &m, t->from, t->to, ret, e);
 }
 
 int rendered_open(const char *text, const json_t *patches, struct rendered *ret, struct error *e) {

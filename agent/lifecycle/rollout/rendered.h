@@ -10,8 +10,8 @@
         "this master has other encryption keys than the cluster. Apply the output of `triarch config show` " \
         "with --overwrite to repair it"
 
-/* A hop from one generation to another on this master. All fields are borrowed. */
-struct hop {
+/* A transition from one generation to another on this master. All fields are borrowed. */
+struct transition {
         const struct config *own; /* as currently in its configuration file */
         const json_t *from, *to;
         enum declared_kind kind;
@@ -26,10 +26,10 @@ struct rendered {
 };
 void rendered_done(struct rendered *s);
 
-int rendered_before(const struct hop *l, struct rendered *ret, struct error *e);
-/* Renders the state after the hop. Values that only this master has are reported in l->findings, as errors
- * if the change conflicts with them. */
-int rendered_after(const struct hop *l, struct rendered *ret, struct error *e);
+int rendered_before(const struct transition *t, struct rendered *ret, struct error *e);
+/* Renders the state after the transition. Values that only this master has are reported in t->findings, as
+ * errors if the change conflicts with them. */
+int rendered_after(const struct transition *t, struct rendered *ret, struct error *e);
 /* Renders from a text that one of the functions above produced. `patches` are those of its generation, and
  * may be NULL. */
 int rendered_open(const char *text, const json_t *patches, struct rendered *ret, struct error *e);

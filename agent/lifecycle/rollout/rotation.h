@@ -3,8 +3,7 @@
 #ifndef AGENT_ROLLOUT_ROTATION_H
 #define AGENT_ROLLOUT_ROTATION_H
 
-#include "agent/base/clients/etcd.h"
-#include "agent/lifecycle/rollout/plan.h"
+#include "agent/lifecycle/rollout/feature.h"
 #include "agent/state/keys/rotation.h"
 
 /* The states before and after a generation. */
@@ -25,26 +24,12 @@ int rotation_change_of(const struct plan *plan, enum plan_direction w, struct ro
 int rotation_change_offline(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
                             struct config **ret_goal, struct error *e);
 
-/* Adds the restarts that no changed file causes. */
-void rotation_plan(const struct config *before, const struct config *after, struct plan *plan);
-/* Reports in l->findings what blocks the step to the generation `next` on this master. */
-void rotation_check(const struct hop *l, const json_t *next);
-/* Puts the keys that the plan needs into this master's ring. */
-int rotation_prepare(const struct etcd_client *c, const struct plan *plan, struct error *e);
 /* Makes the CA files, leaves and kubeconfigs match direction `w`. Call it before anything restarts. It does
  * only what is missing. */
 int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e);
-/* Does so before a step of static pods. The kubelet then counts as changed, because it would load the new
- * files at a boot. Returns 1, or 0 if the plan changes no key. */
-int rotation_put_for_pods(struct plan *plan, enum plan_direction w, struct error *e);
 
 /* Returns true if this master's servers accept and reject the keys as the plan's new state says. Otherwise
  * *e gives the reason (rotation_verify.c). */
 bool rotation_verified(const struct plan *plan, struct error *e);
-
-/* Marks a master's answer to a preview as coming from a release that rotates keys. */
-void rotation_answer(json_t *answer);
-/* Reports each master whose answer lacks that mark, if the route needs it. */
-void rotation_check_releases(const json_t *route, const json_t *answers, json_t *findings);
 
 #endif

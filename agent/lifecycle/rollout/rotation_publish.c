@@ -96,13 +96,12 @@ int rotation_put_objects(const struct config *c, struct error *e) {
         return put_authentication(c, "requestheader-client-ca-file", "front-proxy-ca.crt", e);
 }
 
-int rotation_publish(const struct etcd_client *c, const struct plan *plan, enum plan_direction w,
-                     bool *ret_snapshot, struct error *e) {
+int rotation_publish(const struct feature_context *c, const char **snapshot, struct error *e) {
+        const enum plan_direction w = c->declared->back ? PLAN_OLD : PLAN_NEW;
         CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
-        int r = rotation_change_of(plan, w, &change, &goal, e);
+        int r = rotation_change_of(c->plan, w, &change, &goal, e);
 
-        *ret_snapshot = false;
         if (r <= 0)
                 return r;
         /* After a rollback, the old state may have no record that selects the objects. */
@@ -111,7 +110,8 @@ int rotation_publish(const struct etcd_client *c, const struct plan *plan, enum 
         if ((r = rotation_put_objects(goal, e)) < 0 || w == PLAN_OLD)
                 return r;
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
-                *ret_snapshot |= rotation_changes(&change, k) && change.v[w].v[k].stage != ROTATION_ACCEPT &&
-                                 change.v[w].v[k].stage != ROTATION_TRUST;
-        return note_times(c, &change, e);
+                if (rotation_changes(&change, k) && change.v[w].v[k].stage != ROTATION_ACCEPT &&
+                    change.v[w].v[k].stage != ROTATION_TRUST)
+                        *snapshot = "with the new keys";
+        return note_times(c->etcd, &change, e);
 }

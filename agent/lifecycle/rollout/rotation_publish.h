@@ -19,10 +19,9 @@ int rotation_times_load(const struct etcd_client *c, struct rotation_times *ret,
 /* Updates the times after this master has rolled the plan back. */
 int rotation_note_rollback(const struct etcd_client *c, const struct plan *plan, struct error *e);
 
-/* Does the publish stage's work for a plan. Sets *ret_snapshot if the keys that issue or the keys that a
+/* Does the publish stage's work for a plan. Requests a snapshot if the keys that issue or the keys that a
  * recovery would accept have changed. */
-int rotation_publish(const struct etcd_client *c, const struct plan *plan, enum plan_direction w,
-                     bool *ret_snapshot, struct error *e);
+int rotation_publish(const struct feature_context *c, const char **snapshot, struct error *e);
 /* Writes this master's CAs to cluster-info and extension-apiserver-authentication, for each kind that was
  * ever rotated. */
 int rotation_put_objects(const struct config *c, struct error *e);

@@ -1,7 +1,5 @@
 #include "agent/lifecycle/rollout/rotation_route.h"
 #include "agent/lifecycle/certs/leaves.h"
-#include "agent/lifecycle/rollout/route.h"
-#include "agent/state/generation/fields.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/keys/cluster_id.h"
 #include "pki/probe.h"
@@ -171,15 +169,6 @@ int rotation_route(const char *root, const struct session *s, const struct rotat
 
 /* ---- a route that exists ---- */
 
-bool rotation_route_changes(const json_t *from, const json_t *route) {
-        static const char *const field[] = { "keys.rotation", NULL };
-
-        for (size_t i = 0; i < json_array_size(route); i++)
-                if (fields_differ_in(generation_text(from), generation_text(json_array_get(route, i)), field))
-                        return true;
-        return false;
-}
-
 static enum rotation_verb verb_of(enum rotation_stage stage) {
         if (stage == ROTATION_FINISHED || stage == ROTATION_CANCELED)
                 return ROTATION_DO_FINISH;
@@ -207,28 +196,28 @@ enum rotation_progress rotation_progress_of(const struct session *s, const struc
         return progress;
 }
 
-const char *rotation_describe(const json_t *from, const json_t *to, const struct config *own,
-                              char out[ROTATION_HOP_TEXT]) {
+void rotation_describe(const struct transition *t, struct preview_generation *ret) {
+        char *out = ret->purpose;
         struct rotations before, after;
         struct error unused;
         size_t n = 0;
 
-        if (generation_rotations(from, own, &before, &unused) < 0 ||
-            generation_rotations(to, own, &after, &unused) < 0)
-                return NULL;
+        if (generation_rotations(t->from, t->own, &before, &unused) < 0 ||
+            generation_rotations(t->to, t->own, &after, &unused) < 0)
+                return;
         for (enum rotation_stage s = 0; s < ROTATION_STAGES; s++) {
                 const size_t began = n;
 
                 for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                         if (after.v[k].stage == s && !rotation_same(&before.v[k], &after.v[k]))
-                                n += (size_t)snprintf(out + n, ROTATION_HOP_TEXT - n, "%s%s",
+                                n += (size_t)snprintf(out + n, PREVIEW_PURPOSE - n, "%s%s",
                                                       n > began ? ", "
                                                       : n       ? "; "
                                                                 : "",
                                                       pki_kind_title(k));
                 if (n > began)
-                        n += (size_t)snprintf(out + n, ROTATION_HOP_TEXT - n, " (%s)",
-                                              rotation_stage_word(s));
+                        n += (size_t)snprintf(out + n, PREVIEW_PURPOSE - n, " (%s)", rotation_stage_word(s));
         }
-        return n ? out : NULL;
+        if (n > 0)
+                ret->key = "rotation";
 }

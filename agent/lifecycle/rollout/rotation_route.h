@@ -2,8 +2,10 @@
 #ifndef AGENT_ROLLOUT_ROTATION_ROUTE_H
 #define AGENT_ROLLOUT_ROTATION_ROUTE_H
 
-#include "agent/lifecycle/rollout/proposal.h"
+#include "agent/lifecycle/rollout/preview.h"
 #include "agent/state/keys/rotation.h"
+
+#define ROTATION_FIELD "keys.rotation"
 
 enum rotation_verb { ROTATION_DO_START, ROTATION_DO_FINISH, ROTATION_DO_UNDO };
 
@@ -26,16 +28,11 @@ enum rotation_progress {
         ROTATION_AS_REQUESTED,
 };
 enum rotation_progress rotation_progress_of(const struct session *s, const struct rotation_request *q);
-/* Returns true if some generation of the route has another state than `from`. */
-bool rotation_route_changes(const json_t *from, const json_t *route);
 /* Returns how the new key of an open rotation reaches the clients that have loaded only the old one. */
 enum rotation_method rotation_method_of(const char *root, const struct config *own, enum pki_kind kind,
                                         const struct rotation *r);
 
-/* Describes a generation for the operator, as in "cluster CA, etcd CA (accept)". Returns NULL if both have
- * the same state. */
-enum { ROTATION_HOP_TEXT = 200 };
-const char *rotation_describe(const json_t *from, const json_t *to, const struct config *own,
-                              char out[ROTATION_HOP_TEXT]);
+/* Describes a generation for the operator, as in "cluster CA, etcd CA (accept)". */
+void rotation_describe(const struct transition *t, struct preview_generation *ret);
 
 #endif

@@ -14,7 +14,7 @@
 
 #define ADMISSION "admissionregistration.k8s.io/v1"
 
-const char *user_type_word(enum user_type type) {
+const char *users_type_word(enum user_type type) {
         static const char *const words[USER_TYPES] = { "worker",      "pod",         "freshTokens",
                                                        "staleTokens", "tokenSecret", "caBundle",
                                                        "tokenFile",   "tokenPod",    "tokenCopy" };

@@ -19,7 +19,7 @@ enum user_type {
         USER_TOKEN_COPY, /* a Secret that Kubernetes does not fill */
         USER_TYPES,
 };
-const char *user_type_word(enum user_type type);
+const char *users_type_word(enum user_type type);
 
 struct users { /* must be zero-initialized */
         struct user {

@@ -1,6 +1,7 @@
 #include "agent/lifecycle/rollout/route.h"
-#include "agent/lifecycle/rollout/profile.h"
+#include "agent/lifecycle/rollout/feature.h"
 #include "agent/lifecycle/rollout/rendered.h"
+#include "agent/state/generation/fields.h"
 #include "agent/state/render/live_config.h"
 #include <errno.h>
 
@@ -15,6 +16,16 @@ int route_add(const struct declared *d, json_t *route, const struct config *c, j
                                  DECLARED_ROUTE);
         r = generation_new(d->last + 1 + (int64_t)json_array_size(route), c, patches, &g, e);
         return r < 0 ? r : json_array_append_new(route, g) < 0 ? error_memory(e) : 0;
+}
+
+bool route_changes(const json_t *from, const json_t *route, const char *field) {
+        const char *const fields[] = { field, NULL };
+
+        for (size_t i = 0; i < json_array_size(route); i++)
+                if (fields_differ_in(generation_text(from), generation_text(json_array_get(route, i)),
+                                     fields))
+                        return true;
+        return false;
 }
 
 /* ---- changing the VIP or endpoint ---- */
@@ -90,16 +101,8 @@ static bool differs(const struct config *a, json_t *patches_a, const struct conf
                generation_new(1, b, patches_b, &y, NULL) < 0 || !generation_same(x, y);
 }
 
-/* Adds the goal with signed kubelet certificates that no API server verifies (profile.h). */
-static int add_signed_hop(const struct declared *d, json_t *route, const struct desired *w, struct error *e) {
-        struct config between = *w->config; /* a shallow copy */
-
-        between.kubelet_certs = KUBELET_CERTS_SIGNED;
-        return route_add(d, route, &between, w->patches, e);
-}
-
-int route_to_config(const struct declared *d, const struct config *own, struct desired *w, json_t **ret,
-                    json_t *findings, struct error *e) {
+int route_to_config(const struct declared *d, const struct config *own, struct proposal_config *pc,
+                    json_t **ret, json_t *findings, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL, *between = NULL;
         CLEANUP(jread_decref) json_t *route = json_array();
         json_t *patches = generation_patches(d->current_gen);
@@ -108,18 +111,18 @@ int route_to_config(const struct declared *d, const struct config *own, struct d
         if ((r = generation_config(d->current_gen, own, &now, e)) < 0 ||
             (r = generation_config(d->current_gen, own, &between, e)) < 0)
                 return r;
-        if (first_moves(now, w->config) || strcmp(now->endpoint_host, w->config->endpoint_host) != 0) {
-                if (overlap(between, w->config) < 0)
+        if (first_moves(now, pc->config) || strcmp(now->endpoint_host, pc->config->endpoint_host) != 0) {
+                if (overlap(between, pc->config) < 0)
                         return error_memory(e);
-                report_overlap(now, w->config, findings);
+                report_overlap(now, pc->config, findings);
                 if (differs(now, patches, between, patches) &&
                     (r = route_add(d, route, between, patches, e)) < 0)
                         return r;
         }
-        if (profile_needs_signed_hop(now, w->config) && (r = add_signed_hop(d, route, w, e)) < 0)
+        if ((r = FEATURE_TRY(route_before, d, now, pc, route, e)) < 0)
                 return r;
-        if (differs(now, patches, w->config, w->patches) &&
-            (r = route_add(d, route, w->config, w->patches, e)) < 0)
+        if (differs(now, patches, pc->config, pc->patches) &&
+            (r = route_add(d, route, pc->config, pc->patches, e)) < 0)
                 return r;
         *ret = TAKE_PTR(route);
         return 0;
@@ -180,7 +183,7 @@ static int add_intermediate_versions(const struct declared *d, struct config *c,
                         bridge = given;
                 if (!bridge || live_config_compare(now, bridge) >= 0)
                         continue;
-                r = desired_set(&c->etcd_image_tag, bridge) < 0
+                r = proposal_set(&c->etcd_image_tag, bridge) < 0
                             ? error_memory(e)
                             : route_add(d, route, c, generation_patches(d->current_gen), e);
         }
@@ -222,7 +225,7 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                             "has handled 10000 writes (its --snapshot-count)");
         if (*now && !tag && (r = add_intermediate_versions(d, c, usual, bridge, route, e)) < 0)
                 return r;
-        if (desired_set(&c->etcd_image_tag, tag) < 0 || desired_set(&c->kubernetes_version, version) < 0)
+        if (proposal_set(&c->etcd_image_tag, tag) < 0 || proposal_set(&c->kubernetes_version, version) < 0)
                 return error_memory(e);
         if ((r = route_add(d, route, c, generation_patches(d->current_gen), e)) < 0)
                 return r;

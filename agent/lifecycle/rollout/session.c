@@ -1,5 +1,7 @@
 #include "agent/lifecycle/rollout/session.h"
+#include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
+#include "agent/base/clients/unit.h"
 #include "agent/state/members/masters.h"
 #include <errno.h>
 
@@ -57,4 +59,23 @@ int session_store(struct session *s, struct error *e) {
                   "another change was made at the same time, so nothing was changed. Check the current state "
                   "and try again");
         return -EAGAIN;
+}
+
+/* The record has an etcd lease before the switch starts and after it has completed. */
+int session_check_adoption(const struct etcd_client *c, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        int r = etcd_get(c, SESSION_ADOPTION_KEY, &v, e);
+
+        if (r < 0 || v.revision == 0 || v.lease != 0)
+                return r;
+        return error_file(e, -EBUSY, NULL,
+                          "the masters are switching from VRRP to the lease. Run `triarch adopt --finish` to "
+                          "wait for the result");
+}
+
+void session_wake(const char *unit, unsigned wait_s) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_start(b, unit, wait_s, NULL);
 }

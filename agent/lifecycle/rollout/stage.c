@@ -5,18 +5,14 @@
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/rollout/addons_wait.h"
-#include "agent/lifecycle/rollout/control.h"
+#include "agent/lifecycle/rollout/bundle.h"
 #include "agent/lifecycle/rollout/drain.h"
-#include "agent/lifecycle/rollout/encryption.h"
+#include "agent/lifecycle/rollout/feature.h"
 #include "agent/lifecycle/rollout/files.h"
 #include "agent/lifecycle/rollout/images.h"
-#include "agent/lifecycle/rollout/kubelet.h"
 #include "agent/lifecycle/rollout/no_return.h"
-#include "agent/lifecycle/rollout/profile.h"
 #include "agent/lifecycle/rollout/publish.h"
-#include "agent/lifecycle/rollout/rotation_publish.h"
 #include "agent/lifecycle/rollout/step.h"
-#include "agent/lifecycle/rollout/workers.h"
 #include "agent/lifecycle/snapshot/daily.h"
 
 /* Both prefixes are stored in etcd, and masters with other releases write them too. */
@@ -45,6 +41,10 @@ static enum plan_direction direction_of(const struct stage *x) {
         return x->declared->back ? PLAN_OLD : PLAN_NEW;
 }
 
+static struct feature_context context_of(const struct stage *x) {
+        return (struct feature_context){ x->config, x->etcd, x->declared, *x->plan };
+}
+
 /* ---- before anything changes ---- */
 
 static bool has_plan(const struct stage *x) {
@@ -64,25 +64,23 @@ static bool is_stale(const struct stage *x) {
 }
 
 /* Prepares this master. The plan is stored last, so its presence on disk means that everything is ready.
- * Blocking problems go to l->findings. */
-static int get_ready(struct stage *x, const struct hop *l, const struct plan *stale) {
+ * Blocking problems go to t->findings. */
+static int get_ready(struct stage *x, const struct transition *t, const struct plan *stale) {
         CLEANUP(plan_freep) struct plan *plan = NULL;
         const struct declared *d = x->declared;
         int r;
 
-        if (plan_make(l, &plan, &x->why) < 0)
-                finding_add_error(l->findings, &x->why);
+        if (plan_make(t, &plan, &x->why) < 0)
+                finding_add_error(t->findings, &x->why);
         else
-                encryption_check(l, l->to, plan);
-        rotation_check(l, l->to);
-        if (finding_first_error(l->findings))
+                FEATURE_CALL(check_plan, t, t->to, plan);
+        if (finding_first_error(t->findings))
                 return 0;
-        if ((r = change_images(l, d->route, d->options.archive, true, &x->why)) < 0 ||
-            finding_first_error(l->findings) || (r = rendered_remember_patches(l->own, &x->why)) < 0 ||
-            (r = change_files_prepare("", l, &x->why)) < 0 ||
-            (r = profile_prepare(x->etcd, d, l->own, &x->why)) < 0 ||
-            (r = encryption_prepare(x->etcd, plan, &x->why)) < 0 ||
-            (r = rotation_prepare(x->etcd, plan, &x->why)) < 0 ||
+        if ((r = change_images(t, d->route, d->options.archive, true, &x->why)) < 0 ||
+            finding_first_error(t->findings) || (r = rendered_remember_patches(t->own, &x->why)) < 0 ||
+            (r = change_files_prepare("", t, &x->why)) < 0 ||
+            (r = FEATURE_TRY(prepare, &(struct feature_context){ t->own, x->etcd, x->declared, plan },
+                             &x->why)) < 0 ||
             (r = no_return_prepare(plan, x->etcd, &x->why)) < 0 || (r = disk_reserve_make("", &x->why)) < 0)
                 return r;
         plan->id = d->id;
@@ -101,11 +99,11 @@ static enum stage_result prepare(struct stage *x) {
                 return STAGE_NOTHING;
         if (d->back) /* its disk was reverted to a state before the change began */
                 return done(x);
-        if (rollout_check_adoption(x->etcd, &x->why) < 0 ||
+        if (session_check_adoption(x->etcd, &x->why) < 0 ||
             config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
             get_ready(x,
-                      &(struct hop){ own, d->current_gen, declared_wanted(d), d->kind, d->options.overwrite,
-                                     findings },
+                      &(struct transition){ own, d->current_gen, declared_wanted(d), d->kind,
+                                            d->options.overwrite, findings },
                       had ? *x->plan : NULL) < 0)
                 return STAGE_WAIT;
         if (finding_first_error(findings))
@@ -135,11 +133,12 @@ static bool snapshot(struct stage *x, const char *of) {
         return true;
 }
 
-static enum stage_result rewrite_secrets(struct stage *x) {
-        enum purge_result r = purge_step(x->config, x->etcd, x->declared, x->purge, &x->why);
+static enum stage_result rewrite(struct stage *x) {
+        const struct feature_context c = context_of(x);
+        int r = FEATURE_TRY(rewrite, &c, &x->why);
 
-        x->works = r == PURGE_WORKING;
-        return r == PURGE_DONE ? done(x) : STAGE_WAIT;
+        x->works = r > 0;
+        return r == 0 ? done(x) : STAGE_WAIT;
 }
 
 /* ---- this master's parts ---- */
@@ -218,7 +217,7 @@ static bool has_package(struct stage *x, unsigned parts) {
         bool needs = parts & PACE_PART(PLAN_KUBELET) ||
                      (parts & PACE_PART(PLAN_APISERVER) && progress_descends(x->declared));
 
-        return !needs || kubelet_is_there(*x->plan, direction_of(x), &x->why);
+        return !needs || rollout_bundle_has_kubelet(*x->plan, direction_of(x), &x->why);
 }
 
 /* Tells the other masters what this master's steps have shown, and what it is still observing. */
@@ -233,12 +232,11 @@ static void record_steps(struct stage *x) {
 }
 
 static enum stage_result finish(struct stage *x) {
+        const struct feature_context c = context_of(x);
         CLEANUP(kube_freep) struct kube *k = NULL;
 
-        /* A process that was killed may have written keys, although no part needs a rollback. */
-        if (rotation_put(*x->plan, direction_of(x), &x->why) < 0 ||
-            (x->declared->back ? rotation_note_rollback(x->etcd, *x->plan, &x->why) < 0
-                               : !rotation_verified(*x->plan, &x->why)))
+        /* A process that was killed may have written a feature's files, although no part needs a rollback. */
+        if (FEATURE_TRY(put, *x->plan, direction_of(x), &x->why) < 0 || FEATURE_TRY(finish, &c, &x->why) < 0)
                 return STAGE_WAIT;
         if ((*x->plan)->drains &&
             (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
@@ -263,25 +261,16 @@ size_t stage_change_prefix(const struct declared *d, char out[LOCK_CHANGE]) {
                                 d->back ? ", back" : "", round);
 }
 
-static enum stage_result step(struct stage *x) {
+/* Asks for the lock: for a step of that type, or for a defragmentation if `type` is NULL. */
+static enum stage_result step(struct stage *x, const struct lock_step_type *type, const char *name) {
         size_t n;
 
-        x->due = (struct lock_due){ .step = LOCK_STEP_ROLLOUT,
-                                    .type = &rollout_steps[x->pace.lead],
-                                    .can_roll_back = true,
+        x->due = (struct lock_due){ .step = type ? LOCK_STEP_ROLLOUT : LOCK_STEP_DEFRAGMENT,
+                                    .type = type,
+                                    .can_roll_back = type != NULL,
                                     .by_command = true };
         n = stage_change_prefix(x->declared, x->due.change);
-        snprintf(x->due.change + n, sizeof x->due.change - n, "%s", pace_name(&x->pace));
-        return STAGE_STEP;
-}
-
-/* It comes before the other steps, because a later step would end their watch for a late failure. */
-static enum stage_result defragment(struct stage *x) {
-        size_t n;
-
-        x->due = (struct lock_due){ .step = LOCK_STEP_DEFRAGMENT, .by_command = true };
-        n = stage_change_prefix(x->declared, x->due.change);
-        snprintf(x->due.change + n, sizeof x->due.change - n, "defragmentation");
+        snprintf(x->due.change + n, sizeof x->due.change - n, "%s", name);
         return STAGE_STEP;
 }
 
@@ -338,7 +327,7 @@ static enum stage_result move(struct stage *x) {
                         return d->passed ? STAGE_RECORD : STAGE_WAIT;
                 }
                 if (p != PLAN_AGENT || (*x->plan)->parts[p].restarts)
-                        return step(x);
+                        return step(x, &step_types[x->pace.lead], pace_name(&x->pace));
                 if (step_put(*x->plan, p, direction_of(x), &x->why) < 0)
                         return STAGE_WAIT;
         }
@@ -359,15 +348,14 @@ static enum stage_result conclude(struct stage *x) {
 }
 
 /* The daily snapshot follows soon, so a failure here does not hold up the rollout. */
-static bool publish_keys(struct stage *x) {
+static bool publish_features(struct stage *x, const struct feature_context *c) {
         char text[sizeof x->why.message + 64];
-        bool wanted;
+        const char *wanted = NULL;
 
-        if (rotation_publish(x->etcd, *x->plan, direction_of(x), &wanted, &x->why) < 0)
+        if (FEATURE_TRY(publish, c, &wanted, &x->why) < 0)
                 return false;
-        if (wanted && !snapshot(x, "with the new keys")) {
-                snprintf(text, sizeof text, "failed to take a snapshot with the new keys: %s",
-                         x->why.message);
+        if (wanted && !snapshot(x, wanted)) {
+                snprintf(text, sizeof text, "failed to take a snapshot %.32s: %s", wanted, x->why.message);
                 progress_note(x->declared, text);
         }
         return true;
@@ -375,15 +363,16 @@ static bool publish_keys(struct stage *x) {
 
 static enum stage_result publish(struct stage *x) {
         struct declared *d = x->declared;
+        const struct feature_context c = context_of(x);
         const struct stage_memory attempt = { d->id, d->round, generation_number(declared_wanted(d)) };
 
-        if (!d->published && !workers_allow_publish(x->config, x->etcd, d, &x->why))
+        if (!d->published && FEATURE_TRY(before_publish, &c, &x->why) < 0)
                 return STAGE_WAIT;
         if (!d->back && progress_touch(d, x->config->node_name))
                 return STAGE_RECORD;
         if (!memcmp(x->memory, &attempt, sizeof attempt))
                 return conclude(x);
-        if (!publish_step(*x->plan, d, ADDONS_STALL_S, &x->why) || !publish_keys(x))
+        if (!publish_step(*x->plan, d, ADDONS_STALL_S, &x->why) || !publish_features(x, &c))
                 return STAGE_WAIT;
         if (!progress_observer(d, x->listed))
                 return done(x);
@@ -408,10 +397,13 @@ enum stage_result stage_next(struct stage *x) {
         case DECLARED_SNAPSHOT:
                 return snapshot(x, "before the version change") ? done(x) : STAGE_WAIT;
         case DECLARED_REWRITE:
-                return rewrite_secrets(x);
+                return rewrite(x);
         case DECLARED_MASTERS:
         case DECLARED_KUBELETS:
-                return purge_needs_defragment(x->config, x->declared) ? defragment(x) : move(x);
+                /* After the steps, a defragmentation would end their watch for a late failure. */
+                if (FEATURE_TRY(needs_defragment, x->config, x->declared))
+                        return step(x, NULL, "defragmentation");
+                return move(x);
         case DECLARED_PUBLISH:
                 return publish(x);
         default:

@@ -4,7 +4,6 @@
 #define AGENT_ROLLOUT_STAGE_H
 
 #include "agent/lifecycle/maintenance/lock_journal.h"
-#include "agent/lifecycle/rollout/encryption_purge.h"
 #include "agent/lifecycle/rollout/pace.h"
 #include "agent/state/generation/progress.h"
 
@@ -25,7 +24,6 @@ struct stage {
         const json_t *listed;
         struct plan **plan; /* owned by the caller; set to the desired generation's plan */
         struct stage_memory *memory;
-        struct purge *purge;
         bool paused;
 
         struct lock_due due;

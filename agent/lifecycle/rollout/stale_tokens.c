@@ -44,8 +44,8 @@ static bool report(const struct config *own, const char *name, const char *addre
         return true;
 }
 
-void stale_tokens_survey(const struct config *own, const struct config *from, const struct config *to,
-                         json_t *findings) {
+void stale_tokens_check(const struct config *own, const struct config *from, const struct config *to,
+                        json_t *findings) {
         CLEANUP(jread_decref) json_t *nodes = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct node_view n;

@@ -10,7 +10,7 @@
  * does not respond. */
 bool stale_tokens_seen(const struct config *own, const char *address);
 /* Warns about these pods if the change makes their tokens expire. */
-void stale_tokens_survey(const struct config *own, const struct config *from, const struct config *to,
-                         json_t *findings);
+void stale_tokens_check(const struct config *own, const struct config *from, const struct config *to,
+                        json_t *findings);
 
 #endif

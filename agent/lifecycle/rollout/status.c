@@ -1,17 +1,17 @@
 #include "agent/lifecycle/rollout/status.h"
 #include "agent/base/clients/etcd_own.h"
+#include "agent/lifecycle/rollout/feature.h"
 #include "agent/lifecycle/rollout/stage.h"
-#include "agent/lifecycle/rollout/workers.h"
 #include "agent/state/generation/fields.h"
 #include <time.h>
 
 enum { STATUS_MS = 3000 };
 
 static void make_forecast(const struct session *s, struct forecast *ret) {
-        CLEANUP(outline_done) struct outline outline;
+        CLEANUP(forecast_input_done) struct forecast_input input;
 
-        outline_load(&s->etcd.client, s->declared.id, &outline);
-        if (forecast_make(&s->declared, s->listed, &outline, ret) < 0)
+        forecast_input_load(&s->etcd.client, s->declared.id, &input);
+        if (forecast_make(&s->declared, s->listed, &input, ret) < 0)
                 ret->n = 0;
 }
 
@@ -40,22 +40,13 @@ json_t *rollout_steps_left(const struct session *s) {
         return forecast_list(&forecast);
 }
 
-static json_t *workers_json(const struct session *s) {
-        CLEANUP(workers_record_done) struct workers_record record = { 0 };
-        struct error unused;
-
-        return workers_record_load(&s->etcd.client, &record, &unused) < 0 ? json_null()
-                                                                          : workers_status_json(&record);
-}
-
 json_t *rollout_status_json(const struct session *s, const struct rollout_status *status) {
         const struct declared *d = &s->declared;
         const json_t *wanted = declared_wanted(d);
         struct progress_failure failure;
         bool failed = progress_failure(d, &failure);
-
-        return json_pack(
-                "{s:I, s:o, s:s, s:s?, s:b, s:b, s:s?, s:s, s:s, s:o, s:s, s:o, s:b, s:o, s:o}", "proven",
+        json_t *o = json_pack(
+                "{s:I, s:o, s:s, s:s?, s:b, s:b, s:s?, s:s, s:s, s:o, s:s, s:o, s:b, s:o}", "proven",
                 (json_int_t)generation_number(d->current_gen), "wanted",
                 wanted ? json_integer(generation_number(wanted)) : json_null(), "kind",
                 declared_kind_word(d->kind), "stage", wanted ? declared_stage_word(d->stage) : NULL, "back",
@@ -63,8 +54,10 @@ json_t *rollout_status_json(const struct session *s, const struct rollout_status
                 status->state.change, "why", status->state.why, "progress",
                 step_progress_json(&status->progress), "result", declared_result_word(d->result), "refuted",
                 failed ? json_pack("{s:s, s:s}", "node", failure.node, "why", failure.why) : json_null(),
-                "addonsFailed", d->addons_failed, "notes", d->notes ? json_incref(d->notes) : json_array(),
-                "workerRollout", workers_json(s));
+                "addonsFailed", d->addons_failed, "notes", d->notes ? json_incref(d->notes) : json_array());
+
+        FEATURE_CALL(status, s, o);
+        return o;
 }
 
 static json_t *read_json(struct session *s) {

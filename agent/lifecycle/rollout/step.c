@@ -7,11 +7,10 @@
 #include "agent/lifecycle/node/host_change.h"
 #include "agent/lifecycle/rollout/bundle.h"
 #include "agent/lifecycle/rollout/credentials.h"
+#include "agent/lifecycle/rollout/feature.h"
 #include "agent/lifecycle/rollout/host.h"
 #include "agent/lifecycle/rollout/pod_restart.h"
-#include "agent/lifecycle/rollout/profile.h"
 #include "agent/lifecycle/rollout/readiness.h"
-#include "agent/lifecycle/rollout/rotation.h"
 #include "agent/lifecycle/rollout/step_priv.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/parts.h"
@@ -24,7 +23,7 @@
 enum { RESTART_S = 90 };
 
 /* The words are stored in the journal, and never change. */
-const struct lock_step_type rollout_steps[] = {
+const struct lock_step_type step_types[] = {
         [PLAN_HOST] = { "new-host", LOCK_STOPS_CONTROLLERS, false }, /* chronyd or the container runtime */
         [PLAN_CREDENTIALS] = { "new-credentials", LOCK_STOPS_NOTHING, false },
         [PLAN_ETCD] = { "new-etcd", LOCK_STOPS_ETCD, false },
@@ -170,25 +169,21 @@ static int put_settings(const struct plan *plan, enum plan_direction w, struct e
                         return r;
                 host_warn("%s", e->message); /* the cause of the failure must not block the rollback */
         }
-        return profile_activate(plan->config[plan_other_direction(w)], plan->config[w], e);
+        return 0;
 }
 
 static int put_contents(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
-        int r = rotation_put(plan, w, e);
+        int r = FEATURE_TRY(put, plan, w, e);
 
-        if (r < 0)
+        if (r < 0 || (p == PLAN_KUBELET && (r = rollout_bundle_put(plan, w, e)) < 0))
                 return r;
         if (p == PLAN_HOST)
-                return host_put(plan, w, e);
-        if (p == PLAN_AGENT)
-                return put_settings(plan, w, e);
-        if (p == PLAN_KUBELET && (r = rollout_bundle_put(plan, w, e)) < 0)
+                r = host_put(plan, w, e);
+        else
+                r = p == PLAN_AGENT ? put_settings(plan, w, e) : plan_put_files(plan, p, w, e);
+        if (r < 0 || (r = FEATURE_TRY(activate, plan, p, w, e)) < 0)
                 return r;
-        if ((r = plan_put_files(plan, p, w, e)) < 0 ||
-            (p == PLAN_KUBELET &&
-             (r = profile_forget_certificate(plan->config[plan_other_direction(w)], plan->config[w], e)) < 0))
-                return r;
-        return credentials_put(plan, p, w, e);
+        return p == PLAN_HOST || p == PLAN_AGENT ? 0 : credentials_put(plan, p, w, e);
 }
 
 /* Begins the checkpoints for the files that the plan does not contain, unless the part has begun already. */
@@ -252,7 +247,7 @@ static int restart_pods(const struct config *c, struct plan *plan, unsigned part
         int r;
 
         disk_reserve_draw("");
-        r = rotation_put_for_pods(plan, w, e);
+        r = FEATURE_TRY(put_for_pods, plan, w, e);
         if (r > 0 && !in_time(parts & PACE_PART(PLAN_ETCD) ? PLAN_ETCD : PLAN_APISERVER, until_us, e))
                 return -EAGAIN;
         return r < 0 ? r : pod_restart(c, plan, parts, w, until_us, e);

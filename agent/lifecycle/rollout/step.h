@@ -7,11 +7,11 @@
 #include "agent/lifecycle/rollout/pace.h"
 
 /* The rollout's steps for the lock, indexed by enum plan_part and terminated by an empty entry. */
-extern const struct lock_step_type rollout_steps[];
+extern const struct lock_step_type step_types[];
 
 /* Returns the leading part of the step that a journal of LOCK_STEP_ROLLOUT is about. */
 static inline enum plan_part step_part(const struct lock_journal *j) {
-        return (enum plan_part)(j->due.type - rollout_steps);
+        return (enum plan_part)(j->due.type - step_types);
 }
 
 /* The step's state, written to UPKEEP_DIR/new-step.json before the step acts. */

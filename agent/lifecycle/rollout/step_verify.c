@@ -2,12 +2,12 @@
 #include "agent/base/clients/agent.h"
 #include "agent/base/clients/unit.h"
 #include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/rollout/bundle.h"
 #include "agent/lifecycle/rollout/credentials.h"
+#include "agent/lifecycle/rollout/feature.h"
 #include "agent/lifecycle/rollout/host.h"
-#include "agent/lifecycle/rollout/kubelet.h"
 #include "agent/lifecycle/rollout/no_return.h"
 #include "agent/lifecycle/rollout/readiness.h"
-#include "agent/lifecycle/rollout/rotation.h"
 #include "agent/lifecycle/rollout/step_priv.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/machine/runtime/log_tail.h"
@@ -196,7 +196,7 @@ static enum lock_check verify_pods(struct verifying *x) {
 /* The old flags may be too old for the kubelet that was installed in the meantime. */
 static enum lock_check verify_stopped(const struct verifying *x, const char *state) {
         if (x->back && x->part == PLAN_KUBELET &&
-            !kubelet_is_there(x->plan, step_rollback_direction(&x->step), &x->watch->lacks))
+            !rollout_bundle_has_kubelet(x->plan, step_rollback_direction(&x->step), &x->watch->lacks))
                 return LOCK_CHECK_PENDING;
         return pending(x, "start", state);
 }
@@ -294,7 +294,7 @@ static void complete_pods(const struct verifying *x) {
         struct error unused;
 
         if (written && plan_part_is_pod(x->lead))
-                (void)rotation_put(x->plan, way, &unused);
+                (void)FEATURE_TRY(put, x->plan, way, &unused);
         for (enum plan_part p = x->lead; plan_part_is_pod(p) && written; p++)
                 if (x->step.parts & PACE_PART(p) && !plan_drift(x->plan, p))
                         (void)plan_put_files(x->plan, p, way, &unused);
@@ -312,7 +312,7 @@ static void restore_api_server(const struct verifying *x) {
         for (size_t i = 0; i < f->n_masters; i++)
                 if (f->masters[i].answers && !f->masters[i].witness)
                         return;
-        (void)rotation_put(x->plan, step_rollback_direction(&x->step), &unused);
+        (void)FEATURE_TRY(put, x->plan, step_rollback_direction(&x->step), &unused);
         for (enum plan_part p = PLAN_APISERVER; plan_part_is_pod(p); p++)
                 if (x->step.parts & ~parts_at(x, step_rollback_direction(&x->step)) & PACE_PART(p))
                         (void)plan_put_files(x->plan, p, step_rollback_direction(&x->step), &unused);

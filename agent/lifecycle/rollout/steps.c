@@ -8,22 +8,21 @@
 
 enum { MOVES = 16 }; /* maximum record updates in one probe */
 
-struct ops {
+struct driver {
         struct step_ops base; /* must be first */
         const struct config *config;
         struct plan *plan;
         struct step next; /* the step that the last probe found due */
         struct step_watch watch;
         struct stage_memory memory;
-        struct purge purge;
         uint64_t observed_until_us; /* the end of this master's watch for a late failure; 0: there is none */
 };
 
-static void ops_free(struct step_ops *base) {
-        struct ops *g = (struct ops *)base;
+static void driver_free(struct step_ops *base) {
+        struct driver *dr = (struct driver *)base;
 
-        plan_free(g->plan);
-        free(g);
+        plan_free(dr->plan);
+        free(dr);
 }
 
 static bool is_ours(const struct lock_journal *j) {
@@ -83,61 +82,60 @@ static bool is_unwanted(const struct declared *d, const struct lock_journal *j,
 }
 
 /* Continues this master's watch for a late failure, and returns true if the record changed. */
-static bool observe(struct ops *g, struct stage *x, const struct lock_journal *j,
+static bool observe(struct driver *dr, struct stage *x, const struct lock_journal *j,
                     const struct lock_facts *f) {
-        const char *name = g->config->node_name;
+        const char *name = dr->config->node_name;
         struct observation o;
 
-        g->observed_until_us = 0;
+        dr->observed_until_us = 0;
         if (!declared_wanted(x->declared) || !names_have(x->declared->observed, name))
                 return false;
-        observe_check(g->config, j, f->boot, &o);
+        observe_check(dr->config, j, f->boot, &o);
         if (o.result == OBSERVE_OVER) {
                 progress_observe(x->declared, name, false);
                 return true;
         }
         if (o.result == OBSERVE_FAILED && progress_fail_late(x->declared, x->listed, name, o.why))
                 return true;
-        g->observed_until_us = o.result == OBSERVE_RUNNING ? upkeep_now_us() + o.left_us : UINT64_MAX;
+        dr->observed_until_us = o.result == OBSERVE_RUNNING ? upkeep_now_us() + o.left_us : UINT64_MAX;
         return false;
 }
 
 /* Returns false after an error. If another master wrote first, the caller loads the record again. */
-static bool store(struct ops *g, const struct upkeep_etcd *etcd, struct stage *x) {
+static bool store(struct driver *dr, const struct upkeep_etcd *etcd, struct stage *x) {
         int r = declared_store(&etcd->client, x->declared, &x->why);
 
         if (r <= 0) /* the work's result is not in the record */
-                g->memory = (struct stage_memory){ 0 };
+                dr->memory = (struct stage_memory){ 0 };
         return r >= 0;
 }
 
-static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct lock_journal *j,
+static void follow(struct driver *dr, const struct upkeep_etcd *etcd, const struct lock_journal *j,
                    const struct lock_facts *f, struct lock_step_state *state, struct lock_due *due) {
         CLEANUP(declared_done) struct declared d = { 0 };
         CLEANUP(jread_decref) json_t *listed = listed_of(f);
-        struct stage x = { .config = g->config, .declared = &d, .listed = listed, .plan = &g->plan };
+        struct stage x = { .config = dr->config, .declared = &d, .listed = listed, .plan = &dr->plan };
         enum stage_result result = STAGE_RECORD;
         struct etcd_client client = etcd->client;
 
         client.timeout_ms = PROBE_TIMEOUT_MS;
         x.etcd = &client;
-        x.memory = &g->memory;
-        x.purge = &g->purge;
+        x.memory = &dr->memory;
         x.paused = f->paused;
         for (unsigned i = 0; i < MOVES && result == STAGE_RECORD; i++) {
                 if (declared_load(&client, &d, &x.why) < 0)
                         return;
-                g->base.active = progress_concerns(&d, listed, g->config->node_name);
+                dr->base.active = progress_concerns(&d, listed, dr->config->node_name);
                 if (is_unwanted(&d, j, state))
                         state->check = LOCK_CHECK_FAILED;
                 if (state->drift && f->ended &&
                     d.options.overwrite) /* --overwrite applied only to earlier edits */
                         d.options.overwrite = false;
-                else if (!report_failure(&x, j) && !observe(g, &x, j, f))
-                        result = g->base.active && due->step == LOCK_STEP_NONE && is_open(j, state)
+                else if (!report_failure(&x, j) && !observe(dr, &x, j, f))
+                        result = dr->base.active && due->step == LOCK_STEP_NONE && is_open(j, state)
                                          ? stage_next(&x)
                                          : STAGE_NOTHING;
-                if (result == STAGE_RECORD && !store(g, etcd, &x))
+                if (result == STAGE_RECORD && !store(dr, etcd, &x))
                         result = STAGE_WAIT;
         }
         if (!declared_wanted(&d) && result == STAGE_NOTHING && !is_ours(j))
@@ -147,30 +145,30 @@ static void follow(struct ops *g, const struct upkeep_etcd *etcd, const struct l
                 state->settle_us = (uint64_t)d.options.settle_us;
         }
         if (x.works)
-                g->base.rests_until_us = upkeep_now_us();
-        if (x.rests || (g->observed_until_us != 0 && !g->base.active))
-                g->base.rests_until_us = g->observed_until_us ? g->observed_until_us : UINT64_MAX;
-        g->base.active |= g->observed_until_us != 0;
+                dr->base.rests_until_us = upkeep_now_us();
+        if (x.rests || (dr->observed_until_us != 0 && !dr->base.active))
+                dr->base.rests_until_us = dr->observed_until_us ? dr->observed_until_us : UINT64_MAX;
+        dr->base.active |= dr->observed_until_us != 0;
         if (result == STAGE_WAIT)
-                snprintf(g->base.why, sizeof g->base.why, "%.150s%s%.350s", x.why.file,
+                snprintf(dr->base.why, sizeof dr->base.why, "%.150s%s%.350s", x.why.file,
                          *x.why.file ? ": " : "", x.why.message);
         if (result != STAGE_STEP)
                 return;
         *due = x.due;
-        g->next = (struct step){ .id = d.id,
-                                 .round = d.round,
-                                 .settle_us = d.options.settle_us,
-                                 .parts = x.pace.parts,
-                                 .settle = x.pace.settle,
-                                 .observed = x.pace.observed,
-                                 .way = d.back ? PLAN_OLD : PLAN_NEW };
+        dr->next = (struct step){ .id = d.id,
+                                  .round = d.round,
+                                  .settle_us = d.options.settle_us,
+                                  .parts = x.pace.parts,
+                                  .settle = x.pace.settle,
+                                  .observed = x.pace.observed,
+                                  .way = d.back ? PLAN_OLD : PLAN_NEW };
 }
 
 static struct lock_step_state probe(struct step_ops *base, const struct upkeep_etcd *etcd,
                                     const struct lock_journal *j, const struct lock_facts *f,
                                     struct lock_due *due) {
         struct lock_step_state state = f->step;
-        struct ops *g = (struct ops *)base;
+        struct driver *dr = (struct driver *)base;
 
         *base->why = '\0';
         base->rests_until_us = 0;
@@ -179,34 +177,34 @@ static struct lock_step_state probe(struct step_ops *base, const struct upkeep_e
 
                 pod_restart_resume();
                 client.timeout_ms = PROBE_TIMEOUT_MS;
-                plan_free(g->plan);
-                g->plan = plan_load();
-                step_verify(g->config, &client, g->plan, j, &g->watch, f, &state);
-                snprintf(base->why, sizeof base->why, "%.500s", g->watch.lacks.message);
+                plan_free(dr->plan);
+                dr->plan = plan_load();
+                step_verify(dr->config, &client, dr->plan, j, &dr->watch, f, &state);
+                snprintf(base->why, sizeof base->why, "%.500s", dr->watch.lacks.message);
         }
         if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
-                follow(g, etcd, j, f, &state, due);
+                follow(dr, etcd, j, f, &state, due);
         base->active |= is_ours(j);
-        base->active |= !vacate_release(g->config, j, f->healthy);
+        base->active |= !vacate_release(dr->config, j, f->healthy);
         return state;
 }
 
 static enum lock_result act(struct step_ops *base, const struct lock_journal *j, bool roll_back,
                             uint64_t until_us, struct error *e) {
-        struct ops *g = (struct ops *)base;
-        struct step s = g->next;
+        struct driver *dr = (struct driver *)base;
+        struct step s = dr->next;
 
-        g->watch = (struct step_watch){ 0 };
-        return roll_back ? step_roll_back(g->config, g->plan, j, until_us, e)
-                         : step_act(g->config, g->plan, &s, j, until_us, e);
+        dr->watch = (struct step_watch){ 0 };
+        return roll_back ? step_roll_back(dr->config, dr->plan, j, until_us, e)
+                         : step_act(dr->config, dr->plan, &s, j, until_us, e);
 }
 
-struct step_ops *rollout_ops_new(const struct config *c) {
-        struct ops *g = calloc(1, sizeof *g);
+struct step_ops *driver_new(const struct config *c) {
+        struct driver *dr = calloc(1, sizeof *dr);
 
-        if (!g)
+        if (!dr)
                 return NULL;
-        g->base = (struct step_ops){ .probe = probe, .act = act, .free = ops_free, .key = DECLARED_KEY };
-        g->config = c;
-        return &g->base;
+        dr->base = (struct step_ops){ .probe = probe, .act = act, .free = driver_free, .key = DECLARED_KEY };
+        dr->config = c;
+        return &dr->base;
 }

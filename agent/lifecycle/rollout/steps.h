@@ -7,6 +7,6 @@
 #include "agent/lifecycle/maintenance/runner.h"
 
 /* Creates the callbacks, which borrow `c`. Returns NULL if out of memory. */
-struct step_ops *rollout_ops_new(const struct config *c);
+struct step_ops *driver_new(const struct config *c);
 
 #endif

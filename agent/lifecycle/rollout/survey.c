@@ -1,12 +1,6 @@
-#include "agent/lifecycle/rollout/survey.h"
-#include "agent/base/common/clean.h"
+/* The cluster-wide checks of a preview: addresses, webhooks, add-ons, ConfigMaps and an external etcd. */
 #include "agent/lifecycle/rollout/addons.h"
-#include "agent/lifecycle/rollout/bundle.h"
-#include "agent/lifecycle/rollout/desired.h"
-#include "agent/lifecycle/rollout/inspect.h"
-#include "agent/lifecycle/rollout/pool.h"
-#include "agent/lifecycle/rollout/profile.h"
-#include "agent/machine/runtime/images.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/addon.h"
@@ -17,64 +11,8 @@
 
 enum { PROBE_MS = 1000 };
 
-void survey_done(struct survey *s) {
-        free(s->addons);
-        json_decref(s->workers);
-}
-
 static bool same_text(const char *a, const char *b) {
         return a && b ? !strcmp(a, b) : a == b;
-}
-
-/* ---- workers ---- */
-
-static int list_nodes(struct kube *k, json_t **ret, struct error *e) {
-        return kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, ret, e);
-}
-
-json_t *survey_workers_due(const struct session *s) {
-        CLEANUP(config_freep) struct config *from = NULL, *to = NULL;
-        CLEANUP(jread_decref) json_t *nodes = NULL;
-        CLEANUP(kube_freep) struct kube *k = NULL;
-        const struct declared *d = &s->declared;
-        struct error e;
-
-        if (generation_config(d->previous, s->own, &from, &e) == 0 &&
-            generation_config(d->current_gen, s->own, &to, &e) == 0 && rendered_kube(s->own, &k, &e) == 0 &&
-            list_nodes(k, &nodes, &e) == 0)
-                return survey_workers(nodes, from, to, NULL);
-        clean_line(stderr, "warning: failed to check the workers: %s", e.message);
-        return NULL;
-}
-
-/* Warns about add-on images: add-ons also run on workers, but the archive is loaded only on masters. */
-static void warn_worker_images(const struct config *to, json_t *findings) {
-        CLEANUP(images_list_done) struct str_list images = { 0 };
-        struct error unused;
-
-        (void)images_list(to, &images, &unused);
-        for (size_t i = 0; i < images.n; i++)
-                if (strstr(images.items[i], "/kube-proxy:") || strstr(images.items[i], "/coredns:"))
-                        finding_add(findings, FINDING_WARNING,
-                                    "the workers will need image %s. If they cannot reach a registry, first "
-                                    "run `triarch config images load FILE` on each",
-                                    images.items[i]);
-}
-
-/* Workers that sync get their images from a bundle, but not from an image archive. */
-static void warn_worker_settings(const struct preview_request *q, const struct rendered *from,
-                                 const struct rendered *to, const struct survey *s) {
-        static const char *const of_join[] = { "registryMirrors", "registries", "timeSync.servers", NULL };
-        bool manual = survey_count_synced(s->workers) < json_array_size(s->workers);
-
-        if (manual && fields_differ_in(from->text, to->text, of_join))
-                finding_add(
-                        s->findings, FINDING_WARNING,
-                        "workers that do not follow the cluster keep their registries and time servers. Run "
-                        "`triarch node enable` on each of them");
-        if (q->kind == DECLARED_UPGRADE && (manual || !rollout_bundle_is_reference(q->archive)) &&
-            (*q->archive || to->config->image_pull_policy == IMAGE_PULL_NEVER))
-                warn_worker_images(to->config, s->findings);
 }
 
 /* ---- webhooks ---- */
@@ -99,7 +37,7 @@ static bool affects_upgrade(const json_t *webhook) {
         return false;
 }
 
-void survey_webhooks(const json_t *list, const char *kind, json_t *findings) {
+void preview_check_webhooks(const json_t *list, const char *kind, json_t *findings) {
         const json_t *one, *webhook;
         size_t i, k;
 
@@ -130,7 +68,7 @@ static void check_webhooks(struct kube *k, json_t *findings) {
                                                   .kind = kinds[i] },
                               &list, &e) < 0)
                         finding_add(findings, FINDING_WARNING, "failed to check the webhooks: %s", e.message);
-                survey_webhooks(list, kinds[i], findings);
+                preview_check_webhooks(list, kinds[i], findings);
         }
 }
 
@@ -180,7 +118,7 @@ static void check_proxy(struct kube *k, const struct config *to, json_t *finding
         struct error unused;
 
         if (!addon_unwanted(to, "kube-proxy") && kube_get(k, &ref, &map, &unused) == 0)
-                inspect_gates(
+                preview_check_gates(
                         "ConfigMap kube-system/kube-proxy: ", kube_string(map, "data", "config.conf", NULL),
                         to->kubernetes_version, "", findings);
 }
@@ -262,70 +200,75 @@ static void check_warnings(const struct config *from, const struct config *to, j
         }
 }
 
-static int ask_cluster(const struct session *s, const struct preview_request *q, const struct config *from,
-                       const struct config *to, struct survey *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *nodes = NULL;
-        CLEANUP(kube_freep) struct kube *k = NULL;
+static int ask_cluster(struct preview_check *c, struct error *e) {
+        struct preview *p = c->preview;
         size_t size;
         FILE *f;
         int r;
 
-        if ((r = rendered_kube(s->own, &k, e)) < 0 || (r = list_nodes(k, &nodes, e)) < 0)
+        if ((r = rendered_kube(c->session->own, &c->kube, e)) < 0 ||
+            (r = kube_list(c->kube, &(struct kube_ref){ "v1", "Node", NULL, NULL }, &c->nodes, e)) < 0)
                 return r;
-        ret->workers = survey_workers(nodes, from, to, ret->findings);
-        if (q->kind != DECLARED_ADOPT)
-                check_drift(s, q, k, ret->findings);
-        if (q->kind == DECLARED_UPGRADE) {
-                check_webhooks(k, ret->findings);
-                check_proxy(k, to, ret->findings);
+        FEATURE_CALL(check_nodes, c);
+        if (p->request.kind != DECLARED_ADOPT)
+                check_drift(c->session, &p->request, c->kube, p->findings);
+        if (p->request.kind == DECLARED_UPGRADE) {
+                check_webhooks(c->kube, p->findings);
+                check_proxy(c->kube, c->to.config, p->findings);
         }
-        if (!(f = open_memstream(&ret->addons, &size)))
+        if (!(f = open_memstream(&p->addons, &size)))
                 return error_memory(e);
-        r = addons_change(k, from, to, f, ret->findings, e);
+        r = addons_change(c->kube, c->from.config, c->to.config, f, p->findings, e);
         fclose(f);
-        if (q->kind == DECLARED_UPGRADE)
-                survey_cgroups(k, nodes, to, ret->findings);
+        finding_clean(p->addons);
         return r;
 }
 
 /* Renders the new configuration. If it is invalid, the masters report all the reasons, and the old
  * configuration with the new version is good enough here. */
-static int render_new(const struct hop *l, struct rendered *ret, struct error *e) {
-        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
-        const char *text = generation_text(l->to);
-        int r = rendered_after(l, ret, e);
+static int render_new(const struct transition *t, struct rendered *ret, struct error *e) {
+        const struct preview_generation goal = preview_versions(t->to);
+        int r = rendered_after(t, ret, e);
 
-        if (r == 0 || l->kind != DECLARED_UPGRADE)
+        if (r == 0 || t->kind != DECLARED_UPGRADE)
                 return r;
         rendered_done(ret);
-        if ((r = rendered_before(l, ret, e)) < 0 || (r = ydocs_parse(text, strlen(text), "", &docs, e)) < 0)
+        if ((r = rendered_before(t, ret, e)) < 0)
                 return r;
-        text = field_text(fields_value(fields_document(&docs, "ClusterConfiguration"), "kubernetesVersion"));
-        return desired_set(&ret->config->kubernetes_version, text) < 0 ? error_memory(e) : 0;
+        return proposal_set(&ret->config->kubernetes_version, goal.kubernetes) < 0 ? error_memory(e) : 0;
 }
 
-void survey_make(const struct session *s, const struct preview_request *q, struct survey *ret) {
-        const json_t *last = json_array_get(q->route, json_array_size(q->route) - 1);
-        const struct hop l = { s->own, q->from, last ? last : q->from, q->kind, q->overwrite, NULL };
-        CLEANUP(rendered_done) struct rendered from = { 0 }, to = { 0 };
+static void check_rendered(struct preview_check *c) {
+        const struct config *from = c->from.config, *to = c->to.config;
+        const enum declared_kind kind = c->preview->request.kind;
+        json_t *findings = c->preview->findings;
         struct error e;
 
-        if (rendered_before(&l, &from, &e) < 0 || render_new(&l, &to, &e) < 0) {
-                finding_add_error(ret->findings, &e);
-                return;
-        }
-        check_addresses(from.config, to.config, ret->findings);
-        if (q->kind == DECLARED_CONFIG || q->kind == DECLARED_ADOPT)
-                check_warnings(from.config, to.config, ret->findings);
-        pool_survey(s->own, from.config, to.config, ret->findings);
-        profile_survey(s->own, from.config, to.config, ret->findings);
-        check_storage(from.config, to.config, ret->findings);
-        if (q->kind == DECLARED_UPGRADE)
-                check_external_etcd(s, to.config, ret->findings);
+        check_addresses(from, to, findings);
+        if (kind == DECLARED_CONFIG || kind == DECLARED_ADOPT)
+                check_warnings(from, to, findings);
+        FEATURE_CALL(check_config, c);
+        check_storage(from, to, findings);
+        if (kind == DECLARED_UPGRADE)
+                check_external_etcd(c->session, to, findings);
         /* A configuration change may be exactly what fixes a broken API server. */
-        if (ask_cluster(s, q, from.config, to.config, ret, &e) < 0)
-                finding_add(ret->findings, q->kind == DECLARED_CONFIG ? FINDING_WARNING : FINDING_ERROR,
+        if (ask_cluster(c, &e) < 0)
+                finding_add(findings, kind == DECLARED_CONFIG ? FINDING_WARNING : FINDING_ERROR,
                             "failed to check the cluster's objects: %s", e.message);
-        if (json_array_size(ret->workers) > 0)
-                warn_worker_settings(q, &from, &to, ret);
+}
+
+void preview_check_cluster(const struct session *s, struct preview *p) {
+        const struct transition t = preview_transition(&p->request, s->own, NULL);
+        struct preview_check c = { .session = s, .preview = p };
+        struct error e;
+
+        if (rendered_before(&t, &c.from, &e) < 0 || render_new(&t, &c.to, &e) < 0)
+                finding_add_error(p->findings, &e);
+        else
+                check_rendered(&c);
+        FEATURE_CALL(check_last, &c);
+        rendered_done(&c.from);
+        rendered_done(&c.to);
+        kube_free(c.kube);
+        json_decref(c.nodes);
 }

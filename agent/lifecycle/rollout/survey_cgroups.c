@@ -2,7 +2,7 @@
 #include "agent/base/clients/kube_raw.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/node/report.h"
-#include "agent/lifecycle/rollout/survey.h"
+#include "agent/lifecycle/rollout/workers_preview.h"
 #include "agent/setup/preflight/checks.h"
 #include "templates/versions.h"
 
@@ -40,7 +40,7 @@ static enum node_cgroups ask_kubelet(struct kube *k, const char *node) {
 }
 
 /* These are warnings, because the masters can be upgraded while such a worker keeps its kubelet. */
-void survey_cgroups(struct kube *k, const json_t *nodes, const struct config *to, json_t *findings) {
+void workers_preview_cgroups(struct kube *k, const json_t *nodes, const struct config *to, json_t *findings) {
         const struct waiting limit = wait_begin(TOTAL_S * UINT64_C(1000000), 0);
         struct worker_names found[CGROUPS_KINDS] = { 0 };
         const char *version = to->kubernetes_version;

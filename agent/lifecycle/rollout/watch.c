@@ -6,29 +6,23 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/failover/health/kubelet_probe.h"
-#include "agent/lifecycle/certs/leaves.h"
-#include "agent/lifecycle/rollout/preview.h"
+#include "agent/lifecycle/rollout/feature.h"
+#include "agent/lifecycle/rollout/preview_wire.h"
 #include "agent/lifecycle/rollout/session.h"
 #include "agent/lifecycle/rollout/watch_summary.h"
-#include "agent/lifecycle/rollout/workers.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/render/file_set.h"
-#include "pki/install.h"
 
 /* The state is polled too. Soon after an event, because the service may have been about to exit when it was
  * started, and rarely after that, because the master that the rollout waits for may have been removed. */
 enum { SOON_MS = 2000, ROLLOUT_MS = 30000, IDLE_MS = 60000, RETRY_MS = 2000, START_S = 10 };
 
-enum { PROBE_MS = 10000, REPAIR_MS = 3000, REPAIR_DOUBLINGS = 8 };
+enum { PROBE_MS = 10000 };
 
 struct probing {
         int64_t due_us;
         struct kubelet_prober prober;
         struct summary summary;
-        struct waiting workers; /* until the next check for workers that have to catch up */
-        struct waiting repair;  /* until the certificates may be repaired again */
-        unsigned repairs;       /* attempts since the certificates were last intact */
-        uint64_t intact;        /* pki_install_stamp() when they last needed no repair */
 };
 
 static void probing_done(struct probing *p) {
@@ -48,32 +42,6 @@ struct resting {
         struct waiting period;
 };
 
-static void wake(const char *unit, unsigned wait_s) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-
-        if (unit_bus_open(&b, NULL) == 0)
-                (void)unit_start(b, unit, wait_s, NULL);
-}
-
-/* `kubeadm certs renew` and `kubeadm upgrade` remove the cross certificates, which old clients need. This
- * service cannot write them. It looks every second, because the API server loads a new file at once. */
-static void repair_if_due(const struct config *own, struct probing *p) {
-        const struct pki_params params = leaves_params("", own);
-        const uint64_t stamp = own->rotation.cluster_id ? pki_install_stamp(&params) : p->intact;
-
-        if (stamp == p->intact || !wait_is_over(&p->repair))
-                return;
-        for (enum pki_kind k = 0; k < PKI_KINDS; k++)
-                if (pki_install_is_damaged(&params, k)) {
-                        wake(UNIT_CERTS, 0);
-                        p->repair = wait_begin(REPAIR_MS * UINT64_C(1000) << p->repairs, 0);
-                        p->repairs += p->repairs < REPAIR_DOUBLINGS;
-                        return;
-                }
-        p->intact = stamp;
-        p->repairs = 0;
-}
-
 static void begin_period(struct resting *x) {
         x->period = wait_begin(PROBE_MS * UINT64_C(1000), 0);
         watch_summary_publish(x->session, true, &x->probing->summary);
@@ -84,7 +52,7 @@ static void begin_period(struct resting *x) {
 static bool on_idle(void *userdata) {
         struct resting *x = userdata;
 
-        repair_if_due(x->session->own, x->probing);
+        FEATURE_CALL(tick, x->session->own);
         if (!wait_is_over(&x->period))
                 return true;
         begin_period(x);
@@ -134,15 +102,15 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
                 rest_ms = ROLLOUT_MS;
                 if (progress_concerns(d, s->listed, s->own->node_name) ||
                     names_have(d->observed, s->own->node_name)) {
-                        wake(UNIT_UPKEEP, START_S);
+                        session_wake(UNIT_UPKEEP, START_S);
                         rest_ms = quiet ? ROLLOUT_MS : SOON_MS;
                 }
         }
-        if (etcd_any(&s->etcd.client, WATCH_ADOPTION_KEY, e) > 0) {
-                wake(UNIT_ADOPT, START_S);
+        if (etcd_any(&s->etcd.client, SESSION_ADOPTION_KEY, e) > 0) {
+                session_wake(UNIT_ADOPT, START_S);
                 rest_ms = SOON_MS;
         }
-        workers_wake_if_due(s, &probing->workers);
+        FEATURE_CALL(watch, s);
         return rest(s, rest_ms, probing, e);
 }
 
@@ -158,7 +126,7 @@ int watch_run(struct error *e) {
                 if (r < 0 || !s.own->cluster)
                         return r;
                 probe_if_due(&probing);
-                repair_if_due(s.own, &probing);
+                FEATURE_CALL(tick, s.own);
                 if ((r = config_resolve(s.own, e)) >= 0)
                         r = watch_once(&s, &probing, quiet, e);
                 if (r < 0) { /* `status` and other services report the reason */

@@ -3,11 +3,10 @@
 #ifndef AGENT_ROLLOUT_WATCH_H
 #define AGENT_ROLLOUT_WATCH_H
 
-#include "agent/state/generation/record.h"
+#include "agent/lifecycle/rollout/session.h"
 
-/* While this key exists, the watcher keeps this unit running (agent/lifecycle/adopt/finish_record.h). */
-#define WATCH_ADOPTION_KEY DECLARED_PREFIX "adoption"
-#define UNIT_ADOPT         "triarch-adopt.service"
+/* While SESSION_ADOPTION_KEY exists, the watcher keeps this unit running. */
+#define UNIT_ADOPT "triarch-adopt.service"
 
 /* Runs the service. Returns only if there is no cluster (0), or if the configuration cannot be read. */
 int watch_run(struct error *e);

@@ -1,7 +1,8 @@
 #include "agent/lifecycle/rollout/workers.h"
 #include "agent/base/clients/kube.h"
 #include "agent/base/clients/unit.h"
-#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/lifecycle/rollout/workers_preview.h"
+#include <errno.h>
 #include <sys/param.h>
 
 enum { START_S = 10, CHECK_S = 55, CHECK_MS = 2000 };
@@ -75,10 +76,7 @@ json_t *workers_status_json(const struct workers_record *r) {
 /* ---- starting the coordinator ---- */
 
 void workers_wake(void) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-
-        if (unit_bus_open(&b, NULL) == 0)
-                (void)unit_start(b, UNIT_WORKERS, START_S, NULL);
+        session_wake(UNIT_WORKERS, START_S);
 }
 
 static bool has_ready_worker(struct kube *k, const char *label) {
@@ -108,7 +106,9 @@ static bool workers_call(const struct config *own, const struct workers_record *
                (!r->revision && has_ready_worker(k, NODE_LABEL_SYNCED));
 }
 
-void workers_wake_if_due(const struct session *s, struct waiting *next) {
+static void wake_if_due(const struct session *s) {
+        static struct waiting
+                next; /* until the API server is asked again for workers that have to catch up */
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
         struct error unused;
         bool due;
@@ -116,8 +116,8 @@ void workers_wake_if_due(const struct session *s, struct waiting *next) {
         if (s->own->witness || workers_state_load(&s->etcd.client, &s->declared, &w, &unused) < 0)
                 return;
         due = is_used(&w) && (w.record.active || !is_seen(&w));
-        if (!due && wait_is_over(next)) {
-                *next = wait_begin(CHECK_S * UINT64_C(1000000), 0);
+        if (!due && wait_is_over(&next)) {
+                next = wait_begin(CHECK_S * UINT64_C(1000000), 0);
                 /* A worker that was removed, or had nothing to apply, has no label that calls. */
                 due = w.record.phase == WORKERS_PAUSED || w.record.stuck || *w.record.package ||
                       (*w.record.off && !strcmp(w.record.coordinator, s->own->node_name)) ||
@@ -137,18 +137,19 @@ static bool concerns_workers(const struct config *own, const struct declared *d)
                workers_spec_of(declared_wanted(d), own, &new, &unused) < 0 || strcmp(old.id, new.id) != 0;
 }
 
-bool workers_allow_publish(const struct config *own, const struct etcd_client *c, const struct declared *d,
-                           struct error *e) {
+/* Waits until the workers have their images or, in a downgrade, their older kubelets. */
+static int before_publish(const struct feature_context *c, struct error *e) {
+        const struct declared *d = c->declared;
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
         const struct workers_record *r = &w.record;
 
         if (d->back || json_array_size(d->route) > 1)
-                return true;
-        if (workers_state_load(c, d, &w, e) < 0)
-                return false;
-        if (!is_used(&w) || w.goal.skipped || !concerns_workers(own, d) ||
+                return 0;
+        if (workers_state_load(c->etcd, d, &w, e) < 0)
+                return -EAGAIN;
+        if (!is_used(&w) || w.goal.skipped || !concerns_workers(c->own, d) ||
             (is_seen(&w) && (w.goal.applies ? r->phase == WORKERS_DONE && !r->stuck : r->prepared)))
-                return true;
+                return 0;
         if (!is_seen(&w)) {
                 workers_wake();
                 error_set(e, EXIT_FAILED, "waiting for " UNIT_WORKERS);
@@ -157,7 +158,7 @@ bool workers_allow_publish(const struct config *own, const struct etcd_client *c
         else
                 error_set(e, EXIT_FAILED, "%s%s",
                           *r->package ? "" : "waiting for the workers: ", *r->package ? r->package : r->text);
-        return false;
+        return -EAGAIN;
 }
 
 /* ---- the operator's options ---- */
@@ -168,9 +169,7 @@ static void skip(struct workers_options *o, const struct declared *d, const json
 
         if (current < o->skip_from || current > o->skip_to)
                 o->skip_from = json_array_size(route) ? generation_number(json_array_get(route, 0)) : current;
-        o->skip_to = json_array_size(route)
-                             ? generation_number(json_array_get(route, json_array_size(route) - 1))
-                             : current;
+        o->skip_to = json_array_size(route) ? generation_number(route_goal(route)) : current;
 }
 
 static int store_request(const struct session *s, struct workers_options *o, const json_t *route,
@@ -245,3 +244,27 @@ int workers_continue(const struct session *s, const struct workers_request *q, s
                 workers_wake();
         return r;
 }
+
+static void status(const struct session *s, json_t *o) {
+        CLEANUP(workers_record_done) struct workers_record record = { 0 };
+        int r = workers_record_load(&s->etcd.client, &record, &(struct error){ 0 });
+
+        json_object_set_new(o, "workerRollout", r < 0 ? json_null() : workers_status_json(&record));
+}
+
+/* An older release would downgrade its API server before the workers' kubelets. */
+static bool needs_mark(const struct preview *p) {
+        return p->request.kind == DECLARED_DOWNGRADE && p->workers.changed > 0;
+}
+
+const struct feature workers_feature = {
+        .check_nodes = workers_preview_nodes,
+        .check_last = workers_preview_warn,
+        .mark = "waitsForWorkers",
+        .too_old = "runs a triarch release that does not downgrade the workers first. Upgrade the triarch "
+                   "package on it, then run the command again",
+        .needs_mark = needs_mark,
+        .before_publish = before_publish,
+        .watch = wake_if_due,
+        .status = status,
+};

@@ -25,13 +25,6 @@ json_t *workers_status_json(const struct workers_record *r);
 
 /* Starts the coordinator on this master. A failure is ignored: every master's watcher starts it too. */
 void workers_wake(void);
-/* Does so if it has work. The API server is asked only when *next is over, and *next is then set again. */
-void workers_wake_if_due(const struct session *s, struct waiting *next);
-
-/* Returns true when the masters' rollout may update the add-ons: the workers have their images or, in a
- * downgrade, their older kubelets. Otherwise *e says what it waits for. */
-bool workers_allow_publish(const struct config *own, const struct etcd_client *c, const struct declared *d,
-                           struct error *e);
 
 /* The operator's options. The strings are borrowed. */
 struct workers_request {

@@ -1,11 +1,11 @@
 #include "agent/lifecycle/rollout/workers_goal.h"
-#include "agent/lifecycle/rollout/profile.h"
+#include "agent/lifecycle/rollout/feature.h"
 
 struct workers_goal workers_goal_of(const struct declared *d, const struct workers_options *o) {
         const json_t *last = json_array_get(d->route, json_array_size(d->route) - 1);
         struct workers_goal g = { .soon = last && !d->back && d->stage != DECLARED_HALTED, .options = *o };
 
-        if (g.soon && profile_waits_for_kubelets(d)) {
+        if (g.soon && FEATURE_TRY(waits_for_workers, d)) {
                 last = NULL;
                 g.soon = false;
         }

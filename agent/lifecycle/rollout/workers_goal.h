@@ -2,7 +2,7 @@
  *
  * While the masters roll out a route, the workers prepare for its last generation, and they apply it when it
  * is current. A downgrade reverses that order, because no kubelet may be newer than an API server.
- * Before the API servers begin to verify kubelets, the workers apply the current generation (profile.h). */
+ * While another feature waits for the workers, they apply the current generation. */
 #ifndef AGENT_ROLLOUT_WORKERS_GOAL_H
 #define AGENT_ROLLOUT_WORKERS_GOAL_H
 

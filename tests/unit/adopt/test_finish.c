@@ -224,14 +224,14 @@ static void enter_own_network(const char *node_ip) {
         assert_int_equal(ioctl(fd, SIOCSIFADDR, &q), 0);
 }
 
-static bool election_is_refused(struct hop l) {
+static bool election_is_refused(struct transition t) {
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(plan_freep) struct plan *plan = NULL;
         CLEANUP(freep) char *text = NULL;
         struct error e;
 
-        l.findings = findings;
-        if (plan_make(&l, &plan, &e) < 0)
+        t.findings = findings;
+        if (plan_make(&t, &plan, &e) < 0)
                 fail_msg("%s", e.message);
         text = json_dumps(findings, 0);
         return strstr(text, "two owners") != NULL;
@@ -258,12 +258,12 @@ static void test_no_rollout_returns_to_vrrp(void **state) {
         assert_int_equal(generation_new(1, c, NULL, &vrrp, &e), 0);
         assert_int_equal(finish_convert(c, false), 0);
         assert_int_equal(generation_new(2, c, NULL, &lease, &e), 0);
-        assert_true(election_is_refused((struct hop){ .own = c, .from = lease, .to = vrrp }));
-        assert_false(
-                election_is_refused((struct hop){ .own = c, .from = vrrp, .to = vrrp, .overwrite = true }));
-        assert_false(election_is_refused((struct hop){ .own = c, .from = vrrp, .to = vrrp }));
+        assert_true(election_is_refused((struct transition){ .own = c, .from = lease, .to = vrrp }));
         assert_false(election_is_refused(
-                (struct hop){ .own = c, .from = vrrp, .to = lease, .kind = DECLARED_ADOPT }));
+                (struct transition){ .own = c, .from = vrrp, .to = vrrp, .overwrite = true }));
+        assert_false(election_is_refused((struct transition){ .own = c, .from = vrrp, .to = vrrp }));
+        assert_false(election_is_refused(
+                (struct transition){ .own = c, .from = vrrp, .to = lease, .kind = DECLARED_ADOPT }));
 }
 
 int main(void) {

@@ -4,6 +4,7 @@
 #include "agent/lifecycle/node/spec.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/rollout/encryption.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/keys/census.h"
 #include "agent/state/render/encryption.h"
@@ -246,10 +247,12 @@ static void test_an_older_master_is_named(void **state) {
                 json_pack("[{s:s, s:b}, {s:s, s:b}]", "node", "new", "done", 1, "node", "old", "done", 1);
 
         (void)state;
-        encryption_answer(json_array_get(answers, 0));
-        encryption_check_releases(plain, answers, findings);
+        json_object_set_new(json_array_get(answers, 0), "keyRing", json_true());
+        preview_check_releases(
+                &(struct preview){ .request.route = plain, .answers = answers, .findings = findings });
         assert_null(finding_first_error(findings));
-        encryption_check_releases(route, answers, findings);
+        preview_check_releases(
+                &(struct preview){ .request.route = route, .answers = answers, .findings = findings });
         assert_int_equal(json_array_size(findings), 1);
         assert_contains(finding_first_error(findings),
                         "old runs a triarch release that cannot encrypt Secrets");

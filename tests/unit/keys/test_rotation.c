@@ -5,6 +5,8 @@
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/node/report.h"
 #include "agent/lifecycle/node/sync_priv.h"
+#include "agent/lifecycle/rollout/list.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "agent/lifecycle/rollout/rotation.h"
 #include "agent/lifecycle/rollout/rotation_route.h"
 #include "agent/state/generation/keys.h"
@@ -112,7 +114,7 @@ static const char *restarts(void *state, const char *from, const char *to) {
                 if (strcmp(old, new) != 0)
                         initials[n++] = "eacs"[i];
         }
-        rotation_plan(before, after, plan);
+        FEATURE_CALL(plan, before, after, plan);
         stpcpy(initials + n, plan_part(plan, PLAN_KUBELET) ? "k" : "");
         return initials;
 }
@@ -165,7 +167,7 @@ static void open_session(void *state, const char *text, struct session *s) {
 static const char *command(void *state, struct session *s, struct rotation_request q) {
         CLEANUP(proposal_done) struct proposal p = { .route = json_array() };
         struct declared *d = &s->declared;
-        char hop[ROTATION_HOP_TEXT], *end;
+        char *end;
         static char text[500];
         json_t *g;
         size_t i;
@@ -175,8 +177,13 @@ static const char *command(void *state, struct session *s, struct rotation_reque
         assert_int_equal(ring_store(state, CERT_DIR, &p.ring, &e), 0);
         *(end = text) = '\0';
         json_array_foreach(p.route, i, g) {
+                struct preview_generation shown = { 0 };
+
                 assert_null(strstr(generation_text(g), "PRIVATE"));
-                end = stpcpy(stpcpy(end, i ? " -> " : ""), rotation_describe(d->current_gen, g, s->own, hop));
+                FEATURE_CALL(describe, &(struct transition){ .own = s->own, .from = d->current_gen, .to = g },
+                             &shown);
+                assert_string_equal(shown.key, "rotation");
+                end = stpcpy(stpcpy(end, i ? " -> " : ""), shown.purpose);
                 json_decref(d->current_gen);
                 d->current_gen = json_incref(g);
                 d->last++;
@@ -235,12 +242,12 @@ static void test_external_etcd_and_ca(void **state) {
 }
 
 static void test_old_file_keeps_the_state(void **state) {
-        CLEANUP(desired_done) struct desired w = { .config = parse(AT("accept", "0")) };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { .config = parse(AT("accept", "0")) };
         CLEANUP(session_done) struct session s = { 0 };
 
         open_session(*state, AT("finished", "1"), &s);
-        assert_int_equal(desired_keep_keys(&w, s.declared.current_gen, s.own, &e), 0);
-        assert_int_equal(rotations_of(w.config).v[PKI_KIND_ETCD].stage, ROTATION_FINISHED);
+        assert_int_equal(FEATURE_TRY(keep, pc.config, s.declared.current_gen, s.own, &e), 0);
+        assert_int_equal(rotations_of(pc.config).v[PKI_KIND_ETCD].stage, ROTATION_FINISHED);
 }
 
 /* ---- checks ---- */
@@ -253,12 +260,14 @@ static void test_master_from_an_old_image(void **state) {
         open_session(*state, AT("finished", "1"), &now);
         next.own = parse(AT("reopened", "2"));
         assert_int_equal(declared_assume(&next.declared, next.own, &e), 0);
-        rotation_check(
-                &(struct hop){ .own = now.own, .from = now.declared.current_gen, .findings = findings },
-                next.declared.current_gen);
+        rotation_feature.check_plan(&(struct transition){ .own = now.own,
+                                                          .from = now.declared.current_gen,
+                                                          .findings = findings },
+                                    next.declared.current_gen, NULL);
         assert_null(finding_first_error(findings));
-        rotation_check(&(struct hop){ .own = image, .from = now.declared.current_gen, .findings = findings },
-                       next.declared.current_gen);
+        rotation_feature.check_plan(
+                &(struct transition){ .own = image, .from = now.declared.current_gen, .findings = findings },
+                next.declared.current_gen, NULL);
         assert_non_null(strstr(finding_first_error(findings), "Run `triarch reset` on it"));
 }
 
@@ -407,7 +416,8 @@ static void test_older_release_is_named(void **state) {
 
         open_session(*state, AT("accept", "0"), &s);
         route = json_pack("[O]", s.declared.current_gen);
-        rotation_check_releases(route, answers, findings);
+        preview_check_releases(
+                &(struct preview){ .request.route = route, .answers = answers, .findings = findings });
         assert_non_null(
                 strstr(finding_first_error(findings), "host2 runs a triarch release that cannot rotate"));
 }

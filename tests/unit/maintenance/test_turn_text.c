@@ -96,7 +96,7 @@ static struct lock_due due_of(unsigned step) {
         if (step < LOCK_STEP_ROLLOUT)
                 due.step = (enum lock_step)step;
         else
-                due.type = &rollout_steps[step - LOCK_STEP_ROLLOUT];
+                due.type = &step_types[step - LOCK_STEP_ROLLOUT];
         return due;
 }
 
@@ -116,7 +116,7 @@ static void test_journal_of_each_step_and_phase(void **state) {
                         int n = lock_journal_render(&j, out, sizeof out);
 
                         assert_true(n > 0);
-                        lock_journal_parse(out, (size_t)n, rollout_steps, &same);
+                        lock_journal_parse(out, (size_t)n, step_types, &same);
                         assert_int_equal(same.phase, phase);
                         assert_int_equal(same.due.step, j.due.step);
                         assert_ptr_equal(same.due.type, j.due.type);
@@ -137,7 +137,7 @@ static void assert_strange(const char *step, const char *phase, const char *outc
                  "\"\","
                  "\"outcome\":\"%s\",\"tries\":0,\"standby\":false,\"seen\":0}",
                  phase, step, outcome);
-        lock_journal_parse(journal, strlen(journal), rollout_steps, &j);
+        lock_journal_parse(journal, strlen(journal), step_types, &j);
         assert_int_equal(j.phase == LOCK_UNRECOGNIZED, *word != '\0');
         assert_string_equal(j.unrecognized, word);
         assert_int_equal(lock_busy(&j), *word != '\0'); /* who knows what is under way */
@@ -158,9 +158,9 @@ static void test_journal_of_a_later_release(void **state) {
         assert_strange("kubelet", "begun", "open", "kubelet");
         assert_strange("etcd", "draining", "open", "draining");
         assert_strange("etcd", "ending", "postponed", "postponed");
-        lock_journal_parse("{\"format\":2}", 12, rollout_steps, &j);
+        lock_journal_parse("{\"format\":2}", 12, step_types, &j);
         assert_int_equal(j.phase, LOCK_UNRECOGNIZED);
-        lock_journal_parse("{", 1, rollout_steps, &j);
+        lock_journal_parse("{", 1, step_types, &j);
         assert_int_equal(j.phase, LOCK_UNRECOGNIZED);
 }
 

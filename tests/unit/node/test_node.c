@@ -4,8 +4,8 @@
 #include "agent/lifecycle/node/kubelet_files.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/lifecycle/rollout/rendered.h"
-#include "agent/lifecycle/rollout/survey.h"
 #include "agent/lifecycle/rollout/workers_api.h"
+#include "agent/lifecycle/rollout/workers_preview.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -292,9 +292,9 @@ static void test_cgroup_v1(void **state) {
 
         nodes = json_pack("[o, o, o, o]", node_with("a", "v1.34.3", &v1), node_with("b", "v1.34.3", &v2),
                           node_with("c", "v1.34.3", NULL), node_with("d", "v1.35.0", NULL));
-        survey_cgroups(NULL, nodes, s.journal.applied.config, findings);
+        workers_preview_cgroups(NULL, nodes, s.journal.applied.config, findings);
         assert_int_equal(json_array_size(findings), 0);
-        survey_cgroups(NULL, nodes, s.desired.spec.config, findings);
+        workers_preview_cgroups(NULL, nodes, s.desired.spec.config, findings);
         assert_has(json_text(json_array_get(findings, 0), "text"), "cannot be upgraded: a. ");
         assert_has(json_text(json_array_get(findings, 1), "text"), "could not be checked: c. ");
 }
@@ -308,12 +308,14 @@ static void test_preview(void **state) {
         json_t *nodes = json_pack("[o, o]", node_with("a", "v1.35.1", &(struct node_report){ 0 }),
                                   node_with("b", "v1.35.1", NULL));
         CLEANUP(jread_decref)
-        json_t *findings = json_array(), *workers = survey_workers(nodes, new, old, findings);
+        json_t *findings = json_array();
+        CLEANUP(preview_workers_done)
+        struct preview_workers workers = workers_preview_list(nodes, new, old, findings);
 
         (void)state;
-        assert_int_equal(survey_count_synced(workers), 1);
-        assert_string_equal(json_text(json_array_get(workers, 0), "changes"), "kubelet version");
-        assert_true(json_is_true(json_object_get(json_array_get(workers, 0), "drains")));
+        assert_int_equal(workers.synced, 1);
+        assert_string_equal(workers.v[0].action, "kubelet version");
+        assert_true(workers.v[0].drains);
         assert_int_equal(json_array_size(findings), 1); /* only the manual worker blocks a downgrade */
         assert_has(finding_first_error(findings), "on node b");
 }
@@ -325,12 +327,13 @@ static void test_preview_of_a_downgrade_after_a_failed_worker(void **state) {
                 config_of(AGENT "vip: {address: 192.0.2.100/24}\n" CLUSTER "kubernetesVersion: v1.35.1\n");
         CLEANUP(node_spec_done) struct node_spec spec = spec_of(BASE);
         CLEANUP(jread_decref) json_t *findings = json_array(), *nodes = NULL;
+        CLEANUP(preview_workers_done) struct preview_workers workers = { 0 };
         struct node_report restored = { .state = SYNC_FAILED };
 
         (void)state;
         memcpy(restored.applied, spec.id, sizeof restored.applied);
         nodes = json_pack("[o]", node_with("a", "v1.35.1", &restored));
-        json_decref(survey_workers(nodes, new, old, findings));
+        workers = workers_preview_list(nodes, new, old, findings);
         assert_int_equal(json_array_size(findings), 1);
         assert_has(finding_first_error(findings), "on node a");
 }

@@ -1,10 +1,9 @@
 /* What is pure in a change: from a person's file to a route, one master's side of it, and what is found. */
 #include "agent/base/util/file.h"
+#include "agent/lifecycle/node/package.h"
 #include "agent/lifecycle/rollout/addons.h"
-#include "agent/lifecycle/rollout/inspect.h"
-#include "agent/lifecycle/rollout/kubelet.h"
 #include "agent/lifecycle/rollout/route.h"
-#include "agent/lifecycle/rollout/survey.h"
+#include "agent/lifecycle/rollout/workers_preview.h"
 #include "agent/state/generation/merge.h"
 #include <errno.h>
 #include <setjmp.h>
@@ -61,11 +60,11 @@ static struct cluster cluster(const char *version, const char *more) {
 }
 
 static int apply(struct cluster *c, const char *text) {
-        CLEANUP(desired_done) struct desired w = { 0 };
-        int r = desired_parse(text, "F", c->d.current_gen, c->own, &w, c->findings, &c->e);
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
+        int r = proposal_config_parse(text, "F", c->d.current_gen, c->own, &pc, c->findings, &c->e);
 
         json_decref(TAKE_PTR(c->route));
-        return r < 0 ? r : route_to_config(&c->d, c->own, &w, &c->route, c->findings, &c->e);
+        return r < 0 ? r : route_to_config(&c->d, c->own, &pc, &c->route, c->findings, &c->e);
 }
 
 static const char *hop(const struct cluster *c, size_t i) {
@@ -294,41 +293,44 @@ static void test_findings(void **state) {
                 "[{'webhooks': [{'name': 'open', 'failurePolicy': 'Ignore', 'rules': [{'resources': ['*']}]},"
                 " {'name': 'other', 'rules': [{'resources': ['ingresses']}]}, {'name': 'closed', 'rules': "
                 "[{'resources': ['pods']}]}]}]");
-        CLEANUP(jread_decref) json_t *up = survey_workers(nodes, a.own, b.own, a.findings);
-        CLEANUP(jread_decref)
-        json_t *down = survey_workers(nodes, b.own, a.own, b.findings), *found = json_array();
+        CLEANUP(preview_workers_done)
+        struct preview_workers up = workers_preview_list(nodes, a.own, b.own, a.findings);
+        CLEANUP(preview_workers_done)
+        struct preview_workers down = workers_preview_list(nodes, b.own, a.own, b.findings);
+        CLEANUP(jread_decref) json_t *found = json_array();
 
         (void)state;
-        assert_int_equal(json_array_size(up) + json_array_size(down), 4);
-        assert_has(json_text(json_array_get(up, 0), "command"), "kubelet v1.35.1");
-        assert_string_equal(json_text(json_array_get(up, 1), "command"), "");
+        assert_int_equal(up.n + down.n, 4);
+        assert_has(up.v[0].action, "kubelet v1.35.1");
+        assert_string_equal(up.v[1].action, "");
         assert_int_equal(json_array_size(a.findings) + json_array_size(b.findings), 2);
         assert_has(finding_first_error(a.findings), "v1.31.2 on node old");
         assert_has(finding_first_error(b.findings), "v1.35.1 on node new");
 
-        survey_webhooks(hooks, "K", found);
+        preview_check_webhooks(hooks, "K", found);
         assert_int_equal(json_array_size(found), 1);
         assert_has(json_text(json_array_get(found, 0), "text"), "webhook closed");
         json_array_clear(found);
-        inspect_flags("f",
-                      "# A=--containerd=x\r\nA=\"--pod-infra-container-image x --v=2 --feature-gates "
-                      "SidecarContainers=true,"
-                      "AppArmor=true,KMSv2=true\"\r\n",
-                      "v1.35.0", found);
+        preview_check_flags("f",
+                            "# A=--containerd=x\r\nA=\"--pod-infra-container-image x --v=2 --feature-gates "
+                            "SidecarContainers=true,"
+                            "AppArmor=true,KMSv2=true\"\r\n",
+                            "v1.35.0", found);
         assert_int_equal(json_array_size(found), 3);
         assert_has(json_text(json_array_get(found, 2), "text"), "KMSv2 was removed");
 }
 
 static void test_one_line_has_all_that_a_worker_needs(void **state) {
         CLEANUP(cluster_done) struct cluster c = cluster("v1.36.2", "controlPlaneEndpoint: api.example\n");
-        CLEANUP(jread_decref) json_t *nodes = json("[{'metadata': {'name': 'w'}}]"), *workers = NULL;
+        CLEANUP(jread_decref) json_t *nodes = json("[{'metadata': {'name': 'w'}}]");
+        CLEANUP(preview_workers_done) struct preview_workers workers = { 0 };
         CLEANUP(config_freep) struct config *to = NULL;
 
         (void)state;
         assert_int_equal(apply(&c, AGENT "vip: {address: 192.0.2.101}\n---\n" KUBELET "maxPods: 9"), 0);
         assert_int_equal(generation_config(json_array_get(c.route, 1), c.own, &to, &c.e), 0);
-        workers = survey_workers(nodes, c.own, to, NULL);
-        assert_string_equal(json_text(json_array_get(workers, 0), "command"),
+        workers = workers_preview_list(nodes, c.own, to, NULL);
+        assert_string_equal(workers.v[0].action,
                             "sed -i 's|^192.0.2.100 api.example$|192.0.2.101 api.example|' /etc/hosts && "
                             "kubeadm upgrade node phase kubelet-config && systemctl restart kubelet");
 }

@@ -51,14 +51,14 @@ static void cluster_begin(void *dir, struct cluster *c) {
 /* Applies the text on master a. Returns false if nothing changes. */
 static bool apply(struct cluster *c, const char *text) {
         CLEANUP(jread_decref) json_t *route = NULL;
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         json_t *g;
 
-        assert_int_equal(desired_parse(text, "F", c->d.current_gen, c->own, &w, NULL, &c->e), 0);
-        assert_int_equal(route_to_config(&c->d, c->own, &w, &route, NULL, &c->e), 0);
+        assert_int_equal(proposal_config_parse(text, "F", c->d.current_gen, c->own, &pc, NULL, &c->e), 0);
+        assert_int_equal(route_to_config(&c->d, c->own, &pc, &route, NULL, &c->e), 0);
         if (!(g = json_array_get(route, 0)))
                 return false;
-        assert_int_equal(generation_files_attach(g, &w.files, &c->d, c->a, c->own, &c->e), 0);
+        assert_int_equal(generation_files_attach(g, &pc.files, &c->d, c->a, c->own, &c->e), 0);
         json_decref(c->d.previous);
         c->d.previous = c->d.current_gen;
         c->d.current_gen = json_incref(g);
@@ -73,8 +73,8 @@ static bool apply_directory(void *dir, struct cluster *c, const char *name) {
         return apply(c, text);
 }
 
-static struct hop last_leg(const struct cluster *c) {
-        return (struct hop){ .own = c->own, .from = c->d.previous, .to = c->d.current_gen };
+static struct transition last_transition(const struct cluster *c) {
+        return (struct transition){ .own = c->own, .from = c->d.previous, .to = c->d.current_gen };
 }
 
 static void expect_stored(struct cluster *c, const json_t *g, const char *keys) {
@@ -88,7 +88,7 @@ static void expect_stored(struct cluster *c, const json_t *g, const char *keys) 
 static void test_both_generations_reach_another_master(void **state) {
         CLEANUP(cluster_done) struct cluster c = { 0 };
         CLEANUP(freep) char *record = NULL, *diff = NULL;
-        struct hop l;
+        struct transition t;
         size_t size;
         FILE *f;
 
@@ -101,31 +101,31 @@ static void test_both_generations_reach_another_master(void **state) {
         assert_true(apply_directory(*state, &c, "in"));
         record = declared_render(&c.d);
         assert_null(strstr(record, "-secret"));
-        l = last_leg(&c);
+        t = last_transition(&c);
         f = open_memstream(&diff, &size);
-        change_files_print(c.b, &l, f);
+        change_files_print(c.b, &t, f);
         assert_int_equal(fclose(f), 0);
         assert_string_equal(diff, FILE_SET_MOUNT
                             "/audit.yaml: changed\n"
                             "    -   3: - level: Metadata\n    +   3: - level: Request\n" FILE_SET_MOUNT
                             "/keys.yaml: changed (content not shown)\n" FILE_SET_MOUNT
                             "/tokens.csv: added (content not shown)\n");
-        assert_int_equal(change_files_prepare(c.b, &l, &c.e), 0);
+        assert_int_equal(change_files_prepare(c.b, &t, &c.e), 0);
         expect_stored(&c, c.d.previous, KEYS "first-secret\n");
         expect_stored(&c, c.d.current_gen, KEYS "second-secret\n");
 }
 
 static void test_files_stay_until_they_are_removed(void **state) {
         CLEANUP(cluster_done) struct cluster c = { 0 };
-        struct hop l;
+        struct transition t;
 
         cluster_begin(*state, &c);
         assert_true(apply_directory(*state, &c, "in"));
         assert_false(apply(&c, generation_text(c.d.current_gen)));
         assert_true(apply(&c, AGENT "timeSync: {maxOffset: 1s}\n"));
-        l = last_leg(&c);
-        l.from = l.to;
-        assert_int_equal(change_files_prepare(c.b, &l, &c.e), 0);
+        t = last_transition(&c);
+        t.from = t.to;
+        assert_int_equal(change_files_prepare(c.b, &t, &c.e), 0);
         expect_stored(&c, c.d.current_gen, KEYS "first-secret\n");
         tree_put(*state, "/empty/.keep", "");
         assert_true(apply_directory(*state, &c, "empty"));
@@ -136,13 +136,13 @@ static void test_files_stay_until_they_are_removed(void **state) {
 static void test_another_key_cannot_decrypt(void **state) {
         CLEANUP(cluster_done) struct cluster c = { 0 };
         char other[PATH_MAX];
-        struct hop l;
+        struct transition t;
 
         cluster_begin(*state, &c);
         assert_true(apply_directory(*state, &c, "in"));
         make_key(&c, tmp_path(*state, "/other", other));
-        l = last_leg(&c);
-        assert_int_equal(change_files_prepare(other, &l, &c.e), -EBADMSG);
+        t = last_transition(&c);
+        assert_int_equal(change_files_prepare(other, &t, &c.e), -EBADMSG);
         assert_contains(c.e.message, "sa.key is the same on all masters");
 }
 

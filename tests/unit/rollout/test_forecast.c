@@ -19,6 +19,10 @@
 #define IMAGE   "{'level': 'note', 'text': 'an image is not present yet'}"
 #define DIFF(n) "/etc/etcd.yaml\\n    -  " #n ": old\\n    +  " #n ": new\\n"
 
+#define ANSWER(node, findings, diff)                                                                         \
+        json("{'node': '" node "', " RUNS ", " WORK ", 'findings': [" findings "], 'differences': '" diff    \
+             "'}")
+
 enum { TEXT = 4096 };
 
 static json_t *json(const char *text) {
@@ -32,47 +36,43 @@ static json_t *json(const char *text) {
 }
 
 /* An upgrade of three masters through an intermediate etcd version. */
-static json_t *preview(void) {
-        return json("{'kind': 'upgrade', 'generation': 1, 'kubernetesVersion': 'v1.33.4', 'etcd': '3.5.21-0',"
-                    " 'route': [{'generation': 2, 'kubernetesVersion': 'v1.33.4', 'etcd': '3.5.32-0'},"
-                    "           {'generation': 3, 'kubernetesVersion': 'v1.34.2', 'etcd': '3.6.5-0'}],"
-                    " 'masters': [{'node': 'b', " RUNS ", " WORK ", 'findings': [" IMAGE "],"
-                    "              'differences': '" DIFF(
-                            10) "/etc/flags\\n    +   1: b\\n'},"
-                                "             {'node': 'a', " RUNS ", " WORK ", 'findings': [" IMAGE ", " GATE
-                                "],"
-                                "              'differences': '" DIFF(
-                                        12) "'},"
-                                            "             {'node': 'c', " RUNS ", " WORK
-                                            ", 'findings': [" GATE ", " IMAGE "],"
-                                            "              'differences': '" DIFF(
-                                                    10) "'}],"
-                                                        " 'workers': [{'name': 'w1', 'kubelet': 'v1.33.4', "
-                                                        "'command': 'x'},"
-                                                        "             {'name': 'w2', 'kubelet': 'v1.32.3', "
-                                                        "'command': 'x'},"
-                                                        "             {'name': 'w3', 'kubelet': 'v1.33.4', "
-                                                        "'command': 'x'}],"
-                                                        " 'addons': 'kube-proxy\\n', 'findings': [], "
-                                                        "'wayBack': 'undo'}");
+static struct preview preview(void) {
+        struct preview p = { .request.kind = DECLARED_UPGRADE,
+                             .generations = { { .number = 1, .kubernetes = "v1.33.4", .etcd = "3.5.21-0" },
+                                              { .number = 2, .kubernetes = "v1.33.4", .etcd = "3.5.32-0" },
+                                              { .number = 3, .kubernetes = "v1.34.2", .etcd = "3.6.5-0" } },
+                             .n_route = 2,
+                             .n_masters = 3,
+                             .workers = { .v = calloc(3, sizeof *p.workers.v), .n = 3 },
+                             .addons = strdup("kube-proxy\n"),
+                             .rollback = "undo" };
+
+        p.answers = json_pack("[o, o, o]", ANSWER("b", IMAGE, DIFF(10) "/etc/flags\\n    +   1: b\\n"),
+                              ANSWER("a", IMAGE ", " GATE, DIFF(12)), ANSWER("c", GATE ", " IMAGE, DIFF(10)));
+        for (size_t i = 0; i < p.n_masters; i++)
+                p.masters[i] = preview_master_of(json_array_get(p.answers, i));
+        p.workers.v[0] = (struct preview_worker){ "w1", "v1.33.4", .action = strdup("x") };
+        p.workers.v[1] = (struct preview_worker){ "w2", "v1.32.3", .action = strdup("x") };
+        p.workers.v[2] = (struct preview_worker){ "w3", "v1.33.4", .action = strdup("x") };
+        return p;
 }
 
 /* ---- the steps ---- */
 
 struct world {
         struct declared d;
-        struct outline outline;
+        struct forecast_input input;
         json_t *listed;
 };
 
 static void world_done(struct world *w) {
         declared_done(&w->d);
-        outline_done(&w->outline);
+        forecast_input_done(&w->input);
         json_decref(w->listed);
 }
 
 static struct world world(void) {
-        CLEANUP(jread_decref) json_t *shown = preview();
+        CLEANUP(preview_done) struct preview shown = preview();
         struct world w = { .d = { .kind = DECLARED_UPGRADE,
                                   .current_gen = json("{'number': 1, 'config': 'x'}"),
                                   .route = json(
@@ -82,7 +82,7 @@ static struct world world(void) {
                                   .late = json("['c']") },
                            .listed = json("['a', 'b', 'c']") };
 
-        outline_of_preview(shown, &w.outline);
+        preview_forecast_input(&shown, &w.input);
         progress_begin(&w.d, 1);
         return w;
 }
@@ -90,7 +90,7 @@ static struct world world(void) {
 static json_t *steps_left(const struct world *w) {
         CLEANUP(forecast_done) struct forecast f = { 0 };
 
-        assert_int_equal(forecast_make(&w->d, w->listed, &w->outline, &f), 0);
+        assert_int_equal(forecast_make(&w->d, w->listed, &w->input, &f), 0);
         return forecast_list(&f);
 }
 
@@ -119,7 +119,7 @@ static struct step_progress progress_of(const struct world *w, const struct node
         CLEANUP(forecast_done) struct forecast f = { 0 };
         struct step_progress p;
 
-        assert_int_equal(forecast_make(&w->d, w->listed, &w->outline, &f), 0);
+        assert_int_equal(forecast_make(&w->d, w->listed, &w->input, &f), 0);
         forecast_progress(&f, &w->d, progress_next_master(&w->d, w->listed), state, now_s, &p);
         return p;
 }
@@ -135,7 +135,7 @@ static void advance(struct world *w) {
 }
 
 static void advance_to(struct world *w, unsigned step) {
-        w->outline.steps = 12;
+        w->input.steps = 12;
         while (progress_of(w, &(struct node_state){ 0 }, 0).step < step)
                 advance(w);
 }
@@ -165,7 +165,7 @@ static void test_every_step_is_reached_and_the_time_decreases(void **state) {
         struct step_progress last = { .left_s = INT64_MAX };
 
         (void)state;
-        for (w.outline.steps = 12; declared_wanted(&w.d); advance(&w)) {
+        for (w.input.steps = 12; declared_wanted(&w.d); advance(&w)) {
                 struct step_progress p = progress_of(&w, &(struct node_state){ 0 }, 0);
 
                 assert_int_equal(p.steps, 12);
@@ -216,7 +216,7 @@ static void test_a_new_etcd_minor_version_waits_separately(void **state) {
         (void)state;
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
                 plan_part_add(&plan, p);
-        json_object_set_new(json_object_get(w.outline.work, "3"), "a", outline_work_names(&plan, NULL));
+        json_object_set_new(json_object_get(w.input.work, "3"), "a", forecast_work_names(&plan, NULL));
         assert_true(seconds_left(&w) > together_s + 60);
 }
 
@@ -243,8 +243,8 @@ static void test_rollout_without_an_outline(void **state) {
 
         (void)state;
         advance_to(&w, 11);
-        json_decref(TAKE_PTR(w.outline.work));
-        w.outline = (struct outline){ 0 };
+        json_decref(TAKE_PTR(w.input.work));
+        w.input = (struct forecast_input){ 0 };
         assert_steps(&w, "5 c: update this master\n6 b: update ConfigMaps\n");
         advance(&w);
         advance(&w);
@@ -272,13 +272,52 @@ static void test_undo_names_what_it_reverts(void **state) {
 
 /* ---- the preview ---- */
 
+static void test_json_has_the_released_fields(void **state) {
+        CLEANUP(preview_done) struct preview p = preview();
+        CLEANUP(jread_decref) json_t *findings = json_array(), *found = NULL, *expected = NULL;
+
+        (void)state;
+        p.findings = findings;
+        p.steps = json_array();
+        p.generations[2].key = "encryption";
+        p.generations[2].value = "read";
+        p.workers.v[2].syncs = true;
+        expected = json(
+                "{'kind': 'upgrade', 'generation': 1, 'kubernetesVersion': 'v1.33.4', 'etcd': '3.5.21-0',"
+                " 'route': [{'generation': 2, 'kubernetesVersion': 'v1.33.4', 'etcd': '3.5.32-0'},"
+                " {'generation': 3, 'kubernetesVersion': 'v1.34.2', 'etcd': '3.6.5-0', 'encryption': "
+                "'read'}],"
+                " 'workers': [{'name': 'w1', 'kubelet': 'v1.33.4', 'command': 'x', 'sync': false},"
+                " {'name': 'w2', 'kubelet': 'v1.32.3', 'command': 'x', 'sync': false},"
+                " {'name': 'w3', 'kubelet': 'v1.33.4', 'command': '', 'sync': true, 'changes': 'x',"
+                " 'drains': false}], 'workerBatch': 0, 'steps': [],"
+                " 'addons': 'kube-proxy\\n', 'findings': [], 'wayBack': 'undo'}");
+        json_object_set(expected, "masters", p.answers);
+        found = preview_json(&p);
+        assert_true(json_equal(found, expected));
+}
+
+static void test_workers_with_the_same_changes_share_a_line(void **state) {
+        CLEANUP(preview_done) struct preview p = preview();
+        char text[TEXT] = "";
+        FILE *f = fmemopen(text, sizeof text, "w");
+
+        (void)state;
+        p.workers.v[0].syncs = p.workers.v[2].syncs = p.workers.v[2].drains = true;
+        p.workers.batch = 1;
+        preview_print(&p, &(struct preview_style){ .brief = true }, f);
+        fclose(f);
+        assert_non_null(
+                strstr(text, "\nworkers: w1, w3 will be drained and updated (x), one at a time\nrollback"));
+}
+
 static char *printed(const struct preview_style *style) {
-        CLEANUP(jread_decref) json_t *shown = preview();
+        CLEANUP(preview_done) struct preview shown = preview();
         char *text = NULL;
         size_t size;
         FILE *f = open_memstream(&text, &size);
 
-        preview_print(shown, style, f);
+        preview_print(&shown, style, f);
         fclose(f);
         return text;
 }
@@ -381,6 +420,8 @@ static void test_terminal_is_updated_in_place(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_json_has_the_released_fields),
+                cmocka_unit_test(test_workers_with_the_same_changes_share_a_line),
                 cmocka_unit_test(test_steps_of_an_upgrade),
                 cmocka_unit_test(test_every_step_is_reached_and_the_time_decreases),
                 cmocka_unit_test(test_time_follows_the_settle_time_and_the_master),

@@ -1,7 +1,7 @@
 /* The hardened profile in a running cluster: what kubeadm, workers and `config accept` get of it, and the
  * route by which the cluster changes its profile. */
 #include "agent/base/config/profile.h"
-#include "agent/lifecycle/rollout/outline.h"
+#include "agent/lifecycle/rollout/forecast.h"
 #include "agent/lifecycle/rollout/pod_security.h"
 #include "agent/lifecycle/rollout/route.h"
 #include "agent/lifecycle/rollout/workers_goal.h"
@@ -74,14 +74,14 @@ static void test_adopt_leaves_the_kubelet_settings_to_the_profile(void **state) 
 static void expect_route(const char *from, const char *to, const char *expected) {
         CLEANUP(config_freep) struct config *own = parse(from);
         CLEANUP(declared_done) struct declared d = { 0 };
-        CLEANUP(desired_done) struct desired w = { 0 };
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(jread_decref) json_t *route = NULL;
         char found[64] = "";
         struct error e;
 
         assert_int_equal(declared_assume(&d, own, &e), 0);
-        assert_int_equal(desired_parse(to, "F", d.current_gen, own, &w, NULL, &e), 0);
-        assert_int_equal(route_to_config(&d, own, &w, &route, NULL, &e), 0);
+        assert_int_equal(proposal_config_parse(to, "F", d.current_gen, own, &pc, NULL, &e), 0);
+        assert_int_equal(route_to_config(&d, own, &pc, &route, NULL, &e), 0);
         for (size_t i = 0; i < json_array_size(route); i++) {
                 CLEANUP(config_freep) struct config *c = NULL;
 
@@ -111,7 +111,7 @@ static void test_later_generations_list_only_new_restarts(void **state) {
         };
         second = first;
         second.parts[PLAN_APISERVER].files[0].text[PLAN_NEW] = "newer";
-        names = outline_work_names(&second, &first);
+        names = forecast_work_names(&second, &first);
         assert_int_equal(json_array_size(names), 1);
         assert_string_equal(json_string_value(json_array_get(names, 0)), "kube-apiserver");
 }

@@ -23,7 +23,7 @@ static void test_end_of_the_wait(void **state) {
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-                struct old_pods old = { 0 };
+                struct pod_restart_wait old = { 0 };
                 unsigned s;
 
                 for (s = 0; s < NEVER; s++) {
@@ -32,7 +32,7 @@ static void test_end_of_the_wait(void **state) {
                         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
                                 if (s < rows[i].exit_s[p - PLAN_ETCD])
                                         running |= PACE_PART(p);
-                        if (!old_pods_wait(&old, running, s))
+                        if (!pod_restart_waits(&old, running, s))
                                 break;
                 }
                 if (s != rows[i].end_s)

@@ -4,8 +4,8 @@
 #include "agent/failover/services/objects.h"
 #include "agent/failover/services/placement.h"
 #include "agent/failover/services/plan.h"
-#include "agent/lifecycle/rollout/pool.h"
 #include "agent/lifecycle/rollout/pool_forecast.h"
+#include "agent/lifecycle/rollout/preview_check.h"
 #include "tests/unit/config_text.h"
 #include <errno.h>
 #include <regex.h>
@@ -137,10 +137,12 @@ static void test_an_older_master_is_named(void **state) {
                 json_of("[{'node': 'new', 'done': true}, {'node': 'old', 'done': true}, {'node': 'off'}]");
 
         (void)state;
-        pool_answer(&(struct config){ .witness = true }, with, json_array_get(answers, 0));
-        pool_check_releases(without, answers, findings);
+        json_object_set_new(json_array_get(answers, 0), "serviceAddresses", json_true());
+        preview_check_releases(
+                &(struct preview){ .request.route = without, .answers = answers, .findings = findings });
         assert_int_equal(json_array_size(findings), 0);
-        pool_check_releases(with, answers, findings);
+        preview_check_releases(
+                &(struct preview){ .request.route = with, .answers = answers, .findings = findings });
         assert_int_equal(json_array_size(findings), 1);
         assert_non_null(strstr(finding_first_error(findings), "old runs a triarch release"));
 }
@@ -418,7 +420,7 @@ static void test_forecast_of_a_takeover(void **state) {
         put(&c, "d", IPV4, "", "{'ip': '10.0.0.9'}");
         put(&c, "e", IPV4 ", 'loadBalancerClass': 'example.com/other'", "", "{'ip': '10.0.0.2'}");
         put(&c, "x", IPV4 PORT(81, TCP), KEY, FIRST);
-        pool_forecast_plan(&c.pool, &c.all, findings);
+        pool_preview_plan(&c.pool, &c.all, findings);
         assert_int_equal(json_array_size(findings), ARRAY_SIZE(expected));
         for (size_t i = 0; i < ARRAY_SIZE(expected); i++)
                 assert_non_null(strstr(json_text(json_array_get(findings, i), "text"), expected[i]));

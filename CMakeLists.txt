@@ -80,6 +80,7 @@ function(triarch_library dir)
     string(REGEX MATCH "^[a-z]+" top ${dir})
     list(FILTER above INCLUDE REGEX "^triarch-(agent-util|pki|${top})")
   endif()
+  list(REVERSE above) # users first, so that the linker resolves feature_list in two passes
   target_link_libraries(${name} PUBLIC triarch-flags ${ARGN} ${above})
   set_property(GLOBAL APPEND PROPERTY triarch_above ${name})
 endfunction()
@@ -134,12 +135,23 @@ triarch_library(agent/lifecycle/certs)
 triarch_library(agent/lifecycle/maintenance)
 triarch_library(agent/lifecycle/node)
 triarch_library(agent/lifecycle/remove)
-triarch_library(agent/lifecycle/rollout)
+triarch_library(agent/lifecycle/rollout/core)
+triarch_library(agent/lifecycle/rollout/apply)
+triarch_library(agent/lifecycle/rollout/propose)
+triarch_library(agent/lifecycle/rollout/control)
+triarch_library(agent/lifecycle/node/workers)
+triarch_library(agent/lifecycle/features/pool)
+triarch_library(agent/lifecycle/features/profile)
+triarch_library(agent/lifecycle/features/encryption)
+triarch_library(agent/lifecycle/features/rotation)
+triarch_library(agent/lifecycle/features)
 triarch_library(agent/lifecycle/recover)
 triarch_library(agent/lifecycle/adopt)
 
 # cli: the commands
 triarch_library(agent/cli)
+# The only upward reference: the rollout engine reads feature_list (agent/lifecycle/rollout/core/feature.h).
+target_link_libraries(triarch-agent-core INTERFACE $<LINK_ONLY:triarch-agent-features>)
 
 # Generate version.h. Sanitizer builds are never packaged and use a fixed version, so that a commit does not relink all tests.
 if(TRIARCH_SANITIZE)

@@ -7,7 +7,7 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/lifecycle/certs/renewal.h"
-#include "agent/lifecycle/rollout/rotation_resume.h"
+#include "agent/lifecycle/features/rotation/resume.h"
 #include <errno.h>
 #include <systemd/sd-daemon.h>
 

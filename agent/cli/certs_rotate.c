@@ -4,7 +4,7 @@
 #include "agent/cli/reporter.h"
 #include "agent/cli/rotation_status.h"
 #include "agent/lifecycle/certs/leaves.h"
-#include "agent/lifecycle/rollout/rotation_route.h"
+#include "agent/lifecycle/features/rotation/route.h"
 #include "agent/state/generation/keys.h"
 
 struct input {

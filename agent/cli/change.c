@@ -6,7 +6,7 @@
 #include "agent/cli/preview_text.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/workers_follow.h"
-#include "agent/lifecycle/rollout/workers_preview.h"
+#include "agent/lifecycle/node/workers/preview.h"
 #include <errno.h>
 
 #define SETTLE_MIN_US UINT64_C(1000000)

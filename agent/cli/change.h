@@ -3,8 +3,8 @@
 #ifndef AGENT_CLI_CHANGE_H
 #define AGENT_CLI_CHANGE_H
 
-#include "agent/lifecycle/rollout/control.h"
-#include "agent/lifecycle/rollout/preview.h"
+#include "agent/lifecycle/rollout/control/rollout.h"
+#include "agent/lifecycle/rollout/propose/preview.h"
 
 /* The command-line options. The strings are borrowed. */
 struct change_flags {
@@ -12,8 +12,8 @@ struct change_flags {
         bool masters_only; /* the change neither updates the workers nor waits for them */
         const char *settle, *archive, *max_unavailable;
         const char *next;   /* for `upgrade plan`: the command that starts the upgrade */
-        const char *bundle; /* replaces `archive`: a reference of agent/lifecycle/rollout/bundle.h; may be
-                               NULL or "" */
+        const char *bundle; /* replaces `archive`: a reference of
+                               agent/lifecycle/rollout/core/rollout_bundle.h; may be NULL or "" */
 };
 /* Entries for a table of bindings (agent/cli/parse.h). */
 // clang-format off

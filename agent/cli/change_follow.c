@@ -1,7 +1,7 @@
 #include "agent/cli/change_follow.h"
 #include "agent/base/common/clean.h"
-#include "agent/lifecycle/rollout/preview.h"
-#include "agent/lifecycle/rollout/workers.h"
+#include "agent/lifecycle/node/workers/feature.h"
+#include "agent/lifecycle/rollout/propose/preview.h"
 
 enum { PAUSE_MS = 500, RESTART_S = 90 };
 

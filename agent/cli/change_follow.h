@@ -4,7 +4,7 @@
 #define AGENT_CLI_CHANGE_FOLLOW_H
 
 #include "agent/cli/reporter.h"
-#include "agent/lifecycle/rollout/status.h"
+#include "agent/lifecycle/rollout/control/rollout_status.h"
 
 /* Prints the result of rollout_status_json(), starting each line with `label`. Prints nothing for JSON null.
  */

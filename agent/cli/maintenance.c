@@ -10,8 +10,8 @@
 #include "agent/lifecycle/maintenance/command.h"
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/loop.h"
-#include "agent/lifecycle/rollout/step.h"
-#include "agent/lifecycle/rollout/vacate.h"
+#include "agent/lifecycle/rollout/apply/step.h"
+#include "agent/lifecycle/rollout/apply/vacate.h"
 #include <errno.h>
 
 struct maintenance {

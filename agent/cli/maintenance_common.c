@@ -1,7 +1,7 @@
 #include "agent/cli/maintenance_common.h"
 #include "agent/base/common/paths.h"
-#include "agent/lifecycle/rollout/step.h"
-#include "agent/lifecycle/rollout/steps.h"
+#include "agent/lifecycle/rollout/apply/driver.h"
+#include "agent/lifecycle/rollout/apply/step.h"
 #include <errno.h>
 
 int maintenance_config(struct config **ret, struct error *e) {

@@ -8,7 +8,7 @@
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/loop.h"
 #include "agent/lifecycle/remove/forget.h"
-#include "agent/lifecycle/rollout/watch.h"
+#include "agent/lifecycle/rollout/control/watch.h"
 #include "agent/setup/approver/service.h"
 #include <errno.h>
 

@@ -12,7 +12,7 @@
 #include "agent/cli/print_json.h"
 #include "agent/cli/workers_follow.h"
 #include "agent/lifecycle/node/sync.h"
-#include "agent/lifecycle/rollout/workers_run.h"
+#include "agent/lifecycle/node/workers/run.h"
 
 struct input {
         struct common common;

@@ -2,7 +2,7 @@
 #include "agent/cli/change.h"
 #include "agent/cli/maintenance_common.h"
 #include "agent/cli/table.h"
-#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/setup/approver/claims.h"
 
 static void print_claims(const struct node_claims *claims) {

@@ -2,7 +2,7 @@
 #ifndef AGENT_CLI_NODE_LIST_H
 #define AGENT_CLI_NODE_LIST_H
 
-#include "agent/lifecycle/rollout/nodes.h"
+#include "agent/lifecycle/node/workers/nodes.h"
 
 void node_list_text(const struct node_list *l, FILE *f);
 /* Warns about nodes that have the same machine ID. */

@@ -3,7 +3,7 @@
 #ifndef AGENT_CLI_PREVIEW_TEXT_H
 #define AGENT_CLI_PREVIEW_TEXT_H
 
-#include "agent/lifecycle/rollout/preview.h"
+#include "agent/lifecycle/rollout/propose/preview.h"
 
 struct preview_style {
         bool diff;        /* an upgrade shows its diffs; other changes always do */

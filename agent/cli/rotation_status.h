@@ -2,8 +2,8 @@
 #ifndef AGENT_CLI_ROTATION_STATUS_H
 #define AGENT_CLI_ROTATION_STATUS_H
 
-#include "agent/lifecycle/rollout/rotation_users.h"
-#include "agent/lifecycle/rollout/session.h"
+#include "agent/lifecycle/features/rotation/users.h"
+#include "agent/lifecycle/rollout/core/session.h"
 
 int rotation_status(const struct session *s, bool json, struct error *e);
 

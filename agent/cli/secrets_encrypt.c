@@ -4,7 +4,7 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/reporter.h"
 #include "agent/cli/secrets_status.h"
-#include "agent/lifecycle/rollout/encryption.h"
+#include "agent/lifecycle/features/encryption/feature.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/render/encryption.h"
 

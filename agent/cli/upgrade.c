@@ -1,8 +1,8 @@
 #include "agent/cli/change.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/lifecycle/rollout/bundle.h"
-#include "agent/lifecycle/rollout/route.h"
+#include "agent/lifecycle/rollout/core/rollout_bundle.h"
+#include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/render/live_config.h"
 
 enum { SKEW = 3 };

@@ -3,7 +3,7 @@
 #define AGENT_CLI_WORKERS_FOLLOW_H
 
 #include "agent/cli/reporter.h"
-#include "agent/lifecycle/rollout/workers.h"
+#include "agent/lifecycle/node/workers/feature.h"
 
 /* Follows it until it stops. Returns 0, or a negative errno with *e if it has failed. */
 int workers_follow(struct session *s, struct reporter *r, struct error *e);

@@ -1,7 +1,7 @@
 /* The record of what is declared, a question, a plan, a kubelet's flags, and configurations that are merged.
  * What is accepted as a record can be gone on with, and is read again as the same. */
-#include "agent/lifecycle/rollout/plan.h"
-#include "agent/lifecycle/rollout/preview_check.h"
+#include "agent/lifecycle/rollout/core/plan.h"
+#include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/state/generation/merge.h"
 #include "agent/state/generation/progress.h"
 #include "tests/fuzz/exact.h"

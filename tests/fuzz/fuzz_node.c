@@ -2,7 +2,7 @@
  * a worker writes must never reach a terminal raw, or make the coordinator's record unreadable. */
 #include "agent/base/common/clean.h"
 #include "agent/lifecycle/node/kubelet_files.h"
-#include "agent/lifecycle/rollout/workers_batch.h"
+#include "agent/lifecycle/node/workers/batch.h"
 #include "tests/fuzz/exact.h"
 
 static void read_as_worker(const char *text, size_t size) {

@@ -3,7 +3,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/certs/verify_file.h"
 #include "agent/lifecycle/maintenance/lock_journal.h"
-#include "agent/lifecycle/rollout/step.h"
+#include "agent/lifecycle/rollout/apply/step.h"
 #include "tests/fuzz/exact.h"
 
 static void again_record(const struct lock_record *r) {

@@ -7,11 +7,11 @@
  * keystage publish      does what `recover` does to kubeadm-config, which it skips with --root */
 #include "agent/base/common/wait.h"
 #include "agent/cli/change.h"
+#include "agent/lifecycle/features/encryption/feature.h"
+#include "agent/lifecycle/features/encryption/purge.h"
+#include "agent/lifecycle/features/list.h"
 #include "agent/lifecycle/recover/priv.h"
-#include "agent/lifecycle/rollout/encryption.h"
-#include "agent/lifecycle/rollout/encryption_purge.h"
-#include "agent/lifecycle/rollout/list.h"
-#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/state/generation/keys.h"
 #include <errno.h>
 #include <inttypes.h>

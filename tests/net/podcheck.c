@@ -6,10 +6,10 @@
  *                                 and prints what it waits for, its notes, and "ready" or "failed" */
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
-#include "agent/lifecycle/rollout/drain.h"
-#include "agent/lifecycle/rollout/publish.h"
-#include "agent/lifecycle/rollout/readiness.h"
-#include "agent/lifecycle/rollout/rendered.h"
+#include "agent/lifecycle/node/drain.h"
+#include "agent/lifecycle/rollout/apply/publish.h"
+#include "agent/lifecycle/rollout/apply/readiness.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
 #include <errno.h>
 
 static int ready(const struct config *c, const char *pod, unsigned baseline, struct error *e) {

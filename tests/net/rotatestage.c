@@ -6,8 +6,8 @@
  * rotatestage verify      checks the servers
  * rotatestage publish     updates the cluster's objects, and makes the stage the current generation */
 #include "agent/cli/change.h"
-#include "agent/lifecycle/rollout/list.h"
-#include "agent/lifecycle/rollout/rotation_publish.h"
+#include "agent/lifecycle/features/list.h"
+#include "agent/lifecycle/features/rotation/publish.h"
 #include "agent/state/generation/keys.h"
 #include <errno.h>
 

@@ -47,8 +47,8 @@ add_executable(key_sim sim/key_sim.c sim/key_history.c sim/key_master.c ../agent
 target_compile_definitions(key_sim PRIVATE KEY_SWITCHES)
 target_link_libraries(key_sim PRIVATE triarch-agent-generation)
 
-# The rotation of CAs (agent/state/keys/rotation.h), likewise.
-add_executable(rotation_sim sim/rotation_sim.c sim/rotation_history.c sim/rotation_machine.c sim/rotation_claims.c ../agent/state/keys/rotation.c
+# The rotation of CAs (agent/state/keys/rotation_rules.h), likewise.
+add_executable(rotation_sim sim/rotation_sim.c sim/rotation_history.c sim/rotation_machine.c sim/rotation_claims.c ../agent/state/keys/rotation_rules.c
                ../agent/state/generation/keys_wire.c)
 target_compile_definitions(rotation_sim PRIVATE ROTATION_SWITCHES KEY_SWITCHES)
 target_link_libraries(rotation_sim PRIVATE triarch-agent-generation)

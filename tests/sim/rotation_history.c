@@ -33,7 +33,8 @@ static enum rotation_method method_of(const struct rs_world *w, enum pki_kind ki
                        : ROTATION_UNBRIDGED;
 }
 
-/* The checks of agent/lifecycle/rollout/rotation_users.c. The operator abandons some workers that are off. */
+/* The checks of agent/lifecycle/features/rotation/users.c. The operator abandons some workers that are off.
+ */
 static bool is_allowed(struct rs_world *w, const struct rotations *now, const struct rotations *next) {
         const struct rotation *from = &now->v[PKI_KIND_CLUSTER], *to = &next->v[PKI_KIND_CLUSTER];
         const enum rotation_method method = method_of(w, PKI_KIND_CLUSTER, from);
@@ -70,7 +71,7 @@ static void begin(struct rs_world *w, struct rs_master *m, enum pki_kind kind, e
         (void)rotation_begin(&now, rs_id(old), rs_id(new), method, r);
 }
 
-/* Follows agent/lifecycle/rollout/rotation_route.c. `kinds` is a mask. */
+/* Follows agent/lifecycle/features/rotation/route.c. `kinds` is a mask. */
 static void request(struct rs_world *w, struct rs_master *m, enum verb verb, unsigned kinds,
                     enum rotation_method method) {
         static bool (*const next[])(const struct rotation *,

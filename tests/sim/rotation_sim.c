@@ -1,5 +1,5 @@
-/* Checks the claims of agent/state/keys/rotation.h in random histories, and then that leaving out any rule
- * violates one.
+/* Checks the claims of agent/state/keys/rotation_rules.h in random histories, and then that leaving out any
+ * rule violates one.
  *
  *      rotation_sim SEED HISTORIES    exit status 0 if the claims hold and every rule is needed
  *      rotation_sim SEED              prints one history */

@@ -1,15 +1,15 @@
-/* A cluster whose CAs and service account key are rotated, for the claims of agent/state/keys/rotation.h. The
- * rules, the record's progress and the message that carries keys are the product's. The files follow
- * pki/install.h, and the components load them when the real ones do. Each event makes at most one write to a
- * disk or to etcd, so a power loss can fall between any two writes. The claims are checked after every
- * event.
+/* A cluster whose CAs and service account key are rotated, for the claims of
+ * agent/state/keys/rotation_rules.h. The rules, the record's progress and the message that carries keys are
+ * the product's. The files follow pki/install.h, and the components load them when the real ones do. Each
+ * event makes at most one write to a disk or to etcd, so a power loss can fall between any two writes. The
+ * claims are checked after every event.
  *
  * The front proxy CA is left out, because its users reload it as those of the cluster CA do. */
 #ifndef TESTS_SIM_ROTATION_WORLD_H
 #define TESTS_SIM_ROTATION_WORLD_H
 
 #include "agent/state/generation/progress.h"
-#include "agent/state/keys/rotation.h"
+#include "agent/state/keys/rotation_rules.h"
 #include "tests/sim/random.h"
 
 #define RS_CLAIMS(X)                                                                                         \
@@ -35,7 +35,7 @@
         X(ABANDONED, "abandoned workers")                                                                    \
         X(RESTORED, "masters restored from an old disk image")                                               \
         X(RECOVERED, "recoveries during a rotation")
-/* What the product does outside of agent/state/keys/rotation.c, with switches as for ROTATION_RULES. */
+/* What the product does outside of agent/state/keys/rotation_rules.c, with switches as for ROTATION_RULES. */
 #define RS_RULES(X)                                                                                          \
         X(CROSS, "a new leaf lacks the cross certificate")                                                   \
         X(REKEY, "a leaf keeps its key")                                                                     \

@@ -1,5 +1,6 @@
-/* A rollout with the waits of agent/lifecycle/rollout/pace.h, whose change crashes a component on some of the
- * masters after it has become healthy. No other fault happens, so nothing excuses an outage (claim S8).
+/* A rollout with the waits of agent/lifecycle/rollout/apply/pace.h, whose change crashes a component on some
+ * of the masters after it has become healthy. No other fault happens, so nothing excuses an outage (claim
+ * S8).
  *
  * This file plays the record in etcd: it gives the change to one master after the other, and after a late
  * failure it asks that master for the rollback. */

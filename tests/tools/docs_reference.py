@@ -14,11 +14,10 @@ ALL_SOURCE = "\n".join(SOURCES.values())
 JSON_PAGE = (TOP / "docs/reference/json.md").read_text()
 JSON_TABLES = {heading: {row[0].strip("`"): row[1:] for row in rows} for heading, rows in tables("json.md").items() if heading != "The agent's socket"}
 # The files that build JSON output.
-WRITERS = ["agent/cli/*.c", "agent/failover/daemon/*.c", "agent/failover/status/*.c", "agent/lifecycle/certs/renewal.c",
-           "agent/base/clients/etcd_space.c", "agent/state/generation/document.c", "agent/lifecycle/rollout/finding.c",
-           "agent/lifecycle/rollout/inspect.c", "agent/lifecycle/rollout/preview_local.c", "agent/lifecycle/rollout/survey.c",
-           "agent/lifecycle/rollout/survey_workers.c", "agent/lifecycle/rollout/workers.c", "agent/lifecycle/rollout/status.c",
-           "agent/base/common/step_progress.c"]
+WRITERS = ["agent/cli/*.c", "agent/failover/daemon/*.c", "agent/failover/status/*.c",
+           "agent/lifecycle/certs/renewal.c", "agent/base/clients/etcd_space.c", "agent/state/generation/document.c",
+           "agent/lifecycle/rollout/core/finding.c", "agent/lifecycle/rollout/propose/preview_master.c", "agent/lifecycle/rollout/propose/preview_answer.c", "agent/lifecycle/rollout/propose/preview_cluster.c",
+           "agent/lifecycle/node/workers/preview.c", "agent/lifecycle/node/workers/feature.c", "agent/lifecycle/rollout/control/rollout_status.c", "agent/base/common/step_progress.c"]
 TYPES = {dict: "object", list: "list", str: "string", bool: "boolean", int: "number", float: "number", type(None): "null"}
 
 

@@ -9,7 +9,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/adopt/finish_record.h"
-#include "agent/lifecycle/rollout/watch.h"
+#include "agent/lifecycle/rollout/control/watch.h"
 #include "agent/state/generation/record.h"
 #include "agent/state/members/masters.h"
 #include <errno.h>

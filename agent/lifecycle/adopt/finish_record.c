@@ -2,7 +2,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
-#include "agent/lifecycle/rollout/watch.h"
+#include "agent/lifecycle/rollout/control/watch.h"
 #include "agent/state/members/list.h"
 #include <errno.h>
 

@@ -23,7 +23,8 @@ enum lock_step {
         LOCK_STEP_DEFRAGMENT,         /* "defragment": blocks this etcd member */
         LOCK_STEP_ROLLOUT,            /* a step of a new generation: see struct lock_step_type */
 };
-/* All that the lock knows about a step. The rollout defines its own (agent/lifecycle/rollout/step.h). */
+/* All that the lock knows about a step. The rollout defines its own (agent/lifecycle/rollout/apply/step.h).
+ */
 struct lock_step_type {
         const char *word; /* the name in the journal and in the record */
         enum lock_stops stops;

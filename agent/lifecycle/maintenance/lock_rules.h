@@ -46,7 +46,7 @@
  *     because a process can respond and then crash a minute later. If a step is not verified within 15
  *     minutes, the result is unknown. Such a step is rolled back and retried later, with three attempts in
  *     total; it does not mark the change as failed. A rollout may specify another settle time, and gives
- *     the whole of it only to its first master, the canary (agent/lifecycle/rollout/pace.h).
+ *     the whole of it only to its first master, the canary (agent/lifecycle/rollout/apply/pace.h).
  *     - On the other masters, a changed etcd or agent holds the lock for half of the settle time. Otherwise
  *       it could crash while the next member is down, and the majority would be lost.
  *     - Any other step holds the lock for two seconds of passing probes. The rollout then observes the

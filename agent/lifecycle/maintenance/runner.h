@@ -9,7 +9,7 @@
 #include "agent/lifecycle/maintenance/node_state.h"
 #include <signal.h>
 
-/* Callbacks that implement the steps of a new generation (agent/lifecycle/rollout/steps.h). */
+/* Callbacks that implement the steps of a new generation (agent/lifecycle/rollout/apply/driver.h). */
 struct step_ops {
         /* Called after each probe. Returns the state of the journal's step, which is f->step unless the step
          * is the rollout's. If *due is empty, it also does the work that needs no lock, which may take long,

@@ -1,5 +1,5 @@
-/* A worker's part in a rotation of the cluster CA (agent/state/keys/rotation.h). The files decide what is to
- * do, because the kubelet renews its certificates by itself, and a worker may join during a rotation.
+/* A worker's part in a rotation of the cluster CA (agent/state/keys/rotation_rules.h). The files decide what
+ * is to do, because the kubelet renews its certificates by itself, and a worker may join during a rotation.
  *
  * The change is never rolled back. The masters have the state already, and accept the worker's files before
  * and after each write. */

@@ -2,7 +2,7 @@
 #include "agent/lifecycle/maintenance/lock_journal.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/recover/priv.h"
-#include "agent/lifecycle/rollout/step.h"
+#include "agent/lifecycle/rollout/apply/step.h"
 
 /* Abandons a restart or reboot that the loss interrupted, because a recovery restarts every component. A
  * rollout step is kept: its files must still be verified or rolled back. */

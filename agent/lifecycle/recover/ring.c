@@ -2,9 +2,9 @@
  * The master then accepts them too, and keeps its active provider (agent/state/keys/rules.h). */
 #include "agent/base/common/text_file.h"
 #include "agent/base/util/file.h"
+#include "agent/lifecycle/features/encryption/purge.h"
 #include "agent/lifecycle/recover/priv.h"
-#include "agent/lifecycle/rollout/encryption_purge.h"
-#include "agent/lifecycle/rollout/plan.h"
+#include "agent/lifecycle/rollout/core/plan.h"
 #include "agent/setup/init/phase.h"
 #include "agent/state/keys/rules.h"
 #include "agent/state/render/encryption.h"

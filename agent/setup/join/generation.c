@@ -5,7 +5,7 @@
 #include "agent/base/common/progress.h"
 #include "agent/setup/join/etcd.h"
 #include "agent/state/generation/keys.h"
-#include "agent/state/keys/rotation.h"
+#include "agent/state/keys/rotation_rules.h"
 #include "agent/state/keys/rules.h"
 #include "agent/state/members/vip_record.h"
 #include "agent/state/render/live_config.h"

@@ -1,6 +1,6 @@
 /* The encryption of Secrets as this machine's files show it, and its state in a new cluster. To enable it on
- * a running cluster, set `encrypts` in struct proposal_config (agent/lifecycle/rollout/proposal.h). Writes
- * nothing. */
+ * a running cluster, set `encrypts` in struct proposal_config (agent/lifecycle/rollout/propose/proposal.h).
+ * Writes nothing. */
 #ifndef AGENT_RENDER_ENCRYPTION_H
 #define AGENT_RENDER_ENCRYPTION_H
 

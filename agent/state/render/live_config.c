@@ -6,7 +6,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/key_state.h"
 #include "agent/base/config/profile.h"
-#include "agent/state/render/rotation.h"
+#include "agent/state/render/rotation_pods.h"
 #include "agent/state/render/static_pod.h"
 #include <errno.h>
 

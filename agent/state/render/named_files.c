@@ -4,7 +4,7 @@
 #include "agent/base/util/file.h"
 #include "agent/state/render/profile_files.h"
 #include "agent/state/render/references.h"
-#include "agent/state/render/rotation.h"
+#include "agent/state/render/rotation_pods.h"
 #include <sys/stat.h>
 
 enum { MAX_FILES = 256, MAX_NESTING = 4, MAX_LINKS = 8 };

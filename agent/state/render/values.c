@@ -9,7 +9,7 @@
 #include "agent/state/render/file_set.h"
 #include "agent/state/render/no_proxy.h"
 #include "agent/state/render/resolver.h"
-#include "agent/state/render/rotation.h"
+#include "agent/state/render/rotation_pods.h"
 #include "templates/cluster_config.h"
 #include <errno.h>
 #include <strings.h>

@@ -3,7 +3,7 @@
 #include "agent/lifecycle/adopt/finish.h"
 #include "agent/lifecycle/adopt/finish_probe.h"
 #include "agent/lifecycle/adopt/finish_record.h"
-#include "agent/lifecycle/rollout/plan.h"
+#include "agent/lifecycle/rollout/core/plan.h"
 #include "agent/setup/init/phase.h"
 #include "tests/unit/tmpdir.h"
 #include <arpa/inet.h>

@@ -1,10 +1,10 @@
 /* The key ring, the stages of a change, the transfer of keys, and what `init` and `recover` do with them. */
 #include "agent/base/common/paths.h"
 #include "agent/base/util/file.h"
+#include "agent/lifecycle/features/encryption/feature.h"
 #include "agent/lifecycle/node/spec.h"
 #include "agent/lifecycle/recover/priv.h"
-#include "agent/lifecycle/rollout/encryption.h"
-#include "agent/lifecycle/rollout/preview_check.h"
+#include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/keys/census.h"
 #include "agent/state/render/encryption.h"

@@ -1,6 +1,6 @@
 /* What the turn writes into etcd and onto the disk, and what it makes of texts of other releases. */
 #include "agent/lifecycle/maintenance/lock_journal.h"
-#include "agent/lifecycle/rollout/step.h"
+#include "agent/lifecycle/rollout/apply/step.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,9 +3,9 @@
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/kubelet_files.h"
 #include "agent/lifecycle/node/sync_priv.h"
-#include "agent/lifecycle/rollout/rendered.h"
-#include "agent/lifecycle/rollout/workers_api.h"
-#include "agent/lifecycle/rollout/workers_preview.h"
+#include "agent/lifecycle/node/workers/api.h"
+#include "agent/lifecycle/node/workers/preview.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "agent/base/common/disk_reserve.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/sync_priv.h"
-#include "agent/lifecycle/rollout/step_priv.h"
+#include "agent/lifecycle/rollout/apply/step_priv.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"

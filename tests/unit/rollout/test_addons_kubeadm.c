@@ -1,6 +1,6 @@
 /* Changes to a kube-proxy ConfigMap that kubeadm created. */
 #include "agent/base/common/jread.h"
-#include "agent/lifecycle/rollout/addons.h"
+#include "agent/lifecycle/rollout/apply/addons.h"
 #include "agent/state/render/proxy_config.h"
 #include <errno.h>
 #include <setjmp.h>

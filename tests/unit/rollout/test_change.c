@@ -1,9 +1,9 @@
 /* What is pure in a change: from a person's file to a route, one master's side of it, and what is found. */
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/package.h"
-#include "agent/lifecycle/rollout/addons.h"
-#include "agent/lifecycle/rollout/route.h"
-#include "agent/lifecycle/rollout/workers_preview.h"
+#include "agent/lifecycle/node/workers/preview.h"
+#include "agent/lifecycle/rollout/apply/addons.h"
+#include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/generation/merge.h"
 #include <errno.h>
 #include <setjmp.h>

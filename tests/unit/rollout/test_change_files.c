@@ -1,7 +1,7 @@
 /* Shared files on their way from the operator's directory through a generation to another master's disk. The
  * two masters are the trees /a and /b. */
-#include "agent/lifecycle/rollout/files.h"
-#include "agent/lifecycle/rollout/route.h"
+#include "agent/lifecycle/rollout/core/change_files.h"
+#include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/generation/files.h"
 #include "agent/state/render/values.h"
 #include "tests/unit/tree_file.h"

@@ -1,7 +1,7 @@
 /* firewalld's ports during a change of the configuration. The test has its own /run and /var/lib. A child
  * process plays the system bus and firewalld, and keeps each rule as a file in /run. */
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/rollout/host.h"
+#include "agent/lifecycle/rollout/core/host.h"
 #include <sched.h>
 #include <setjmp.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
 #include "agent/base/common/progress.h"
 #include "agent/cli/preview_text.h"
 #include "agent/cli/reporter.h"
-#include "agent/lifecycle/rollout/status.h"
+#include "agent/lifecycle/rollout/control/rollout_status.h"
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

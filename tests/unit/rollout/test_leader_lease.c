@@ -2,7 +2,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/base/util/macros.h"
-#include "agent/lifecycle/rollout/leader_lease.h"
+#include "agent/lifecycle/rollout/apply/leader_lease.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

@@ -1,5 +1,5 @@
 /* How long the manifests stay hidden from a kubelet of another minor version. */
-#include "agent/lifecycle/rollout/pod_restart.h"
+#include "agent/lifecycle/rollout/apply/pod_restart.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

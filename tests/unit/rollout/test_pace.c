@@ -1,5 +1,5 @@
 /* The steps of a rollout on one master, and their waits. */
-#include "agent/lifecycle/rollout/pace.h"
+#include "agent/lifecycle/rollout/apply/pace.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

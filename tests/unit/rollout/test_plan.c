@@ -1,5 +1,5 @@
 /* The plan's stored form. The samples were written by the code of release 7024430. */
-#include "agent/lifecycle/rollout/plan.h"
+#include "agent/lifecycle/rollout/core/plan.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* A failed step that includes etcd, while the lock does not allow etcd to stop. The test has its own
  * /var/lib. */
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/rollout/step_priv.h"
+#include "agent/lifecycle/rollout/apply/step_priv.h"
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,8 +4,8 @@
 #include "agent/failover/services/objects.h"
 #include "agent/failover/services/placement.h"
 #include "agent/failover/services/plan.h"
-#include "agent/lifecycle/rollout/pool_forecast.h"
-#include "agent/lifecycle/rollout/preview_check.h"
+#include "agent/lifecycle/features/pool/preview.h"
+#include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "tests/unit/config_text.h"
 #include <errno.h>
 #include <regex.h>

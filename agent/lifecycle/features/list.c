@@ -1,0 +1,4 @@
+#include "agent/lifecycle/features/list.h"
+
+const struct feature *const feature_list[] = { &pool_feature,       &profile_feature,  &workers_feature,
+                                               &encryption_feature, &rotation_feature, NULL };

@@ -1,0 +1,40 @@
+/* The coordinator's requests to this master's API server. Errors are as in agent/base/clients/kube.h. */
+#ifndef AGENT_WORKERS_API_H
+#define AGENT_WORKERS_API_H
+
+#include "agent/base/clients/kube_watch.h"
+#include "agent/lifecycle/node/workers/batch.h"
+#include "pki/kubeconfig.h"
+
+/* All Nodes, sorted by name. Only their views are kept, so memory grows by a kilobyte for each. */
+struct node_views {
+        struct node_view *v;
+        size_t n, room;
+};
+void node_views_done(struct node_views *all);
+/* A kube_object_fn whose userdata is a struct node_views. */
+int node_views_update(void *all, const json_t *node, bool deleted);
+
+struct workers_api { /* must be zero-initialized, and must not be moved */
+        struct pki_kubeconfig admin;
+        char server[CONFIG_URL_SIZE];
+        struct kube_identity who;
+        struct kube *kube;
+        struct kube_watch *watch; /* NULL: not open */
+        struct node_views nodes;
+        char *published; /* the ConfigMap's text, as this process last wrote it */
+        size_t next;     /* the member whose turn it is to be drained */
+};
+/* Closes it, so that it can be opened again. */
+void workers_api_done(struct workers_api *a);
+/* Lists the Nodes and starts to watch them. */
+int workers_api_open(struct workers_api *a, const struct config *own, struct error *e);
+/* Updates a->nodes for that long. */
+int workers_api_wait(struct workers_api *a, unsigned ms, struct error *e);
+/* Writes the ConfigMap, and the Role with which kubelets read it. */
+int workers_api_publish(struct workers_api *a, const struct node_desired *d, struct error *e);
+
+/* Performs the members' steps for a few seconds at most. A failure becomes the member's `why`. */
+void workers_api_act(struct workers_api *a, struct workers_record *r, bool no_eviction, bool moves_dns);
+
+#endif

@@ -1,0 +1,133 @@
+#include "agent/lifecycle/node/workers/nodes.h"
+#include "agent/base/common/progress.h"
+#include "agent/lifecycle/node/drain.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/setup/approver/addresses.h"
+#include "version.h"
+#include <errno.h>
+
+enum { PAUSE_MS = 1000 };
+
+/* ---- the list ---- */
+
+void node_list_done(struct node_list *l) {
+        node_views_done(&l->nodes);
+        workers_state_done(&l->workers);
+}
+
+int node_list_load(const struct session *s, struct node_list *ret, struct error *e) {
+        CLEANUP(node_spec_done) struct node_spec spec = { 0 };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r;
+
+        ret->session = s;
+        if ((r = workers_spec_of(s->declared.current_gen, s->own, &spec, e)) < 0 ||
+            (r = workers_state_load(&s->etcd.client, &s->declared, &ret->workers, e)) < 0 ||
+            (r = rendered_kube(s->own, &k, e)) < 0)
+                return r;
+        memcpy(ret->current, spec.id, sizeof ret->current);
+        return kube_each(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, node_views_update, &ret->nodes,
+                         NULL, e);
+}
+
+static struct node_row master_row(const struct session *s, const struct node_view *n) {
+        const struct declared *d = &s->declared;
+        struct node_row row = { .role = n->role == NODE_WITNESS ? "witness" : "master",
+                                .release = strcmp(n->name, s->own->node_name) ? "" : TRIARCH_VERSION,
+                                .state = sync_state_word(SYNC_DONE),
+                                .why = "",
+                                .generation = generation_number(d->current_gen) };
+
+        if (!names_have(s->listed, n->name)) { /* kubeadm's, or removed */
+                row.state = "manual";
+                row.generation = 0;
+        } else if (declared_wanted(d) && !strcmp(n->name, d->failed_on)) {
+                row.state = sync_state_word(SYNC_FAILED);
+                row.why = d->why;
+        } else if (declared_wanted(d))
+                row.state = names_have(d->touched, n->name) ? sync_state_word(SYNC_APPLYING) : "behind";
+        return row;
+}
+
+struct node_row node_row_of(const struct node_list *l, const struct node_view *n) {
+        const struct workers_record *r = &l->workers.record;
+        const struct workers_member *m = workers_member(r, n->name);
+        const struct node_report *report = &n->report;
+        const char *spec = *r->spec ? r->spec : l->current;
+        bool updated = !strcmp(report->applied, spec);
+        struct node_row row = { "worker", report->release, sync_state_word(report->state), report->why,
+                                report->generation };
+
+        if (n->role != NODE_WORKER)
+                return master_row(l->session, n);
+        if (!n->syncs)
+                return (struct node_row){ "worker", "", "manual", "", 0 };
+        if (updated || !strcmp(report->applied, l->current))
+                row.generation = generation_number(l->session->declared.current_gen);
+        if (m && (m->step == WORKERS_DRAIN || m->step == WORKERS_DEFERRED)) {
+                row.state = m->step == WORKERS_DRAIN ? "draining" : workers_step_word(m->step);
+                row.why = m->why;
+        } else if (!updated && report->state != SYNC_BLOCKED && *report->applied &&
+                   (report->state == SYNC_IDLE || strcmp(report->spec, spec) != 0)) {
+                row.state = "behind";
+                row.why = "";
+        }
+        return row;
+}
+
+/* ---- removal ---- */
+
+static int read_worker(struct kube *k, const struct kube_ref *ref, struct node_view *ret, struct error *e) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        int r = kube_get(k, ref, &node, e);
+
+        node_view_read(node, ret);
+        if (r == -ENOENT)
+                return error_file(e, r, NULL, "there is no node %s. Run `triarch node list` to see the nodes",
+                                  ref->name);
+        if (r == 0 && ret->role != NODE_WORKER)
+                return error_set(e, EXIT_FAILED,
+                                 "%s is not a worker. Run `triarch master remove %s` to remove it", ret->name,
+                                 ret->name);
+        return r;
+}
+
+static int drain(struct kube *k, const struct config *own, const struct node_removal *q, struct error *e) {
+        const struct drain d = { .node = q->name,
+                                 .reason = "removal",
+                                 .no_eviction = q->no_eviction,
+                                 .moves_dns = !own->dns_disabled };
+        struct waiting w = wait_begin(q->timeout_us, PAUSE_MS);
+        struct progress progress = { .phase = "drain", .verbose = true };
+        struct error why, unused;
+
+        progress_print("[drain] cordoning %s and evicting its pods", q->name);
+        while (drain_node(k, &d, &why) <= 0) {
+                progress_update(&progress, &w, "for the pods to terminate", why.message);
+                if (wait_more(&w))
+                        continue;
+                progress_clear();
+                return error_set(e, EXIT_FAILED,
+                                 "failed to drain %s in %.0f s: %.600s. The node was not removed%s", q->name,
+                                 wait_seconds(&w), why.message,
+                                 drain_end(k, q->name, &unused) < 0 ? ", and is still cordoned" : "");
+        }
+        progress_clear();
+        return 0;
+}
+
+/* Pods on a node that is not Ready would never terminate. Kubernetes deletes them after the Node. */
+int node_remove(const struct config *own, const struct node_removal *q, struct error *e) {
+        const struct kube_ref ref = { "v1", "Node", NULL, q->name };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        struct node_view node;
+        int r;
+
+        if ((r = rendered_kube(own, &k, e)) < 0 || (r = read_worker(k, &ref, &node, e)) < 0)
+                return r;
+        if (!node.ready)
+                progress_print("[drain] %s is not Ready, so it is not drained", q->name);
+        else if ((r = drain(k, own, q, e)) < 0)
+                return r;
+        return (r = addresses_reset(k, q->name, NULL, e)) < 0 ? r : kube_delete(k, &ref, e);
+}

@@ -1,0 +1,210 @@
+#include "agent/lifecycle/rollout/apply/driver.h"
+#include "agent/lifecycle/rollout/apply/observe.h"
+#include "agent/lifecycle/rollout/apply/pod_restart.h"
+#include "agent/lifecycle/rollout/apply/stage.h"
+#include "agent/lifecycle/rollout/apply/step.h"
+#include "agent/lifecycle/rollout/apply/vacate.h"
+#include "agent/machine/host/checkpoint.h"
+
+enum { MOVES = 16 }; /* maximum record updates in one probe */
+
+struct driver {
+        struct step_ops base; /* must be first */
+        const struct config *config;
+        struct plan *plan;
+        struct step next; /* the step that the last probe found due */
+        struct step_watch watch;
+        struct stage_memory memory;
+        uint64_t observed_until_us; /* the end of this master's watch for a late failure; 0: there is none */
+};
+
+static void driver_free(struct step_ops *base) {
+        struct driver *dr = (struct driver *)base;
+
+        plan_free(dr->plan);
+        free(dr);
+}
+
+static bool is_ours(const struct lock_journal *j) {
+        return j->due.step == LOCK_STEP_ROLLOUT && j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
+}
+
+static bool is_our_defragmentation(const struct lock_journal *j) {
+        return j->due.step == LOCK_STEP_DEFRAGMENT && stage_owns_change(j->due.change) &&
+               j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
+}
+
+/* Returns true if no step has changed anything yet, so that the plan may still be replaced. */
+static bool is_open(const struct lock_journal *j, const struct lock_step_state *state) {
+        if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
+                return true;
+        return (is_ours(j) || is_our_defragmentation(j)) && j->phase <= LOCK_BEGUN &&
+               state->effect == LOCK_NOT_DONE;
+}
+
+static json_t *listed_of(const struct lock_facts *f) {
+        json_t *names = json_array();
+
+        for (size_t i = 0; i < f->n_masters; i++)
+                json_array_append_new(names, json_string(f->masters[i].name));
+        return names;
+}
+
+static bool is_of_this_round(const struct step *s, const struct lock_journal *j, const struct declared *d) {
+        return s->lock_id == j->id && s->id == d->id && s->round == d->round;
+}
+
+/* Reports a failed step in the record, and returns true if the record changed. A failure is not reported
+ * again in a later round. */
+static bool report_failure(struct stage *x, const struct lock_journal *j) {
+        struct step s;
+
+        step_load(&s);
+        if (j->due.step != LOCK_STEP_ROLLOUT || j->outcome != LOCK_FAILED_HERE ||
+            !is_of_this_round(&s, j, x->declared) ||
+            !progress_concerns(x->declared, x->listed, x->config->node_name))
+                return false;
+        if (step_part(j) == PLAN_ETCD && !s.all_upgraded)
+                x->declared->passed = false;
+        progress_fail(x->declared, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
+        return true;
+}
+
+/* Returns true if the operator has reversed the direction. There is then no point in waiting 15 minutes to
+ * verify the previous direction. A late failure on another master also ends a step that is going well. */
+static bool is_unwanted(const struct declared *d, const struct lock_journal *j,
+                        const struct lock_step_state *state) {
+        struct step s;
+
+        step_load(&s);
+        return is_ours(j) && j->phase == LOCK_VERIFYING && (state->check == LOCK_CHECK_PENDING || d->alone) &&
+               s.lock_id == j->id && s.id == d->id && s.round != d->round && d->back != (s.way == PLAN_OLD);
+}
+
+/* Continues this master's watch for a late failure, and returns true if the record changed. */
+static bool observe(struct driver *dr, struct stage *x, const struct lock_journal *j,
+                    const struct lock_facts *f) {
+        const char *name = dr->config->node_name;
+        struct observation o;
+
+        dr->observed_until_us = 0;
+        if (!declared_wanted(x->declared) || !names_have(x->declared->observed, name))
+                return false;
+        observe_check(dr->config, j, f->boot, &o);
+        if (o.result == OBSERVE_OVER) {
+                progress_observe(x->declared, name, false);
+                return true;
+        }
+        if (o.result == OBSERVE_FAILED && progress_fail_late(x->declared, x->listed, name, o.why))
+                return true;
+        dr->observed_until_us = o.result == OBSERVE_RUNNING ? upkeep_now_us() + o.left_us : UINT64_MAX;
+        return false;
+}
+
+/* Returns false after an error. If another master wrote first, the caller loads the record again. */
+static bool store(struct driver *dr, const struct upkeep_etcd *etcd, struct stage *x) {
+        int r = declared_store(&etcd->client, x->declared, &x->why);
+
+        if (r <= 0) /* the work's result is not in the record */
+                dr->memory = (struct stage_memory){ 0 };
+        return r >= 0;
+}
+
+static void follow(struct driver *dr, const struct upkeep_etcd *etcd, const struct lock_journal *j,
+                   const struct lock_facts *f, struct lock_step_state *state, struct lock_due *due) {
+        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(jread_decref) json_t *listed = listed_of(f);
+        struct stage x = { .config = dr->config, .declared = &d, .listed = listed, .plan = &dr->plan };
+        enum stage_result result = STAGE_RECORD;
+        struct etcd_client client = etcd->client;
+
+        client.timeout_ms = PROBE_TIMEOUT_MS;
+        x.etcd = &client;
+        x.memory = &dr->memory;
+        x.paused = f->paused;
+        for (unsigned i = 0; i < MOVES && result == STAGE_RECORD; i++) {
+                if (declared_load(&client, &d, &x.why) < 0)
+                        return;
+                dr->base.active = progress_concerns(&d, listed, dr->config->node_name);
+                if (is_unwanted(&d, j, state))
+                        state->check = LOCK_CHECK_FAILED;
+                if (state->drift && f->ended &&
+                    d.options.overwrite) /* --overwrite applied only to earlier edits */
+                        d.options.overwrite = false;
+                else if (!report_failure(&x, j) && !observe(dr, &x, j, f))
+                        result = dr->base.active && due->step == LOCK_STEP_NONE && is_open(j, state)
+                                         ? stage_next(&x)
+                                         : STAGE_NOTHING;
+                if (result == STAGE_RECORD && !store(dr, etcd, &x))
+                        result = STAGE_WAIT;
+        }
+        if (!declared_wanted(&d) && result == STAGE_NOTHING && !is_ours(j))
+                checkpoint_discard_all("");
+        if (is_our_defragmentation(j)) { /* etcd runs unchanged, so it cannot fail late */
+                state->settle = LOCK_SETTLE_BRIEF;
+                state->settle_us = (uint64_t)d.options.settle_us;
+        }
+        if (x.works)
+                dr->base.rests_until_us = upkeep_now_us();
+        if (x.rests || (dr->observed_until_us != 0 && !dr->base.active))
+                dr->base.rests_until_us = dr->observed_until_us ? dr->observed_until_us : UINT64_MAX;
+        dr->base.active |= dr->observed_until_us != 0;
+        if (result == STAGE_WAIT)
+                snprintf(dr->base.why, sizeof dr->base.why, "%.150s%s%.350s", x.why.file,
+                         *x.why.file ? ": " : "", x.why.message);
+        if (result != STAGE_STEP)
+                return;
+        *due = x.due;
+        dr->next = (struct step){ .id = d.id,
+                                  .round = d.round,
+                                  .settle_us = d.options.settle_us,
+                                  .parts = x.pace.parts,
+                                  .settle = x.pace.settle,
+                                  .observed = x.pace.observed,
+                                  .way = d.back ? PLAN_OLD : PLAN_NEW };
+}
+
+static struct lock_step_state probe(struct step_ops *base, const struct upkeep_etcd *etcd,
+                                    const struct lock_journal *j, const struct lock_facts *f,
+                                    struct lock_due *due) {
+        struct lock_step_state state = f->step;
+        struct driver *dr = (struct driver *)base;
+
+        *base->why = '\0';
+        base->rests_until_us = 0;
+        if (is_ours(j)) {
+                struct etcd_client client = etcd->client;
+
+                pod_restart_resume();
+                client.timeout_ms = PROBE_TIMEOUT_MS;
+                plan_free(dr->plan);
+                dr->plan = plan_load();
+                step_verify(dr->config, &client, dr->plan, j, &dr->watch, f, &state);
+                snprintf(base->why, sizeof base->why, "%.500s", dr->watch.lacks.message);
+        }
+        if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
+                follow(dr, etcd, j, f, &state, due);
+        base->active |= is_ours(j);
+        base->active |= !vacate_release(dr->config, j, f->healthy);
+        return state;
+}
+
+static enum lock_result act(struct step_ops *base, const struct lock_journal *j, bool roll_back,
+                            uint64_t until_us, struct error *e) {
+        struct driver *dr = (struct driver *)base;
+        struct step s = dr->next;
+
+        dr->watch = (struct step_watch){ 0 };
+        return roll_back ? step_roll_back(dr->config, dr->plan, j, until_us, e)
+                         : step_act(dr->config, dr->plan, &s, j, until_us, e);
+}
+
+struct step_ops *driver_new(const struct config *c) {
+        struct driver *dr = calloc(1, sizeof *dr);
+
+        if (!dr)
+                return NULL;
+        dr->base = (struct step_ops){ .probe = probe, .act = act, .free = driver_free, .key = DECLARED_KEY };
+        dr->config = c;
+        return &dr->base;
+}

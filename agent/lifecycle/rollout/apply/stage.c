@@ -1,0 +1,412 @@
+#include "agent/lifecycle/rollout/apply/stage.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/disk_reserve.h"
+#include "agent/base/common/paths.h"
+#include "agent/lifecycle/maintenance/defrag.h"
+#include "agent/lifecycle/maintenance/standby.h"
+#include "agent/lifecycle/node/drain.h"
+#include "agent/lifecycle/rollout/apply/addons_wait.h"
+#include "agent/lifecycle/rollout/apply/publish.h"
+#include "agent/lifecycle/rollout/apply/step.h"
+#include "agent/lifecycle/rollout/core/change_files.h"
+#include "agent/lifecycle/rollout/core/change_images.h"
+#include "agent/lifecycle/rollout/core/feature.h"
+#include "agent/lifecycle/rollout/core/no_return.h"
+#include "agent/lifecycle/rollout/core/rollout_bundle.h"
+#include "agent/lifecycle/snapshot/daily.h"
+
+/* Both prefixes are stored in etcd, and masters with other releases write them too. */
+#define STAGE_CHANGE "generation "
+#define STAGE_HOLDS  "holds: "
+
+bool stage_owns_change(const char *change) {
+        return !strncmp(change, STAGE_CHANGE, strlen(STAGE_CHANGE));
+}
+
+bool stage_is_held(const struct declared *d, const char *why) {
+        return d->options.hold && !strncmp(why, STAGE_HOLDS, strlen(STAGE_HOLDS));
+}
+
+static enum stage_result done(const struct stage *x) {
+        progress_done(x->declared, x->listed, x->config->node_name);
+        return STAGE_RECORD;
+}
+
+static enum stage_result fail(const struct stage *x, const char *why) {
+        progress_fail(x->declared, x->listed, x->config->node_name, why);
+        return STAGE_RECORD;
+}
+
+static enum plan_direction direction_of(const struct stage *x) {
+        return x->declared->back ? PLAN_OLD : PLAN_NEW;
+}
+
+static struct feature_context context_of(const struct stage *x) {
+        return (struct feature_context){ x->config, x->etcd, x->declared, *x->plan };
+}
+
+/* ---- before anything changes ---- */
+
+static bool has_plan(const struct stage *x) {
+        plan_free(*x->plan);
+        *x->plan = plan_load();
+        return plan_is_of(*x->plan, x->declared);
+}
+
+/* Returns true if the plan must be made again. Before `--again` the operator has fixed something, possibly
+ * a file that the plan is based on. */
+static bool is_stale(const struct stage *x) {
+        const struct declared *d = x->declared;
+        bool open =
+                plan_is_at(*x->plan, PLAN_AGENT, PLAN_OLD) || !plan_is_at(*x->plan, PLAN_KUBELET, PLAN_NEW);
+
+        return !d->back && d->stage == DECLARED_PREPARE && open && (*x->plan)->round != d->round;
+}
+
+/* Prepares this master. The plan is stored last, so its presence on disk means that everything is ready.
+ * Blocking problems go to t->findings. */
+static int get_ready(struct stage *x, const struct transition *t, const struct plan *stale) {
+        CLEANUP(plan_freep) struct plan *plan = NULL;
+        const struct declared *d = x->declared;
+        int r;
+
+        if (plan_make(t, &plan, &x->why) < 0)
+                finding_add_error(t->findings, &x->why);
+        else
+                FEATURE_CALL(check_plan, t, t->to, plan);
+        if (finding_first_error(t->findings))
+                return 0;
+        if ((r = change_images(t, d->route, d->options.archive, true, &x->why)) < 0 ||
+            finding_first_error(t->findings) || (r = rendered_remember_patches(t->own, &x->why)) < 0 ||
+            (r = change_files_prepare("", t, &x->why)) < 0 ||
+            (r = FEATURE_TRY(prepare, &(struct feature_context){ t->own, x->etcd, x->declared, plan },
+                             &x->why)) < 0 ||
+            (r = no_return_prepare(plan, x->etcd, &x->why)) < 0 || (r = disk_reserve_make("", &x->why)) < 0)
+                return r;
+        plan->id = d->id;
+        plan->round = d->round;
+        return plan_keep_begun(plan, stale) < 0 ? error_memory(&x->why) : plan_store(plan, &x->why);
+}
+
+/* Returns STAGE_NOTHING once the plan exists. */
+static enum stage_result prepare(struct stage *x) {
+        CLEANUP(jread_decref) json_t *findings = json_array();
+        CLEANUP(config_freep) struct config *own = NULL;
+        const struct declared *d = x->declared;
+        bool had = has_plan(x);
+
+        if (had && !is_stale(x))
+                return STAGE_NOTHING;
+        if (d->back) /* its disk was reverted to a state before the change began */
+                return done(x);
+        if (session_check_adoption(x->etcd, &x->why) < 0 ||
+            config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
+            get_ready(x,
+                      &(struct transition){ own, d->current_gen, declared_wanted(d), d->kind,
+                                            d->options.overwrite, findings },
+                      had ? *x->plan : NULL) < 0)
+                return STAGE_WAIT;
+        if (finding_first_error(findings))
+                return fail(x, finding_first_error(findings));
+        return has_plan(x) ? STAGE_NOTHING : STAGE_WAIT;
+}
+
+static void on_left_out(const char *path, const char *text) {
+        clean_line(stdout, "snapshot: %s %s", path, text);
+}
+
+/* This process may have loaded its configuration before the first rotation recorded the cluster's ID. */
+static bool snapshot(struct stage *x, const char *of) {
+        CLEANUP(config_freep) struct config *stored = NULL;
+        struct config c = *x->config; /* a shallow copy */
+        struct snapshot_day day = { 0 };
+        char text[PATH_MAX + 400];
+
+        if (c.etcd_external.endpoints.n || c.witness)
+                return true;
+        if (config_load(TRIARCH_CONFIG_FILE, NULL, &stored, &x->why) == 0)
+                c.rotation = stored->rotation;
+        if (snapshot_extra("", &c, on_left_out, &day, &x->why) < 0)
+                return false;
+        snprintf(text, sizeof text, "the snapshot taken %s is %s on %s", of, day.file, x->config->node_name);
+        progress_note(x->declared, text);
+        return true;
+}
+
+static enum stage_result rewrite(struct stage *x) {
+        const struct feature_context c = context_of(x);
+        int r = FEATURE_TRY(rewrite, &c, &x->why);
+
+        x->works = r > 0;
+        return r == 0 ? done(x) : STAGE_WAIT;
+}
+
+/* ---- this master's parts ---- */
+
+bool stage_has_part(const struct declared *d, const char *node, enum plan_part p) {
+        bool late = p == PLAN_KUBELET && d->kind >= DECLARED_UPGRADE && names_have(d->late, node);
+
+        return late == (d->stage == DECLARED_KUBELETS);
+}
+
+static bool is_pending(const struct stage *x, enum plan_part p) {
+        const struct declared *d = x->declared;
+
+        if (!stage_has_part(d, x->config->node_name, p) || plan_is_at(*x->plan, p, direction_of(x)))
+                return false;
+        /* A rollback is never blocked: files that have drifted since the rollout are left as they are. */
+        return !d->back || (!plan_drift(*x->plan, p) && !(p == PLAN_ETCD && d->passed));
+}
+
+static struct pace_work work_of(const struct stage *x) {
+        const struct plan *plan = *x->plan;
+        unsigned parts = 0, all = 0;
+        struct pace_work w;
+
+        for (enum plan_part p = 0; p < PLAN_PARTS; p++)
+                if (plan_part(plan, p) && (p != PLAN_AGENT || plan->parts[p].restarts)) {
+                        all |= PACE_PART(p);
+                        parts |= is_pending(x, p) ? PACE_PART(p) : 0;
+                }
+        w = pace_work_of(x->declared, parts, all);
+        w.etcd_minor = plan->etcd_minor;
+        return w;
+}
+
+/* Returns PLAN_PARTS if no part is left. */
+static enum plan_part next_part(const struct stage *x) {
+        for (unsigned i = 0; i < PLAN_PARTS; i++) {
+                enum plan_part p = (enum plan_part)(progress_descends(x->declared) ? PLAN_PARTS - 1 - i : i);
+
+                if (is_pending(x, p))
+                        return p;
+        }
+        return PLAN_PARTS;
+}
+
+static bool is_point_of_no_return(const struct stage *x) {
+        const struct declared *d = x->declared;
+
+        return !d->back && !d->passed && (*x->plan)->etcd_minor && is_pending(x, PLAN_ETCD) &&
+               progress_is_last(d, x->listed, x->config->node_name);
+}
+
+static bool is_drained(struct stage *x) {
+        const struct drain drain = { .node = x->config->node_name,
+                                     .reason = "upgrade",
+                                     .no_eviction = x->declared->options.no_eviction,
+                                     .moves_dns = !x->config->dns_disabled,
+                                     .stays_up = true };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        struct error why;
+        int r;
+
+        if (!(*x->plan)->drains || !is_pending(x, PLAN_KUBELET))
+                return true;
+        if (json_array_size(x->listed) > 1)
+                standby_move_vips_from(x->config, x->config->node_name);
+        if ((r = rendered_kube(x->config, &k, &why)) == 0)
+                r = drain_node(k, &drain, &why);
+        if (r <= 0)
+                error_set(&x->why, EXIT_FAILED, "draining: %s", why.message);
+        return r > 0;
+}
+
+/* During a downgrade, the API server must not become older than the kubelet that would start here next. */
+static bool has_package(struct stage *x, unsigned parts) {
+        bool needs = parts & PACE_PART(PLAN_KUBELET) ||
+                     (parts & PACE_PART(PLAN_APISERVER) && progress_descends(x->declared));
+
+        return !needs || rollout_bundle_has_kubelet(*x->plan, direction_of(x), &x->why);
+}
+
+/* Tells the other masters what this master's steps have shown, and what it is still observing. */
+static void record_steps(struct stage *x) {
+        struct declared *d = x->declared;
+        struct pace_work w = work_of(x);
+        struct step s;
+
+        step_load(&s);
+        if (!d->back && s.id == d->id && s.round == d->round && names_have(d->touched, x->config->node_name))
+                pace_record(d, x->config->node_name, &w, s.observed);
+}
+
+static enum stage_result finish(struct stage *x) {
+        const struct feature_context c = context_of(x);
+        CLEANUP(kube_freep) struct kube *k = NULL;
+
+        /* A process that was killed may have written a feature's files, although no part needs a rollback. */
+        if (FEATURE_TRY(put, *x->plan, direction_of(x), &x->why) < 0 || FEATURE_TRY(finish, &c, &x->why) < 0)
+                return STAGE_WAIT;
+        if ((*x->plan)->drains &&
+            (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
+                return STAGE_WAIT;
+        if (x->declared->back && x->declared->passed)
+                progress_note(x->declared,
+                              "etcd keeps its new version. Run `triarch config accept` to record "
+                              "that version in the configuration");
+        record_steps(x);
+        return done(x);
+}
+
+/* Each round has its own change names, because the lock does not let a failed change begin again under the
+ * same name. */
+size_t stage_change_prefix(const struct declared *d, char out[LOCK_CHANGE]) {
+        char round[32] = "";
+
+        if (d->round > d->back)
+                snprintf(round, sizeof round, " (round %d)", (int)d->round + 1);
+        return (size_t)snprintf(out, LOCK_CHANGE,
+                                STAGE_CHANGE "%d%s%s: ", (int)generation_number(declared_wanted(d)),
+                                d->back ? ", back" : "", round);
+}
+
+/* Asks for the lock: for a step of that type, or for a defragmentation if `type` is NULL. */
+static enum stage_result step(struct stage *x, const struct lock_step_type *type, const char *name) {
+        size_t n;
+
+        x->due = (struct lock_due){ .step = type ? LOCK_STEP_ROLLOUT : LOCK_STEP_DEFRAGMENT,
+                                    .type = type,
+                                    .can_roll_back = type != NULL,
+                                    .by_command = true };
+        n = stage_change_prefix(x->declared, x->due.change);
+        snprintf(x->due.change + n, sizeof x->due.change - n, "%s", name);
+        return STAGE_STEP;
+}
+
+static enum stage_result wait_for(struct stage *x, const char *file, const char *text) {
+        error_file(&x->why, 0, file, "%s", text);
+        return STAGE_WAIT;
+}
+
+/* Returns the step for the next part. A new configuration file for the agent may need no restart. */
+static struct pace_step pace_of(const struct stage *x, enum plan_part p) {
+        struct pace_work w = work_of(x);
+
+        return w.parts & PACE_PART(p) ? pace_next(&w)
+                                      : (struct pace_step){ .lead = p, .parts = PACE_PART(p) };
+}
+
+static const char *drift_in(const struct plan *plan, unsigned parts) {
+        const char *file = NULL;
+
+        for (enum plan_part p = 0; p < PLAN_PARTS && !file; p++)
+                if (parts & PACE_PART(p))
+                        file = plan_drift(plan, p);
+        return file;
+}
+
+static enum stage_result move(struct stage *x) {
+        struct declared *d = x->declared;
+        int passed = d->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
+        enum plan_part p;
+
+        if (passed != 0) {
+                d->passed = passed > 0;
+                return d->passed ? STAGE_RECORD : STAGE_WAIT;
+        }
+        while ((p = next_part(x)) != PLAN_PARTS) {
+                x->pace = pace_of(x, p);
+                if (is_point_of_no_return(x) && d->options.hold && json_array_size(d->route) == 1)
+                        return wait_for(x, NULL,
+                                        STAGE_HOLDS
+                                        "this master has the last etcd member to upgrade, and no rollback is "
+                                        "possible after that. Run the same command without --hold to "
+                                        "continue, or `triarch upgrade undo` to roll back");
+                if (!d->options.overwrite && drift_in(*x->plan, x->pace.parts))
+                        return wait_for(x, drift_in(*x->plan, x->pace.parts),
+                                        "the file was changed externally after the rollout began. Restore "
+                                        "it, run `triarch rollout retry --overwrite`, or undo the change");
+                if (!d->back && progress_touch(d, x->config->node_name))
+                        return STAGE_RECORD;
+                if (!is_drained(x) || !has_package(x, x->pace.parts))
+                        return STAGE_WAIT;
+                if (p == PLAN_ETCD && is_point_of_no_return(x)) {
+                        /* The first snapshot may be days old by now. */
+                        d->passed = snapshot(x, "before the point of no return");
+                        return d->passed ? STAGE_RECORD : STAGE_WAIT;
+                }
+                if (p != PLAN_AGENT || (*x->plan)->parts[p].restarts)
+                        return step(x, &step_types[x->pace.lead], pace_name(&x->pace));
+                if (step_put(*x->plan, p, direction_of(x), &x->why) < 0)
+                        return STAGE_WAIT;
+        }
+        return finish(x);
+}
+
+/* ---- the cluster's objects ---- */
+
+/* Ends the rollout once no master can report a late failure any more. */
+static enum stage_result conclude(struct stage *x) {
+        const char *observer = progress_observer(x->declared, x->listed);
+
+        if (!observer)
+                return done(x);
+        error_set(&x->why, EXIT_FAILED, "verifying that %s stays healthy", observer);
+        x->rests = true;
+        return STAGE_WAIT;
+}
+
+/* The daily snapshot follows soon, so a failure here does not hold up the rollout. */
+static bool publish_features(struct stage *x, const struct feature_context *c) {
+        char text[sizeof x->why.message + 64];
+        const char *wanted = NULL;
+
+        if (FEATURE_TRY(publish, c, &wanted, &x->why) < 0)
+                return false;
+        if (wanted && !snapshot(x, wanted)) {
+                snprintf(text, sizeof text, "failed to take a snapshot %.32s: %s", wanted, x->why.message);
+                progress_note(x->declared, text);
+        }
+        return true;
+}
+
+static enum stage_result publish(struct stage *x) {
+        struct declared *d = x->declared;
+        const struct feature_context c = context_of(x);
+        const struct stage_memory attempt = { d->id, d->round, generation_number(declared_wanted(d)) };
+
+        if (!d->published && FEATURE_TRY(before_publish, &c, &x->why) < 0)
+                return STAGE_WAIT;
+        if (!d->back && progress_touch(d, x->config->node_name))
+                return STAGE_RECORD;
+        if (!memcmp(x->memory, &attempt, sizeof attempt))
+                return conclude(x);
+        if (!publish_step(*x->plan, d, ADDONS_STALL_S, &x->why) || !publish_features(x, &c))
+                return STAGE_WAIT;
+        if (!progress_observer(d, x->listed))
+                return done(x);
+        *x->memory = attempt;
+        return STAGE_RECORD; /* with the notes */
+}
+
+enum stage_result stage_next(struct stage *x) {
+        enum stage_result r;
+
+        if (!progress_next_master(x->declared, x->listed)) { /* the master it was waiting for was removed */
+                progress_advance(x->declared, x->listed);
+                return STAGE_RECORD;
+        }
+        if (x->paused && !x->declared->back)
+                return wait_for(
+                        x, NULL,
+                        "automatic maintenance is paused. Run `triarch maintenance resume` to resume it");
+        if ((r = prepare(x)) != STAGE_NOTHING)
+                return r;
+        switch (x->declared->stage) {
+        case DECLARED_SNAPSHOT:
+                return snapshot(x, "before the version change") ? done(x) : STAGE_WAIT;
+        case DECLARED_REWRITE:
+                return rewrite(x);
+        case DECLARED_MASTERS:
+        case DECLARED_KUBELETS:
+                /* After the steps, a defragmentation would end their watch for a late failure. */
+                if (FEATURE_TRY(needs_defragment, x->config, x->declared))
+                        return step(x, NULL, "defragmentation");
+                return move(x);
+        case DECLARED_PUBLISH:
+                return publish(x);
+        default:
+                return done(x);
+        }
+}

@@ -1,0 +1,14 @@
+/* triarch-watch.service: watches etcd for changes that concern this master. It answers preview questions
+ * itself, and starts triarch-upkeep.service when this master is next in a rollout. It changes no files. */
+#ifndef AGENT_ROLLOUT_WATCH_H
+#define AGENT_ROLLOUT_WATCH_H
+
+#include "agent/lifecycle/rollout/core/session.h"
+
+/* While SESSION_ADOPTION_KEY exists, the watcher keeps this unit running. */
+#define UNIT_ADOPT "triarch-adopt.service"
+
+/* Runs the service. Returns only if there is no cluster (0), or if the configuration cannot be read. */
+int watch_run(struct error *e);
+
+#endif

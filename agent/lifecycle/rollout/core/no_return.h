@@ -1,0 +1,14 @@
+/* The point of no return of an upgrade, as reported by etcd itself: all members run the plan's new minor
+ * version. It is reached when the last member is upgraded or removed. Errors are as in
+ * agent/base/clients/etcd.h. */
+#ifndef AGENT_ROLLOUT_NO_RETURN_H
+#define AGENT_ROLLOUT_NO_RETURN_H
+
+#include "agent/lifecycle/rollout/core/plan.h"
+
+/* Sets the plan's `members`, which are queried if this member fails with the new version. */
+int no_return_prepare(struct plan *plan, const struct etcd_client *etcd, struct error *e);
+/* Returns 1 if the point was passed, or 0. Also returns 0 if etcd keeps its minor version. */
+int no_return_is_passed(const struct plan *plan, const struct etcd_client *etcd, struct error *e);
+
+#endif

@@ -1,4 +1,0 @@
-#include "agent/lifecycle/rollout/list.h"
-
-const struct feature *const feature_list[] = { &pool_feature,       &profile_feature,  &workers_feature,
-                                               &encryption_feature, &rotation_feature, NULL };

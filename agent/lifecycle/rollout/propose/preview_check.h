@@ -1,0 +1,42 @@
+/* The checks of a preview. They add findings, and change nothing. */
+#ifndef AGENT_ROLLOUT_PREVIEW_CHECK_H
+#define AGENT_ROLLOUT_PREVIEW_CHECK_H
+
+#include "agent/base/clients/kube.h"
+#include "agent/lifecycle/rollout/core/feature.h"
+#include "agent/lifecycle/rollout/propose/preview.h"
+
+/* ---- the cluster, in the operator's command ---- */
+
+struct preview_check {
+        const struct session *session;
+        struct preview *preview;
+        struct rendered from, to; /* in check_last, valid only if `nodes` is set */
+        struct kube *kube;
+        json_t *nodes; /* NULL until they are listed */
+};
+void preview_check_cluster(const struct session *s, struct preview *p);
+/* Checks a list of Validating- or MutatingWebhookConfigurations. Pure. */
+void preview_check_webhooks(const json_t *list, const char *kind, json_t *findings);
+/* Names the masters whose release lacks a feature that the change needs. Pure. */
+void preview_check_releases(const struct preview *p);
+
+/* ---- each master ---- */
+
+/* Returns the "runs" object of preview_wire.h. */
+json_t *preview_check_versions(const struct config *own);
+/* Checks for arguments and feature gates that the new version has removed, wherever they are set. Also
+ * checks the cgroup version, the runtime and the kubelet package. */
+void preview_check_upgrade(const struct transition *t);
+/* Checks that the runtime responds, so that pods can be verified, and reports clients of a VIP that is
+ * being removed. */
+void preview_check_plan(const struct transition *t, const struct plan *plan);
+
+/* Reports the kubelet flags that `version` rejects. `text` is in shell syntax ("A=--x=1 --y 2"). Pure. */
+void preview_check_flags(const char *file, const char *text, const char *version, json_t *findings);
+/* Does the same for the featureGates of a document, which may be NULL. Each finding begins with `where`
+ * and ends with `how`. Pure. */
+void preview_check_gates(const char *where, const char *text, const char *version, const char *how,
+                         json_t *findings);
+
+#endif

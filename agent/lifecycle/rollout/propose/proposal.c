@@ -1,0 +1,102 @@
+#include "agent/lifecycle/rollout/propose/proposal.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/rollout/core/feature.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/lifecycle/rollout/propose/route.h"
+
+void proposal_done(struct proposal *p) {
+        json_decref(p->route);
+        json_decref(p->findings);
+        ring_done(&p->ring);
+}
+
+void proposal_file_done(struct proposal_file *f) {
+        secret_free(f->text);
+}
+
+int proposal_file_read(const char *file, struct proposal_file *ret, struct error *e) {
+        size_t size;
+        int r = config_read_file(file, &ret->text, &size, e);
+
+        ret->name = config_file_name(file);
+        if (r == 0 && strlen(ret->text) != size)
+                return error_at(e, ret->name, 0, 0, "the file contains a NUL byte. Save it as UTF-8 text");
+        return r;
+}
+
+int proposal_read_generation(const struct session *s, const json_t *generation, struct proposal_config *ret,
+                             struct error *e) {
+        ret->patches = json_incref(generation_patches(generation));
+        return generation_config(generation, s->own, &ret->config, e);
+}
+
+int proposal_route(const struct session *s, bool overwrite, struct proposal_config *pc, struct proposal *p,
+                   struct error *e) {
+        const struct declared *d = &s->declared;
+        int r;
+
+        p->files = &pc->files;
+        if ((r = FEATURE_TRY(keep, pc->config, d->current_gen, s->own, e)) < 0 ||
+            (r = route_to_config(d, s->own, pc, &p->route, p->findings, e)) < 0 ||
+            (r = FEATURE_TRY(route_after, s, pc, p, e)) < 0 || json_array_size(p->route) > 0 || !overwrite)
+                return r;
+        return route_add(d, p->route, pc->config, pc->patches, e);
+}
+
+static bool leads_to(const struct session *s, json_t *base, const struct proposal_file *file,
+                     const json_t *goal) {
+        struct declared before = s->declared; /* a shallow copy: owns nothing */
+        CLEANUP(jread_decref) json_t *route = NULL;
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
+        const json_t *last;
+        struct error unused;
+
+        before.current_gen = base;
+        if (proposal_config_parse(file->text, file->name, base, s->own, &pc, NULL, &unused) < 0 ||
+            FEATURE_TRY(keep, pc.config, goal, s->own, &unused) < 0 ||
+            route_to_config(&before, s->own, &pc, &route, NULL, &unused) < 0)
+                return false;
+        last = route_goal(route);
+        return generation_same(last ? last : base, goal);
+}
+
+bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file) {
+        const struct declared *d = &s->declared;
+        const json_t *goal = route_goal(d->route);
+
+        return goal && d->kind == DECLARED_CONFIG &&
+               leads_to(s, !d->first_hop && d->previous ? d->previous : d->current_gen, file, goal);
+}
+
+bool proposal_is_last_change(const struct session *s, const struct proposal_file *file) {
+        const struct declared *d = &s->declared;
+
+        return !declared_wanted(d) && d->previous && leads_to(s, d->previous, file, d->current_gen);
+}
+
+bool proposal_cancels_undo(const struct session *s, const struct proposal_file *file) {
+        CLEANUP(jread_decref) json_t *route = NULL;
+        CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
+        const struct declared *d = &s->declared;
+        struct error unused;
+
+        return declared_wanted(d) && d->options.undoes &&
+               proposal_config_parse(file->text, file->name, d->current_gen, s->own, &pc, NULL, &unused) ==
+                       0 &&
+               FEATURE_TRY(keep, pc.config, d->current_gen, s->own, &unused) == 0 &&
+               route_to_config(d, s->own, &pc, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
+}
+
+int proposal_check_undo(const struct session *s, const struct config *before, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        char old[RENDERED_TAG], new[RENDERED_TAG];
+        int r = generation_config(s->declared.current_gen, s->own, &now, e);
+
+        if (r < 0 ||
+            (!strcmp(now->kubernetes_version, before->kubernetes_version) &&
+             rendered_minor(rendered_etcd_tag(now, new)) == rendered_minor(rendered_etcd_tag(before, old))))
+                return r;
+        return error_set(e, EXIT_FAILED,
+                         "the last change was a version change. Run `triarch upgrade undo` to roll it back");
+}

@@ -16,8 +16,10 @@ JSON_TABLES = {heading: {row[0].strip("`"): row[1:] for row in rows} for heading
 # The files that build JSON output.
 WRITERS = ["agent/cli/*.c", "agent/failover/daemon/*.c", "agent/failover/status/*.c",
            "agent/lifecycle/certs/renewal.c", "agent/base/clients/etcd_space.c", "agent/state/generation/document.c",
-           "agent/lifecycle/rollout/core/finding.c", "agent/lifecycle/rollout/propose/preview_master.c", "agent/lifecycle/rollout/propose/preview_answer.c", "agent/lifecycle/rollout/propose/preview_cluster.c",
-           "agent/lifecycle/node/workers/preview.c", "agent/lifecycle/node/workers/feature.c", "agent/lifecycle/rollout/control/rollout_status.c", "agent/base/common/step_progress.c"]
+           "agent/lifecycle/rollout/core/finding.c", "agent/lifecycle/rollout/propose/preview.c",
+           "agent/lifecycle/rollout/propose/preview_answer.c",
+           "agent/lifecycle/rollout/propose/preview_master.c",
+           "agent/lifecycle/node/workers/feature.c", "agent/lifecycle/rollout/control/rollout_status.c", "agent/base/common/step_progress.c"]
 TYPES = {dict: "object", list: "list", str: "string", bool: "boolean", int: "number", float: "number", type(None): "null"}
 
 

@@ -129,7 +129,7 @@ static void advance(struct world *w) {
         const char *node = progress_next_master(&w->d, w->listed);
 
         assert_non_null(node);
-        if (w->d.stage == DECLARED_MASTERS)
+        if (w->d.stage == DECLARED_MASTERS && !w->d.back)
                 progress_touch(&w->d, node);
         progress_done(&w->d, w->listed, node);
 }

@@ -34,7 +34,7 @@ while True:
     except (OSError, ValueError):
         j = {}
     now = (j.get("change"), j.get("phase"))
-    if now not in seen and "round" in str(now):
+    if now not in seen and "generation" in str(now) and "back" not in now[0]:
         seen.add(now)
         if subprocess.run(["pkill", "-KILL", "-f", "triarch upkeep [r]un"]).returncode == 0:
             print(*now, flush=True)
@@ -112,7 +112,6 @@ no_gap
 say "  all the way, killed at every step"
 mark
 timed on host1 triarch upgrade apply $next "${quickly[@]}" --no-wait
-on host1 triarch upgrade apply $next --again --no-wait >/dev/null
 for name in "${machines[@]}"; do
         kill_at_each_step "$name" >"$lab_out/$test_name.killed.$name" 2>&1 &
 done

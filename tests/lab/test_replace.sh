@@ -40,6 +40,13 @@ request() { # MACHINE
                         openssl req -new -newkey ed25519 -nodes -keyout /dev/null -subj "/CN=system:node:$1" 2>/dev/null | base64 -w0)"'"}}' >/dev/null
 }
 
+# A request fails if the VIP moves, and a pod is refused until its service account exists.
+create() { # PATH OBJECT
+        local path=$1 object=$2
+
+        wait_until 60 eval 'api POST "${path%/*}" "$object" || api GET "$path"' || die "failed to create $1: $(api POST "${1%/*}" "$2" 2>&1)"
+}
+
 another() { # MACHINE: as installed
         machine_wipe "$1"
         machine_boot "$1"
@@ -86,7 +93,7 @@ replaces() { # NEW OLD MASTER...
 
 cluster_ensure
 capture_start
-probe_start 20
+probe_start $((${REPLACE_AFTER_S:-0} ? 20 : 100))
 nsenter --net=/run/netns/client -- python3 -B "$lab_dir/writer.py" "$lab_state/host1/root/etc/kubernetes/admin.conf" >"$lab_state/writes" &
 trap "kill $!; watch_end" EXIT
 cluster_ca=$lab_state/ca.crt at=host2 machines+=(host4) workers=()
@@ -100,10 +107,10 @@ refused "a living one as destroyed" 'it responds' host2 master replace host1 --o
 request host1
 request host2
 traces=(/api/v1/nodes/host1 "$requests/host1" /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/host1 /api/v1/namespaces/kube-system/pods/etcd-host1)
-api POST "${traces[2]%/*}" '{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "host1"}}' &>/dev/null || true
-api POST "${traces[3]%/*}" '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd-host1"},
-        "spec": {"nodeName": "host1", "containers": [{"name": "etcd", "image": "etcd"}]}}' &>/dev/null || true
-expect "Kubernetes has Node, request, Lease and pod of host1" api GET "${traces[@]}"
+create "${traces[2]}" '{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "host1"}}'
+create "${traces[3]}" '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd-host1"},
+        "spec": {"nodeName": "host1", "containers": [{"name": "etcd", "image": "etcd"}]}}'
+expect "Kubernetes has Node, request, Lease and pod of host1" wait_until 30 api GET "${traces[@]}"
 destroy host1
 endpoint=/registry/masterleases/${machine_address[host1]}
 etcd host2 put "$endpoint" '{"apiVersion": "v1", "kind": "Endpoints"}' >/dev/null

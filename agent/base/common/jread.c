@@ -1,5 +1,6 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
+#include <endian.h>
 #include <errno.h>
 #include <malloc.h>
 #include <string.h>
@@ -36,6 +37,19 @@ int hex_decode(const char *text, void *out, size_t size) {
                 p[i] = (uint8_t)(hi << 4 | lo);
         }
         return 0;
+}
+
+int hex_decode_id(const char *text, uint64_t *ret) {
+        uint64_t id = 0;
+        int r = hex_decode(text, &id, sizeof id);
+
+        if (r == 0)
+                *ret = be64toh(id);
+        return r;
+}
+
+json_t *json_id(uint64_t id) {
+        return json_sprintf("%016llx", (unsigned long long)id);
 }
 
 static int read_string(const json_t *v, char *out, size_t size) {
@@ -82,6 +96,8 @@ static int read_field(json_t *v, const struct jread_field *f) {
                 return json_is_boolean(v) ? 0 : -EBADMSG;
         case JREAD_HEX:
                 return json_is_string(v) ? hex_decode(json_string_value(v), f->target, f->size) : -EBADMSG;
+        case JREAD_ID:
+                return json_is_string(v) ? hex_decode_id(json_string_value(v), f->target) : -EBADMSG;
         case JREAD_ARRAY:
                 return read_borrowed(v, json_is_array(v) && json_array_size(v) <= f->size, f->target);
         case JREAD_OBJECT:

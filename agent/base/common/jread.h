@@ -17,6 +17,7 @@ enum jread_type {
         JREAD_INT,    /* int64_t, min..max */
         JREAD_BOOL,   /* bool */
         JREAD_HEX,    /* uint8_t[size]: exactly that many bytes, lower case */
+        JREAD_ID,     /* uint64_t: 16 hex digits, lower case */
         JREAD_ARRAY,  /* json_t *, borrowed; at most size elements */
         JREAD_OBJECT, /* json_t *, borrowed */
 };
@@ -44,6 +45,9 @@ void jread_wipe_on_free(void);
 void hex_encode(const void *data, size_t size, char *out);
 /* Decodes exactly 2 * size lowercase hex digits. Returns 0 or -EBADMSG. */
 int hex_decode(const char *text, void *out, size_t size);
+/* These convert a 64-bit ID from and to 16 such digits. json_id() returns NULL if out of memory. */
+int hex_decode_id(const char *text, uint64_t *ret);
+json_t *json_id(uint64_t id);
 
 /* Returns the string under `key`, or "" if there is none. */
 static inline const char *json_text(const json_t *o, const char *key) {

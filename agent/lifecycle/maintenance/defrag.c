@@ -40,7 +40,7 @@ struct defrag_attempt defrag_last(void) {
 static int store(const struct defrag_attempt *t) {
         CLEANUP(jread_decref) json_t *o = NULL;
 
-        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_sprintf("%016" PRIx64, t->lock_id), "at",
+        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_id(t->lock_id), "at",
                       (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision", (json_int_t)t->revision,
                       "room", t->room, "problem", t->problem);
         return state_file_store("", ATTEMPT_FILE, o);

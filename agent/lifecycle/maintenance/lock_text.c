@@ -33,22 +33,6 @@ static const char *outcome_word(unsigned i) {
         return words[i];
 }
 
-static void hex_of(uint64_t id, char out[17]) {
-        uint8_t b[8];
-
-        for (unsigned i = 0; i < 8; i++)
-                b[i] = (uint8_t)(id >> (56 - 8 * i));
-        hex_encode(b, sizeof b, out);
-}
-
-static uint64_t id_of(const uint8_t b[8]) {
-        uint64_t id = 0;
-
-        for (unsigned i = 0; i < 8; i++)
-                id = id << 8 | b[i];
-        return id;
-}
-
 /* Serializes `o` and consumes the reference. */
 static int render(json_t *o, char *out, size_t size) {
         size_t n = o ? json_dumpb(o, out, size - 1, JSON_COMPACT) : 0;
@@ -84,13 +68,12 @@ static int failures_from_json(const json_t *list, struct lock_record *r) {
 int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         int64_t number;
-        uint8_t id[8];
         json_t *failures = NULL;
         char stops[LOCK_WORD];
         const struct jread_field fields[] = {
                 { .name = "number", .type = JREAD_INT, .target = &number, .min = 1, .max = INT64_MAX / 2 },
                 { .name = "node", .type = JREAD_STRING, .target = ret->node, .size = sizeof ret->node },
-                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "id", .type = JREAD_ID, .target = &ret->id },
                 { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
                 { .name = "step", .type = JREAD_STRING, .target = ret->step, .size = sizeof ret->step },
                 { .name = "stops", .type = JREAD_STRING, .target = stops, .size = sizeof stops },
@@ -111,26 +94,23 @@ int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
                 return r;
         }
         ret->number = (uint64_t)number;
-        ret->id = id_of(id);
         ret->stops = (enum lock_stops)find_word(stops_word, LOCK_STOPS_MACHINE, stops);
         return 0;
 }
 
 int lock_record_render(const struct lock_record *r, char *out, size_t size) {
         json_t *failures = json_array();
-        char id[17];
 
-        hex_of(r->id, id);
         for (size_t i = 0; i < r->n_failures; i++)
                 if (json_array_append_new(failures, json_pack("{s:s, s:s}", "change", r->failures[i].change,
                                                               "node", r->failures[i].node)) < 0) {
                         json_decref(failures);
                         return -ENOMEM;
                 }
-        return render(json_pack("{s:i, s:I, s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:o}", "format", 1, "number",
-                                (json_int_t)r->number, "node", r->node, "id", id, "boot", r->boot, "step",
-                                r->step, "stops", lock_stops_word(r->stops), "since", (json_int_t)r->since_s,
-                                "held", r->held, "refuted", failures),
+        return render(json_pack("{s:i, s:I, s:s, s:o, s:s, s:s, s:s, s:I, s:b, s:o}", "format", 1, "number",
+                                (json_int_t)r->number, "node", r->node, "id", json_id(r->id), "boot", r->boot,
+                                "step", r->step, "stops", lock_stops_word(r->stops), "since",
+                                (json_int_t)r->since_s, "held", r->held, "refuted", failures),
                       out, size);
 }
 
@@ -165,7 +145,6 @@ void lock_journal_parse(const char *text, size_t size, const struct lock_step_ty
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         struct lock_due *d = &ret->due;
         char phase[LOCK_WORD], step[LOCK_WORD], outcome[LOCK_WORD];
-        uint8_t id[8];
         int64_t tries, seen;
         const struct jread_field fields[] = {
                 { .name = "phase", .type = JREAD_STRING, .target = phase, .size = sizeof phase },
@@ -176,7 +155,7 @@ void lock_journal_parse(const char *text, size_t size, const struct lock_step_ty
                 { .name = "again", .type = JREAD_BOOL, .target = &d->again },
                 { .name = "reboots", .type = JREAD_BOOL, .target = &d->reboots },
                 { .name = "last_week", .type = JREAD_BOOL, .target = &d->last_week },
-                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "id", .type = JREAD_ID, .target = &ret->id },
                 { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
                 { .name = "outcome", .type = JREAD_STRING, .target = outcome, .size = sizeof outcome },
                 { .name = "tries", .type = JREAD_INT, .target = &tries, .max = INT32_MAX },
@@ -192,7 +171,6 @@ void lock_journal_parse(const char *text, size_t size, const struct lock_step_ty
         }
         if (!journal_words(ret, rollout, phase, step, outcome))
                 return;
-        ret->id = id_of(id);
         ret->rescue = json_is_true(json_object_get(o, "rescue"));
         ret->tries = (unsigned)tries;
         ret->seen = (uint64_t)seen;
@@ -200,16 +178,14 @@ void lock_journal_parse(const char *text, size_t size, const struct lock_step_ty
 
 int lock_journal_render(const struct lock_journal *j, char *out, size_t size) {
         const struct lock_due *d = &j->due;
-        char id[17];
 
-        hex_of(j->id, id);
         return render(
-                json_pack("{s:i, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:i, s:b, s:I, s:o*}",
+                json_pack("{s:i, s:s, s:s, s:s, s:b, s:b, s:b, s:b, s:b, s:o, s:s, s:s, s:i, s:b, s:I, s:o*}",
                           "format", 1, "phase", lock_phase_word(j->phase), "step", lock_due_type(d)->word,
                           "change", d->change, "can_take_back", d->can_roll_back, "by_command", d->by_command,
-                          "again", d->again, "reboots", d->reboots, "last_week", d->last_week, "id", id,
-                          "boot", j->boot, "outcome", outcome_word(j->outcome), "tries", (int)j->tries,
-                          "standby", j->standby, "seen", (json_int_t)j->seen, "rescue",
+                          "again", d->again, "reboots", d->reboots, "last_week", d->last_week, "id",
+                          json_id(j->id), "boot", j->boot, "outcome", outcome_word(j->outcome), "tries",
+                          (int)j->tries, "standby", j->standby, "seen", (json_int_t)j->seen, "rescue",
                           j->rescue ? json_true() : NULL),
                 out, size);
 }

@@ -69,10 +69,9 @@ int upkeep_journal_store(const struct lock_journal *j, struct error *e) {
 int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
-        uint8_t id[8];
         int64_t pid, started;
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "id", .type = JREAD_ID, .target = &ret->id },
                 { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
                 { .name = "pid", .type = JREAD_INT, .target = &pid, .max = INT32_MAX },
                 { .name = "started", .type = JREAD_INT, .target = &started, .max = INT64_MAX },
@@ -91,8 +90,6 @@ int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
                 return error_file(e, r, UPKEEP_NOTE,
                                   "this triarch release does not recognize the file's format");
         }
-        for (size_t i = 0; i < sizeof id; i++)
-                ret->id = ret->id << 8 | id[i];
         ret->pid = (pid_t)pid;
         ret->started = (uint64_t)started;
         return 0;
@@ -101,11 +98,9 @@ int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
 int upkeep_note_store(const struct upkeep_note *n, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
-        char id[17];
 
-        snprintf(id, sizeof id, "%016" PRIx64, n->id);
-        o = json_pack("{s:s, s:s, s:i, s:I, s:b}", "id", id, "boot", n->boot, "pid", (int)n->pid, "started",
-                      (json_int_t)n->started, "ended", n->ended);
+        o = json_pack("{s:o, s:s, s:i, s:I, s:b}", "id", json_id(n->id), "boot", n->boot, "pid", (int)n->pid,
+                      "started", (json_int_t)n->started, "ended", n->ended);
         text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
         return text ? store(UPKEEP_NOTE, text, e) : error_memory(e);
 }

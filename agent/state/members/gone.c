@@ -1,7 +1,6 @@
 #include "agent/state/members/gone.h"
 #include "agent/base/common/jread.h"
 #include "agent/state/members/list.h"
-#include <endian.h>
 #include <errno.h>
 
 enum { JUMP = 1000 }; /* more generations than the lost machines can have created on their own */
@@ -11,7 +10,7 @@ static int machine_from_json(const json_t *o, struct gone_machine *m) {
         json_t *knows = NULL;
         uint64_t id = 0;
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_HEX, .target = &id, .size = sizeof id },
+                { .name = "id", .type = JREAD_ID, .target = &id },
                 { .name = "knows", .type = JREAD_OBJECT, .target = &knows },
                 { 0 },
         };
@@ -19,7 +18,7 @@ static int machine_from_json(const json_t *o, struct gone_machine *m) {
 
         if ((r = jread_object(o, fields, NULL)) < 0 || (r = members_from_json(knows, &m->knows)) < 0)
                 return r;
-        if (!(own = vrrp_list_find(&m->knows, be64toh(id))))
+        if (!(own = vrrp_list_find(&m->knows, id)))
                 return -EBADMSG;
         m->member = *own;
         return 0;
@@ -55,15 +54,12 @@ char *gone_render(const struct gone *g) {
         CLEANUP(jread_decref)
         json_t *o = json_pack("{s:I, s:I, s:i, s:[]}", "version", (json_int_t)g->version, "since",
                               (json_int_t)g->since, "oldKey", g->old_key, "machines");
-        char id[17];
 
-        for (size_t i = 0; i < g->n; i++) {
-                snprintf(id, sizeof id, "%016llx", (unsigned long long)g->v[i].member.id);
-                if (json_array_append_new(
-                            json_object_get(o, "machines"),
-                            json_pack("{s:s, s:o}", "id", id, "knows", members_to_json(&g->v[i].knows))) < 0)
+        for (size_t i = 0; i < g->n; i++)
+                if (json_array_append_new(json_object_get(o, "machines"),
+                                          json_pack("{s:o, s:o}", "id", json_id(g->v[i].member.id), "knows",
+                                                    members_to_json(&g->v[i].knows))) < 0)
                         return NULL;
-        }
         return o ? json_dumps(o, 0) : NULL;
 }
 

@@ -2,7 +2,6 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/util/macros.h"
 #include "vrrp/protocol/ip.h"
-#include <endian.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <strings.h>
@@ -17,19 +16,16 @@ bool leaver_is(const struct leaver *l, const char *word) {
 }
 
 json_t *leaver_to_json(const struct leaver *l) {
-        char id[17];
-
         if (!l->id)
                 return NULL;
-        snprintf(id, sizeof id, "%016" PRIx64, l->id);
-        return json_pack("{s:s, s:s, s:s, s:b, s:b}", "id", id, "name", l->name, "address", l->address,
-                         "witness", l->witness, "destroyed", l->destroyed);
+        return json_pack("{s:o, s:s, s:s, s:b, s:b}", "id", json_id(l->id), "name", l->name, "address",
+                         l->address, "witness", l->witness, "destroyed", l->destroyed);
 }
 
 int leaver_from_json(const json_t *o, struct leaver *ret) {
         struct leaver l = { 0 };
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_HEX, .target = &l.id, .size = sizeof l.id },
+                { .name = "id", .type = JREAD_ID, .target = &l.id },
                 { .name = "name", .type = JREAD_STRING, .target = l.name, .size = sizeof l.name },
                 { .name = "address", .type = JREAD_STRING, .target = l.address, .size = sizeof l.address },
                 { .name = "witness", .type = JREAD_BOOL, .target = &l.witness },
@@ -39,7 +35,6 @@ int leaver_from_json(const json_t *o, struct leaver *ret) {
 
         if (o && (jread_object(o, fields, NULL) < 0 || !l.id))
                 return -EBADMSG;
-        l.id = be64toh(l.id);
         *ret = l;
         return 0;
 }

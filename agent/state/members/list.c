@@ -3,22 +3,10 @@
 #include "agent/base/util/file.h"
 #include <errno.h>
 
-static int id_from_hex(const char *text, uint64_t *ret) {
-        uint8_t b[8];
-
-        if (hex_decode(text, b, sizeof b) < 0)
-                return -EBADMSG;
-        *ret = 0;
-        for (size_t i = 0; i < sizeof b; i++)
-                *ret = *ret << 8 | b[i];
-        return 0;
-}
-
 static int member_from_json(const json_t *o, struct vrrp_list_member *m, const char **ret_bad) {
         char address[INET6_ADDRSTRLEN];
-        uint8_t id[8];
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "id", .type = JREAD_ID, .target = &m->id },
                 { .name = "name", .type = JREAD_STRING, .target = m->name, .size = sizeof m->name },
                 { .name = "address", .type = JREAD_STRING, .target = address, .size = sizeof address },
                 { .name = "witness", .type = JREAD_BOOL, .target = &m->witness },
@@ -32,9 +20,6 @@ static int member_from_json(const json_t *o, struct vrrp_list_member *m, const c
         *ret_bad = "address";
         if (vrrp_ip_parse(address, &m->address) < 0)
                 return -EBADMSG;
-        m->id = 0;
-        for (size_t i = 0; i < sizeof id; i++)
-                m->id = m->id << 8 | id[i];
         return 0;
 }
 
@@ -85,12 +70,11 @@ json_t *members_to_json(const struct vrrp_list *list) {
 
         for (size_t i = 0; i < list->n; i++) {
                 const struct vrrp_list_member *m = &list->v[i];
-                char id[17];
 
-                snprintf(id, sizeof id, "%016llx", (unsigned long long)m->id);
-                if (json_array_append_new(members, json_pack("{s:s, s:s, s:s, s:b}", "id", id, "name",
-                                                             m->name, "address", vrrp_ip_text(&m->address).v,
-                                                             "witness", m->witness)) < 0) {
+                if (json_array_append_new(members,
+                                          json_pack("{s:o, s:s, s:s, s:b}", "id", json_id(m->id), "name",
+                                                    m->name, "address", vrrp_ip_text(&m->address).v,
+                                                    "witness", m->witness)) < 0) {
                         json_decref(members);
                         return NULL;
                 }
@@ -152,7 +136,7 @@ int members_id_load(const char *path, uint64_t *ret) {
         if (r < 0)
                 return r;
         text[strcspn(text, "\n")] = '\0';
-        return id_from_hex(text, ret);
+        return hex_decode_id(text, ret);
 }
 
 int members_id_store(const char *path, uint64_t id, struct error *e) {

@@ -11,18 +11,14 @@
 enum { TRIES = 10 };
 
 static int entry_from_json(const json_t *o, struct etcd_member *m) {
-        uint8_t id[8];
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
+                { .name = "id", .type = JREAD_ID, .target = &m->id },
                 { .name = "name", .type = JREAD_STRING, .target = m->name, .size = sizeof m->name },
                 { .name = "url", .type = JREAD_STRING, .target = m->peer_url, .size = sizeof m->peer_url },
                 { 0 },
         };
-        int r = jread_object(o, fields, NULL);
 
-        for (size_t i = 0; r == 0 && i < sizeof id; i++)
-                m->id = m->id << 8 | id[i];
-        return r;
+        return jread_object(o, fields, NULL);
 }
 
 int masters_parse(const char *text, size_t size, struct etcd_members *ret) {
@@ -41,14 +37,11 @@ int masters_parse(const char *text, size_t size, struct etcd_members *ret) {
 
 int masters_render(const struct etcd_members *m, char **ret) {
         CLEANUP(jread_decref) json_t *list = json_array();
-        char id[17];
 
-        for (size_t i = 0; i < m->n; i++) {
-                snprintf(id, sizeof id, "%016llx", (unsigned long long)m->v[i].id);
-                if (json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "id", id, "name", m->v[i].name,
-                                                          "url", m->v[i].peer_url)) < 0)
+        for (size_t i = 0; i < m->n; i++)
+                if (json_array_append_new(list, json_pack("{s:o, s:s, s:s}", "id", json_id(m->v[i].id),
+                                                          "name", m->v[i].name, "url", m->v[i].peer_url)) < 0)
                         return -ENOMEM;
-        }
         return (*ret = json_dumps(list, JSON_INDENT(1))) ? 0 : -ENOMEM;
 }
 

@@ -151,25 +151,18 @@ bool vip_record_settled(const struct vip_record *r, size_t have) {
 
 static json_t *ids_to_json(const uint64_t *ids, size_t n) {
         json_t *list = json_array();
-        char text[17];
 
-        for (size_t i = 0; i < n; i++) {
-                snprintf(text, sizeof text, "%016llx", (unsigned long long)ids[i]);
-                json_array_append_new(list, json_string(text));
-        }
+        for (size_t i = 0; i < n; i++)
+                json_array_append_new(list, json_id(ids[i]));
         return list;
 }
 
 static int ids_from_json(const json_t *list, uint64_t *ids) {
         for (size_t i = 0; i < json_array_size(list); i++) {
                 const char *text = json_string_value(json_array_get(list, i));
-                uint8_t b[8];
 
-                if (!text || hex_decode(text, b, sizeof b) < 0)
+                if (!text || hex_decode_id(text, &ids[i]) < 0)
                         return -EBADMSG;
-                ids[i] = 0;
-                for (size_t k = 0; k < sizeof b; k++)
-                        ids[i] = ids[i] << 8 | b[k];
         }
         return 0;
 }

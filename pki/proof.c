@@ -1,4 +1,3 @@
-#include "pki/crypt.h"
 #include "pki/ossl.h"
 #include "pki/transcript.h"
 #include <errno.h>

@@ -1,5 +1,4 @@
 #include "pki/signer.h"
-#include "pki/pair.h"
 #include "pki/trust.h"
 
 bool pki_signed_by(X509 *crt, X509 *ca) {

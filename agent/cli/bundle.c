@@ -1,5 +1,4 @@
 #include "agent/base/common/clean.h"
-#include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"

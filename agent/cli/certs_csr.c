@@ -1,4 +1,3 @@
-#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/setup/init/phase.h"

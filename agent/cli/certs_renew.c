@@ -1,5 +1,6 @@
 /* triarch certs renew */
 #include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/context.h"
@@ -11,18 +12,13 @@
 #include <errno.h>
 #include <systemd/sd-daemon.h>
 
-static const char *text_of(const json_t *o, const char *key) {
-        const char *text = json_string_value(json_object_get(o, key));
-
-        return text ? text : "";
-}
-
 static bool is(const json_t *o, const char *result) {
-        return strcmp(text_of(o, "result"), result) == 0;
+        return strcmp(json_text(o, "result"), result) == 0;
 }
 
 static void print(const json_t *o) {
-        const char *name = text_of(o, "name"), *file = text_of(o, "file"), *end = text_of(o, "notAfter");
+        const char *name = json_text(o, "name"), *file = json_text(o, "file"),
+                   *end = json_text(o, "notAfter");
 
         if (is(o, "renewed"))
                 printf("renewed %s: %s expires on %.10s\n", name, file, end);
@@ -34,15 +30,15 @@ static void print(const json_t *o) {
         else if (is(o, "requested"))
                 printf("requested %s: the certificate expires on %.10s, and its CA is external. Have the CA "
                        "sign %s\n",
-                       name, end, text_of(o, "request"));
+                       name, end, json_text(o, "request"));
         else
-                clean_line(stderr, "triarch: %s", text_of(o, "message"));
+                clean_line(stderr, "triarch: %s", json_text(o, "message"));
 }
 
 /* Returns true if the renewed file belongs to a component that reads its certificate only at startup. */
 static bool needs_restart(const json_t *o) {
-        return is(o, "renewed") && (!strcmp(text_of(o, "name"), "controller-manager.conf") ||
-                                    !strcmp(text_of(o, "name"), "scheduler.conf"));
+        return is(o, "renewed") && (!strcmp(json_text(o, "name"), "controller-manager.conf") ||
+                                    !strcmp(json_text(o, "name"), "scheduler.conf"));
 }
 
 static bool has_failed(const json_t *list) {

@@ -1,5 +1,6 @@
 #include "agent/cli/change_follow.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include "agent/lifecycle/node/workers/feature.h"
 #include "agent/lifecycle/rollout/propose/preview.h"
 
@@ -7,10 +8,6 @@ enum { PAUSE_MS = 500, RESTART_S = 90 };
 
 static long long number(const json_t *o, const char *key) {
         return (long long)json_integer_value(json_object_get(o, key));
-}
-
-static bool flag(const json_t *o, const char *key) {
-        return json_is_true(json_object_get(o, key));
 }
 
 static void print_workers(FILE *f, const char *label, const json_t *workers) {
@@ -33,8 +30,8 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
         if (number(status, "wanted"))
                 fprintf(f, "%sgeneration %lld is current, generation %lld is %s%s\n", label,
                         number(status, "proven"), number(status, "wanted"),
-                        flag(status, "back") ? "being rolled back" : "being rolled out",
-                        flag(status, "passed") ? "; etcd can no longer be rolled back" : "");
+                        json_flag(status, "back") ? "being rolled back" : "being rolled out",
+                        json_flag(status, "passed") ? "; etcd can no longer be rolled back" : "");
         else
                 fprintf(f, "%sgeneration %lld is current\n", label, number(status, "proven"));
         if (json_is_object(failure))
@@ -44,7 +41,7 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
         if (json_is_object(progress))
                 clean_line(f, "%s%s", label, json_text(progress, "text"));
         else if (!strcmp(json_text(status, "stage"), declared_stage_word(DECLARED_HALTED)))
-                clean_line(f, "%s%s", label, rollout_halt_advice(flag(status, "passed")));
+                clean_line(f, "%s%s", label, rollout_halt_advice(json_flag(status, "passed")));
         print_workers(f, label, json_object_get(status, "workerRollout"));
 }
 

@@ -5,7 +5,6 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/tree.h"
-#include "agent/lifecycle/rollout/propose/route.h"
 
 struct input {
         struct change_flags flags;

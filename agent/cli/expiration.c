@@ -1,6 +1,5 @@
 #include "agent/cli/expiration.h"
 #include "agent/base/common/jread.h"
-#include "agent/base/util/macros.h"
 #include "agent/cli/table.h"
 #include <stdlib.h>
 #include <string.h>

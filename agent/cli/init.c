@@ -1,6 +1,5 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
-#include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/suggest.h"
 #include "agent/base/config/flannel.h"

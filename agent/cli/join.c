@@ -1,5 +1,4 @@
 #include "agent/base/config/join.h"
-#include "agent/base/common/decimal.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/config/fields.h"
 #include "agent/cli/command.h"

@@ -5,7 +5,6 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/tree.h"
 #include "agent/failover/dns/service.h"
-#include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/loop.h"
 #include "agent/lifecycle/remove/forget.h"
 #include "agent/lifecycle/rollout/control/watch.h"

@@ -1,6 +1,5 @@
 #include "agent/cli/snapshot_text.h"
 #include "agent/base/common/clean.h"
-#include "agent/base/common/jread.h"
 #include "agent/base/config/settings.h"
 #include "pki/text.h"
 #include <ctype.h>

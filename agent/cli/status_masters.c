@@ -9,10 +9,6 @@
 #include "agent/cli/table.h"
 #include "agent/state/members/vip_record.h"
 
-static bool is(const json_t *o, const char *key) {
-        return json_is_true(json_object_get(o, key));
-}
-
 static bool has(const json_t *o, const char *key, const char *value) {
         return !strcmp(json_text(o, key), value);
 }
@@ -60,14 +56,14 @@ static void read_vip_member(const json_t *o, struct status_cluster *c) {
         if (!m || m->vip_member) /* a member is listed once for each interface */
                 return;
         m->vip_member = true;
-        m->self = is(o, "self");
-        m->witness = is(o, "witness");
-        if (!m->self && !is(o, "session")) {
+        m->self = json_flag(o, "self");
+        m->witness = json_flag(o, "witness");
+        if (!m->self && !json_flag(o, "session")) {
                 m->health = STATUS_UNREACHABLE;
                 return;
         }
-        m->standby = is(o, "standby");
-        m->maintenance = is(o, "upkeep");
+        m->standby = json_flag(o, "standby");
+        m->maintenance = json_flag(o, "upkeep");
         read_health(o, m);
 }
 
@@ -81,7 +77,7 @@ static void read_without_members(const json_t *report, struct status_cluster *c)
         size_t i;
 
         m->self = true;
-        m->standby = is(vip, "standby");
+        m->standby = json_flag(vip, "standby");
         read_health(report, m);
         json_array_foreach(json_object_get(report, "peers"), i, peer)
                 find_or_add(c, json_text(peer, "name"), json_text(peer, "address"));
@@ -114,9 +110,9 @@ static void read_etcd(const json_t *report, struct status_cluster *c) {
         json_array_foreach(members, i, o) read_etcd_member(o, c);
         c->complete |= json_array_size(members) > 0;
         for (struct status_master *m = c->masters; m < c->masters + c->n; m++)
-                if (m->self && is(local, "isLeader"))
+                if (m->self && json_flag(local, "isLeader"))
                         m->etcd = STATUS_ETCD_LEADER;
-                else if (m->self && is(local, "isLearner"))
+                else if (m->self && json_flag(local, "isLearner"))
                         m->etcd = STATUS_ETCD_LEARNER;
 }
 
@@ -151,7 +147,7 @@ static void read_certificates(const json_t *report, struct status_cluster *c) {
         json_array_foreach(json_object_get(report, "certificates"), i, cert) {
                 bool expired = json_integer_value(json_object_get(cert, "daysLeft")) < 0;
 
-                c->ca_expired |= expired && is(cert, "authority");
+                c->ca_expired |= expired && json_flag(cert, "authority");
                 c->cert_expired |= expired;
         }
 }

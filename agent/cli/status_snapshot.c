@@ -1,5 +1,4 @@
 #include "agent/cli/status_snapshot.h"
-#include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/cli/snapshot_text.h"
 #include "agent/failover/health/summary.h"

@@ -33,10 +33,6 @@ static void print_node(FILE *f, const char *name, const char *address) {
                 fputs(*name ? name : *address ? address : "unknown", f);
 }
 
-static bool is(const json_t *o, const char *key) {
-        return json_is_true(json_object_get(o, key));
-}
-
 /* Prints the group's VIPs, such as "10.0.0.9, fd00::9". */
 static void print_addresses(FILE *f, const json_t *vip) {
         const json_t *all = json_object_get(vip, "addresses"), *a;
@@ -86,7 +82,7 @@ static void print_router(FILE *f, const json_t *vip, size_t reachable) {
         }
         fprintf(f, "%s for %s, priority %lld of %lld%s%s\n", state, span(number(vip, "stateMs"), age),
                 (long long)number(vip, "priority"), (long long)number(vip, "priorityConfigured"),
-                is(vip, "standby") ? ", in standby" : "",
+                json_flag(vip, "standby") ? ", in standby" : "",
                 json_is_false(json_object_get(vip, "linkUp")) ? ", link down" : "");
         fputs("owner    ", f);
         print_node(f, json_text(vip, "ownerName"), json_text(vip, "owner"));
@@ -118,13 +114,13 @@ static const char *last_seen_text(const json_t *m, char out[48]) {
         const json_t *age = json_object_get(m, "ageMs");
         char t[32];
 
-        if (is(m, "self"))
+        if (json_flag(m, "self"))
                 snprintf(out, 48, "this node");
         else if (!json_is_integer(age))
                 snprintf(out, 48, "never seen");
         else
                 snprintf(out, 48, "%s ago%s", span(json_integer_value(age), t),
-                         is(m, "session") ? "" : ", no session");
+                         json_flag(m, "session") ? "" : ", no session");
         return out;
 }
 
@@ -143,8 +139,9 @@ static void add_member(struct table *t, const json_t *m) {
         TABLE_CELLS(t, json_text(m, "name"), json_text(m, "address"), json_text(m, "role"));
         table_cell(t, "priority %3lld", (long long)number(m, "priority"));
         TABLE_CELLS(t, class);
-        table_cell(t, "%s%s%s%s%s%s%s", last_seen_text(m, last_seen), is(m, "standby") ? ", in standby" : "",
-                   clock, key, list, *reason ? ": " : "", reason);
+        table_cell(t, "%s%s%s%s%s%s%s", last_seen_text(m, last_seen),
+                   json_flag(m, "standby") ? ", in standby" : "", clock, key, list, *reason ? ": " : "",
+                   reason);
 }
 
 static void print_members(FILE *f, const json_t *members) {

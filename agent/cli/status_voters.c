@@ -1,5 +1,4 @@
 #include "agent/cli/status_voters.h"
-#include "agent/base/common/jread.h"
 #include "agent/state/members/vip_record.h"
 
 static bool is_listed(const json_t *listed, const struct vrrp_ip *address) {

@@ -1,5 +1,4 @@
 #include "agent/state/members/vip_rotate.h"
-#include "agent/base/common/paths.h"
 #include "agent/base/config/settings.h"
 #include "agent/state/members/reconcile.h"
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "agent/base/common/error.h"
 #include <jansson.h>
 
-/* Fetches the agent's status report (daemon/status.h), which the caller owns. Returns 0, or a negative
+/* Fetches the agent's status report (status/report.h), which the caller owns. Returns 0, or a negative
  * errno with *e if the socket is unreachable or the peer is not an agent. */
 int agent_status(const char *socket_path, json_t **ret, struct error *e);
 

@@ -19,7 +19,6 @@
         X(archive_entry_hardlink)                                                                            \
         X(archive_entry_size)                                                                                \
         X(archive_entry_perm)                                                                                \
-        X(archive_entry_mtime)                                                                               \
         X(archive_entry_set_pathname)                                                                        \
         X(archive_entry_set_size)                                                                            \
         X(archive_entry_set_filetype)                                                                        \

@@ -56,6 +56,16 @@ static inline const char *json_text(const json_t *o, const char *key) {
         return s ? s : "";
 }
 
+/* Returns true if the value under `key` is true. */
+static inline bool json_flag(const json_t *o, const char *key) {
+        return json_is_true(json_object_get(o, key));
+}
+
+/* Returns the borrowed value of o.outer.inner, or NULL. */
+static inline const json_t *json_at(const json_t *o, const char *outer, const char *inner) {
+        return json_object_get(json_object_get(o, outer), inner);
+}
+
 static inline void jread_decref(json_t **o) { /* CLEANUP(jread_decref) json_t *o = ... */
         json_decref(*o);
 }

@@ -51,21 +51,15 @@ static struct component *component_of(struct config *c, enum part p) {
 
 /* ---- what is in effect ---- */
 
-static const char *scalar(const struct ynode *map, const char *key) {
-        const struct ynode *n = ynode_get(map, key);
-
-        return n && n->kind == YNODE_SCALAR && n->type != YTYPE_NULL ? n->value : "";
-}
-
 bool profile_kubelet_opts_out(const char *text) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *bootstrap;
 
         if (!text || ydocs_parse(text, strlen(text), "", &docs, NULL) < 0 || docs.n == 0)
                 return false;
-        bootstrap = scalar(docs.items[0], "serverTLSBootstrap");
+        bootstrap = ynode_text(docs.items[0], "serverTLSBootstrap");
         /* YAML 1.1 also spells false as "no" and "off". */
-        return *scalar(docs.items[0], "tlsCertFile") || (*bootstrap && strchr("fFnN", *bootstrap)) ||
+        return *ynode_text(docs.items[0], "tlsCertFile") || (*bootstrap && strchr("fFnN", *bootstrap)) ||
                !strcasecmp(bootstrap, "off");
 }
 

@@ -59,10 +59,9 @@ static int add_ca(SSL_CTX *ctx, const char *ca_file, struct error *e) {
         BIO *bio;
         X509 *ca;
 
-        if (r < 0) {
+        if (r < 0)
                 return error_file(e, r, ca_file, "failed to read the cluster's CA certificate: %s",
                                   strerror(-r));
-        }
         bio = BIO_new_mem_buf(pem, (int)size);
         ca = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
         BIO_free(bio);

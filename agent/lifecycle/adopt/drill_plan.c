@@ -28,10 +28,6 @@ static void fault(struct faults *f, const char *fmt, ...) {
         f->used += n > 0 ? (size_t)n : 0;
 }
 
-static bool yes(const json_t *o, const char *key) {
-        return json_is_true(json_object_get(o, key));
-}
-
 static const json_t *find_group(const json_t *report, unsigned vrid, size_t *ret_n) {
         const json_t *vip, *found = NULL;
         size_t i;
@@ -64,14 +60,14 @@ static void check_member(const json_t *m, struct faults *f) {
         const json_t *age = json_object_get(m, "ageMs");
         const char *name = json_text(m, "name");
 
-        f->lasting |= yes(m, "standby") || json_integer_value(age) >= DOWN_MS ||
-                      (!yes(m, "self") && !yes(m, "session"));
-        if (!yes(m, "self") &&
-            (!yes(m, "session") || !json_is_integer(age) || json_integer_value(age) >= DRILL_FRESH_MS))
+        f->lasting |= json_flag(m, "standby") || json_integer_value(age) >= DOWN_MS ||
+                      (!json_flag(m, "self") && !json_flag(m, "session"));
+        if (!json_flag(m, "self") &&
+            (!json_flag(m, "session") || !json_is_integer(age) || json_integer_value(age) >= DRILL_FRESH_MS))
                 fault(f, "%s is unreachable", name);
-        else if (yes(m, "standby"))
+        else if (json_flag(m, "standby"))
                 fault(f, "%s is in standby (run `triarch vip standby off` there)", name);
-        else if (!yes(m, "witness") && strcmp(json_text(m, "class"), "healthy") != 0)
+        else if (!json_flag(m, "witness") && strcmp(json_text(m, "class"), "healthy") != 0)
                 fault(f, "%s is %s%s%s", name,
                       *json_text(m, "class") ? json_text(m, "class") : "in an unknown state",
                       *json_text(m, "reason") ? ": " : "", json_text(m, "reason"));
@@ -121,7 +117,7 @@ static void check_members(const json_t *report, const json_t *vip, struct drill_
                 if (strcmp(json_text(m, "interface"), json_text(vip, "interface")) != 0)
                         continue;
                 check_member(m, f);
-                if (!yes(m, "witness") && strcmp(json_text(m, "name"), p->owner) != 0 &&
+                if (!json_flag(m, "witness") && strcmp(json_text(m, "name"), p->owner) != 0 &&
                     p->n < CONFIG_MAX_MEMBERS - 1)
                         add_step(p, json_text(m, "name"));
         }

@@ -1,5 +1,4 @@
 /* The keywords of a vrrp_instance, and how triarch treats each of them. */
-#include "agent/base/common/decimal.h"
 #include "agent/lifecycle/adopt/keepalived_conf_priv.h"
 
 enum { V2_INTERVAL_MAX_S = 255, INTERVAL_MIN_US = 10000 };

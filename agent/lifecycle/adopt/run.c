@@ -6,10 +6,8 @@
 #include "agent/base/clients/gap_meter.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
-#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/adopt/drill.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "vrrp/link/address.h"
 #include <errno.h>

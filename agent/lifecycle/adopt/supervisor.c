@@ -1,5 +1,4 @@
 /* Control of keepalived through its supervisor: systemd, or the kubelet for a static pod. */
-#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/adopt/master.h"
 #include <errno.h>

@@ -2,7 +2,6 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/clients/shutdown.h"
-#include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/restart.h"

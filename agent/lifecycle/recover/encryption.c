@@ -8,12 +8,6 @@ struct used {
         char provider[32], version[8], name[200];
 };
 
-static const struct ynode *nth(const struct ynode *map, const char *key, size_t i) {
-        const struct ynode *list = ynode_get(map, key);
-
-        return list && list->kind == YNODE_LIST && i < list->n ? list->items[i] : NULL;
-}
-
 /* Compares only the part of the name before the first colon, because a key name may contain colons. */
 static bool is_named(const struct ynode *key, const char *name) {
         const struct ynode *n = ynode_get(key, "name");
@@ -26,7 +20,7 @@ static bool is_named(const struct ynode *key, const char *name) {
 static const struct ynode *key_of(const struct ynode *provider, const char *name, const struct ynode *like) {
         const struct ynode *key;
 
-        for (size_t i = 0; (key = nth(provider, "keys", i)); i++)
+        for (size_t i = 0; (key = ynode_item(ynode_get(provider, "keys"), i)); i++)
                 if (is_named(key, name) && (!like || ynode_equal(key, like)))
                         return key;
         return is_named(provider, name) ? provider : NULL;
@@ -35,8 +29,9 @@ static const struct ynode *key_of(const struct ynode *provider, const char *name
 static const struct ynode *find(const struct ydocs *config, const struct used *u, const struct ynode *like) {
         const struct ynode *resource, *provider, *key;
 
-        for (size_t i = 0; config->n && (resource = nth(config->items[0], "resources", i)); i++)
-                for (size_t k = 0; (provider = nth(resource, "providers", k)); k++)
+        for (size_t i = 0; config->n && (resource = ynode_item(ynode_get(config->items[0], "resources"), i));
+             i++)
+                for (size_t k = 0; (provider = ynode_item(ynode_get(resource, "providers"), k)); k++)
                         if ((key = key_of(ynode_get(provider, u->provider), u->name, like)))
                                 return key;
         return NULL;

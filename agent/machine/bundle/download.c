@@ -1,7 +1,6 @@
 #include "agent/machine/bundle/download.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/progress.h"
-#include "agent/base/util/file.h"
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/runtime/images.h"
 #include <errno.h>

@@ -1,6 +1,5 @@
 #include "agent/machine/bundle/install.h"
 #include "agent/base/common/clean.h"
-#include "agent/base/common/jread.h"
 #include "agent/base/common/program.h"
 #include "agent/base/common/progress.h"
 #include "agent/machine/bundle/installed.h"

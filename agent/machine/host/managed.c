@@ -45,12 +45,11 @@ static int read_state(const struct phase_ctx *ctx, const char *path, struct file
                 ret->text = calloc(1, 1);
                 return ret->text ? 0 : error_memory(e);
         }
-        if (!S_ISREG(ret->st.st_mode)) {
+        if (!S_ISREG(ret->st.st_mode))
                 return error_file(e, -EINVAL, path,
                                   "expected a regular file, but found a %s. Replace it with a regular file, "
                                   "or skip the phase (--skip-phases) and apply its settings manually",
                                   S_ISLNK(ret->st.st_mode) ? "symbolic link" : "directory or device");
-        }
         if ((r = file_read(real, MANAGED_FILE_MAX, &ret->text, &ret->size)) < 0)
                 return error_errno(e, r, path, "failed to read");
         ret->there = true;

@@ -1,4 +1,3 @@
-#include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"

@@ -1,5 +1,4 @@
 #include "agent/machine/runtime/files.h"
-#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/runtime/containerd_config.h"

@@ -3,7 +3,6 @@
 #include "agent/base/common/read_only.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
-#include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"

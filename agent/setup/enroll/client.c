@@ -2,7 +2,6 @@
 #include "agent/base/config/settings.h"
 #include "agent/base/tls/tcp.h"
 #include "agent/base/util/file.h"
-#include "agent/setup/enroll/clock.h"
 #include "pki/pin.h"
 #include "vrrp/protocol/ip.h"
 #include <errno.h>
@@ -149,9 +148,8 @@ static int exchange(struct tls_conn *c, const struct enroll_joiner *j, const uin
 
         if ((r = expect(c, ENROLL_HELLO, &m, ret, e)) < 0)
                 return r;
-        if ((r = fill_request(c, j, ret->cluster_id, kp, &request.request, &t)) < 0) {
+        if ((r = fill_request(c, j, ret->cluster_id, kp, &request.request, &t)) < 0)
                 return error_errno(e, r, NULL, "failed to compute the token proof");
-        }
         ret->sent = true;
         if ((r = enroll_conn_send(c, &request, e)) < 0 || (r = expect(c, ENROLL_GRANT, &m, ret, e)) < 0)
                 return r;

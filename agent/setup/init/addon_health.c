@@ -30,20 +30,16 @@ const char *addon_state_name(enum addon_state s) {
         return names[s];
 }
 
-static const json_t *field(const json_t *o, const char *outer, const char *inner) {
-        return json_object_get(json_object_get(o, outer), inner);
-}
-
 static const char *text(const json_t *o, const char *outer, const char *inner) {
         return json_text(json_object_get(o, outer), inner);
 }
 
 static int number(const json_t *o, const char *outer, const char *inner) {
-        return (int)json_integer_value(field(o, outer, inner));
+        return (int)json_integer_value(json_at(o, outer, inner));
 }
 
 static const json_t *condition(const json_t *o, const char *type) {
-        const json_t *list = field(o, "status", "conditions");
+        const json_t *list = json_at(o, "status", "conditions");
 
         for (size_t i = 0; i < json_array_size(list); i++)
                 if (!strcmp(json_text(json_array_get(list, i), "type"), type))
@@ -66,8 +62,8 @@ struct pod {
 
 /* One exit is not a crash loop, and a reboot terminates every container with the reason "Unknown". */
 static void read_container(const json_t *c, struct pod *p) {
-        const json_t *waiting = field(c, "state", "waiting"), *now = field(c, "state", "terminated");
-        const json_t *before = field(c, "lastState", "terminated"), *last = now ?: before;
+        const json_t *waiting = json_at(c, "state", "waiting"), *now = json_at(c, "state", "terminated");
+        const json_t *before = json_at(c, "lastState", "terminated"), *last = now ?: before;
         bool twice = now && before && strcmp(json_text(now, "reason"), "Unknown") != 0 &&
                      strcmp(json_text(before, "reason"), "Unknown") != 0;
 
@@ -95,8 +91,8 @@ static const json_t *first_unready(const json_t *containers) {
 
 /* A pod whose node is down, or that has no node, counts only if no other pod serves. */
 static struct pod read_pod(const json_t *o, bool others_serve) {
-        const json_t *container = first_unready(field(o, "status", "initContainerStatuses"))
-                                          ?: first_unready(field(o, "status", "containerStatuses"));
+        const json_t *container = first_unready(json_at(o, "status", "initContainerStatuses"))
+                                          ?: first_unready(json_at(o, "status", "containerStatuses"));
         const json_t *ready = condition(o, "Ready");
         struct pod p = { .name = text(o, "metadata", "name"),
                          .uid = text(o, "metadata", "uid"),
@@ -107,7 +103,7 @@ static struct pod read_pod(const json_t *o, bool others_serve) {
                          .since = time_text_seconds(json_text(ready, "lastTransitionTime"))
                                           ?: time_text_seconds(text(o, "metadata", "creationTimestamp")) };
 
-        if (field(o, "metadata", "deletionTimestamp") || !strcmp(text(o, "status", "phase"), "Failed") ||
+        if (json_at(o, "metadata", "deletionTimestamp") || !strcmp(text(o, "status", "phase"), "Failed") ||
             !strcmp(text(o, "status", "phase"), "Succeeded"))
                 return p;
         if (container)

@@ -1,6 +1,5 @@
 #include "agent/setup/init/phase.h"
 #include "agent/base/common/disk_sync.h"
-#include "agent/base/util/file.h"
 #include "agent/machine/bundle/source.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"

@@ -8,7 +8,6 @@
 #include "pki/check.h"
 #include "pki/install.h"
 #include "pki/kubelet.h"
-#include "pki/ossl.h"
 #include "pki/pair.h"
 
 /* --- dry run before the CA exists: files are listed, but their contents are not shown --- */

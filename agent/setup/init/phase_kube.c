@@ -2,7 +2,6 @@
 #include "agent/base/common/diff.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
-#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include <errno.h>

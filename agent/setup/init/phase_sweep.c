@@ -1,6 +1,5 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/setup/init/phase.h"
 #include "pki/kubelet.h"

@@ -42,9 +42,8 @@ static int key_file(struct phase_ctx *ctx, struct error *e) {
                 return r;
         if (!phase_path(ctx, TRIARCH_VIP_KEY, path) || !phase_path(ctx, TRIARCH_PKI_DIR, dir))
                 return too_long(e, TRIARCH_VIP_KEY);
-        if (!ctx->join && (r = file_mkdir_p(dir, 0755)) < 0) {
+        if (!ctx->join && (r = file_mkdir_p(dir, 0755)) < 0)
                 return error_errno(e, r, NULL, "failed to create %s", dir);
-        }
         if ((r = ctx->join ? vip_key_check(path, gid, e) : vip_key_ensure(path, gid, &made, e)) < 0)
                 return r;
         phase_report(ctx, "certs", made, TRIARCH_VIP_KEY);

@@ -125,9 +125,8 @@ static int store_payload(struct join *j, const struct enroll_payload *b, struct 
         size_t size;
         int r = enroll_payload_encode(b, &text, &size);
 
-        if (r < 0) {
+        if (r < 0)
                 return error_errno(e, r, NULL, "failed to encode the enrollment bundle");
-        }
         r = join_file_put(j->root, JOIN_PAYLOAD, text, size, e);
         secret_free(text);
         return r;
@@ -218,9 +217,8 @@ static int make_config(struct join *j, const struct enroll_payload *b, struct er
         for (size_t i = 0; i < c->vips.n; i++)
                 if (!config_member(&c->vips.items[i], c->node_name))
                         c->vips.items[i].priority = (uint8_t)priority;
-        if ((r = config_render(c, false, &text, &size)) < 0) {
+        if ((r = config_render(c, false, &text, &size)) < 0)
                 return error_errno(e, r, NULL, "failed to render this machine's configuration");
-        }
         return join_file_put(j->root, JOIN_CONFIG, text, size, e);
 }
 
@@ -334,12 +332,11 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
                 return 0;
         } else if (r == 0)
                 r = -EEXIST;
-        if (r < 0) {
+        if (r < 0)
                 return error_file(e, r, path, "%s",
                                   r == -EEXIST ? "the file exists and differs from the cluster's copy. Run "
                                                  "`triarch reset` to start over"
                                                : strerror(-r));
-        }
         phase_report(&j->ctx, "certs", true, path + strlen(j->root));
         return 0;
 }

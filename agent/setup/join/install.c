@@ -3,7 +3,6 @@
 #include "agent/machine/bundle/install.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/progress.h"
-#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/bundle/fetch.h"
 #include "agent/setup/join/run.h"

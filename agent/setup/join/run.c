@@ -3,7 +3,6 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include "agent/setup/join/options.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"

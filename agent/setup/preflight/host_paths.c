@@ -4,24 +4,18 @@
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/values.h"
 
-static const char *text_of(const struct ynode *map, const char *key) {
-        const struct ynode *n = ynode_get(map, key);
-
-        return n && n->value ? n->value : "";
-}
-
 static void check_volume(struct preflight *p, const struct preflight_check *c, const char *pod,
                          const struct ynode *volume) {
         const struct ynode *host = ynode_get(volume, "hostPath");
-        const char *path = text_of(host, "path"), *root = p->ctx->root;
+        const char *path = ynode_text(host, "path"), *root = p->ctx->root;
 
-        if (!strstr(text_of(host, "type"), "OrCreate") || root_has(root, path) ||
+        if (!strstr(ynode_text(host, "type"), "OrCreate") || root_has(root, path) ||
             !path_is_read_only(root, path))
                 return;
         preflight_add(p, c->level, c->name,
                       "%s would not start: the kubelet cannot create %s on a read-only file system. %s", pod,
                       path,
-                      strcmp(text_of(volume, "name"), "flexvolume-dir") != 0
+                      strcmp(ynode_text(volume, "name"), "flexvolume-dir") != 0
                               ? "Use a writable path for this volume"
                               : "Set flex-volume-plugin-dir in controllerManager.extraArgs to a writable "
                                 "directory, such as /var/lib/kubelet/volumeplugins");

@@ -1,6 +1,5 @@
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/ports.h"
-#include "agent/machine/host/parts.h"
 #include "agent/setup/preflight/checks.h"
 #include "vrrp/link/neighbour.h"
 #include "vrrp/link/port.h"

@@ -78,9 +78,8 @@ static int write_record(struct reconcile *x, const struct vip_record *record, ui
         size_t size;
         int r = vip_record_render(record, &text, &size);
 
-        if (r < 0) {
+        if (r < 0)
                 return error_errno(e, r, NULL, "failed to encode the member list");
-        }
         return etcd_put_if(&x->client, VIP_ETCD_MEMBERS, revision, text, size, e);
 }
 
@@ -116,11 +115,10 @@ static int write_seen(struct reconcile *x, uint64_t id, const struct vip_seen *s
                 return r;
         if (revision > 0 && before.gen == seen->gen && before.keys == seen->keys)
                 return 0;
-        if ((r = vip_seen_render(seen, &text, &size)) < 0) {
+        if ((r = vip_seen_render(seen, &text, &size)) < 0)
                 return error_errno(e, r, NULL,
                                    "failed to encode the member list generation and key revision that this "
                                    "machine uses");
-        }
         seen_key(id, key);
         r = etcd_put_if(&x->client, key, revision, text, size, e);
         return r < 0 ? r : 0; /* a concurrent writer can only be another service on this machine */

@@ -48,9 +48,8 @@ int reconcile_enter(struct reconcile *x, struct error *e) {
         /* An entry with this address but a different etcd member is stale, and is removed first. */
         r = self >= 0 ? vip_record_without(&now.record, (size_t)self, &next)
                       : vip_record_with(&now.record, own, &next);
-        if (r < 0) {
+        if (r < 0)
                 return error_errno(e, r, NULL, "failed to add this machine to the member list");
-        }
         if (self < 0)
                 next.list.v[next.list.n - 1].witness = x->config->witness;
         r = reconcile_publish(x, &now, &next, e);

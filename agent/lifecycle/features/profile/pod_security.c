@@ -1,5 +1,6 @@
 #include "agent/lifecycle/features/profile/pod_security.h"
 #include "agent/base/clients/kube_watch.h"
+#include "agent/base/common/jread.h"
 #include "agent/lifecycle/rollout/core/finding.h"
 #include "templates/words.h"
 #include <errno.h>
@@ -37,10 +38,6 @@ static void note(const struct check *c, bool violates, const char *reason) {
                 snprintf(c->out + n, POD_SECURITY_TEXT - n, "%s%s", n ? ", " : "", reason);
 }
 
-static const json_t *at(const json_t *object, const char *a, const char *b) {
-        return json_object_get(json_object_get(object, a), b);
-}
-
 static bool is_unconfined(const json_t *context, const char *profile) {
         return !strcmp(json_text(json_object_get(context, profile), "type"), "Unconfined");
 }
@@ -50,7 +47,7 @@ static void check_context(const struct check *c, const json_t *context) {
         const json_t *selinux = json_object_get(context, "seLinuxOptions");
         const char *type = json_text(selinux, "type");
 
-        note(c, json_is_true(at(context, "windowsOptions", "hostProcess")), "hostProcess");
+        note(c, json_is_true(json_at(context, "windowsOptions", "hostProcess")), "hostProcess");
         note(c, is_unconfined(context, "seccompProfile"), "seccompProfile");
         note(c, is_unconfined(context, "appArmorProfile"), "AppArmor profile");
         note(c,
@@ -64,8 +61,8 @@ static void check_handlers(const struct check *c, const json_t *container) {
         const json_t *const handlers[] = { json_object_get(container, "livenessProbe"),
                                            json_object_get(container, "readinessProbe"),
                                            json_object_get(container, "startupProbe"),
-                                           at(container, "lifecycle", "postStart"),
-                                           at(container, "lifecycle", "preStop") };
+                                           json_at(container, "lifecycle", "postStart"),
+                                           json_at(container, "lifecycle", "preStop") };
 
         for (size_t i = 0; i < ARRAY_SIZE(handlers) && c->minor >= 34; i++)
                 note(c,
@@ -79,7 +76,7 @@ static void check_container(const struct check *c, const json_t *container) {
         size_t i;
 
         note(c, json_is_true(json_object_get(context, "privileged")), "privileged");
-        json_array_foreach(at(context, "capabilities", "add"), i, item) {
+        json_array_foreach(json_at(context, "capabilities", "add"), i, item) {
                 note(c, !has_word(CAPABILITIES, json_string_value(item)), "capabilities");
         }
         json_array_foreach(json_object_get(container, "ports"), i, item) {
@@ -117,14 +114,14 @@ bool pod_security_rejects(const json_t *pod, unsigned minor, char out[POD_SECURI
         json_array_foreach(json_object_get(spec, "volumes"), i, item) {
                 note(&c, json_object_get(item, "hostPath") != NULL, "hostPath");
         }
-        json_array_foreach(at(spec, "securityContext", "sysctls"), i, item) {
+        json_array_foreach(json_at(spec, "securityContext", "sysctls"), i, item) {
                 const char *name = json_text(item, "name");
 
                 note(&c, !has_word(SYSCTLS, name) && !(minor >= 32 && has_word(SYSCTLS_1_32, name)),
                      "sysctls");
         }
         check_context(&c, json_object_get(spec, "securityContext"));
-        check_annotations(&c, at(pod, "metadata", "annotations"));
+        check_annotations(&c, json_at(pod, "metadata", "annotations"));
         for (size_t k = 0; k < ARRAY_SIZE(lists); k++)
                 for (i = 0; i < json_array_size(json_object_get(spec, lists[k])); i++)
                         check_container(&c, json_array_get(json_object_get(spec, lists[k]), i));
@@ -146,7 +143,7 @@ static int on_namespace(void *userdata, const json_t *object, bool deleted) {
         const json_t *metadata = json_object_get(object, "metadata");
         const struct search *s = userdata;
 
-        if (deleted || !at(metadata, "labels", ENFORCE_LABEL))
+        if (deleted || !json_at(metadata, "labels", ENFORCE_LABEL))
                 return 0;
         return json_object_set_new(s->labeled, json_text(metadata, "name"), json_true()) < 0 ? -ENOMEM : 0;
 }
@@ -213,10 +210,10 @@ static void report(const json_t *workload, json_t *findings) {
 
 /* Skips finished Jobs, and the ReplicaSets and Jobs whose owner has the current template. */
 static bool creates_pods(const json_t *workload) {
-        const json_t *owner = json_array_get(at(workload, "metadata", "ownerReferences"), 0), *condition;
+        const json_t *owner = json_array_get(json_at(workload, "metadata", "ownerReferences"), 0), *condition;
         size_t i;
 
-        json_array_foreach(at(workload, "status", "conditions"), i, condition) {
+        json_array_foreach(json_at(workload, "status", "conditions"), i, condition) {
                 if (has_word("Complete Failed", json_text(condition, "type")) &&
                     !strcmp(json_text(condition, "status"), "True"))
                         return false;
@@ -227,15 +224,15 @@ static bool creates_pods(const json_t *workload) {
 /* These provisioners meet the baseline themselves, but start a short-lived pod with a hostPath for each
  * volume. */
 static bool starts_helper_pods(const json_t *template) {
-        const char *image = json_text(json_array_get(at(template, "spec", "containers"), 0), "image");
+        const char *image = json_text(json_array_get(json_at(template, "spec", "containers"), 0), "image");
 
         return strstr(image, "local-path-provisioner") || strstr(image, "provisioner-localpv");
 }
 
 static int on_workload(void *userdata, const json_t *workload, bool deleted) {
         const json_t *metadata = json_object_get(workload, "metadata"),
-                     *job = at(workload, "spec", "jobTemplate");
-        const json_t *template = at(job ? job : workload, "spec", "template");
+                     *job = json_at(workload, "spec", "jobTemplate");
+        const json_t *template = json_at(job ? job : workload, "spec", "template");
         const char *namespace = json_text(metadata, "namespace");
         char reasons[POD_SECURITY_TEXT], name[KUBE_SUBJECT_SIZE];
         const struct search *s = userdata;

@@ -1,6 +1,5 @@
 #include "agent/lifecycle/features/rotation/users.h"
 #include "agent/base/clients/kube_watch.h"
-#include "agent/base/common/paths.h"
 #include "agent/base/common/time_text.h"
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/features/profile/stale_tokens.h"

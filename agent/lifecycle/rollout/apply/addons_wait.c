@@ -1,4 +1,5 @@
 #include "agent/lifecycle/rollout/apply/addons_wait.h"
+#include "agent/base/common/jread.h"
 #include <errno.h>
 
 enum { PROBLEM = 400 };
@@ -22,12 +23,8 @@ static const struct workload {
                             "flannel" },
 };
 
-static const json_t *at(const json_t *o, const char *outer, const char *inner) {
-        return json_object_get(json_object_get(o, outer), inner);
-}
-
 static int64_t number(const json_t *o, const char *outer, const char *inner) {
-        return json_integer_value(at(o, outer, inner));
+        return json_integer_value(json_at(o, outer, inner));
 }
 
 /* ---- pods ---- */
@@ -41,9 +38,9 @@ static bool has_started(const json_t *pod) {
         const json_t *c;
         size_t i;
 
-        json_array_foreach(at(pod, "status", "containerStatuses"), i, c) {
-                if (at(c, "state", "running") || at(c, "state", "terminated") ||
-                    at(c, "lastState", "terminated"))
+        json_array_foreach(json_at(pod, "status", "containerStatuses"), i, c) {
+                if (json_at(c, "state", "running") || json_at(c, "state", "terminated") ||
+                    json_at(c, "lastState", "terminated"))
                         return true;
         }
         return false;
@@ -75,7 +72,7 @@ static const json_t *condition(const json_t *pod, const char *type) {
         const json_t *c;
         size_t i;
 
-        json_array_foreach(at(pod, "status", "conditions"), i, c) {
+        json_array_foreach(json_at(pod, "status", "conditions"), i, c) {
                 if (!strcmp(json_text(c, "type"), type))
                         return c;
         }
@@ -89,11 +86,12 @@ static const json_t *cause_of(const json_t *pod) {
         size_t i;
 
         for (size_t k = 0; k < ARRAY_SIZE(lists); k++)
-                json_array_foreach(at(pod, "status", lists[k]), i, c) {
-                        if (at(c, "state", "waiting"))
-                                return at(c, "state", "waiting");
-                        if (json_integer_value(json_object_get(at(c, "state", "terminated"), "exitCode")))
-                                return at(c, "state", "terminated");
+                json_array_foreach(json_at(pod, "status", lists[k]), i, c) {
+                        if (json_at(c, "state", "waiting"))
+                                return json_at(c, "state", "waiting");
+                        if (json_integer_value(
+                                    json_object_get(json_at(c, "state", "terminated"), "exitCode")))
+                                return json_at(c, "state", "terminated");
                 }
         return *json_text(scheduled, "reason") ? scheduled : NULL;
 }
@@ -103,10 +101,10 @@ static bool describe(const json_t *pod, char out[PROBLEM]) {
         const char *name = json_text(json_object_get(pod, "metadata"), "name");
         const char *node = json_text(json_object_get(pod, "spec"), "nodeName");
         const json_t *cause = cause_of(pod);
-        const char *state = json_is_string(at(pod, "metadata", "deletionTimestamp")) ? "does not terminate"
-                            : strcmp(json_text(condition(pod, "Ready"), "status"), "True") != 0
-                                    ? "is not ready"
-                                    : NULL;
+        const char *state =
+                json_is_string(json_at(pod, "metadata", "deletionTimestamp"))       ? "does not terminate"
+                : strcmp(json_text(condition(pod, "Ready"), "status"), "True") != 0 ? "is not ready"
+                                                                                    : NULL;
 
         if (state)
                 snprintf(out, PROBLEM, " Pod %.63s%s%.63s %s%s%.40s%s%.160s.", name, *node ? " on " : "",
@@ -127,8 +125,8 @@ struct count {
 static struct count count_of(const struct workload *x, const json_t *o) {
         bool observed = number(o, "status", "observedGeneration") >= number(o, "metadata", "generation");
         bool daemon_set = !strcmp(x->ref.kind, "DaemonSet");
-        bool manual = json_is_true(at(o, "spec", "paused")) ||
-                      !strcmp(json_text(at(o, "spec", "updateStrategy"), "type"), "OnDelete");
+        bool manual = json_is_true(json_at(o, "spec", "paused")) ||
+                      !strcmp(json_text(json_at(o, "spec", "updateStrategy"), "type"), "OnDelete");
         struct count c = {
                 .desired = daemon_set ? number(o, "status", "desiredNumberScheduled")
                                       : number(o, "spec", "replicas"),

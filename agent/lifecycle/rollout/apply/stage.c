@@ -2,7 +2,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/disk_reserve.h"
 #include "agent/base/common/paths.h"
-#include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/node/drain.h"
 #include "agent/lifecycle/rollout/apply/addons_wait.h"

@@ -1,6 +1,5 @@
 #include "agent/lifecycle/rollout/control/rollout.h"
 #include "agent/base/clients/etcd_kv.h"
-#include "agent/base/common/jread.h"
 #include "agent/lifecycle/rollout/apply/stage.h"
 #include "agent/lifecycle/rollout/core/no_return.h"
 #include <errno.h>

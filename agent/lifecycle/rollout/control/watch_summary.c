@@ -5,7 +5,6 @@
 #include "agent/failover/health/expiry.h"
 #include "agent/lifecycle/maintenance/node_state.h"
 #include "agent/lifecycle/snapshot/store.h"
-#include "pki/leaf.h"
 #include <sys/param.h>
 
 enum { QUERY_MS = 1000 }; /* the service has more urgent work */

@@ -1,7 +1,6 @@
 /* The plan in memory, and access to its files. plan_make.c creates the plan, and plan_file.c stores it. */
 #include "agent/lifecycle/rollout/core/plan.h"
 #include "agent/base/common/disk_reserve.h"
-#include "agent/base/common/yaml.h"
 #include "agent/base/util/file.h"
 #include <assert.h>
 #include <errno.h>

@@ -11,6 +11,7 @@
  *
  * Fields that do not apply are omitted. A file that does not exist before or after the change has no "old"
  * or no "new". */
+#include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/rollout/core/plan.h"
 #include <errno.h>
@@ -23,10 +24,6 @@ static const char *const at_words[] = { "old", "new", "between" };
 
 static const char *text_at(const json_t *o, const char *key) {
         return json_string_value(json_object_get(o, key));
-}
-
-static bool flag_at(const json_t *o, const char *key) {
-        return json_is_true(json_object_get(o, key));
 }
 
 static int64_t number_at(const json_t *o, const char *key) {
@@ -63,7 +60,7 @@ static bool read_files(const json_t *list, struct plan_work *ret) {
                 struct plan_file *f = &ret->files[ret->n_files];
 
                 f->mode = (mode_t)(number_at(o, "mode") & 07777);
-                f->drifted = flag_at(o, "others");
+                f->drifted = json_flag(o, "others");
                 (void)read_pair(o, f->text);
                 if (!(f->path = text_at(o, "path")))
                         return false;
@@ -74,10 +71,10 @@ static bool read_files(const json_t *list, struct plan_work *ret) {
 static bool read_part(const json_t *o, enum plan_part p, struct plan_work *ret) {
         *ret = (struct plan_work){ .present = true,
                                    .at = PLAN_AT_BETWEEN,
-                                   .time = flag_at(o, "time"),
-                                   .names = flag_at(o, "names"),
-                                   .runtime = flag_at(o, "runtime"),
-                                   .restarts = flag_at(o, "restarts") };
+                                   .time = json_flag(o, "time"),
+                                   .names = json_flag(o, "names"),
+                                   .runtime = json_flag(o, "runtime"),
+                                   .restarts = json_flag(o, "restarts") };
         for (enum plan_at at = PLAN_AT_OLD; at < PLAN_AT_BETWEEN; at++)
                 if (!strcmp(json_text(o, "at"), at_words[at]))
                         ret->at = at;
@@ -94,9 +91,9 @@ static bool read_plan(const json_t *o, struct plan *ret) {
         ret->generation = number_at(o, "generation");
         ret->patches[PLAN_OLD] = json_object_get(patches, "old");
         ret->patches[PLAN_NEW] = json_object_get(patches, "new");
-        ret->drains = flag_at(o, "drains");
+        ret->drains = json_flag(o, "drains");
         ret->upgrade = json_object_get(o, "etcdMinor") != NULL;
-        ret->etcd_minor = flag_at(o, "etcdMinor");
+        ret->etcd_minor = json_flag(o, "etcdMinor");
         ret->etcd_to = (unsigned)(number_at(o, "etcdTo") & 0xffff);
         for (enum plan_part p = 0; p < PLAN_PARTS; p++)
                 if ((part = json_object_get(json_object_get(o, "parts"), plan_part_name(p))) &&

@@ -4,7 +4,6 @@
 #include "agent/machine/runtime/cri.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/fields.h"
-#include "agent/state/render/values.h"
 #include "templates/gates.h"
 #include "templates/removed.h"
 #include <linux/magic.h>

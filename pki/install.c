@@ -264,7 +264,7 @@ bool pki_install_is_damaged(const struct pki_params *p, enum pki_kind kind) {
         if (access(marker_path(&x, path), F_OK) == 0 || !read_view(&x) || load(&x, NULL) < 0)
                 return false;
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++)
-                if (install_has_leaf(&x, row) && install_lacks_cross(&x, row))
+                if (install_has_leaf(&x, row) && install_needs_cross(&x, row))
                         return true;
         return false;
 }

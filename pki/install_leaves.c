@@ -61,16 +61,16 @@ static int read_leaf(const struct install *x, const struct pki_row *row, bool ro
 }
 
 /* A file that the kubelet has replaced by itself is left alone. */
-static bool lacks_cross(const struct install *x, const struct pem_leaf *l) {
+static bool missing_cross(const struct install *x, const struct pem_leaf *l) {
         return x->cross && l->crt && !l->holds_key && !strstr(l->text, x->cross) &&
                pki_signed_by(l->crt, x->issuer_crt);
 }
 
-bool install_lacks_cross(const struct install *x, const struct pki_row *row) {
+bool install_needs_cross(const struct install *x, const struct pki_row *row) {
         CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
 
         return row->form == PKI_PAIR && read_leaf(x, row, is_kubelets(row), &l, NULL) == 0 &&
-               lacks_cross(x, &l);
+               missing_cross(x, &l);
 }
 
 static int append_cross(struct install *x, const struct pem_leaf *l, struct pki_error *e) {
@@ -140,7 +140,7 @@ static int install_pair(struct install *x, const struct pki_row *row, bool rotat
                 return r;
         if (x->issuer.key && (is_of_other(x, l.crt) || is_half_replaced(x, row, &l)))
                 r = replace_pair(x, row, &l, e);
-        else if (lacks_cross(x, &l))
+        else if (missing_cross(x, &l))
                 r = append_cross(x, &l, e);
         else
                 return 0;

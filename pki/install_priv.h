@@ -34,7 +34,7 @@ int install_leaf(struct install *x, const struct pki_row *row, struct pki_error 
 /* Fails if the leaf is a kubeconfig that exists and cannot be loaded. */
 int install_check_leaf(const struct install *x, const struct pki_row *row, struct pki_error *e);
 /* Returns true if the leaf has its own file, and lacks the cross certificate there. */
-bool install_lacks_cross(const struct install *x, const struct pki_row *row);
+bool install_needs_cross(const struct install *x, const struct pki_row *row);
 bool install_is_stale(const struct install *x, const struct pki_row *row);
 
 #endif

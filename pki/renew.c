@@ -54,7 +54,7 @@ int renewal_specify(struct renewal *r, struct pki_spec *ret, struct pki_error *e
         return 0;
 }
 
-static bool lacks_names(const struct renewal *r) {
+static bool missing_names(const struct renewal *r) {
         CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *sans = sans_of(r->pair.crt);
 
         return !pki_san_has_all(sans, r->want.sans);
@@ -81,7 +81,7 @@ int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error 
         if (k < 0)
                 return k;
         if (!is_obsolete(r) && remaining_s(r) >= (time_t)(spec.valid_s ? spec.valid_s : PKI_LEAF_S)) {
-                if (!lacks_names(r))
+                if (!missing_names(r))
                         return PKI_RENEW_KEPT;
                 /* Adding a SAN does not shorten a validity that the operator has extended. */
                 spec.valid_s = remaining_s(r) < UINT_MAX ? (unsigned)remaining_s(r) : UINT_MAX;

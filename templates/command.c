@@ -114,8 +114,8 @@ static bool is_excluded(const struct tmpl_command *c, const struct tmpl_pair *ar
         return false;
 }
 
-static bool lacks_companion(const struct tmpl_command *c, const struct tmpl_pair *arg, char *out,
-                            size_t size) {
+static bool missing_companion(const struct tmpl_command *c, const struct tmpl_pair *arg, char *out,
+                              size_t size) {
         for (const struct requirement *q = requirements; q < requirements + ARRAY_SIZE(requirements); q++) {
                 if (c->partial || !is_component(c, q->component) || arg != find(c, q->flag) ||
                     find(c, q->needs) || (q->item && !words_have(value_of(arg), q->item)))
@@ -185,8 +185,8 @@ static bool has_short_election(const struct tmpl_command *c, const struct tmpl_p
 const struct tmpl_pair *tmpl_command_refused(const struct tmpl_command *c, char *out, size_t size) {
         static bool (*const rules[])(const struct tmpl_command *, const struct tmpl_pair *, char *,
                                      size_t) = {
-                is_removed,      is_bad_boolean,          has_bad_gate, is_excluded,
-                lacks_companion, disables_enabled_plugin, is_set_twice, has_short_election,
+                is_removed,        is_bad_boolean,          has_bad_gate, is_excluded,
+                missing_companion, disables_enabled_plugin, is_set_twice, has_short_election,
         };
 
         for (size_t r = 0; r < ARRAY_SIZE(rules); r++)

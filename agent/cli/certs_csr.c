@@ -27,7 +27,7 @@ static int generate(struct certs *c, const struct config *config, struct error *
         gid_t gid = (gid_t)-1;
         int r;
 
-        if ((r = phase_pki_params(&ctx, &p, e)) < 0 || (r = phase_agent_gid(&ctx, &gid, e)) < 0)
+        if ((r = render_pki_params(&ctx, &p, e)) < 0 || (r = phase_agent_gid(&ctx, &gid, e)) < 0)
                 return r;
         p.requests = true;
         if ((r = pki_certs_ensure(&p, "all", on_pki, c, &pe)) < 0 ||

@@ -39,7 +39,7 @@ static int load(const struct check *k, struct config **ret, struct error *e) {
 static int read_files(struct check *k, const struct config *c, struct error *e) {
         struct phase_ctx ctx = { .root = k->common.root, .config = c, .placeless = true };
         struct pki_params p;
-        int r = phase_pki_params(&ctx, &p, e);
+        int r = render_pki_params(&ctx, &p, e);
 
         if (r < 0)
                 return r;

@@ -69,9 +69,9 @@ static int conclude(const struct session *s, const struct input *in, struct erro
         struct rotations now;
         int r;
 
-        if (declared_wanted(&s->declared)) /* --no-wait */
+        if (record_desired(&s->record)) /* --no-wait */
                 return 0;
-        if ((r = generation_rotations(s->declared.current_gen, s->own, &now, e)) < 0)
+        if ((r = generation_rotations(s->record.current_gen, s->own, &now, e)) < 0)
                 return r;
         reporter_say(&reporter, "note", "%s", rotation_advice(&now));
         if (in->request.verb == ROTATION_DO_FINISH && now.v[PKI_KIND_CLUSTER].stage == ROTATION_FINISHED)
@@ -94,10 +94,10 @@ static int control(struct session *s, const struct input *in, struct error *e) {
 
 static int change(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .route = json_array(), .findings = json_array() };
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         int r;
 
-        if (route_changes(d->current_gen, d->route, ROTATION_FIELD))
+        if (route_changes(rec->current_gen, rec->route, ROTATION_FIELD))
                 return (r = control(s, in, e)) < 0 ? r : conclude(s, in, e);
         if ((r = rollout_check_idle(s, e)) < 0 || (r = rotation_route("", s, &in->request, &p, e)) < 0)
                 return r;

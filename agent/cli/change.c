@@ -20,7 +20,7 @@ int change_open(struct session *s, struct error *e) {
 }
 
 /* Updates *ret from the command line. Options that were not given keep their values, except `hold`. */
-static int read_options(const struct change_flags *f, struct declared_options *ret, struct error *e) {
+static int read_options(const struct change_flags *f, struct record_options *ret, struct error *e) {
         uint64_t us = (uint64_t)ret->settle_us;
 
         if (f->settle && (duration_parse(f->settle, &us) < 0 || us < SETTLE_MIN_US || us > SETTLE_MAX_US))
@@ -59,7 +59,7 @@ static void report_steps(struct reporter *r, json_t *steps) {
 }
 
 static int make_preview(const struct session *s, const struct proposal *p, const struct change_flags *f,
-                        const struct declared_options *options, struct preview *ret, struct error *e) {
+                        const struct record_options *options, struct preview *ret, struct error *e) {
         struct workers_options workers = WORKERS_DEFAULTS;
         int r = f->max_unavailable ? workers_parse_max_unavailable(f->max_unavailable, &workers, e) : 0;
 
@@ -84,10 +84,10 @@ static int check_preview(const struct preview *shown, struct error *e) {
 
 int change_show(const struct session *s, const struct proposal *p, const struct change_flags *f,
                 struct error *e) {
-        const struct preview_style style = { f->diff, p->kind == DECLARED_UPGRADE && !f->verbose, f->next };
+        const struct preview_style style = { f->diff, p->kind == RECORD_UPGRADE && !f->verbose, f->next };
         CLEANUP(preview_done) struct preview shown = { 0 };
         struct reporter reporter = reporter_of(f);
-        struct declared_options options = { 0 };
+        struct record_options options = { 0 };
         int r;
 
         if ((r = read_options(f, &options, e)) < 0 || (r = make_preview(s, p, f, &options, &shown, e)) < 0)
@@ -135,10 +135,10 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
                         "follow it");
                 return 0;
         }
-        if (declared_wanted(&s->declared))
+        if (record_desired(&s->record))
                 reporter_say(&reporter, "note",
                              "the rollout continues in the background even if you interrupt this command");
-        if ((r = change_follow(s, &reporter, e)) < 0 || s->declared.result != DECLARED_VERIFIED ||
+        if ((r = change_follow(s, &reporter, e)) < 0 || s->record.result != RECORD_VERIFIED ||
             f->masters_only)
                 return r;
         if (!shown && !workers_preview_due(s, &due))
@@ -150,12 +150,12 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
 }
 
 /* Describes the end of the route, because that keeps the current encryption keys. */
-static void announce_undo(const struct declared *d, const struct proposal *p, struct reporter *r) {
+static void announce_undo(const struct record *rec, const struct proposal *p, struct reporter *r) {
         CLEANUP(jread_decref) json_t *goal = json_copy(route_goal(p->route));
         char reverts[ROLLOUT_REVERTS];
 
-        if (json_object_set(goal, "number", json_object_get(d->previous, "number")) == 0)
-                reporter_say(r, "note", "%s", rollout_reverts(d->current_gen, goal, reverts));
+        if (json_object_set(goal, "number", json_object_get(rec->previous, "number")) == 0)
+                reporter_say(r, "note", "%s", rollout_reverts(rec->current_gen, goal, reverts));
 }
 
 static int begin_workers(const struct session *s, const struct proposal *p, const struct change_flags *f,
@@ -170,11 +170,11 @@ static int begin_workers(const struct session *s, const struct proposal *p, cons
 int change_apply(struct session *s, const struct proposal *p, const struct change_flags *f, struct error *e) {
         CLEANUP(preview_done) struct preview shown = { 0 };
         struct reporter reporter = reporter_of(f);
-        struct declared_options options = { 0 };
+        struct record_options options = { 0 };
         int r;
 
-        if (p->undoes || p->kind == DECLARED_DOWNGRADE)
-                announce_undo(&s->declared, p, &reporter);
+        if (p->undoes || p->kind == RECORD_DOWNGRADE)
+                announce_undo(&s->record, p, &reporter);
         if ((r = read_options(f, &options, e)) < 0 || (r = make_preview(s, p, f, &options, &shown, e)) < 0)
                 return r;
         reporter_event(&reporter, "preview", json_pack("{s:o}", "preview", preview_json(&shown)));
@@ -202,7 +202,7 @@ static void report_steps_left(const struct session *s, const struct change_flags
 
 static int request_retry(struct session *s, const void *userdata, struct error *e) {
         const struct change_flags *f = userdata;
-        int r = read_options(f, &s->declared.options, e);
+        int r = read_options(f, &s->record.options, e);
 
         return r < 0 ? r : rollout_retry(s, f->again, e);
 }
@@ -223,9 +223,9 @@ bool change_has_workers_left(const struct session *s, const struct change_flags 
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
         struct error unused;
 
-        return !declared_wanted(&s->declared) &&
-               workers_state_load(&s->etcd.client, &s->declared, &w, &unused) == 0 &&
-               workers_are_behind(&w) && (!w.goal.skipped || f->again);
+        return !record_desired(&s->record) &&
+               workers_state_load(&s->etcd.client, &s->record, &w, &unused) == 0 && workers_are_behind(&w) &&
+               (!w.goal.skipped || f->again);
 }
 
 int change_rejoin_workers(struct session *s, const struct change_flags *f, struct error *e) {
@@ -233,12 +233,12 @@ int change_rejoin_workers(struct session *s, const struct change_flags *f, struc
         struct reporter reporter = reporter_of(f);
 
         reporter_say(&reporter, "note", "all masters are at generation %lld; continuing with the workers",
-                     (long long)generation_number(s->declared.current_gen));
+                     (long long)generation_number(s->record.current_gen));
         return workers_continue_and_follow(s, &workers, f->no_wait, &reporter, e);
 }
 
 static int request_rollback(struct session *s, const void *userdata, struct error *e) {
-        int r = read_options(userdata, &s->declared.options, e);
+        int r = read_options(userdata, &s->record.options, e);
 
         return r < 0 ? r : rollout_roll_back(s, e);
 }
@@ -246,19 +246,19 @@ static int request_rollback(struct session *s, const void *userdata, struct erro
 /* Says what the rollback will do, by trying it on the record in memory. rollout_update() reloads the record.
  */
 static int announce_rollback(struct session *s, const struct change_flags *f, struct error *e) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct reporter reporter = reporter_of(f);
         char reverts[ROLLOUT_REVERTS];
         int r;
 
-        rollout_reverts(declared_wanted(d), d->current_gen, reverts);
+        rollout_reverts(record_desired(rec), rec->current_gen, reverts);
         if ((r = request_rollback(s, f, e)) < 0)
                 return r;
         reporter_say(
                 &reporter, "note", "%s",
-                d->back ? reverts
-                        : "the intermediate etcd version cannot be rolled back any more. It is completed, "
-                          "and the rest of the upgrade is dropped");
+                rec->back ? reverts
+                          : "the intermediate etcd version cannot be rolled back any more. It is completed, "
+                            "and the rest of the upgrade is dropped");
         report_steps_left(s, f);
         return 0;
 }
@@ -272,6 +272,6 @@ int change_roll_back(struct session *s, const struct change_flags *f, struct err
 }
 
 int change_undo(struct session *s, const struct change_flags *f, struct error *e) {
-        return rollout_undo_continues(&s->declared, f->again) ? change_rejoin(s, f, e)
-                                                              : change_roll_back(s, f, e);
+        return rollout_undo_continues(&s->record, f->again) ? change_rejoin(s, f, e)
+                                                            : change_roll_back(s, f, e);
 }

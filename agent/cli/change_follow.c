@@ -40,7 +40,7 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
                            json_text(failure, "node"), json_text(failure, "why"));
         if (json_is_object(progress))
                 clean_line(f, "%s%s", label, json_text(progress, "text"));
-        else if (!strcmp(json_text(status, "stage"), declared_stage_word(DECLARED_HALTED)))
+        else if (!strcmp(json_text(status, "stage"), record_stage_word(RECORD_HALTED)))
                 clean_line(f, "%s%s", label, rollout_halt_advice(json_flag(status, "passed")));
         print_workers(f, label, json_object_get(status, "workerRollout"));
 }
@@ -53,20 +53,21 @@ struct known {
         bool failed, passed;
 };
 
-static struct known known_of(const struct declared *d) {
+static struct known known_of(const struct record *rec) {
         struct progress_failure unused;
 
-        return (struct known){ generation_number(d->current_gen), progress_failure(d, &unused), d->passed };
+        return (struct known){ generation_number(rec->current_gen), progress_failure(rec, &unused),
+                               rec->passed };
 }
 
-static void report_milestones(const struct declared *d, struct known *known, struct reporter *r) {
-        struct known now = known_of(d);
+static void report_milestones(const struct record *rec, struct known *known, struct reporter *r) {
+        struct known now = known_of(rec);
         struct progress_failure failure;
 
         if (now.current_gen != known->current_gen)
                 reporter_say(r, "verified", "generation %lld is verified on all masters",
                              (long long)now.current_gen);
-        if (progress_failure(d, &failure) && !known->failed)
+        if (progress_failure(rec, &failure) && !known->failed)
                 reporter_say(r, "failure", "rollout failed on %s: %s", failure.node, failure.why);
         if (now.passed && !known->passed)
                 reporter_say(r, "note",
@@ -77,16 +78,16 @@ static void report_milestones(const struct declared *d, struct known *known, str
 
 static int conclude(const struct session *s, const struct rollout_status *status, bool rollback,
                     struct reporter *r, struct error *e) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         bool held = status->phase == ROLLOUT_HELD;
-        int k = held ? 0 : rollout_verdict(d, rollback, e);
+        int k = held ? 0 : rollout_verdict(rec, rollback, e);
 
-        for (size_t i = 0; i < json_array_size(d->notes) && !held; i++)
+        for (size_t i = 0; i < json_array_size(rec->notes) && !held; i++)
                 reporter_say(r, "note", "%s%s",
-                             r->json ? "" : "note: ", json_string_value(json_array_get(d->notes, i)));
-        if (k == 0 && d->result == DECLARED_UNDONE)
+                             r->json ? "" : "note: ", json_string_value(json_array_get(rec->notes, i)));
+        if (k == 0 && rec->result == RECORD_UNDONE)
                 reporter_say(r, "note", "rolled back: all masters are at generation %lld",
-                             (long long)generation_number(d->current_gen));
+                             (long long)generation_number(rec->current_gen));
         reporter_event(r, "result",
                        json_pack("{s:b, s:o}", "ok", k == 0, "status", rollout_status_json(s, status)));
         return k;
@@ -96,18 +97,18 @@ static int conclude(const struct session *s, const struct rollout_status *status
 static int check_workers(const struct session *s, const struct rollout_status *status, struct reporter *r,
                          struct error *e) {
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         int k;
 
-        if (d->kind != DECLARED_DOWNGRADE || d->back || d->published ||
-            workers_state_load(&s->etcd.client, d, &w, e) < 0 || !w.goal.applies ||
+        if (rec->kind != RECORD_DOWNGRADE || rec->back || rec->published ||
+            workers_state_load(&s->etcd.client, rec, &w, e) < 0 || !w.goal.applies ||
             !workers_have_stopped(&w) || (k = workers_verdict(&w.record, e)) == 0)
                 return 0;
         reporter_say(r, "note", "workers: %s", w.record.text);
         reporter_say(r, "note",
                      "the downgrade continues when the workers are updated. To cancel it, run `triarch "
                      "upgrade apply %s`",
-                     preview_versions(d->current_gen).kubernetes);
+                     preview_versions(rec->current_gen).kubernetes);
         reporter_event(r, "result",
                        json_pack("{s:b, s:o}", "ok", false, "status", rollout_status_json(s, status)));
         return k;
@@ -127,10 +128,10 @@ static void report_outage(struct reporter *r, const struct waiting *restart, con
 }
 
 int change_follow(struct session *s, struct reporter *r, struct error *e) {
-        const struct declared *d = &s->declared;
-        struct known known = known_of(d);
-        const bool rollback = d->back;
-        const int64_t id = d->id;
+        const struct record *rec = &s->record;
+        struct known known = known_of(rec);
+        const bool rollback = rec->back;
+        const int64_t id = rec->id;
         struct waiting restart = wait_begin(RESTART_S * UINT64_C(1000000), 0);
 
         for (;; wait_pause(PAUSE_MS)) {
@@ -142,13 +143,13 @@ int change_follow(struct session *s, struct reporter *r, struct error *e) {
                         continue;
                 }
                 restart = wait_begin(RESTART_S * UINT64_C(1000000), 0);
-                if (d->id != id) {
+                if (rec->id != id) {
                         reporter_clear(r);
                         return error_set(e, EXIT_FAILED,
                                          "this rollout has finished, and another one has already started");
                 }
                 rollout_status_read(s, &status);
-                report_milestones(d, &known, r);
+                report_milestones(rec, &known, r);
                 reporter_progress(r, &status.progress);
                 if (status.phase != ROLLOUT_RUNNING)
                         return conclude(s, &status, rollback, r, e);

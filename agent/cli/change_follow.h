@@ -10,7 +10,7 @@
  */
 void change_status_text(FILE *f, const char *label, const json_t *status);
 
-/* Reports the progress until the rollout in s->declared finishes, halts, or stops because of --hold. Returns
+/* Reports the progress until the rollout in s->record finishes, halts, or stops because of --hold. Returns
  * 0 if the rollout reached the requested state. Terminating this process does not stop the rollout. */
 int change_follow(struct session *s, struct reporter *r, struct error *e);
 

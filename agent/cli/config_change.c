@@ -13,19 +13,19 @@ struct input {
 
 static int show(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(jread_decref) json_t *status = NULL;
-        const struct declared *d = &s->declared;
-        const json_t *patches = generation_patches(d->current_gen);
+        const struct record *rec = &s->record;
+        const json_t *patches = generation_patches(rec->current_gen);
         struct rollout_status now;
         char dir[PATH_MAX];
 
         rollout_status_read(s, &now);
         status = rollout_status_json(s, &now);
         if (in->flags.json)
-                return print_json(json_pack("{s:O, s:O?, s:O}", "proven", d->current_gen, "wanted",
-                                            declared_wanted(d), "status", status),
+                return print_json(json_pack("{s:O, s:O?, s:O}", "proven", rec->current_gen, "wanted",
+                                            record_desired(rec), "status", status),
                                   e);
-        printf(PROPOSAL_GENERATION "%lld\n", (long long)generation_number(d->current_gen));
-        if (declared_wanted(d))
+        printf(PROPOSAL_GENERATION "%lld\n", (long long)generation_number(rec->current_gen));
+        if (record_desired(rec))
                 change_status_text(stdout, "# ", status);
         if (generation_patches_dir(patches, dir))
                 printf("# The patches are in %s. To use different patches, set patches.directory in the "
@@ -34,7 +34,7 @@ static int show(struct session *s, const struct input *in, struct error *e) {
         else if (!patches && s->own->patches_dir)
                 puts("# Each master has its own patches. To use the same patches on all masters, set "
                      "patches.directory in the InitConfiguration.");
-        fputs(generation_text(d->current_gen), stdout);
+        fputs(generation_text(rec->current_gen), stdout);
         return 0;
 }
 
@@ -42,7 +42,7 @@ static int diff(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
-        const json_t *current_gen = s->declared.current_gen;
+        const json_t *current_gen = s->record.current_gen;
         int r;
 
         if ((r = rollout_check_idle(s, e)) < 0 ||
@@ -71,7 +71,7 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
             proposal_is_last_change(s, &file))
                 return change_rejoin_workers(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0 ||
-            (r = proposal_config_parse(file.text, file.name, s->declared.current_gen, s->own, &pc, p.findings,
+            (r = proposal_config_parse(file.text, file.name, s->record.current_gen, s->own, &pc, p.findings,
                                        e)) < 0 ||
             (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
                 return r;
@@ -81,18 +81,18 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
 static int undo(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array(), .undoes = true };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         int r;
 
-        if (declared_wanted(d) && d->kind < DECLARED_UPGRADE)
+        if (record_desired(rec) && rec->kind < RECORD_UPGRADE)
                 return change_undo(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0)
                 return r;
-        if (!d->previous)
+        if (!rec->previous)
                 return error_set(e, EXIT_FAILED,
                                  "cannot roll back: there is no generation before generation %lld",
-                                 (long long)generation_number(d->current_gen));
-        if ((r = proposal_read_generation(s, d->previous, &pc, e)) < 0 ||
+                                 (long long)generation_number(rec->current_gen));
+        if ((r = proposal_read_generation(s, rec->previous, &pc, e)) < 0 ||
             (r = proposal_check_undo(s, pc.config, e)) < 0 ||
             (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
                 return r;
@@ -100,17 +100,17 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
 }
 
 static int adopt(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(proposal_done) struct proposal p = { .kind = DECLARED_ADOPT, .findings = json_array() };
+        CLEANUP(proposal_done) struct proposal p = { .kind = RECORD_ADOPT, .findings = json_array() };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         int r;
 
-        if (declared_wanted(&s->declared) && s->declared.kind == DECLARED_ADOPT)
+        if (record_desired(&s->record) && s->record.kind == RECORD_ADOPT)
                 return change_rejoin(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0 ||
-            (r = proposal_config_from_live(&s->declared, s->own, &pc, e)) < 0 ||
+            (r = proposal_config_from_live(&s->record, s->own, &pc, e)) < 0 ||
             (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
                 return r;
-        if (json_array_size(p.route) == 0 && s->declared.revision == 0)
+        if (json_array_size(p.route) == 0 && s->record.revision == 0)
                 finding_add(p.findings, FINDING_NOTE,
                             "the cluster's configuration has never been changed, so this master's file "
                             "counts as generation 1. Use --overwrite to apply it to the other masters");

@@ -135,10 +135,10 @@ static int render(struct config *c, struct report *report, struct error *e) {
         if ((r = read_files(c, report, &files, e)) < 0)
                 return r;
         ctx.files = r > 0 ? &files : NULL;
-        if ((r = phase_check_skips(c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0 ||
+        if ((r = phase_check_skips(c, e)) < 0 || (r = render_validate(&ctx, e)) < 0 ||
             (r = check_files(&ctx, report, e)) < 0)
                 return r;
-        return phase_warnings(&ctx, take_warning, report, e);
+        return render_warnings(&ctx, take_warning, report, e);
 }
 
 int cmd_config_validate(const char *file, bool json) {

@@ -261,7 +261,7 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
                            "not run");
         r = p ? p->run(ctx, sub, e) : phase_run_all(ctx, wait_us, e);
         if (r == 0 && ctx->config->dry_run)
-                return phase_finish_dry(ctx, "init", e);
+                return output_finish_dry(ctx, "init", e);
         if (p || r < 0)
                 return r;
         if (!ctx->made && !ctx->unit_changes)
@@ -308,8 +308,9 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         ctx.one_phase = p != NULL;
         ctx.bundle = bundle_source_given(&in->bundle) ? &in->bundle : NULL;
         ctx.gets = ctx.bundle ? bundle_install_needs(&ctx) | PHASE_GETS_IMAGES : 0;
-        if (!placeless && ((r = live_config_upgraded(&ctx, &c, e)) < 0 || (r = phase_validate(&ctx, e)) < 0 ||
-                           (r = phase_warnings(&ctx, warn, NULL, e)) < 0))
+        if (!placeless &&
+            ((r = live_config_upgraded(&ctx, &c, e)) < 0 || (r = render_validate(&ctx, e)) < 0 ||
+             (r = render_warnings(&ctx, warn, NULL, e)) < 0))
                 return r;
         if ((r = retired_refuse(ctx.root, e)) < 0)
                 return r;

@@ -171,7 +171,7 @@ int cmd_join(int argc, char **argv) {
         r = parse(argc, argv, &a, &j, &e);
         if (r > 0)
                 return EXIT_DONE;
-        j.forget = upkeep_forget;
+        j.forget = peer_lock_forget;
         j.replace = replace_master;
         if (r == 0)
                 r = a.undo ? join_undo(&j, &e) : join_run(&j, &e);

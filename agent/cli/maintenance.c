@@ -32,7 +32,7 @@ static void show_progress(void *userdata, const char *why) {
         struct work *w = userdata;
         struct step_progress progress;
 
-        request_progress(w->step, w->vacate.config->node_name, -1, &progress);
+        request_step_progress(w->step, w->vacate.config->node_name, -1, &progress);
         snprintf(progress.waiting, sizeof progress.waiting, "%s", why);
         reporter_progress(&w->reporter, &progress);
 }
@@ -108,11 +108,11 @@ static int begin(const struct maintenance *m, struct command *c, struct error *e
         steps = request_step_list(config->node_name, m->drain);
         reporter_steps(&work.reporter, steps, "your own work and waits for other masters");
         enter(&work, REQUEST_LOCK);
-        k = request_follow(&r, has_begun, e);
+        k = loop_request(&r, has_begun, e);
         reporter_event(&work.reporter, "result", json_pack("{s:b}", "ok", k == 0));
         if (k < 0)
                 return k;
-        if (upkeep_start_service(&later) < 0 && c->argv == NULL)
+        if (maintenance_start_service(&later) < 0 && c->argv == NULL)
                 clean_line(stderr, "triarch: %s", later.message);
         return 0;
 }
@@ -136,7 +136,7 @@ static int begin_alone(const struct maintenance *m, struct error *e) {
 }
 
 static int end_other(const struct config *config, const char *node, struct error *e) {
-        int r = upkeep_end_other(config, step_types, node, e);
+        int r = maintenance_end_other(config, step_types, node, e);
 
         if (r == 0)
                 clean_line(stdout, "%s no longer holds the maintenance lock", node);
@@ -144,18 +144,18 @@ static int end_other(const struct config *config, const char *node, struct error
 }
 
 static int end_own(const struct config *config, struct error *e) {
-        int r = upkeep_end_own(config, step_types, e);
+        int r = maintenance_end_own(config, step_types, e);
 
         if (r == 0)
                 puts("this machine is not in maintenance");
         if (r <= 0)
                 return r;
         puts("the maintenance lock will be released after this master has been healthy for two minutes");
-        return upkeep_start_service(e);
+        return maintenance_start_service(e);
 }
 
 static int pause_all(const struct config *c, struct error *e) {
-        int r = upkeep_pause(c, e);
+        int r = maintenance_pause(c, e);
 
         if (r == 0)
                 puts("automatic maintenance is paused on all masters. Run `triarch maintenance resume` to "
@@ -165,12 +165,12 @@ static int pause_all(const struct config *c, struct error *e) {
 }
 
 static int resume(const struct config *c, struct error *e) {
-        int r = upkeep_resume(c, e);
+        int r = maintenance_resume(c, e);
 
         if (r < 0)
                 return r;
         puts("automatic maintenance is resumed");
-        return upkeep_start_service(e);
+        return maintenance_start_service(e);
 }
 
 static int check_arguments(const char *verb, const struct maintenance *m, struct error *e) {

@@ -23,14 +23,14 @@ static int check_done(struct runner *r, const struct lock_action *a, enum lock_r
         char text[1024];
 
         *was_full |= r->facts.full;
-        if (result == LOCK_OK && upkeep_action_text(r, a, text, sizeof text)) {
+        if (result == LOCK_OK && runner_text_action(r, a, text, sizeof text)) {
                 clean_line(stdout, "%s", text);
                 return a->what != LOCK_FREE_SPACE;
         }
         if (result == LOCK_IN_DOUBT && (a->what == LOCK_ACT || a->what == LOCK_FREE_SPACE))
                 return -EIO;
         if (a->what == LOCK_WAIT && (a->why == LOCK_WHY_DISK || a->why == LOCK_WHY_FULL_DATA)) {
-                upkeep_why_text(r, a, text, sizeof text);
+                runner_text_why(r, a, text, sizeof text);
                 return error_set(e, EXIT_FAILED, "%s", text);
         }
         if (!*was_full || !has_freed_space(r, a))
@@ -55,11 +55,11 @@ int maintenance_defragment(const struct config *c, bool force, struct error *e) 
         r.request = defrag_step(time(NULL));
         r.request.by_command = r.request.again = true;
         r.force = force;
-        if ((k = maintenance_runner(&r, e)) < 0 || (k = request_follow(&r, check_done, e)) < 0)
+        if ((k = maintenance_runner(&r, e)) < 0 || (k = loop_request(&r, check_done, e)) < 0)
                 return k;
         if (!was_full)
                 puts("the next master can start after this one has been healthy for two minutes");
-        if (upkeep_start_service(&later) < 0)
+        if (maintenance_start_service(&later) < 0)
                 clean_line(stderr, "triarch: %s", later.message);
         return 0;
 }

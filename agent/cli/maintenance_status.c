@@ -118,12 +118,12 @@ static int status_json(const struct config *c, json_t **ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value paused = { 0 };
         CLEANUP(jread_decref) json_t *masters = json_array();
         struct lock_record record;
-        struct upkeep_etcd x;
+        struct facts_etcd x;
         uint64_t revision;
         int r;
 
-        if ((r = upkeep_etcd_init(&x, c, e)) < 0 ||
-            (r = etcd_get(&x.client, UPKEEP_PAUSED, &paused, e)) < 0 ||
+        if ((r = facts_etcd_init(&x, c, e)) < 0 ||
+            (r = etcd_get(&x.client, FACTS_PAUSED_KEY, &paused, e)) < 0 ||
             (r = masters_json(c, &x.client, masters, e)) < 0)
                 return r;
         if (facts_record(&x, &record, &revision) != LOCK_RECORD_READ)

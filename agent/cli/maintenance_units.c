@@ -1,4 +1,4 @@
-/* The internal command `upkeep`: the entry points of four systemd units, and the former name of some
+/* The internal command `maintenance`: the entry points of four systemd units, and the former name of some
  * `maintenance` subcommands. */
 #include "agent/cli/command.h"
 #include "agent/cli/maintenance_common.h"
@@ -15,7 +15,7 @@ static int run_steps(const struct config *c, struct error *e) {
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = c };
         int k = maintenance_runner(&r, e);
 
-        return k < 0 ? k : service_follow(&r, e);
+        return k < 0 ? k : loop_service(&r, e);
 }
 
 static int run_unit(const char *name, struct error *e) {
@@ -25,7 +25,7 @@ static int run_unit(const char *name, struct error *e) {
         if (!strcmp(name, "watch"))
                 return watch_run(e);
         if (!strcmp(name, "dns"))
-                return dns_service_run(upkeep_holder_name, e);
+                return dns_service_run(peer_lock_holder_name, e);
         if (!strcmp(name, "approver"))
                 return approver_run(e);
         if ((r = maintenance_config(&c, e)) == -ENOENT) /* the unit is installed on every machine */

@@ -34,7 +34,7 @@ int maintenance_status_watch(bool json, struct error *e) {
         struct reporter r = { .out = stdout, .json = json };
         int k = change_open(&s, e);
 
-        if (k == 0 && declared_wanted(&s.declared))
+        if (k == 0 && record_desired(&s.record))
                 return change_follow(&s, &r, e);
         if (k < 0)
                 return k;

@@ -19,7 +19,7 @@ struct master {
         bool destroyed, dry_run;
         unsigned ttl_s;
         struct removal r;
-        struct gone lost;
+        struct lost lost;
 };
 
 static int list(struct master *m, struct error *e) {
@@ -38,13 +38,13 @@ static int forget_lost(struct master *m, struct error *e) {
                                  "from running the old cluster when it is powered on. Wipe the machine, then "
                                  "retry with --old-machine-destroyed",
                                  m->node);
-        if (!m->dry_run && (r = gone_forget(&m->r.x.client, m->node, e)) < 0)
+        if (!m->dry_run && (r = lost_forget(&m->r.x.client, m->node, e)) < 0)
                 return r;
         clean_line(stdout, "The record of %s %s deleted.", m->node, m->dry_run ? "would be" : "was");
         return 0;
 }
 
-static int remove_member(struct master *m, const struct leaver *old, struct error *e) {
+static int remove_member(struct master *m, const struct master_ref *old, struct error *e) {
         struct error why = { 0 };
         int r = removal_remove_member(&m->r, old, &why);
 
@@ -61,20 +61,20 @@ static int remove_member(struct master *m, const struct leaver *old, struct erro
 }
 
 static int remove_one(struct master *m, struct error *e) {
-        const struct roster_master *listed;
-        struct leaver old;
+        const struct membership_master *listed;
+        struct master_ref old;
         bool found = target_find(&m->r, m->node, m->destroyed, &old);
         int r;
 
-        if ((!found || m->destroyed) && gone_find(&m->lost, m->node) >= 0)
+        if ((!found || m->destroyed) && lost_find(&m->lost, m->node) >= 0)
                 return forget_lost(m, e);
         if (!found)
                 return target_not_found(&m->r, m->node, e);
-        listed = roster_by_id(&m->r.roster, old.id);
+        listed = membership_by_id(&m->r.members, old.id);
         if ((r = target_check(listed, &old, e)) < 0)
                 return r;
         removal_print_quorum(&m->r, listed, stdout);
-        if ((r = roster_may_remove(&m->r.roster, listed, e)) < 0 ||
+        if ((r = membership_may_remove(&m->r.members, listed, e)) < 0 ||
             (listed && (r = removal_check_lock(&m->r, &old, e)) < 0))
                 return r;
         if (!m->dry_run)
@@ -106,17 +106,17 @@ static void list_required_files(const struct config *c) {
  * capture the command. */
 static int replace(struct master *m, struct error *e) {
         struct token_terms terms = { .role = ENROLL_MASTER, .ttl_s = m->ttl_s, .uses = 1 };
-        const struct roster_master *listed;
+        const struct membership_master *listed;
         char ttl[DURATION_SIZE];
         bool is_up;
         int r;
 
         if (!target_find(&m->r, m->node, m->destroyed, &terms.replaces))
                 return target_not_found(&m->r, m->node, e);
-        listed = roster_by_id(&m->r.roster, terms.replaces.id);
+        listed = membership_by_id(&m->r.members, terms.replaces.id);
         is_up = listed && listed->up;
         removal_print_quorum(&m->r, is_up ? NULL : listed, stderr);
-        if ((r = roster_may_replace(&m->r.roster, listed, m->destroyed, e)) < 0)
+        if ((r = membership_may_replace(&m->r.members, listed, m->destroyed, e)) < 0)
                 return r;
         if (listed)
                 clean_line(stderr, "%s stays a member until the new machine %s.", listed->who.name,
@@ -152,7 +152,7 @@ static int run(struct master *m, struct error *e) {
                 return error_file(e, r, *why.file ? why.file : NULL,
                                   "%.900s. Run the command on a master whose etcd member responds",
                                   why.message);
-        if (m->r.roster.agreed && (r = gone_read(&m->r.x.client, &m->lost, NULL, e)) < 0)
+        if (m->r.members.agreed && (r = lost_read(&m->r.x.client, &m->lost, NULL, e)) < 0)
                 return r;
         return lists ? list(m, e) : !strcmp(verb, "remove") ? remove_one(m, e) : replace(m, e);
 }

@@ -5,7 +5,7 @@
 #include "agent/lifecycle/remove/removal.h"
 #include "agent/state/members/gone.h"
 
-void master_list_text(const struct removal *r, const struct gone *lost);
-json_t *master_list_json(const struct removal *r, const struct gone *lost); /* NULL if out of memory */
+void master_list_text(const struct removal *r, const struct lost *lost);
+json_t *master_list_json(const struct removal *r, const struct lost *lost); /* NULL if out of memory */
 
 #endif

@@ -68,7 +68,7 @@ static int rollout(const struct input *in, struct error *e) {
             (r = change_open(&s, e)) < 0)
                 return r;
         /* A downgrade waits for the workers, so their rollout must be open to a retry. */
-        if (!workers_goal_of(&s.declared, &unused).applies && (r = rollout_check_idle(&s, e)) < 0)
+        if (!workers_goal_of(&s.record, &unused).applies && (r = rollout_check_idle(&s, e)) < 0)
                 return r;
         return workers_continue_and_follow(&s, &in->request, in->no_wait, &reporter, e);
 }

@@ -57,7 +57,7 @@ static void print_route(const struct preview *p, FILE *f) {
                 if (*to->purpose)
                         fprintf(f, ": %s", to->purpose);
                 else if (i < p->n_route && !p->generations[i + 1].follows_goal)
-                        fputs(p->request.kind >= DECLARED_UPGRADE
+                        fputs(p->request.kind >= RECORD_UPGRADE
                                       ? ": intermediate etcd version, one member at a time"
                                       : ": the new address or name is served alongside the old one",
                               f);
@@ -183,7 +183,7 @@ static void print_versions(const struct preview *p, FILE *f) {
 /* ---- an upgrade ---- */
 
 static void print_verdict(const struct preview *p, const struct preview_style *style, FILE *f) {
-        const char *noun = p->request.kind == DECLARED_UPGRADE ? "upgrade" : "downgrade";
+        const char *noun = p->request.kind == RECORD_UPGRADE ? "upgrade" : "downgrade";
         const char *from = p->generations[0].kubernetes, *to = p->generations[p->n_route].kubernetes;
         bool blocked = preview_errors(p) > 0;
         char time[STEP_TIME];
@@ -219,7 +219,7 @@ static void print_upgrade(const struct preview *p, const struct preview_style *s
 }
 
 void preview_print(const struct preview *p, const struct preview_style *style, FILE *f) {
-        if (p->request.kind >= DECLARED_UPGRADE)
+        if (p->request.kind >= RECORD_UPGRADE)
                 print_upgrade(p, style, f);
         else
                 print_change(p, f);

@@ -31,7 +31,7 @@ static int run(const struct common *common, bool forever, bool retire, struct er
         if (retire)
                 return retire_run(&x, e);
         if (forever)
-                reconcile_follow(&x);
+                reconcile_loop(&x);
         if ((r = reconcile_ask_others(&x, e)) >= 0 && (r = reconcile_once(&x, e)) == 0)
                 r = reconcile_return(&x, e);
         if (r == 1)

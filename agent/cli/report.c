@@ -22,17 +22,17 @@ static void default_name(char out[300]) {
 }
 
 /* `config_file` is NULL unless the operator gave one. */
-static int collect_all(struct report_writer *s, const char *config_file, struct archive_file *archive,
+static int collect_all(struct report_writer *w, const char *config_file, struct archive_file *archive,
                        struct log_notes *notes, struct error *e) {
         struct log_masters masters;
-        int r = log_masters_find(s->root, config_file, NULL, &masters, notes, e);
+        int r = log_masters_find(w->root, config_file, NULL, &masters, notes, e);
 
         signal(SIGPIPE, SIG_IGN);
-        return r < 0 ? r : report_masters(s, &masters, archive, notes, e);
+        return r < 0 ? r : report_masters(w, &masters, archive, notes, e);
 }
 
 /* Returns 1 if a master is missing from the archive. */
-static int report(struct report_writer *s, bool all, const char *config_file, const char *output,
+static int report(struct report_writer *w, bool all, const char *config_file, const char *output,
                   struct error *e) {
         CLEANUP(log_notes_done) struct log_notes notes = { 0 };
         CLEANUP(archive_file_freep) struct archive_file *archive = NULL;
@@ -44,14 +44,14 @@ static int report(struct report_writer *s, bool all, const char *config_file, co
         snprintf(path, sizeof path, "%s%s", output ? output : name, output ? "" : ".tar.gz");
         if ((r = archive_file_new(name, &archive, e)) < 0)
                 return r;
-        r = all ? collect_all(s, config_file, archive, &notes, e) : report_this_machine(s, archive, e);
+        r = all ? collect_all(w, config_file, archive, &notes, e) : report_this_machine(w, archive, e);
         if (r < 0 || (r = archive_file_write(archive, path, &size, e)) < 0)
                 return r;
-        printf("%s: %u items, %zu bytes", path, s->n_pieces, size);
-        printf(s->n_missing ? "; failed to collect %u. See errors.txt in the archive for the reasons\n"
+        printf("%s: %u items, %zu bytes", path, w->n_pieces, size);
+        printf(w->n_missing ? "; failed to collect %u. See errors.txt in the archive for the reasons\n"
                             : "\n",
-               s->n_missing);
-        if (s->n_missing && geteuid() != 0)
+               w->n_missing);
+        if (w->n_missing && geteuid() != 0)
                 fputs("triarch: only root can read most of the data. Run this command as root\n", stderr);
         fflush(stdout);
         for (size_t i = 0; i < notes.n; i++)
@@ -85,12 +85,12 @@ int cmd_report(int argc, char **argv) {
                               "invalid --journal-lines \"%s\": expected a number from 1 to %d", lines_text,
                               MAX_LINES);
         else {
-                struct report_writer s = { .root = common.root,
+                struct report_writer w = { .root = common.root,
                                            .socket_path = socket_path,
                                            .config_file = config_file ? config_file : TRIARCH_CONFIG_FILE,
                                            .journal_lines = (unsigned)lines };
 
-                r = report(&s, all, config_file, output, &e);
+                r = report(&w, all, config_file, output, &e);
         }
         return r < 0 ? (int)error_print(&e) : r > 0 ? EXIT_FAILED : EXIT_DONE;
 }

@@ -58,7 +58,7 @@ static int reset_live(struct reset *r, struct error *e) {
         /* The node name of a master that was removed may belong to its successor. */
         if (c && c->node_name && !c->dns_disabled && !r->worker && !r->last_master && !r->keep_kubernetes &&
             !root_has("", TRIARCH_RETIRED_FILE))
-                dns_evacuate_leaver(c->node_name, "[reset]");
+                dns_evacuate_removed(c->node_name, "[reset]");
         reset_vip_member(r);
         if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_control_plane_off(r, b, e)) < 0)
                 return k;

@@ -12,18 +12,18 @@ static const char *const encryption[] = { "keys.encryption", NULL };
 static const char *const rotation[] = { "keys.rotation", NULL };
 
 /* Tests the generation that is being rolled out, or else the last completed change. */
-static bool changes(const struct declared *d, const char *const *fields) {
-        const json_t *other = declared_wanted(d) ? declared_wanted(d) : d->previous;
+static bool changes(const struct record *rec, const char *const *fields) {
+        const json_t *other = record_desired(rec) ? record_desired(rec) : rec->previous;
 
-        return other && fields_differ_in(generation_text(d->current_gen), generation_text(other), fields);
+        return other && fields_differ_in(generation_text(rec->current_gen), generation_text(other), fields);
 }
 
-static const char *subject(const struct declared *d) {
-        if (d->kind >= DECLARED_UPGRADE)
-                return d->kind == DECLARED_UPGRADE ? "an upgrade" : "a downgrade";
-        if (changes(d, rotation))
+static const char *subject(const struct record *rec) {
+        if (rec->kind >= RECORD_UPGRADE)
+                return rec->kind == RECORD_UPGRADE ? "an upgrade" : "a downgrade";
+        if (changes(rec, rotation))
                 return "a CA rotation";
-        return changes(d, encryption) ? "a change to the encryption of Secrets" : "a configuration change";
+        return changes(rec, encryption) ? "a change to the encryption of Secrets" : "a configuration change";
 }
 
 static int status(struct session *s, const struct change_flags *f, struct error *e) {
@@ -34,8 +34,8 @@ static int status(struct session *s, const struct change_flags *f, struct error 
         o = rollout_status_json(s, &now);
         if (f->json)
                 return print_json(TAKE_PTR(o), e);
-        if (declared_wanted(&s->declared))
-                printf("the current rollout is %s\n", subject(&s->declared));
+        if (record_desired(&s->record))
+                printf("the current rollout is %s\n", subject(&s->record));
         else
                 printf("no rollout is in progress%s\n",
                        change_has_workers_left(s, f) ? " on the masters" : "");
@@ -46,28 +46,28 @@ static int status(struct session *s, const struct change_flags *f, struct error 
 /* Reports the result of a rollout that is already over too, so that a script cannot miss a failure. */
 static int watch(struct session *s, const struct change_flags *f, struct error *e) {
         struct reporter reporter = { .out = stdout, .json = f->json };
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         int r = 0;
 
-        if (!declared_wanted(d))
+        if (!record_desired(rec))
                 reporter_say(&reporter, "note", "no rollout is in progress on the masters");
-        if (declared_wanted(d) || d->result != DECLARED_OPEN)
+        if (record_desired(rec) || rec->result != RECORD_OPEN)
                 r = change_follow(s, &reporter, e);
         else
                 reporter_event(&reporter, "result", json_pack("{s:b}", "ok", true));
         return r == 0 && change_has_workers_left(s, f) ? workers_follow(s, &reporter, e) : r;
 }
 
-int cmd_rollout_choose_retry(const struct declared *d, bool workers_left, struct error *e) {
-        if (declared_wanted(d) && d->back && !d->alone)
+int cmd_rollout_choose_retry(const struct record *rec, bool workers_left, struct error *e) {
+        if (record_desired(rec) && rec->back && !rec->alone)
                 return RETRY_ROLLBACK;
-        if (declared_wanted(d)) /* a downgrade may be waiting for a worker that failed */
-                return *d->failed_on || d->kind == DECLARED_DOWNGRADE ? RETRY_MASTERS : RETRY_FOLLOW;
-        if (d->result == DECLARED_FAILED)
+        if (record_desired(rec)) /* a downgrade may be waiting for a worker that failed */
+                return *rec->failed_on || rec->kind == RECORD_DOWNGRADE ? RETRY_MASTERS : RETRY_FOLLOW;
+        if (rec->result == RECORD_FAILED)
                 return error_set(e, EXIT_FAILED,
                                  "nothing to retry: the last rollout failed on %s and was rolled back. Fix "
                                  "the cause, then repeat the command that started it%s",
-                                 d->failed_on,
+                                 rec->failed_on,
                                  workers_left
                                          ? ". To retry only the workers, run `triarch node rollout --again`"
                                          : "");
@@ -76,32 +76,32 @@ int cmd_rollout_choose_retry(const struct declared *d, bool workers_left, struct
 }
 
 static int retry(struct session *s, struct change_flags *f, struct error *e) {
-        const int action = cmd_rollout_choose_retry(&s->declared, change_has_workers_left(s, f), e);
+        const int action = cmd_rollout_choose_retry(&s->record, change_has_workers_left(s, f), e);
 
         if (action < 0)
                 return action;
         f->again = action != RETRY_FOLLOW;
         if (action == RETRY_WORKERS)
                 return change_rejoin_workers(s, f, e);
-        f->hold = s->declared.options.hold; /* a retry is no consent to pass the point of no return */
-        f->masters_only = changes(&s->declared, encryption);
+        f->hold = s->record.options.hold; /* a retry is no consent to pass the point of no return */
+        f->masters_only = changes(&s->record, encryption);
         return action == RETRY_ROLLBACK ? change_roll_back(s, f, e) : change_rejoin(s, f, e);
 }
 
-int cmd_rollout_choose_undo(const struct declared *d, struct error *e) {
-        const int by_kind = d->kind >= DECLARED_UPGRADE ? UNDO_UPGRADE : UNDO_CONFIG;
+int cmd_rollout_choose_undo(const struct record *rec, struct error *e) {
+        const int by_kind = rec->kind >= RECORD_UPGRADE ? UNDO_UPGRADE : UNDO_CONFIG;
 
-        if (declared_wanted(d))
-                return changes(d, rotation) ? UNDO_ROTATION : by_kind;
-        if (d->first_hop && (d->result == DECLARED_FAILED || d->result == DECLARED_UNDONE))
+        if (record_desired(rec))
+                return changes(rec, rotation) ? UNDO_ROTATION : by_kind;
+        if (rec->first_hop && (rec->result == RECORD_FAILED || rec->result == RECORD_UNDONE))
                 return error_set(e, EXIT_FAILED, "nothing to undo: the last rollout was already rolled back");
-        if (!d->previous)
+        if (!rec->previous)
                 return error_set(e, EXIT_FAILED, "nothing to undo: there is no earlier generation");
-        if (changes(d, rotation))
+        if (changes(rec, rotation))
                 return error_set(e, EXIT_FAILED,
                                  "cannot undo a completed stage of a CA rotation. To return to the old keys, "
                                  "run `triarch certs rotate-ca undo`");
-        if (changes(d, encryption))
+        if (changes(rec, encryption))
                 return error_set(e, EXIT_FAILED,
                                  "cannot undo a completed change to the encryption of Secrets. Use `triarch "
                                  "secrets-encrypt` to change it again, or `triarch config undo` to roll back "
@@ -110,8 +110,8 @@ int cmd_rollout_choose_undo(const struct declared *d, struct error *e) {
 }
 
 /* Runs the `undo` of another command, which accepts the same options. */
-static int undo(const struct declared *d, int argc, char **argv, struct error *e) {
-        const int owner = cmd_rollout_choose_undo(d, e);
+static int undo(const struct record *rec, int argc, char **argv, struct error *e) {
+        const int owner = cmd_rollout_choose_undo(rec, e);
 
         if (owner < 0)
                 return owner;
@@ -138,7 +138,7 @@ int cmd_rollout(int argc, char **argv) {
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         f.json = common.json;
         if (!strcmp(common.args[0], "undo"))
-                r = undo(&s.declared, argc, argv, &e);
+                r = undo(&s.record, argc, argv, &e);
         else if (!strcmp(common.args[0], "retry"))
                 r = retry(&s, &f, &e);
         else

@@ -120,11 +120,11 @@ static void read_row(const struct config *own, enum pki_kind kind, struct row *r
 }
 
 static int gather(const struct session *s, struct report *r, struct error *e) {
-        int k = generation_rotations(s->declared.current_gen, s->own, &r->now, e);
+        int k = generation_rotations(s->record.current_gen, s->own, &r->now, e);
 
         for (enum pki_kind kind = 0; kind < PKI_KINDS; kind++)
                 read_row(s->own, kind, &r->rows[kind]);
-        r->changing = route_changes(s->declared.current_gen, s->declared.route, ROTATION_FIELD);
+        r->changing = route_changes(s->record.current_gen, s->record.route, ROTATION_FIELD);
         return k < 0 || r->changing || !rotations_exist(&r->now) ? k
                                                                  : rotation_users_of(s, NULL, &r->users, e);
 }

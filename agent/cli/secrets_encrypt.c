@@ -26,7 +26,7 @@ static int check_request(const struct session *s, enum key_request request, stru
                 return error_set(e, EXIT_PREFLIGHT,
                                  "the API server has an encryption configuration of your own (--" KEY_FLAG
                                  "), and triarch does not change it");
-        if ((r = generation_keys(s->declared.current_gen, s->own, &keys, e)) < 0)
+        if ((r = generation_keys(s->record.current_gen, s->own, &keys, e)) < 0)
                 return r;
         if (request == KEY_ROTATE && key_id_is_identity(keys.v[0]))
                 return error_set(e, EXIT_PREFLIGHT,
@@ -41,9 +41,9 @@ static int conclude(const struct session *s, enum key_request request, const str
         struct key_state keys;
         int r;
 
-        if (declared_wanted(&s->declared)) /* --no-wait */
+        if (record_desired(&s->record)) /* --no-wait */
                 return 0;
-        if ((r = generation_keys(s->declared.current_gen, s->own, &keys, e)) < 0)
+        if ((r = generation_keys(s->record.current_gen, s->own, &keys, e)) < 0)
                 return r;
         if (keys.n > 1)
                 reporter_say(&reporter, "note",

@@ -33,17 +33,17 @@ static int on_secret(void *userdata, const char *name, const char *provider) {
 }
 
 static int gather(const struct session *s, struct report *ret, struct error *e) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct key_state keys, wanted, runs;
         const bool managed = encryption_running("", s->own, &runs) &&
                              !config_argument(&s->own->api_server.extra_args, KEY_FLAG);
         int r;
 
-        if ((r = generation_keys(d->current_gen, s->own, &keys, e)) < 0)
+        if ((r = generation_keys(rec->current_gen, s->own, &keys, e)) < 0)
                 return r;
-        ret->changing = route_changes(d->current_gen, d->route, ENCRYPTION_FIELD);
-        if (ret->changing && !d->back && (r = generation_keys(declared_wanted(d), s->own, &wanted, e)) == 0 &&
-            wanted.n > keys.n)
+        ret->changing = route_changes(rec->current_gen, rec->route, ENCRYPTION_FIELD);
+        if (ret->changing && !rec->back &&
+            (r = generation_keys(record_desired(rec), s->own, &wanted, e)) == 0 && wanted.n > keys.n)
                 keys = wanted;
         census_init(&ret->census, managed ? &keys : NULL);
         ret->state = !managed                  ? "custom"

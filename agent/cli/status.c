@@ -45,12 +45,12 @@ static bool etcd_is_unchecked(const json_t *report) {
 
 /* Sets "responds" in each of the members. */
 static void ask_members(const struct config *c, json_t *list) {
-        struct upkeep_etcd etcd;
+        struct facts_etcd etcd;
         struct error e;
         json_t *m;
         size_t i;
 
-        if (upkeep_etcd_init(&etcd, c, &e) < 0)
+        if (facts_etcd_init(&etcd, c, &e) < 0)
                 return;
         json_array_foreach(list, i, m) {
                 struct etcd_client client =

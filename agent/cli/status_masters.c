@@ -36,7 +36,7 @@ static struct status_master *find_or_add(struct status_cluster *c, const char *n
         return m;
 }
 
-static bool lacks_check(const json_t *checks, const char *name) {
+static bool missing_check(const json_t *checks, const char *name) {
         for (size_t i = 0; i < json_array_size(checks); i++)
                 if (has(json_array_get(checks, i), "name", name))
                         return false;
@@ -46,8 +46,8 @@ static bool lacks_check(const json_t *checks, const char *name) {
 /* Reads "class", "reason" and "checks", of the report or of a member. */
 static void read_health(const json_t *o, struct status_master *m) {
         status_master_health(m, json_text(o, "class"), json_text(o, "reason"));
-        m->api_unchecked = lacks_check(json_object_get(o, "checks"), "apiServer");
-        m->etcd_unchecked = lacks_check(json_object_get(o, "checks"), "etcd");
+        m->api_unchecked = missing_check(json_object_get(o, "checks"), "apiServer");
+        m->etcd_unchecked = missing_check(json_object_get(o, "checks"), "etcd");
 }
 
 static void read_vip_member(const json_t *o, struct status_cluster *c) {

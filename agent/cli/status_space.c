@@ -17,12 +17,12 @@ static bool any(const json_t *list, const char *key, const char *value) {
 }
 
 static void query_other_members(const struct config *c, const json_t *members, json_t *list) {
-        struct upkeep_etcd x;
+        struct facts_etcd x;
         const json_t *m;
         struct error e;
         size_t i;
 
-        if (c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0)
+        if (c->etcd_external.endpoints.n || facts_etcd_init(&x, c, &e) < 0)
                 return;
         json_array_foreach(members, i, m) {
                 struct etcd_client client =

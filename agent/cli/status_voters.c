@@ -78,7 +78,7 @@ size_t status_voters_reachable(const json_t *report) {
         return n;
 }
 
-static bool lacks_majority(const json_t *report) {
+static bool missing_majority(const json_t *report) {
         size_t all = json_array_size(json_object_get(report, "members"));
 
         return all > 0 && status_voters_reachable(report) <= all / 2;
@@ -88,5 +88,5 @@ static bool lacks_majority(const json_t *report) {
 bool status_quorum_lost(const json_t *report) {
         const json_t *leader = json_object_get(json_object_get(report, "etcd"), "hasLeader");
 
-        return json_is_false(leader) || (!json_is_true(leader) && lacks_majority(report));
+        return json_is_false(leader) || (!json_is_true(leader) && missing_majority(report));
 }

@@ -9,7 +9,7 @@ enum { SKEW = 3 };
 
 struct input {
         struct change_flags flags;
-        const char *bridge, *version;
+        const char *intermediate, *version;
         struct bundle_source bundle;
         char *reference; /* backs flags.bundle */
 };
@@ -35,8 +35,8 @@ static int use_bundle(const struct session *s, const struct input *in, const jso
 
 static int propose(const struct session *s, const struct input *in, const char *version, struct proposal *p,
                    struct error *e) {
-        *p = (struct proposal){ .kind = DECLARED_UPGRADE, .findings = json_array() };
-        return route_to_version(&s->declared, s->own, version, in->bridge, &p->route, p->findings, e);
+        *p = (struct proposal){ .kind = RECORD_UPGRADE, .findings = json_array() };
+        return route_to_version(&s->record, s->own, version, in->intermediate, &p->route, p->findings, e);
 }
 
 /* Formats the newest known patch release of `minor`, or "" if no supported one is newer than `now`. */
@@ -65,7 +65,7 @@ static char *next_command(const struct input *in, const char *goal, const char *
                                            { "--bundle", in->bundle.file },
                                            { "--mirror", in->bundle.recipe.mirror },
                                            { "--digests", in->bundle.recipe.digests },
-                                           { "--etcd-bridge", in->bridge } };
+                                           { "--etcd-bridge", in->intermediate } };
         char *text = NULL;
         size_t size;
         FILE *f = open_memstream(&text, &size);
@@ -86,7 +86,7 @@ static char *next_command(const struct input *in, const char *goal, const char *
 }
 
 static int plan(struct session *s, const struct input *in, struct error *e) {
-        const struct preview_generation runs = preview_versions(s->declared.current_gen);
+        const struct preview_generation runs = preview_versions(s->record.current_gen);
         char patch[ROUTE_VERSION], minor[ROUTE_VERSION], goal[ROUTE_VERSION];
         CLEANUP(proposal_done) struct proposal p = { 0 };
         const char *now = runs.kubernetes;
@@ -125,16 +125,16 @@ static bool has_version(const json_t *generation, const char *version) {
 
 static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { 0 };
-        const struct declared *d = &s->declared;
-        const json_t *last = route_goal(d->route);
+        const struct record *rec = &s->record;
+        const json_t *last = route_goal(rec->route);
         char goal[ROUTE_VERSION];
         int r = route_version(in->version, goal, e);
 
-        if (r == 0 && last && d->kind == DECLARED_UPGRADE && has_version(last, goal))
-                return (r = use_bundle(s, in, d->route, true, e)) < 0 ? r : change_rejoin(s, &in->flags, e);
-        if (r == 0 && last && d->kind == DECLARED_DOWNGRADE && has_version(d->current_gen, goal))
+        if (r == 0 && last && rec->kind == RECORD_UPGRADE && has_version(last, goal))
+                return (r = use_bundle(s, in, rec->route, true, e)) < 0 ? r : change_rejoin(s, &in->flags, e);
+        if (r == 0 && last && rec->kind == RECORD_DOWNGRADE && has_version(rec->current_gen, goal))
                 return change_roll_back(s, &in->flags, e);
-        if (r == 0 && has_version(d->current_gen, goal) && change_has_workers_left(s, &in->flags))
+        if (r == 0 && has_version(rec->current_gen, goal) && change_has_workers_left(s, &in->flags))
                 return change_rejoin_workers(s, &in->flags, e);
         if (r < 0 || (r = rollout_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0 ||
             (r = use_bundle(s, in, p.route, true, e)) < 0)
@@ -142,11 +142,11 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         return change_apply(s, &p, &in->flags, e);
 }
 
-static int check_undo(const struct declared *d, struct error *e) {
-        const struct preview_generation now = preview_versions(d->current_gen),
-                                        before = preview_versions(d->previous);
+static int check_undo(const struct record *rec, struct error *e) {
+        const struct preview_generation now = preview_versions(rec->current_gen),
+                                        before = preview_versions(rec->previous);
 
-        if (!d->previous || live_config_compare(before.kubernetes, now.kubernetes) >= 0)
+        if (!rec->previous || live_config_compare(before.kubernetes, now.kubernetes) >= 0)
                 return error_set(e, EXIT_FAILED,
                                  "nothing to roll back: the last change was not a Kubernetes upgrade");
         if (rendered_minor(now.etcd) == rendered_minor(before.etcd))
@@ -159,16 +159,16 @@ static int check_undo(const struct declared *d, struct error *e) {
 
 static int undo(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done)
-        struct proposal p = { .kind = DECLARED_DOWNGRADE, .route = json_array(), .findings = json_array() };
+        struct proposal p = { .kind = RECORD_DOWNGRADE, .route = json_array(), .findings = json_array() };
         CLEANUP(config_freep) struct config *c = NULL;
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         int r;
 
-        if (declared_wanted(d) && d->kind >= DECLARED_UPGRADE)
+        if (record_desired(rec) && rec->kind >= RECORD_UPGRADE)
                 return change_undo(s, &in->flags, e);
-        if ((r = rollout_check_idle(s, e)) < 0 || (r = check_undo(d, e)) < 0 ||
-            (r = generation_config(d->previous, s->own, &c, e)) < 0 ||
-            (r = route_add(d, p.route, c, generation_patches(d->previous), e)) < 0)
+        if ((r = rollout_check_idle(s, e)) < 0 || (r = check_undo(rec, e)) < 0 ||
+            (r = generation_config(rec->previous, s->own, &c, e)) < 0 ||
+            (r = route_add(rec, p.route, c, generation_patches(rec->previous), e)) < 0)
                 return r;
         r = use_bundle(s, in, p.route, true, e);
         return r < 0 ? r : change_apply(s, &p, &in->flags, e);
@@ -196,7 +196,7 @@ static int run(const struct common *common, struct input *in, struct error *e) {
                         e, EXIT_INPUT, "upgrade %s does not accept %s", verb,
                         plans ? "--max-unavailable or --skip-workers"
                               : "--skip-workers, because no kubelet may be newer than the API servers");
-        if (!plans && !applies && in->bridge)
+        if (!plans && !applies && in->intermediate)
                 command_warn_unused("upgrade", verb, "etcd-bridge");
         if (f->archive && bundle_source_given(&in->bundle))
                 return error_set(
@@ -224,7 +224,7 @@ int cmd_upgrade(int argc, char **argv) {
                 { "diff", &f->diff },
                 { "images", &f->archive },
                 { "pull", &f->pull },
-                { "etcd-bridge", &in.bridge },
+                { "etcd-bridge", &in.intermediate },
                 { "hold", &f->hold },
                 { "disable-eviction", &f->no_eviction },
                 { "bundle", &in.bundle.file },

@@ -32,8 +32,7 @@ int workers_follow(struct session *s, struct reporter *r, struct error *e) {
         struct shown shown = { 0 };
 
         for (;; wait_pause(PAUSE_MS)) {
-                if (session_refresh(s, e) < 0 ||
-                    workers_state_load(&s->etcd.client, &s->declared, &w, e) < 0) {
+                if (session_refresh(s, e) < 0 || workers_state_load(&s->etcd.client, &s->record, &w, e) < 0) {
                         show(r, "workers: ", wait_is_over(&outage) ? "waiting for etcd to respond" : "",
                              shown.text);
                         continue;

@@ -6,12 +6,12 @@
 #include "agent/state/generation/progress.h"
 #include "tests/fuzz/exact.h"
 
-static void again(struct declared *d) {
+static void again(struct record *d) {
         CLEANUP(jread_decref) json_t *listed = json_pack("[s, s]", "a", "b");
-        CLEANUP(declared_done) struct declared same = { 0 };
-        CLEANUP(freep) char *first = declared_render(d), *second = NULL;
+        CLEANUP(record_done) struct record same = { 0 };
+        CLEANUP(freep) char *first = record_render(d), *second = NULL;
 
-        if (!first || declared_parse(first, strlen(first), &same) < 0 || !(second = declared_render(&same)) ||
+        if (!first || record_parse(first, strlen(first), &same) < 0 || !(second = record_render(&same)) ||
             strcmp(first, second) != 0)
                 abort();
         progress_advance(d, listed);
@@ -56,12 +56,12 @@ static void merge(char *own) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(jread_decref) json_t *o = jread_parse(data, size), *findings = json_array();
         CLEANUP(freep) char *text = strndup((const char *)data, size);
-        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(record_done) struct record d = { 0 };
         struct preview_request q;
 
         if (!text)
                 return 0;
-        if (declared_parse((const char *)data, size, &d) == 0)
+        if (record_parse((const char *)data, size, &d) == 0)
                 again(&d);
         again_plan((const char *)data, size);
         (void)preview_request_read(o, &q);

@@ -13,11 +13,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         struct vrrp_list list;
 
         if (size < 1 ||
-            !vrrp_lease_decode(data[0], UINT64_C(0x1111111111111111), data + 1, size - 1, &list, &m))
+            !vrrp_lease_wire_decode(data[0], UINT64_C(0x1111111111111111), data + 1, size - 1, &list, &m))
                 return 0;
         if (m.list && (vrrp_list_check(m.list) < 0 || m.list->gen != m.gen))
                 abort();
-        if (vrrp_lease_encode(&m, again, sizeof again) != size - 1 || memcmp(again, data + 1, size - 1) != 0)
+        if (vrrp_lease_wire_encode(&m, again, sizeof again) != size - 1 ||
+            memcmp(again, data + 1, size - 1) != 0)
                 abort();
         return 0;
 }

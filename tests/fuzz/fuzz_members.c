@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         struct vrrp_list list;
         struct vip_seen seen;
         struct retired retired;
-        struct gone gone;
+        struct lost gone;
 
         if (members_parse((const char *)data, size, "x", &list, NULL) == 0)
                 again(&list);
@@ -29,10 +29,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 again(&record.list);
         (void)vip_seen_parse((const char *)data, size, &seen);
         (void)retired_parse((const char *)data, size, &retired);
-        if (gone_parse((const char *)data, size, &gone) == 0) {
-                CLEANUP(freep) char *text = gone_render(&gone);
+        if (lost_parse((const char *)data, size, &gone) == 0) {
+                CLEANUP(freep) char *text = lost_render(&gone);
 
-                if (text && gone_parse(text, strlen(text), &gone) < 0)
+                if (text && lost_parse(text, strlen(text), &gone) < 0)
                         abort();
         }
         return 0;

@@ -22,7 +22,7 @@ static void read_as_worker(const char *text, size_t size) {
         (void)kubelet_config_merge(&m, &config, &e);
         (void)kubelet_flags_upgrade(text, "v1.35.0", &flags);
         kubelet_cri_socket(text, text, socket);
-        while (token_next_signer(&text, 1000, &signer))
+        while (token_files_next_signer(&text, 1000, &signer))
                 ;
 }
 

@@ -17,9 +17,10 @@ static void check_body(const struct vrrp_sealed_datagram *d) {
         struct vrrp_list list;
 
         if (d->header.type < VRRP_SEAL_LEASE ||
-            !vrrp_lease_decode(type, d->header.src, d->body, d->size, &list, &m))
+            !vrrp_lease_wire_decode(type, d->header.src, d->body, d->size, &list, &m))
                 return;
-        if (vrrp_lease_encode(&m, again, sizeof again) != d->size || memcmp(again, d->body, d->size) != 0)
+        if (vrrp_lease_wire_encode(&m, again, sizeof again) != d->size ||
+            memcmp(again, d->body, d->size) != 0)
                 abort();
 }
 
@@ -46,8 +47,8 @@ static void check_tagged(struct vrrp_keyring *ring, const uint8_t *data, size_t 
         if (vrrp_keyring_tag(ring, vrrp_keyring_send_id(ring), copy, size - VRRP_TAG_SIZE,
                              copy + size - VRRP_TAG_SIZE) < 0)
                 abort();
-        if (vrrp_unseal(ring, &(struct vrrp_seal_direction){ vector_cluster, VECTOR_SRC, VECTOR_DST }, copy,
-                        size, &d) != VRRP_SEAL_OK)
+        if (vrrp_seal_open(ring, &(struct vrrp_seal_direction){ vector_cluster, VECTOR_SRC, VECTOR_DST },
+                           copy, size, &d) != VRRP_SEAL_OK)
                 return;
         if (vrrp_seal(ring, &d.header, d.body, d.size, again, sizeof again) != size ||
             memcmp(again, copy, size) != 0)
@@ -62,8 +63,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
 
         if (!ring && vrrp_keyring_new(&vector_keys, &ring) < 0)
                 abort();
-        vrrp_unseal(ring, &(struct vrrp_seal_direction){ vector_cluster, VECTOR_SRC, VECTOR_DST }, data, size,
-                    &d);
+        vrrp_seal_open(ring, &(struct vrrp_seal_direction){ vector_cluster, VECTOR_SRC, VECTOR_DST }, data,
+                       size, &d);
         check_tagged(ring, data, size);
         return 0;
 }

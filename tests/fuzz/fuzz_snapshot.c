@@ -45,11 +45,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         int r;
 
         keep_library();
-        r = snapshot_parse(data, size, "x", key, &visit, &e);
+        r = snapshot_read_memory(data, size, "x", key, &visit, &e);
         if (r < 0 && !*e.message)
                 abort();
         if (snapshot_check_memory(data, size, "x", &v, &e) == 0 && r < 0)
                 abort();
-        (void)snapshot_about_read((const char *)data, size, &about);
+        (void)snapshot_metadata_read((const char *)data, size, &about);
         return 0;
 }

@@ -30,11 +30,11 @@ static void again_journal(const struct lock_journal *j) {
 }
 
 static void again_trial(const json_t *o) {
-        struct verification t = verify_from_json(o);
-        CLEANUP(jread_decref) json_t *first = verify_to_json(&t), *second = NULL;
+        struct verification t = verify_file_from_json(o);
+        CLEANUP(jread_decref) json_t *first = verify_file_to_json(&t), *second = NULL;
 
-        t = verify_from_json(first);
-        second = verify_to_json(&t);
+        t = verify_file_from_json(first);
+        second = verify_file_to_json(&t);
         if (!json_equal(first, second))
                 abort();
 }

@@ -40,8 +40,8 @@ static int run(const struct etcd_client *c, const char *verb, const char *arg, s
         if (!strcmp(verb, "lead-by"))
                 return (r = etcd_get(&other, "none", &v, e)) < 0 ? r : etcd_move_leader(c, v.from, e);
         if (!strcmp(verb, "forget"))
-                return upkeep_forget(c, arg, e);
-        if ((r = upkeep_holder(c, &record, e)) >= 0)
+                return peer_lock_forget(c, arg, e);
+        if ((r = peer_lock_holder(c, &record, e)) >= 0)
                 puts(r ? record.node : "nobody");
         return r;
 }

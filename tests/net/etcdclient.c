@@ -110,7 +110,7 @@ static void say(void *userdata, const char *text) {
 }
 
 static int give_others_up(struct reconcile *x, struct error *e) {
-        return gone_recover(x->root, x->config, NULL, e);
+        return lost_recover(x->root, x->config, NULL, e);
 }
 
 /* One call of agent/state/members/reconcile.h: what it changed, then its answer. */

@@ -19,7 +19,7 @@
 
 static int fetch(struct session *s, const char *dir, struct error *e) {
         struct key_state keys;
-        int r = generation_keys(declared_wanted(&s->declared), s->own, &keys, e);
+        int r = generation_keys(record_desired(&s->record), s->own, &keys, e);
 
         if (r < 0 || (r = proposal_set(&s->own->cert_dir, dir)) < 0)
                 return r;
@@ -27,7 +27,7 @@ static int fetch(struct session *s, const char *dir, struct error *e) {
 }
 
 static int enter(struct session *s, size_t n, struct error *e) {
-        const struct declared *d = &s->declared;
+        const struct record *d = &s->record;
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(plan_freep) struct plan *plan = NULL;
         const struct transition t = { .own = s->own,
@@ -42,7 +42,7 @@ static int enter(struct session *s, size_t n, struct error *e) {
         if (finding_first_error(findings))
                 return error_set(e, EXIT_FAILED, "%s", finding_first_error(findings));
         if ((r = encryption_feature.prepare(
-                     &(struct feature_context){ s->own, &s->etcd.client, &s->declared, plan }, e)) < 0 ||
+                     &(struct feature_context){ s->own, &s->etcd.client, &s->record, plan }, e)) < 0 ||
             (r = plan_put_files(plan, PLAN_APISERVER, PLAN_NEW, e)) < 0)
                 return r;
         return plan_put_files(plan, PLAN_AGENT, PLAN_NEW, e);
@@ -50,7 +50,7 @@ static int enter(struct session *s, size_t n, struct error *e) {
 
 static int purge(struct session *s, struct error *e) {
         const struct waiting clock = wait_begin(0, 0);
-        struct declared *d = &s->declared;
+        struct record *d = &s->record;
         struct purge p = { 0 };
         enum purge_result r;
         struct rusage usage;
@@ -81,7 +81,7 @@ int main(int argc, char **argv) {
 
         if (r == 0 && !strcmp(argv[1], "publish"))
                 return publish(&s, &e) < 0 ? error_print(&e) : 0;
-        if (r == 0 && !declared_wanted(&s.declared))
+        if (r == 0 && !record_desired(&s.record))
                 r = error_set(&e, EXIT_FAILED, "no change is pending");
         if (r == 0)
                 r = argc == 2                   ? purge(&s, &e)

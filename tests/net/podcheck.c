@@ -36,7 +36,7 @@ static int drain(const struct config *c, struct error *e) {
 }
 
 static int publish(const char *file, int64_t stall_s, struct error *e) {
-        CLEANUP(declared_done) struct declared d = { .id = stall_s, .notes = json_array() };
+        CLEANUP(record_done) struct record d = { .id = stall_s, .notes = json_array() };
         CLEANUP(freep) char *old = NULL, *new = NULL;
         struct plan plan = { 0 };
         int r;

@@ -15,8 +15,8 @@ static int fetch(struct session *s, const char *dir, struct error *e) {
         struct rotations from, to;
         int r;
 
-        if ((r = generation_rotations(s->declared.current_gen, s->own, &from, e)) < 0 ||
-            (r = generation_rotations(declared_wanted(&s->declared), s->own, &to, e)) < 0 ||
+        if ((r = generation_rotations(s->record.current_gen, s->own, &from, e)) < 0 ||
+            (r = generation_rotations(record_desired(&s->record), s->own, &to, e)) < 0 ||
             (r = proposal_set(&s->own->cert_dir, dir)) < 0)
                 return r;
         return generation_signers_fetch(&s->etcd.client, s->own, &from, &to, e);
@@ -37,8 +37,8 @@ static int enter(struct session *s, struct error *e) {
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(plan_freep) struct plan *plan = NULL;
         const struct transition t = { .own = s->own,
-                                      .from = s->declared.current_gen,
-                                      .to = declared_wanted(&s->declared),
+                                      .from = s->record.current_gen,
+                                      .to = record_desired(&s->record),
                                       .findings = findings };
         int r = plan_make(&t, &plan, e);
 
@@ -48,14 +48,14 @@ static int enter(struct session *s, struct error *e) {
         if (finding_first_error(findings))
                 return error_set(e, EXIT_FAILED, "%s", finding_first_error(findings));
         if ((r = rotation_feature.prepare(
-                     &(struct feature_context){ s->own, &s->etcd.client, &s->declared, plan }, e)) < 0 ||
+                     &(struct feature_context){ s->own, &s->etcd.client, &s->record, plan }, e)) < 0 ||
             (r = plan_store(plan, e)) < 0)
                 return r;
         return put(plan, PLAN_NEW, e);
 }
 
 static int conclude(struct session *s, struct error *e) {
-        struct declared *d = &s->declared;
+        struct record *d = &s->record;
 
         for (size_t left = json_array_size(d->route); json_array_size(d->route) == left;)
                 progress_done(d, s->listed, s->own->node_name);
@@ -72,11 +72,11 @@ static int follow_plan(struct session *s, const char *verb, struct error *e) {
         if (!strcmp(verb, "verify"))
                 return rotation_verified(plan, e) ? 0 : -EAGAIN;
         if (!strcmp(verb, "publish"))
-                r = rotation_publish(&(struct feature_context){ s->own, &s->etcd.client, &s->declared, plan },
+                r = rotation_publish(&(struct feature_context){ s->own, &s->etcd.client, &s->record, plan },
                                      &snapshot, e);
         else if ((r = put(plan, PLAN_OLD, e)) == 0)
-                json_array_clear(s->declared.route);
-        return r < 0 ? r : declared_wanted(&s->declared) ? conclude(s, e) : session_store(s, e);
+                json_array_clear(s->record.route);
+        return r < 0 ? r : record_desired(&s->record) ? conclude(s, e) : session_store(s, e);
 }
 
 int main(int argc, char **argv) {
@@ -84,7 +84,7 @@ int main(int argc, char **argv) {
         CLEANUP(session_done) struct session s = { 0 };
         int r = argc < 2 ? -EINVAL : change_open(&s, &e);
 
-        if (r == 0 && !declared_wanted(&s.declared))
+        if (r == 0 && !record_desired(&s.record))
                 r = error_set(&e, EXIT_FAILED, "no change is pending");
         if (r == 0)
                 r = argc == 3                   ? fetch(&s, argv[2], &e)

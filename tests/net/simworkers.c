@@ -51,7 +51,7 @@ static void put_kubeconfig(const struct simulated *w, const struct config *c, ch
         struct pki_params p;
         struct error e;
 
-        must(phase_pki_params(&(struct phase_ctx){ .config = c, .root = "" }, &p, &e), &e);
+        must(render_pki_params(&(struct phase_ctx){ .config = c, .root = "" }, &p, &e), &e);
         must(pki_node_key(&key), NULL);
         must(pki_node_request(key, &csr), NULL);
         must(pki_node_issue(&p, csr, w->name, &crt, &unused), NULL);

@@ -110,7 +110,7 @@ static void link(struct sim *w, unsigned i) {
 
 static void give_up(struct sim *w, unsigned i) {
         unsigned k = (unsigned)sim_below(w, SIM_NODES);
-        uint64_t succ = sim_chance(w, 400) ? 0 : w->host[k].exists ? w->host[k].id : VRRP_LEASE_NOBODY;
+        uint64_t succ = sim_chance(w, 400) ? 0 : w->host[k].exists ? w->host[k].id : VRRP_LEASE_NO_SUCC;
 
         if (!w->host[i].running || w->host[i].lease.state != VRRP_LEASE_ACTIVE)
                 return;

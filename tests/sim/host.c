@@ -64,7 +64,7 @@ void sim_host_begin(struct sim *w, unsigned i) {
         sim_session_open(w, i);
         sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_START, .boot = h->boot });
         if (h->running && w->telling && !h->lost)
-                sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_GONE, .on = true });
+                sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_LOST, .on = true });
         if (h->running && !h->link)
                 sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_LINK, .on = false });
         if (h->running && h->standby)

@@ -48,11 +48,11 @@ static json_t *generation_with(struct ks_world *w, const struct key_state *s) {
 }
 
 static void start(struct ks_world *w) {
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
 
         json_decref(d->order);
         d->order = ks_listed(w);
-        if (declared_wanted(d))
+        if (record_desired(d))
                 progress_begin(d, d->id + 1);
 }
 
@@ -92,17 +92,17 @@ static void apply_old_file(struct ks_world *w) {
 
 static void operate(struct ks_world *w, struct ks_master *m) {
         CLEANUP(jread_decref) json_t *listed = ks_listed(w);
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
         const unsigned choice = ks_below(w, 12);
 
-        if (!declared_wanted(d)) {
+        if (!record_desired(d)) {
                 if (w->n_providers + 2 >= KS_PROVIDERS || d->last + SPARE >= KS_GENERATIONS)
                         return;
                 if (choice < 3)
                         apply_old_file(w);
                 else
                         request(w, m, (enum key_request)(choice % 3), choice > 8);
-        } else if (d->stage == DECLARED_HALTED && choice > 3) {
+        } else if (d->stage == RECORD_HALTED && choice > 3) {
                 ks_tell(w, "the operator retries");
                 progress_again(d);
         } else if (choice == 0 && (!d->back || d->alone)) {
@@ -115,15 +115,15 @@ static void operate(struct ks_world *w, struct ks_master *m) {
 /* ---- machines ---- */
 
 static void lose_power(struct ks_world *w, struct ks_master *m) {
-        const struct declared *d = &w->record;
-        const json_t *g = declared_wanted(d);
+        const struct record *d = &w->record;
+        const json_t *g = record_desired(d);
 
         if (g && m->role == KS_LISTED)
-                w->count[d->stage == DECLARED_PREPARE   ? KS_LOSS_PREPARE
-                         : d->stage == DECLARED_REWRITE ? KS_LOSS_REWRITE
-                         : generation_rewrites(g)       ? KS_LOSS_CLOSE
-                         : ks_state(w, g)->has_next     ? KS_LOSS_READ
-                                                        : KS_LOSS_WRITE]++;
+                w->count[d->stage == RECORD_PREPARE   ? KS_LOSS_PREPARE
+                         : d->stage == RECORD_REWRITE ? KS_LOSS_REWRITE
+                         : generation_rewrites(g)     ? KS_LOSS_CLOSE
+                         : ks_state(w, g)->has_next   ? KS_LOSS_READ
+                                                      : KS_LOSS_WRITE]++;
         ks_tell(w, "%s loses power", m->name);
         m->on = m->serves = false;
         m->purge = (struct ks_purge){ 0 };
@@ -138,7 +138,7 @@ static void wipe(struct ks_world *w, struct ks_master *m) {
 
 /* Any time may pass between the enrollment and the addition to the member list. */
 static void join(struct ks_world *w, struct ks_master *m, const struct ks_master *from) {
-        if (m->role == KS_ABSENT && is_up(from) && !declared_wanted(&w->record)) {
+        if (m->role == KS_ABSENT && is_up(from) && !record_desired(&w->record)) {
                 m->role = KS_ENROLLED;
                 m->manifest = m->config = from->config;
                 m->ring |= ks_set_of(w, &from->config) & from->ring;
@@ -146,7 +146,7 @@ static void join(struct ks_world *w, struct ks_master *m, const struct ks_master
                 wipe(w, m);
         } else if (m->role == KS_ENROLLED) {
                 ks_tell(w, "%s joins", m->name);
-                w->count[declared_wanted(&w->record) ? KS_JOINED_LATE : KS_JOINED]++;
+                w->count[record_desired(&w->record) ? KS_JOINED_LATE : KS_JOINED]++;
                 m->role = KS_LISTED;
         }
 }
@@ -167,7 +167,7 @@ static void take_snapshot(struct ks_world *w, const struct ks_master *m) {
 }
 
 static void restart_record(struct ks_world *w, const struct key_state *s) {
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
 
         json_decref(d->current_gen);
         d->current_gen = generation_with(w, s);
@@ -229,10 +229,10 @@ static void happen(struct ks_world *w) {
 }
 
 static bool settle(struct ks_world *w) {
-        for (unsigned i = 0; i < CALM_ROUNDS && declared_wanted(&w->record) && check(w); i++)
+        for (unsigned i = 0; i < CALM_ROUNDS && record_desired(&w->record) && check(w); i++)
                 for (struct ks_master *m = w->masters; m < w->masters + KS_MASTERS; m++)
                         ks_step(w, m);
-        return !declared_wanted(&w->record);
+        return !record_desired(&w->record);
 }
 
 /* The operator rolls back what cannot complete, repairs all masters, and enables encryption. */
@@ -269,5 +269,5 @@ void ks_history(struct ks_world *w, unsigned long seed, FILE *story) {
                 happen(w);
         if (check(w) && !complete(w) && check(w))
                 w->violated[KS_END] = true;
-        declared_done(&w->record);
+        record_done(&w->record);
 }

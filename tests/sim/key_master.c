@@ -80,8 +80,8 @@ static void fetch(struct ks_world *w, struct ks_master *m, ks_set needed) {
 }
 
 static void prepare(struct ks_world *w, struct ks_master *m, const json_t *listed) {
-        struct declared *d = &w->record;
-        const struct key_state *from = ks_state(w, d->current_gen), *to = ks_state(w, declared_wanted(d));
+        struct record *d = &w->record;
+        const struct key_state *from = ks_state(w, d->current_gen), *to = ks_state(w, record_desired(d));
 
         if (d->back) {
                 progress_done(d, listed, m->name);
@@ -92,7 +92,7 @@ static void prepare(struct ks_world *w, struct ks_master *m, const json_t *liste
                 fetch(w, m, ks_set_of(w, to));
         } else {
                 m->plan.id = d->id;
-                m->plan.generation = generation_number(declared_wanted(d));
+                m->plan.generation = generation_number(record_desired(d));
                 m->plan.manifest = m->manifest;
                 m->plan.config = m->config;
         }
@@ -103,7 +103,7 @@ static void prepare(struct ks_world *w, struct ks_master *m, const json_t *liste
 static void scan(struct ks_world *w, struct ks_master *m) {
         struct ks_purge *p = &m->purge;
 
-        if (w->data.secrets[p->next] != ks_index(w, ks_state(w, declared_wanted(&w->record))->v[0])) {
+        if (w->data.secrets[p->next] != ks_index(w, ks_state(w, record_desired(&w->record))->v[0])) {
                 ks_write(w, m, p->next);
                 p->stale++;
         }
@@ -114,8 +114,8 @@ static void scan(struct ks_world *w, struct ks_master *m) {
 }
 
 static void purge(struct ks_world *w, struct ks_master *m, const json_t *listed) {
-        struct declared *d = &w->record;
-        const int64_t generation = generation_number(declared_wanted(d));
+        struct record *d = &w->record;
+        const int64_t generation = generation_number(record_desired(d));
         struct ks_purge *p = &m->purge;
 
         if (p->id != d->id || p->round != d->round || p->generation != generation)
@@ -136,8 +136,8 @@ static void purge(struct ks_world *w, struct ks_master *m, const json_t *listed)
 }
 
 static void move(struct ks_world *w, struct ks_master *m, const json_t *listed) {
-        struct declared *d = &w->record;
-        const struct key_state *to = ks_state(w, declared_wanted(d));
+        struct record *d = &w->record;
+        const struct key_state *to = ks_state(w, record_desired(d));
         const struct key_state *manifest = d->back ? &m->plan.manifest : to;
         const struct key_state *config = d->back ? &m->plan.config : to;
 
@@ -158,7 +158,7 @@ static void move(struct ks_world *w, struct ks_master *m, const json_t *listed) 
 
 void ks_step(struct ks_world *w, struct ks_master *m) {
         CLEANUP(jread_decref) json_t *listed = NULL;
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
 
         if (m->role != KS_LISTED || !m->on)
                 return;
@@ -169,18 +169,18 @@ void ks_step(struct ks_world *w, struct ks_master *m) {
                         ks_set_of(w, &m->api));
                 return;
         }
-        if (!declared_wanted(d) || !progress_concerns(d, listed = ks_listed(w), m->name))
+        if (!record_desired(d) || !progress_concerns(d, listed = ks_listed(w), m->name))
                 return;
         if (!progress_next_master(d, listed))
                 progress_advance(d, listed);
-        else if (m->plan.id != d->id || m->plan.generation != generation_number(declared_wanted(d)))
+        else if (m->plan.id != d->id || m->plan.generation != generation_number(record_desired(d)))
                 prepare(w, m, listed);
-        else if (d->stage == DECLARED_REWRITE)
+        else if (d->stage == RECORD_REWRITE)
                 purge(w, m, listed);
-        else if (d->stage == DECLARED_MASTERS)
+        else if (d->stage == RECORD_MASTERS)
                 move(w, m, listed);
-        else if (d->stage != DECLARED_PUBLISH || d->back || !progress_touch(d, m->name))
+        else if (d->stage != RECORD_PUBLISH || d->back || !progress_touch(d, m->name))
                 progress_done(d, listed, m->name);
         w->count[KS_CLOSED] +=
-                !declared_wanted(d) && d->result == DECLARED_VERIFIED && generation_rewrites(d->current_gen);
+                !record_desired(d) && d->result == RECORD_VERIFIED && generation_rewrites(d->current_gen);
 }

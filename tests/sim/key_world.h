@@ -71,7 +71,7 @@ struct ks_world {
         struct ks_master masters[KS_MASTERS];
         struct ring providers[KS_PROVIDERS]; /* each has one key, except the first */
         unsigned n_providers;
-        struct declared record;
+        struct record record;
         struct key_state generations[KS_GENERATIONS]; /* by number */
         struct ks_data data;
         struct {

@@ -42,7 +42,7 @@ static void tell_members(struct sim *w, bool on) {
                 if (w->host[i].running && !w->host[i].lost) {
                         sim_session_list(w, i);
                         sim_loop_event(w, i,
-                                       (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_GONE, .on = on });
+                                       (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_LOST, .on = on });
                 }
 }
 

@@ -61,7 +61,7 @@ static rs_set open_to(const struct rs_world *w, const struct rs_master *m, enum 
 /* A master that is off counts with its files, because it may start at any moment. */
 static void check_keys(struct rs_world *w, enum pki_kind kind) {
         const struct rotation *now = &rs_state(w, w->record.current_gen)->v[kind];
-        const bool closed = now->stage == ROTATION_FINISHED && !declared_wanted(&w->record);
+        const bool closed = now->stage == ROTATION_FINISHED && !record_desired(&w->record);
         rs_set accepted = ~(rs_set)0, issuing = 0;
 
         for (const struct rs_master *m = w->masters; m < w->masters + RS_MASTERS; m++) {

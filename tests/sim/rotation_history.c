@@ -16,7 +16,7 @@ static json_t *generation_with(struct rs_world *w, const struct rotations *s) {
 }
 
 static void start(struct rs_world *w, const struct rotations *route, size_t n) {
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
 
         for (size_t i = 0; i < n; i++)
                 json_array_append_new(d->route, generation_with(w, &route[i]));
@@ -116,10 +116,10 @@ static void apply_old_file(struct rs_world *w) {
 static void operate(struct rs_world *w, struct rs_master *m) {
         static const enum verb verbs[] = { START, START, START, FINISH, FINISH, FINISH, FINISH, UNDO, UNDO };
         CLEANUP(jread_decref) json_t *listed = rs_listed(w);
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
         const unsigned choice = rs_below(w, 40), way = rs_below(w, 8);
 
-        if (!declared_wanted(d)) {
+        if (!record_desired(d)) {
                 if (w->n_versions + SPARE / 2 >= RS_VERSIONS || d->last + SPARE >= RS_GENERATIONS)
                         return;
                 if (choice < 4)
@@ -128,10 +128,10 @@ static void operate(struct rs_world *w, struct rs_master *m) {
                         request(w, m, verbs[choice % ARRAY_SIZE(verbs)],
                                 rs_below(w, 2) ? ~0U : rs_below(w, 16),
                                 way < 3 ? (enum rotation_method)way : ROTATION_BRIDGED);
-        } else if (d->stage == DECLARED_HALTED && choice > 10) {
+        } else if (d->stage == RECORD_HALTED && choice > 10) {
                 rs_tell(w, "the operator retries");
                 progress_again(d);
-        } else if ((choice == 0 || d->stage == DECLARED_HALTED) && (!d->back || d->alone)) {
+        } else if ((choice == 0 || d->stage == RECORD_HALTED) && (!d->back || d->alone)) {
                 rs_tell(w, "the operator rolls back");
                 w->count[RS_ROLLED_BACK]++;
                 progress_undo(d, listed);
@@ -145,7 +145,7 @@ static void switch_off(struct rs_master *m) {
 }
 
 static void lose_power(struct rs_world *w, struct rs_master *m) {
-        w->count[RS_LOSS_PREPARE] += declared_wanted(&w->record) && w->record.stage == DECLARED_PREPARE;
+        w->count[RS_LOSS_PREPARE] += record_desired(&w->record) && w->record.stage == RECORD_PREPARE;
         for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k)) {
                 w->count[RS_LOSS_CA] +=
                         m->role == RS_LISTED && m->files[k].key != rs_index(m->files[k].view.issuer);
@@ -181,15 +181,15 @@ static bool is_settled(const struct rs_master *m) {
 static void join(struct rs_world *w, struct rs_master *m, const struct rs_master *from) {
         const struct rotations *now = rs_state(w, w->record.current_gen);
 
-        if (m->role == RS_ABSENT && is_settled(from) && !declared_wanted(&w->record)) {
+        if (m->role == RS_ABSENT && is_settled(from) && !record_desired(&w->record)) {
                 m->role = RS_ENROLLED;
                 m->manifests = m->config = from->config;
                 for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k))
                         give_files(w, m, k, from->files[k].view);
         } else if (m->role == RS_ENROLLED &&
                    !rotation_may_join(&m->config, now,
-                                      declared_wanted(&w->record) ? rs_state(w, declared_wanted(&w->record))
-                                                                  : now)) {
+                                      record_desired(&w->record) ? rs_state(w, record_desired(&w->record))
+                                                                 : now)) {
                 w->count[RS_REFUSED]++;
                 wipe(w, m);
         } else if (m->role == RS_ENROLLED) {
@@ -208,7 +208,7 @@ static void remove_master(struct rs_world *w, struct rs_master *m, const struct 
 
 /* A restored master is broken by itself. The claim is that no rollout takes it for a sound one. */
 static void use_image(struct rs_world *w, struct rs_master *m, const struct rs_master *other) {
-        if (declared_wanted(&w->record) || !is_settled(m))
+        if (record_desired(&w->record) || !is_settled(m))
                 return;
         if (strcmp(w->image.name, m->name) != 0) {
                 w->image = *m;
@@ -223,7 +223,7 @@ static void use_image(struct rs_world *w, struct rs_master *m, const struct rs_m
 }
 
 static void restart_record(struct rs_world *w, const struct rotations *s) {
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
 
         json_decref(d->current_gen);
         d->current_gen = generation_with(w, s);
@@ -249,7 +249,7 @@ static void recover(struct rs_world *w, struct rs_master *m) {
         if (w->record.last + SPARE >= RS_GENERATIONS || !rs_is_up(m))
                 return;
         rs_tell(w, "%s recovers", m->name);
-        w->count[RS_RECOVERED] += declared_wanted(&w->record) != NULL;
+        w->count[RS_RECOVERED] += record_desired(&w->record) != NULL;
         for (struct rs_master *o = w->masters; o < w->masters + RS_MASTERS; o++)
                 if (o != m)
                         wipe(w, o);
@@ -264,7 +264,7 @@ static void recover(struct rs_world *w, struct rs_master *m) {
 static void rejoin_worker(struct rs_world *w, struct rs_worker *x, const struct rs_master *from) {
         const struct pki_view *view = &from->files[PKI_KIND_CLUSTER].view;
 
-        if (is_settled(from) && !declared_wanted(&w->record))
+        if (is_settled(from) && !record_desired(&w->record))
                 *x = (struct rs_worker){ .on = true,
                                          .trust = RS_RULE(BUNDLE) ? rs_trust(w, view)
                                                                   : RS_BIT(rs_key(w, view->issuer)),
@@ -286,7 +286,7 @@ static void disturb_pod(struct rs_world *w, const struct rs_master *m, bool rest
         if (!rs_is_up(m) || !m->api.runs)
                 return;
         w->pod.token = m->api.token_signer;
-        w->tokens_fresh = !declared_wanted(&w->record);
+        w->tokens_fresh = !record_desired(&w->record);
         if (restart) {
                 w->pod.trust = m->api.pod_trust;
                 w->pod.fresh = true;
@@ -332,10 +332,10 @@ static bool settle(struct rs_world *w, const struct rs_master *first) {
                         rs_step(w, m);
                 for (struct rs_worker *x = w->workers; x < w->workers + RS_WORKERS; x++)
                         rs_step_worker(w, x, first);
-                rest = declared_wanted(&w->record) ? 0 : rest + 1;
+                rest = record_desired(&w->record) ? 0 : rest + 1;
         }
         disturb_pod(w, first, true);
-        return !declared_wanted(&w->record);
+        return !record_desired(&w->record);
 }
 
 static struct rs_master *calm_down(struct rs_world *w) {
@@ -378,8 +378,7 @@ static bool complete(struct rs_world *w) {
         first->etcd.stops = 0;
         for (enum verb verb = START; verb <= FINISH; verb++) {
                 request(w, first, verb, ~0U, ROTATION_BRIDGED);
-                if (!declared_wanted(&w->record) || !settle(w, first) ||
-                    w->record.result != DECLARED_VERIFIED)
+                if (!record_desired(&w->record) || !settle(w, first) || w->record.result != RECORD_VERIFIED)
                         return false;
         }
         return first->etcd.stops == 1;
@@ -409,5 +408,5 @@ void rs_history(struct rs_world *w, unsigned long seed, FILE *story) {
                 happen(w);
         if (rs_check(w) && !complete(w) && rs_check(w))
                 w->violated[RS_K5] = true;
-        declared_done(&w->record);
+        record_done(&w->record);
 }

@@ -62,8 +62,8 @@ bool rs_install(struct rs_world *w, struct rs_master *m, enum pki_kind kind, str
 }
 
 static bool put(struct rs_world *w, struct rs_master *m) {
-        const struct declared *d = &w->record;
-        const struct rotations *from = rs_state(w, d->current_gen), *to = rs_state(w, declared_wanted(d));
+        const struct record *d = &w->record;
+        const struct rotations *from = rs_state(w, d->current_gen), *to = rs_state(w, record_desired(d));
 
         for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k))
                 if (!rotation_same(&from->v[k], &to->v[k]) &&
@@ -183,8 +183,8 @@ static bool may_begin(const struct rs_master *m, const struct rotations *from, c
 }
 
 static void prepare(struct rs_world *w, struct rs_master *m, const json_t *listed) {
-        struct declared *d = &w->record;
-        const struct rotations *from = rs_state(w, d->current_gen), *to = rs_state(w, declared_wanted(d));
+        struct record *d = &w->record;
+        const struct rotations *from = rs_state(w, d->current_gen), *to = rs_state(w, record_desired(d));
 
         if (d->back) {
                 progress_done(d, listed, m->name);
@@ -195,7 +195,7 @@ static void prepare(struct rs_world *w, struct rs_master *m, const json_t *liste
                 fetch(w, m, needed(from, to));
         } else {
                 m->plan.id = d->id;
-                m->plan.generation = generation_number(declared_wanted(d));
+                m->plan.generation = generation_number(record_desired(d));
                 m->plan.manifests = m->manifests;
                 m->plan.config = m->config;
                 m->plan.from = *from;
@@ -207,16 +207,16 @@ static void prepare(struct rs_world *w, struct rs_master *m, const json_t *liste
 /* ---- changing ---- */
 
 static bool restarts_kubelet(const struct rs_world *w) {
-        const struct declared *d = &w->record;
+        const struct record *d = &w->record;
 
         return rotation_kubelet_restarts(&rs_state(w, d->current_gen)->v[PKI_KIND_CLUSTER]) !=
-               rotation_kubelet_restarts(&rs_state(w, declared_wanted(d))->v[PKI_KIND_CLUSTER]);
+               rotation_kubelet_restarts(&rs_state(w, record_desired(d))->v[PKI_KIND_CLUSTER]);
 }
 
 /* Returns false if no part is left. */
 static bool move_part(struct rs_world *w, struct rs_master *m) {
-        const struct declared *d = &w->record;
-        const struct rotations *to = rs_state(w, declared_wanted(d));
+        const struct record *d = &w->record;
+        const struct rotations *to = rs_state(w, record_desired(d));
         const struct rotations *manifests = d->back ? &m->plan.manifests : to,
                                *config = d->back ? &m->plan.config : to;
         const unsigned at = d->back ? RS_AT_OLD : RS_AT_NEW;
@@ -248,7 +248,7 @@ static bool move_part(struct rs_world *w, struct rs_master *m) {
 }
 
 static void move(struct rs_world *w, struct rs_master *m, const json_t *listed) {
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
 
         if (!d->back && progress_touch(d, m->name))
                 return;
@@ -287,19 +287,19 @@ static void publish(struct rs_world *w, const struct rotations *from, const stru
 
 void rs_step(struct rs_world *w, struct rs_master *m) {
         CLEANUP(jread_decref) json_t *listed = NULL;
-        struct declared *d = &w->record;
+        struct record *d = &w->record;
         const struct rotations *before = rs_state(w, d->current_gen);
 
-        if (m->role != RS_LISTED || !m->on || start_component(w, m) || !declared_wanted(d) ||
+        if (m->role != RS_LISTED || !m->on || start_component(w, m) || !record_desired(d) ||
             !progress_concerns(d, listed = rs_listed(w), m->name))
                 return;
         if (!progress_next_master(d, listed))
                 progress_advance(d, listed);
-        else if (m->plan.id != d->id || m->plan.generation != generation_number(declared_wanted(d)))
+        else if (m->plan.id != d->id || m->plan.generation != generation_number(record_desired(d)))
                 prepare(w, m, listed);
-        else if (d->stage == DECLARED_MASTERS)
+        else if (d->stage == RECORD_MASTERS)
                 move(w, m, listed);
-        else if (d->stage != DECLARED_PUBLISH || d->back || !progress_touch(d, m->name))
+        else if (d->stage != RECORD_PUBLISH || d->back || !progress_touch(d, m->name))
                 progress_done(d, listed, m->name);
         if (before == rs_state(w, d->current_gen))
                 return;
@@ -339,7 +339,7 @@ void rs_step_worker(struct rs_world *w, struct rs_worker *x, const struct rs_mas
                 x->kubelet = (struct rs_kubelet){ true, x->trust, x->signer };
         } else if (x->applying) {
                 apply(w, x, signer);
-        } else if (now->stage == ROTATION_NONE || declared_wanted(&w->record)) {
+        } else if (now->stage == ROTATION_NONE || record_desired(&w->record)) {
                 return;
         } else if (x->signer == rs_key(w, view.issuer) && x->trust == rs_trust(w, &view)) {
                 x->report = *now;

@@ -150,7 +150,7 @@ struct rs_world {
         struct rs_version versions[RS_VERSIONS];
         unsigned n_versions;
         rs_set retired; /* the keys that a finished rotation has replaced */
-        struct declared record;
+        struct record record;
         struct rotations generations[RS_GENERATIONS]; /* by number */
         bool violated[RS_N_CLAIMS];
         unsigned long count[RS_N_COUNTERS];

@@ -64,7 +64,7 @@ void sim_session_send(struct sim *w, unsigned i, uint64_t dst, const struct vrrp
                 struct sim_packet p = { .kind = VRRP_SESSION_DATA, .msg = *m };
 
                 if (h->session_id[k] != 0 &&
-                    (is_gone(w, i, k) ? dst == VRRP_LIST_GONE : dst == 0 || dst == h->session_id[k]))
+                    (is_gone(w, i, k) ? dst == VRRP_LIST_LOST : dst == 0 || dst == h->session_id[k]))
                         emit(w, i, k, &p);
         }
 }
@@ -80,7 +80,7 @@ bool sim_session_receive(struct sim *w, unsigned i, const struct sim_packet *p, 
                 return false;
         v = vrrp_session_receive(s, &(struct vrrp_session_datagram){ p->kind, p->boot, p->seq, p->nonce },
                                  sim_local(w, i), w->base.interval_us / 4, sim_random(w) | 1);
-        if (v == VRRP_SESSION_PROVEN)
+        if (v == VRRP_SESSION_VERIFIED)
                 w->count.challenges++;
         if (v == VRRP_SESSION_DROP || v == VRRP_SESSION_CHALLENGE_IT)
                 w->count.stale_dropped++;

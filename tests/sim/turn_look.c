@@ -16,8 +16,8 @@ static void masters(const struct ts_world *w, unsigned self, struct lock_facts *
                 m->voter = !w->external;
                 m->in_sync = ts_in_step(w, n);
                 m->answers = ts_answers(w, n);
-                m->heard = ts_on(w, n) && (m->self || w->now_us >= d->unheard_us);
-                m->busy = m->heard && lock_busy(&d->disk);
+                m->reachable = ts_on(w, n) && (m->self || w->now_us >= d->unheard_us);
+                m->busy = m->reachable && lock_busy(&d->disk);
         }
 }
 

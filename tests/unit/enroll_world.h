@@ -95,7 +95,7 @@ static inline void world_pki(struct world *w) {
                 fail_msg("%s", e.message);
         w->config->alg = ALG_ECDSA_P256;
         ctx.config = w->config;
-        assert_int_equal(phase_pki_params(&ctx, &p, &e), 0);
+        assert_int_equal(render_pki_params(&ctx, &p, &e), 0);
         if (pki_certs_ensure(&p, "all", NULL, NULL, &pe) < 0 ||
             pki_triarch_ensure(&p, (gid_t)-1, NULL, NULL, &pe) < 0)
                 fail_msg("%s: %s", pe.file, pe.reason);

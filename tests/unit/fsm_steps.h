@@ -64,7 +64,7 @@ static inline const char *timer(const struct vrrp_fsm *f, const struct vrrp_fsm 
 static inline const char *describe(const struct vrrp_fsm *f, const struct vrrp_actions *out,
                                    const char *timer_is, char *buf, size_t size) {
         static const char *const names[] = { "advertise", "claim", "announce", "release" };
-        size_t n = (size_t)snprintf(buf, size, "%s, %s", vrrp_state_name(f->state), timer_is);
+        size_t n = (size_t)snprintf(buf, size, "%s, %s", vrrp_fsm_state_name(f->state), timer_is);
 
         for (size_t i = 0; i < out->n; i++) {
                 n += (size_t)snprintf(buf + n, size - n, "%s %s", i ? "" : ":", names[out->v[i]]);

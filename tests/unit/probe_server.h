@@ -161,7 +161,7 @@ static inline int enter_namespace(void) {
 }
 
 /* Whether the test must be skipped, which it then says. */
-static inline bool lacks_namespace(void) {
+static inline bool missing_namespace(void) {
         if (enter_namespace() == 0)
                 return false;
         fprintf(stderr, "skipped: needs root\n");

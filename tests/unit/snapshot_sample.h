@@ -34,10 +34,10 @@ static inline void sample_text(struct snapshot_pack *p, const char *name, const 
 }
 
 static inline void sample_about_member(struct snapshot_pack *p, const struct snapshot_metadata *a) {
-        json_t *o = snapshot_about_write(a);
+        json_t *o = snapshot_metadata_write(a);
         char *text = json_dumps(o, 0);
 
-        sample_text(p, SNAPSHOT_ABOUT, text);
+        sample_text(p, SNAPSHOT_METADATA, text);
         free(text);
         json_decref(o);
 }

@@ -107,7 +107,7 @@ static inline enum vrrp_reject decode(const struct vector *v, const uint8_t *msg
 }
 
 static inline void expect_reject(enum vrrp_reject got, enum vrrp_reject wanted) {
-        assert_string_equal(vrrp_reject_text(got), vrrp_reject_text(wanted));
+        assert_string_equal(vrrp_wire_reject_text(got), vrrp_wire_reject_text(wanted));
 }
 
 #endif

@@ -40,7 +40,7 @@ int vrrp_port_listen(const char *interface, uint8_t family, uint8_t vrid, int *r
         return 0;
 }
 
-int vrrp_port_heard(int fd, unsigned timeout_ms, struct vrrp_ip *who) {
+int vrrp_port_wait_advert(int fd, unsigned timeout_ms, struct vrrp_ip *who) {
         int64_t end = vrrp_deadline_ms(timeout_ms);
         int r;
 

@@ -39,13 +39,13 @@ static int send_probe(int fd, const uint8_t own[6], const struct vrrp_ip *target
 
 static int wait_for_owner(int fd, const uint8_t own[6], const struct vrrp_ip *target, int64_t deadline_ms,
                           uint8_t mac[6]) {
-        struct vrrp_neighbour heard;
+        struct vrrp_neighbour seen;
         int r;
 
         while ((r = vrrp_wait_readable(fd, deadline_ms)) > 0) {
-                while ((r = vrrp_neighbour_receive(fd, target->family, &heard)) > 0)
-                        if (vrrp_ip_equal(&heard.address, target) && memcmp(heard.mac, own, 6) != 0) {
-                                memcpy(mac, heard.mac, 6);
+                while ((r = vrrp_neighbour_receive(fd, target->family, &seen)) > 0)
+                        if (vrrp_ip_equal(&seen.address, target) && memcmp(seen.mac, own, 6) != 0) {
+                                memcpy(mac, seen.mac, 6);
                                 return 1;
                         }
                 if (r < 0)

@@ -51,9 +51,9 @@ const struct vrrp_port_counters *vrrp_port_counters(const struct vrrp_port *port
 
 /* These two functions let preflight check whether the VRID is in use on the interface. After
  * vrrp_port_listen(), multicast advertisements of that VRID and family (any version) are queued in
- * *ret_fd. vrrp_port_heard() blocks. It returns 1 and sets *who as soon as there is one, 0 if none arrived
- * within timeout_ms (immediately for 0), or a negative errno. */
+ * *ret_fd. vrrp_port_wait_advert() blocks. It returns 1 and sets *who as soon as there is one, 0 if none
+ * arrived within timeout_ms (immediately for 0), or a negative errno. */
 int vrrp_port_listen(const char *interface, uint8_t family, uint8_t vrid, int *ret_fd);
-int vrrp_port_heard(int fd, unsigned timeout_ms, struct vrrp_ip *who);
+int vrrp_port_wait_advert(int fd, unsigned timeout_ms, struct vrrp_ip *who);
 
 #endif

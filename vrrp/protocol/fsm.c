@@ -32,7 +32,7 @@ static uint32_t interval_bound(uint32_t interval_us) {
         return bound < VRRP_INTERVAL_MAX_US ? bound : VRRP_INTERVAL_MAX_US;
 }
 
-const char *vrrp_state_name(enum vrrp_state s) {
+const char *vrrp_fsm_state_name(enum vrrp_state s) {
         static const char *const names[] = {
                 [VRRP_INIT] = "initialize",
                 [VRRP_BACKUP] = "backup",
@@ -75,7 +75,7 @@ static void become_active(struct vrrp_fsm *f, uint64_t now_us, const char *reaso
         assert(f->state != VRRP_ACTIVE);
         f->state = VRRP_ACTIVE;
         f->doubted = f->asked = false;
-        f->proven_us = 0;
+        f->verified_us = 0;
         f->deadline_us = now_us + f->interval_us;
         out->reason = reason;
         /* Advertise first, so that an old Active drops its VIPs before this host answers for them. */
@@ -100,8 +100,8 @@ static void learn_interval(struct vrrp_fsm *f, uint32_t interval_us) {
         if (interval_us == 0 || f->version == 2)
                 return;
         if (f->asked)
-                f->proven_us = interval_us;
-        bound = f->proven_us > f->interval_max_us ? f->proven_us : f->interval_max_us;
+                f->verified_us = interval_us;
+        bound = f->verified_us > f->interval_max_us ? f->verified_us : f->interval_max_us;
         f->active_interval_us = interval_us < bound ? interval_us : bound;
         f->doubted = interval_us > bound;
         f->asked = false;
@@ -138,17 +138,17 @@ static void init_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vr
 
 /* Applies Preempt_Mode, which only a Backup reads (section 6.4.2). An address owner preempts in every
  * mode. */
-static bool would_preempt(const struct vrrp_fsm *f, uint8_t heard) {
-        if (heard >= f->prio)
+static bool would_preempt(const struct vrrp_fsm *f, uint8_t theirs) {
+        if (theirs >= f->prio)
                 return false;
         if (f->prio == OWNER)
                 return true;
         switch (f->preempt) {
         case VRRP_PREEMPT_NEVER: /* never from a router that is equally healthy */
-                return vrrp_class_advertised(f->prio_configured, heard) >
+                return vrrp_class_advertised(f->prio_configured, theirs) >
                        vrrp_class_advertised(f->prio_configured, f->prio);
         case VRRP_PREEMPT_HEALTH:
-                return vrrp_class_of_priority(f->prio_configured, heard) >
+                return vrrp_class_of_priority(f->prio_configured, theirs) >
                        vrrp_class_of_priority(f->prio_configured, f->prio);
         case VRRP_PREEMPT_ALWAYS:
                 break;
@@ -158,8 +158,8 @@ static bool would_preempt(const struct vrrp_fsm *f, uint8_t heard) {
 
 /* Decides whether a Backup accepts the Active. The preempt delay starts with the first advertisement from
  * a worse Active, and an advertisement that is not worse cancels it. */
-static bool backup_accepts(struct vrrp_fsm *f, uint8_t heard, uint64_t now_us) {
-        if (!would_preempt(f, heard)) {
+static bool backup_accepts(struct vrrp_fsm *f, uint8_t theirs, uint64_t now_us) {
+        if (!would_preempt(f, theirs)) {
                 f->preempt_at_us = VRRP_NEVER;
                 return true;
         }
@@ -238,11 +238,11 @@ static bool active_overdue(const struct vrrp_fsm *f, uint64_t now_us) {
         return now_us > f->deadline_us && now_us - f->deadline_us >= 2 * (uint64_t)f->interval_us;
 }
 
-static const char *why_yield(const struct vrrp_fsm *f, uint8_t heard) {
-        if (heard > f->prio)
+static const char *why_yield(const struct vrrp_fsm *f, uint8_t theirs) {
+        if (theirs > f->prio)
                 return "another router has a higher priority";
-        return heard == OWNER ? "another address owner (priority 255) has a higher IP address"
-                              : "another router has the same priority and a higher IP address";
+        return theirs == OWNER ? "another address owner (priority 255) has a higher IP address"
+                               : "another router has the same priority and a higher IP address";
 }
 
 /* Replies to an advertisement that does not make the Active yield, so that a lower-priority Active yields

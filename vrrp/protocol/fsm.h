@@ -72,7 +72,7 @@ struct vrrp_fsm {
         uint64_t deadline_us;        /* the caller's only timer; VRRP_NEVER: none */
         uint64_t sent_us;            /* Active: time of the last advertisement */
         uint64_t preempt_at_us; /* Backup: a worse Active is tolerated until then; VRRP_NEVER: none seen */
-        uint32_t proven_us;     /* Backup: an interval above the limit that the Active confirmed; 0: none */
+        uint32_t verified_us;   /* Backup: an interval above the limit that the Active confirmed; 0: none */
         bool doubted;           /* Backup: the Active advertises a longer interval than was learned */
         bool asked; /* Backup: has queried that Active with an advertisement, without taking over */
         const char *down_reason; /* Backup: why the Active_Down_Timer would fire; static text */
@@ -90,6 +90,6 @@ void vrrp_fsm_init(struct vrrp_fsm *f, const struct vrrp_fsm_params *p);
 /* Processes one event and overwrites *out. The caller performs out->v in order, then re-arms its timer at
  * f->deadline_us (VRRP_NEVER: none). Cannot fail. */
 void vrrp_fsm_step(struct vrrp_fsm *f, const struct vrrp_event *ev, struct vrrp_actions *out);
-const char *vrrp_state_name(enum vrrp_state s); /* "initialize", "backup", "active" */
+const char *vrrp_fsm_state_name(enum vrrp_state s); /* "initialize", "backup", "active" */
 
 #endif

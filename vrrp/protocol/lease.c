@@ -12,13 +12,13 @@ static void adopt_params(struct vrrp_lease *l) {
         l->random = l->p.seed;
         l->rank = (struct vrrp_rank){ l->p.class, l->p.priority, l->p.self };
         l->link = true;
-        l->gone_us = l->down_us = l->better_since_us = l->deadline_us = l->guard_us = VRRP_NEVER;
+        l->lost_us = l->down_us = l->better_since_us = l->deadline_us = l->guard_us = VRRP_NEVER;
 }
 
 int vrrp_lease_init(struct vrrp_lease *l, const struct vrrp_lease_params *p) {
         uint64_t a = p->interval_us, d = 3 * a, e = d / 50 + 1000;
 
-        if (p->self == 0 || p->self == VRRP_LEASE_NOBODY || p->priority == 0 || p->class > VRRP_FAILED ||
+        if (p->self == 0 || p->self == VRRP_LEASE_NO_SUCC || p->priority == 0 || p->class > VRRP_FAILED ||
             vrrp_list_check(&p->list) < 0)
                 return -EINVAL;
         if (a < INTERVAL_MIN_US || a > INTERVAL_MAX_US || p->add_us > a ||
@@ -86,7 +86,7 @@ enum { SKEW_STEP_US = 100 }; /* between consecutive priorities */
  * interval, however. The result is therefore more than half of the skew time for intervals below 51 ms,
  * and the full skew time up to 25 ms. */
 uint64_t vrrp_lease_skew_us(const struct vrrp_lease *l) {
-        uint8_t p = vrrp_priority_of_class(l->rank.priority, (enum vrrp_class)l->rank.class);
+        uint8_t p = vrrp_class_priority(l->rank.priority, (enum vrrp_class)l->rank.class);
         uint64_t full = vrrp_skew_us(p, l->p.interval_us), apart = (uint64_t)SKEW_STEP_US * (256 - p);
 
         if (apart > full)
@@ -176,7 +176,7 @@ static void message(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64
                 return;
         if (m->ballot.num > l->maxnum)
                 l->maxnum = m->ballot.num; /* lease rule 6: every message raises it */
-        vrrp_lease_heard(l, m, now);
+        vrrp_lease_note_peer(l, m, now);
         if (m->type == VRRP_LEASE_RESIGN)
                 vrrp_lease_vote_resign(l, m, now, out); /* lease rule 11: accepted from any generation */
         if (m->gen != l->p.list.gen) {
@@ -231,7 +231,7 @@ static void give_up(struct vrrp_lease *l, const struct vrrp_lease_event *ev, str
 
         if (l->state != VRRP_LEASE_ACTIVE)
                 return;
-        if (succ == VRRP_LEASE_NOBODY)
+        if (succ == VRRP_LEASE_NO_SUCC)
                 succ = 0;
         else if (!m || m->witness || succ == l->p.self)
                 succ = vrrp_lease_successor(l, VRRP_FAILED + 1, ev->now_us);
@@ -282,8 +282,8 @@ static void dispatch(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
         case VRRP_LEASE_EV_GAP:
                 vrrp_lease_gap(l, ev->on, ev->now_us, out);
                 break;
-        case VRRP_LEASE_EV_GONE:
-                l->gone_us = ev->on && LEASE_RULE(TELL_GONE) ? ev->now_us : VRRP_NEVER;
+        case VRRP_LEASE_EV_LOST:
+                l->lost_us = ev->on && LEASE_RULE(TELL_GONE) ? ev->now_us : VRRP_NEVER;
                 break;
         case VRRP_LEASE_EV_STOP:
                 l->stopping = true;
@@ -347,5 +347,5 @@ void vrrp_lease_step(struct vrrp_lease *l, const struct vrrp_lease_event *ev,
         tick(l, ev->now_us, out);
         vrrp_lease_notify_removed(l, ev->now_us, out);
         l->guard_us = guard(l);
-        l->deadline_us = sooner(deadline(l, ev->now_us), l->gone_us);
+        l->deadline_us = sooner(deadline(l, ev->now_us), l->lost_us);
 }

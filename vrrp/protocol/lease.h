@@ -82,7 +82,7 @@ enum vrrp_lease_ev {
                                   been answered or never will be. */
         VRRP_LEASE_EV_RANK,    /* the class or priority of this node changed */
         VRRP_LEASE_EV_GIVE_UP, /* An Active resigns and names succ (0: the best known member;
-                                  VRRP_LEASE_NOBODY: no successor). Ignored in other states. */
+                                  VRRP_LEASE_NO_SUCC: no successor). Ignored in other states. */
         VRRP_LEASE_EV_STANDBY, /* on: give up the VIP and do not become a Candidate, but still vote */
         VRRP_LEASE_EV_LINK, /* on: the interface is usable, which is the initial state. off: give up the VIP
                                immediately, and do not become a Candidate. */
@@ -90,9 +90,9 @@ enum vrrp_lease_ev {
         VRRP_LEASE_EV_GAP,  /* The node woke up more than A late and discarded its queued input (rule 14).
                                Precedes any other event. on: the VIP is on the interface. */
         VRRP_LEASE_EV_STOP, /* shutdown: give up the VIP, and never become a Candidate or vote again */
-        VRRP_LEASE_EV_GONE, /* on: there are machines that a recovery removed (rule 16) */
+        VRRP_LEASE_EV_LOST, /* on: there are machines that a recovery removed (rule 16) */
 };
-#define VRRP_LEASE_NOBODY UINT64_MAX
+#define VRRP_LEASE_NO_SUCC UINT64_MAX
 struct vrrp_lease_event {
         enum vrrp_lease_ev type;
         uint64_t now_us;
@@ -107,7 +107,7 @@ struct vrrp_lease_event {
 };
 
 enum vrrp_lease_act {
-        VRRP_LEASE_SEND,     /* send msg to dst (0: all other listed members; or VRRP_LIST_GONE) */
+        VRRP_LEASE_SEND,     /* send msg to dst (0: all other listed members; or VRRP_LIST_LOST) */
         VRRP_LEASE_ADD,      /* add the VIP if now < guard_us; reply with ADDED */
         VRRP_LEASE_REMOVE,   /* Remove the VIP in any state, even if an add is pending. Reply with REMOVED
                                 exactly once. No second REMOVE is issued before the reply. */
@@ -148,7 +148,7 @@ struct vrrp_lease_peer {       /* indexed by position in the list */
         uint64_t nack_us; /* when the last NACK was sent to it; 0: never */
         uint64_t ack_us;  /* sent[k] of the newest claim of our ballot that it acknowledged; 0: none */
         uint32_t probe;   /* newest probe to which it replied YES */
-        bool heard, standby;
+        bool seen, standby;
 };
 
 struct vrrp_lease {
@@ -171,7 +171,7 @@ struct vrrp_lease {
         bool probe_preempt;
         uint64_t storing_gen, storing_us; /* newest list passed to STORE, and when */
         uint64_t dropped_gen;             /* newest received list that does not contain this node */
-        uint64_t gone_us;                 /* next NACK to the lost machines; VRRP_NEVER: there are none */
+        uint64_t lost_us;                 /* next NACK to the lost machines; VRRP_NEVER: there are none */
 
         struct { /* the member that this node acknowledged; src 0: none */
                 uint64_t src;

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
-void vrrp_lease_heard(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now) {
+void vrrp_lease_note_peer(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now) {
         struct vrrp_lease_peer *p = vrrp_lease_peer(l, m->src);
 
         if (!p)
                 return;
         p->gen = m->gen;
-        p->heard = true;
+        p->seen = true;
         p->last_us = now;
         p->rank = m->rank;
         p->rank.id = m->src;
@@ -33,10 +33,10 @@ static void send_list_to_peer(struct vrrp_lease *l, uint64_t id, uint64_t now,
 }
 
 void vrrp_lease_notify_removed(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out) {
-        if (now < l->gone_us)
+        if (now < l->lost_us)
                 return;
-        l->gone_us = now + l->p.interval_us / 2;
-        send_list(l, VRRP_LIST_GONE, out);
+        l->lost_us = now + l->p.interval_us / 2;
+        send_list(l, VRRP_LIST_LOST, out);
 }
 
 /* Withdraws as soon as a newer list lacks this node (lease rule 16). Withdrawing is safe without storing

@@ -208,7 +208,7 @@ uint64_t vrrp_lease_successor(const struct vrrp_lease *l, unsigned below_class, 
         for (size_t i = 0; i < l->p.list.n; i++) {
                 const struct vrrp_lease_peer *p = &l->peers[i];
 
-                if (l->p.list.v[i].id == l->p.self || l->p.list.v[i].witness || !p->heard || p->standby ||
+                if (l->p.list.v[i].id == l->p.self || l->p.list.v[i].witness || !p->seen || p->standby ||
                     p->gen != l->p.list.gen || now - p->last_us >= l->d_us || p->rank.class >= below_class)
                         continue;
                 if (!best || vrrp_rank_better(&p->rank, &best->rank))

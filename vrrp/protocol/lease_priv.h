@@ -76,7 +76,7 @@ bool vrrp_lease_outranks(enum vrrp_preempt policy, const struct vrrp_rank *ours,
                          const struct vrrp_rank *active);
 
 /* lease_members.c */
-void vrrp_lease_heard(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now);
+void vrrp_lease_note_peer(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now);
 void vrrp_lease_other_gen(struct vrrp_lease *l, const struct vrrp_lease_msg *m, uint64_t now,
                           struct vrrp_lease_actions *out);
 void vrrp_lease_notify_removed(struct vrrp_lease *l, uint64_t now, struct vrrp_lease_actions *out);

@@ -138,7 +138,7 @@ static uint8_t flags_of(const struct vrrp_lease_msg *m) {
         return (uint8_t)((m->active ? ACTIVE : 0) | (m->preempt ? PREEMPT : 0) | (m->standby ? STANDBY : 0));
 }
 
-size_t vrrp_lease_encode(const struct vrrp_lease_msg *m, uint8_t *buf, size_t size) {
+size_t vrrp_lease_wire_encode(const struct vrrp_lease_msg *m, uint8_t *buf, size_t size) {
         const struct form *f = form_of(m->type);
         struct vrrp_writer w = { .p = buf, .left = size };
 
@@ -179,8 +179,8 @@ static void read_common(struct vrrp_reader *r, const struct form *f, struct vrrp
         r->bad = r->bad || (flags & ~(f->flags | STANDBY)) != 0;
 }
 
-bool vrrp_lease_decode(enum vrrp_lease_type type, uint64_t src, const uint8_t *body, size_t size,
-                       struct vrrp_list *list, struct vrrp_lease_msg *m) {
+bool vrrp_lease_wire_decode(enum vrrp_lease_type type, uint64_t src, const uint8_t *body, size_t size,
+                            struct vrrp_list *list, struct vrrp_lease_msg *m) {
         const struct form *f = form_of(type);
         struct vrrp_reader r = { .p = body, .left = size };
 

@@ -34,11 +34,11 @@
 
 /* Encodes a message. Flags and the fields after the ballot are sent only for the types that use them, and
  * otherwise decode as 0. m->rank.id decodes as m->src. Returns the length, or 0 if buf is too small or
- * vrrp_lease_decode() would reject the message. */
-size_t vrrp_lease_encode(const struct vrrp_lease_msg *m, uint8_t *buf, size_t size);
+ * vrrp_lease_wire_decode() would reject the message. */
+size_t vrrp_lease_wire_encode(const struct vrrp_lease_msg *m, uint8_t *buf, size_t size);
 /* Decodes a message. The member list of a NACK is stored in `list`, and m->list points to it. Returns
  * false unless the body is exactly one message of that type with every field in range. */
-bool vrrp_lease_decode(enum vrrp_lease_type type, uint64_t src, const uint8_t *body, size_t size,
-                       struct vrrp_list *list, struct vrrp_lease_msg *m);
+bool vrrp_lease_wire_decode(enum vrrp_lease_type type, uint64_t src, const uint8_t *body, size_t size,
+                            struct vrrp_list *list, struct vrrp_lease_msg *m);
 
 #endif

@@ -64,8 +64,9 @@ static bool tag_matches(struct vrrp_keyring *ring, uint16_t key_id, const uint8_
                CRYPTO_memcmp(expected, tag, sizeof expected) == 0;
 }
 
-enum vrrp_seal_verdict vrrp_unseal(struct vrrp_keyring *ring, const struct vrrp_seal_direction *way,
-                                   const uint8_t *datagram, size_t size, struct vrrp_sealed_datagram *ret) {
+enum vrrp_seal_verdict vrrp_seal_open(struct vrrp_keyring *ring, const struct vrrp_seal_direction *way,
+                                      const uint8_t *datagram, size_t size,
+                                      struct vrrp_sealed_datagram *ret) {
         struct vrrp_reader r = { .p = datagram, .left = size };
 
         *ret = (struct vrrp_sealed_datagram){ 0 };

@@ -101,7 +101,7 @@ struct vrrp_seal_direction {
 };
 /* Verifies and decodes a datagram. The cheap checks come first; the tag is compared last, in constant
  * time. */
-enum vrrp_seal_verdict vrrp_unseal(struct vrrp_keyring *ring, const struct vrrp_seal_direction *way,
-                                   const uint8_t *datagram, size_t size, struct vrrp_sealed_datagram *ret);
+enum vrrp_seal_verdict vrrp_seal_open(struct vrrp_keyring *ring, const struct vrrp_seal_direction *way,
+                                      const uint8_t *datagram, size_t size, struct vrrp_sealed_datagram *ret);
 
 #endif

@@ -80,7 +80,7 @@ static enum vrrp_session_verdict response(struct vrrp_session *s, const struct v
         s->known = true;
         s->peer_boot = d->boot;
         s->last_seq = d->seq;
-        return VRRP_SESSION_PROVEN;
+        return VRRP_SESSION_VERIFIED;
 }
 
 enum vrrp_session_verdict vrrp_session_receive(struct vrrp_session *s, const struct vrrp_session_datagram *d,

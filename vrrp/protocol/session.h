@@ -39,7 +39,7 @@ enum vrrp_session_verdict {
         VRRP_SESSION_CHALLENGE_IT,          /* drop it; send CHALLENGE with s->nonce */
         VRRP_SESSION_RESPOND,               /* CHALLENGE: send RESPONSE with the received nonce */
         VRRP_SESSION_RESPOND_AND_CHALLENGE, /* both: the peer has just started */
-        VRRP_SESSION_PROVEN,                /* RESPONSE: a new boot ID has been verified */
+        VRRP_SESSION_VERIFIED,              /* RESPONSE: a new boot ID has been verified */
 };
 
 struct vrrp_session_datagram {

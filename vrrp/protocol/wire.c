@@ -215,7 +215,7 @@ bool vrrp_wire_same_addresses(const struct vrrp_pdu *pdu, const struct vrrp_ip *
         return true;
 }
 
-const char *vrrp_reject_text(enum vrrp_reject r) {
+const char *vrrp_wire_reject_text(enum vrrp_reject r) {
         static const char *const texts[VRRP_N_REJECTS] = {
                 [VRRP_ACCEPT] = "accepted",
                 [VRRP_REJECT_LENGTH] = "invalid length",

@@ -91,6 +91,6 @@ size_t vrrp_wire_encode(const struct vrrp_pdu *pdu, const struct vrrp_ip *src, c
                         enum vrrp_sum sum, uint8_t *buf, size_t size);
 /* Checks whether both have the same addresses, in any order. Duplicates are counted. */
 bool vrrp_wire_same_addresses(const struct vrrp_pdu *pdu, const struct vrrp_ip *list, size_t n);
-const char *vrrp_reject_text(enum vrrp_reject r); /* static text, such as "invalid checksum" */
+const char *vrrp_wire_reject_text(enum vrrp_reject r); /* static text, such as "invalid checksum" */
 
 #endif

@@ -308,16 +308,16 @@ void vrrp_router_list(struct vrrp_router *r, const struct vrrp_list *list) {
         vrrp_router_schedule(r);
 }
 
-void vrrp_router_gone(struct vrrp_router *r, bool any) {
+void vrrp_router_lost(struct vrrp_router *r, bool any) {
         vrrp_host_wake(r->host);
         if (r->p.election == VRRP_ELECTION_MAJORITY)
-                vrrp_router_lease_gone(r, any);
+                vrrp_router_lease_lost(r, any);
 }
 
 void vrrp_router_status(const struct vrrp_router *r, struct vrrp_router_status *ret) {
         *ret = (struct vrrp_router_status){
                 .state = r->state,
-                .state_text = vrrp_state_name(r->state),
+                .state_text = vrrp_fsm_state_name(r->state),
                 .priority_configured = r->p.priority,
                 .interval_us = r->p.interval_us,
                 .link_up = r->link->now.running,

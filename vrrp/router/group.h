@@ -71,7 +71,7 @@ struct vrrp_peer { /* ip: any sender of advertisements; sealed: every other list
 };
 struct vrrp_router_status {
         enum vrrp_state state;
-        const char *state_text; /* static: as vrrp_state_name(), or "candidate", "leaving" */
+        const char *state_text; /* static: as vrrp_fsm_state_name(), or "candidate", "leaving" */
         uint8_t priority, priority_configured;
         uint32_t interval_us;
         bool link_up;
@@ -129,7 +129,7 @@ void vrrp_router_standby(struct vrrp_router *r, bool on);
 void vrrp_router_list(struct vrrp_router *r, const struct vrrp_list *list);
 /* Sets whether the transport has lost machines that must be sent the list (election majority, lease rule
  * 16). */
-void vrrp_router_gone(struct vrrp_router *r, bool any);
+void vrrp_router_lost(struct vrrp_router *r, bool any);
 void vrrp_router_status(const struct vrrp_router *r, struct vrrp_router_status *ret);
 /* Stops and frees the router. Accepts NULL. */
 void vrrp_router_free(struct vrrp_router *r);

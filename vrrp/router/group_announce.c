@@ -59,17 +59,17 @@ static bool is_vip(const struct vrrp_router *r, const struct vrrp_ip *a) {
         return false;
 }
 
-void vrrp_router_neighbour(struct vrrp_router *r, const struct vrrp_neighbour *heard) {
-        if (!is_vip(r, &heard->address))
+void vrrp_router_neighbour(struct vrrp_router *r, const struct vrrp_neighbour *seen) {
+        if (!is_vip(r, &seen->address))
                 return;
         vrrp_router_drain(r); /* a new active router advertises before it announces */
-        if (!r->owns || memcmp(heard->mac, r->carrier->now.mac, sizeof heard->mac) == 0)
+        if (!r->owns || memcmp(seen->mac, r->carrier->now.mac, sizeof seen->mac) == 0)
                 return;
         r->counters.conflicts++;
-        vrrp_router_notice(r, VRRP_NOTICE_CONFLICT, &heard->address,
+        vrrp_router_notice(r, VRRP_NOTICE_CONFLICT, &seen->address,
                            "address conflict: %02x:%02x:%02x:%02x:%02x:%02x claims the VIP %s on %s",
-                           heard->mac[0], heard->mac[1], heard->mac[2], heard->mac[3], heard->mac[4],
-                           heard->mac[5], vrrp_ip_text(&heard->address).v, r->carrier->name);
+                           seen->mac[0], seen->mac[1], seen->mac[2], seen->mac[3], seen->mac[4], seen->mac[5],
+                           vrrp_ip_text(&seen->address).v, r->carrier->name);
         vrrp_router_announce_again(r);
         vrrp_router_schedule(r);
 }

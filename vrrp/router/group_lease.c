@@ -278,7 +278,7 @@ static void peer_status(const struct vrrp_router *r, size_t i, struct vrrp_peer 
                                    .priority = p->rank.priority,
                                    .class = (enum vrrp_class)p->rank.class,
                                    .gen = p->gen,
-                                   .last_us = p->heard ? p->last_us : 0 };
+                                   .last_us = p->seen ? p->last_us : 0 };
 }
 
 static void status(const struct vrrp_router *r, struct vrrp_router_status *ret) {
@@ -287,7 +287,7 @@ static void status(const struct vrrp_router *r, struct vrrp_router_status *ret) 
 
         if (ret->state != VRRP_INIT)
                 ret->state_text = vrrp_lease_state_name(l->state);
-        ret->priority = vrrp_priority_of_class(l->rank.priority, (enum vrrp_class)l->rank.class);
+        ret->priority = vrrp_class_priority(l->rank.priority, (enum vrrp_class)l->rank.class);
         ret->active = r->state == VRRP_ACTIVE ? r->self : active ? active->address : (struct vrrp_ip){ 0 };
         ret->active_id = r->state == VRRP_ACTIVE ? r->p.member : r->active_id;
         ret->lease_us = l->lease_us;
@@ -320,6 +320,6 @@ void vrrp_router_lease_list(struct vrrp_router *r, const struct vrrp_list *list)
                                      .type = VRRP_LEASE_EV_LIST, .now_us = vrrp_now_us(), .list = list });
 }
 
-void vrrp_router_lease_gone(struct vrrp_router *r, bool any) {
-        feed_type(r, VRRP_LEASE_EV_GONE, any, NULL);
+void vrrp_router_lease_lost(struct vrrp_router *r, bool any) {
+        feed_type(r, VRRP_LEASE_EV_LOST, any, NULL);
 }

@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-enum { SELF_GONE_US = 2000000 };
+enum { SELF_MISSING_US = 2000000 };
 
 /* Checks whether an address is the VIP of any router. A link-local address counts only on the same link. */
 static bool is_any_vip(const struct vrrp_router *self, const struct vrrp_ip *a) {
@@ -77,8 +77,8 @@ static bool in_grace_period(struct vrrp_router *r) {
         uint64_t now = vrrp_now_us();
 
         if (r->self_until_us == VRRP_NEVER)
-                r->self_until_us =
-                        now + (r->p.election == VRRP_ELECTION_MAJORITY ? SELF_GONE_US : 2 * r->p.interval_us);
+                r->self_until_us = now + (r->p.election == VRRP_ELECTION_MAJORITY ? SELF_MISSING_US
+                                                                                  : 2 * r->p.interval_us);
         return now < r->self_until_us;
 }
 
@@ -188,7 +188,7 @@ static void follow_self(struct vrrp_router *r) {
 
 /* Restores the virtual MAC's interface, which triarch manages just like the VIPs on it. */
 static void repair_carrier(struct vrrp_router *r) {
-        static const char gone[] = "the virtual MAC interface was removed";
+        static const char removed[] = "the virtual MAC interface was removed";
         int k;
 
         if (r->carrier == r->link || !r->open || !r->link->now.running || r->carrier->now.running)
@@ -203,7 +203,7 @@ static void repair_carrier(struct vrrp_router *r) {
         }
         r->usable = false;
         if (r->started)
-                r->election->link(r, false, gone);
+                r->election->link(r, false, removed);
         vrrp_router_release(r);
         vrrp_router_close(r);
         enter(r);

@@ -123,7 +123,7 @@ void vrrp_router_advert(struct vrrp_router *r, const struct vrrp_pdu *pdu, const
                         struct vrrp_peer *peer, uint64_t now_us);
 
 /* group_lease.c */
-void vrrp_router_lease_gone(struct vrrp_router *r, bool any);
+void vrrp_router_lease_lost(struct vrrp_router *r, bool any);
 void vrrp_router_lease_list(struct vrrp_router *r, const struct vrrp_list *list);
 void vrrp_router_lease_message(struct vrrp_router *r, const struct vrrp_lease_msg *m, uint64_t now_us);
 
@@ -166,7 +166,7 @@ void vrrp_router_announce(struct vrrp_router *r);       /* starts a burst after 
 void vrrp_router_announce_again(struct vrrp_router *r); /* neighbors may have learned another owner */
 void vrrp_router_announce_due(struct vrrp_router *r);
 void vrrp_router_silence(struct vrrp_router *r);
-void vrrp_router_neighbour(struct vrrp_router *r, const struct vrrp_neighbour *heard);
+void vrrp_router_neighbour(struct vrrp_router *r, const struct vrrp_neighbour *seen);
 
 /* group_link.c */
 int vrrp_router_open(struct vrrp_router *r); /* opens the sockets of r->link */

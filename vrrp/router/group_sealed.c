@@ -43,7 +43,7 @@ static void on_advert(struct vrrp_router *r, const struct vrrp_sealed_in *in) {
                 vrrp_router_advert(r, &got.pdu, &src, vrrp_router_peer(r, &src, in->src), in->now_us);
         else
                 vrrp_router_notice(r, VRRP_NOTICE_REJECTED + why, &src, "advertisement from %s dropped: %s",
-                                   vrrp_ip_text(&src).v, vrrp_reject_text(why));
+                                   vrrp_ip_text(&src).v, vrrp_wire_reject_text(why));
 }
 
 static void on_lease(struct vrrp_router *r, const struct vrrp_sealed_in *in) {
@@ -51,7 +51,7 @@ static void on_lease(struct vrrp_router *r, const struct vrrp_sealed_in *in) {
         struct vrrp_lease_msg m;
         struct vrrp_list list;
 
-        if (vrrp_lease_decode(type, in->src, in->body, in->size, &list, &m))
+        if (vrrp_lease_wire_decode(type, in->src, in->body, in->size, &list, &m))
                 vrrp_router_lease_message(r, &m, in->now_us);
         else
                 r->counters.bad_type++;
@@ -106,7 +106,8 @@ void vrrp_router_sealed_advertise(struct vrrp_router *r, uint8_t priority) {
 void vrrp_router_sealed_lease(struct vrrp_router *r, uint64_t dst, const struct vrrp_lease_msg *m) {
         uint8_t body[VRRP_SEAL_MAX];
 
-        send_to(r, dst, (uint8_t)(VRRP_SEAL_LEASE + m->type), body, vrrp_lease_encode(m, body, sizeof body));
+        send_to(r, dst, (uint8_t)(VRRP_SEAL_LEASE + m->type), body,
+                vrrp_lease_wire_encode(m, body, sizeof body));
 }
 
 int vrrp_router_sealed_members(struct vrrp_router *r) {

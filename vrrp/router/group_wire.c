@@ -132,7 +132,7 @@ static void on_packet(const struct vrrp_packet *packet, void *userdata) {
                 count_reject(&r->counters, why);
                 vrrp_router_notice(r, VRRP_NOTICE_REJECTED + why, &got.src,
                                    "advertisement from %s dropped: %s", vrrp_ip_text(&got.src).v,
-                                   vrrp_reject_text(why));
+                                   vrrp_wire_reject_text(why));
         } else if (complaint) {
                 r->counters.bad_source++;
                 vrrp_router_notice(r, VRRP_NOTICE_SOURCE, &got.src, "advertisement from %s dropped: %s",

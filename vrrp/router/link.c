@@ -88,17 +88,17 @@ int vrrp_link_port(struct vrrp_link *l, uint8_t family, bool multicast, struct v
 static int on_neighbour(sd_event_source *s, int fd, uint32_t revents, void *userdata) {
         struct vrrp_link *l = userdata;
         unsigned family = fd == l->neighbours[VRRP_IPV6].fd ? VRRP_IPV6 : VRRP_IPV4;
-        struct vrrp_neighbour heard;
+        struct vrrp_neighbour seen;
 
         (void)s;
         (void)revents;
         vrrp_host_wake(l->host);
         for (int i = 0; i < NEIGHBOUR_BOUND && l->neighbours[family].fd == fd &&
-                        vrrp_neighbour_receive(fd, families[family], &heard) > 0;
+                        vrrp_neighbour_receive(fd, families[family], &seen) > 0;
              i++)
                 for (struct vrrp_router *r = l->host->routers; r; r = r->next)
                         if (r->carrier == l)
-                                vrrp_router_neighbour(r, &heard);
+                                vrrp_router_neighbour(r, &seen);
         return 0;
 }
 

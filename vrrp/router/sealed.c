@@ -41,7 +41,7 @@ int vrrp_sealed_new(sd_event *loop, const struct vrrp_sealed_params *p, struct v
         s = calloc(1, sizeof *s);
         if (!s)
                 return -ENOMEM;
-        s->strangers = -ENOTCONN;
+        s->unknown = -ENOTCONN;
         memcpy(s->interface, p->interface, size);
         if (!(s->ifindex = if_nametoindex(s->interface)))
                 return -errno;
@@ -106,7 +106,7 @@ void vrrp_sealed_free(struct vrrp_sealed *s) {
                 return;
         for (size_t i = 0; i < s->n; i++)
                 free_peer(s->peers[i]);
-        close_counted(s, &s->strangers);
+        close_counted(s, &s->unknown);
         vrrp_keyring_free(s->ring);
         sd_event_unref(s->loop);
         free(s);
@@ -167,7 +167,7 @@ struct wanted {
         struct wanted_peer {
                 uint64_t id, own_id;
                 struct vrrp_ip address;
-                bool gone;
+                bool lost;
         } v[2 * VRRP_LIST_MEMBERS];
 };
 
@@ -176,7 +176,7 @@ static void want(const struct vrrp_sealed *s, const struct vrrp_list *list, stru
         for (const struct vrrp_list_member *m = list->v; m < list->v + list->n; m++)
                 if (m->id != s->self && m->id != 0)
                         ret->v[ret->n++] = (struct wanted_peer){ m->id, s->self, m->address, false };
-        for (const struct vrrp_sealed_gone *g = s->gone; g < s->gone + s->n_gone; g++)
+        for (const struct vrrp_sealed_lost *g = s->lost; g < s->lost + s->n_lost; g++)
                 if (!vrrp_list_find(list, g->id) && !vrrp_list_at(list, &g->address))
                         ret->v[ret->n++] = (struct wanted_peer){ g->id, g->own_id, g->address, true };
 }
@@ -184,7 +184,7 @@ static void want(const struct vrrp_sealed *s, const struct vrrp_list *list, stru
 static bool is_wanted(const struct wanted *w, const struct sealed_peer *p) {
         for (size_t i = 0; i < w->n; i++)
                 if (w->v[i].id == p->id)
-                        return w->v[i].own_id == p->own_id && w->v[i].gone == p->gone;
+                        return w->v[i].own_id == p->own_id && w->v[i].lost == p->lost;
         return false;
 }
 
@@ -212,7 +212,7 @@ static int add_peer(struct vrrp_sealed *s, const struct wanted_peer *m) {
         p->s = s;
         p->id = m->id;
         p->own_id = m->own_id;
-        p->gone = m->gone;
+        p->lost = m->lost;
         p->fd = -ENOTCONN;
         p->session.seq = s->seq; /* the peer may still have a session from an earlier list */
         s->peers[s->n++] = p;
@@ -241,16 +241,16 @@ static void follow_interface(struct vrrp_sealed *s) {
         s->changes++;
         for (size_t i = 0; i < s->n; i++)
                 close_peer(s->peers[i]);
-        close_counted(s, &s->strangers);
+        close_counted(s, &s->unknown);
 }
 
 /* Opens the socket that counts datagrams from unknown senders, or closes it if there are no peers. If it
  * cannot be opened, the only effect is that those datagrams are not counted. */
 static void count_unknown_senders(struct vrrp_sealed *s) {
         if (s->n == 0)
-                close_counted(s, &s->strangers);
-        else if (s->strangers < 0)
-                s->strangers = vrrp_sealed_unknown_senders(s->interface, s->ifindex, &s->address, s->port);
+                close_counted(s, &s->unknown);
+        else if (s->unknown < 0)
+                s->unknown = vrrp_sealed_unknown_senders(s->interface, s->ifindex, &s->address, s->port);
 }
 
 int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list) {
@@ -272,9 +272,9 @@ int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list) {
         return result;
 }
 
-void vrrp_sealed_set_gone(struct vrrp_sealed *s, const struct vrrp_sealed_gone *gone, size_t n) {
-        for (s->n_gone = 0; s->n_gone < n && s->n_gone < ARRAY_SIZE(s->gone); s->n_gone++)
-                s->gone[s->n_gone] = gone[s->n_gone];
+void vrrp_sealed_set_lost(struct vrrp_sealed *s, const struct vrrp_sealed_lost *lost, size_t n) {
+        for (s->n_lost = 0; s->n_lost < n && s->n_lost < ARRAY_SIZE(s->lost); s->n_lost++)
+                s->lost[s->n_lost] = lost[s->n_lost];
 }
 
 void vrrp_sealed_set_keys(struct vrrp_sealed *s, struct vrrp_keyring *ring) {
@@ -348,7 +348,7 @@ size_t vrrp_sealed_peers(const struct vrrp_sealed *s, struct vrrp_sealed_peer *o
         for (size_t i = 0; i < s->n && n < max; i++) {
                 const struct sealed_peer *p = s->peers[i];
 
-                if (p->gone)
+                if (p->lost)
                         continue;
                 out[n++] = (struct vrrp_sealed_peer){ .id = p->id,
                                                       .last_us = p->last_us,
@@ -360,8 +360,8 @@ size_t vrrp_sealed_peers(const struct vrrp_sealed *s, struct vrrp_sealed_peer *o
 }
 
 const struct vrrp_sealed_counters *vrrp_sealed_counters(struct vrrp_sealed *s) {
-        s->counters.strangers = s->dropped + vrrp_sealed_dropped(s->strangers);
+        s->counters.unknown = s->dropped + vrrp_sealed_dropped(s->unknown);
         for (size_t i = 0; i < s->n; i++)
-                s->counters.strangers += vrrp_sealed_dropped(s->peers[i]->fd);
+                s->counters.unknown += vrrp_sealed_dropped(s->peers[i]->fd);
         return &s->counters;
 }

@@ -50,7 +50,7 @@ struct vrrp_sealed_counters {
                 unclaimed; /* replays: dropped by the session; discarded: after a late wake-up; unclaimed: for
                               a group without a subscriber */
         uint64_t bad[VRRP_SEAL_N_VERDICTS];
-        uint64_t strangers; /* dropped by the kernel: unknown sender, or wrong destination */
+        uint64_t unknown; /* dropped by the kernel: unknown sender, or wrong destination */
 };
 
 /* Computes the network field of datagrams between two addresses (vrrp/protocol/seal.h). Members use the
@@ -74,13 +74,13 @@ void vrrp_sealed_free(struct vrrp_sealed *s);
 int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list);
 /* The machines that a recovery removed (lease rule 16), at most VRRP_LIST_MEMBERS. The next
  * vrrp_sealed_set_list() opens their sockets, unless a member has the same id or address. They are sent
- * only messages addressed to VRRP_LIST_GONE, only their lists are delivered, and vrrp_sealed_peers() omits
+ * only messages addressed to VRRP_LIST_LOST, only their lists are delivered, and vrrp_sealed_peers() omits
  * them. */
-struct vrrp_sealed_gone {
+struct vrrp_sealed_lost {
         uint64_t id, own_id; /* own_id: the member id that it expects at this node's address */
         struct vrrp_ip address;
 };
-void vrrp_sealed_set_gone(struct vrrp_sealed *s, const struct vrrp_sealed_gone *gone, size_t n);
+void vrrp_sealed_set_lost(struct vrrp_sealed *s, const struct vrrp_sealed_lost *lost, size_t n);
 void vrrp_sealed_set_keys(struct vrrp_sealed *s, struct vrrp_keyring *ring);
 /* Subscribes to a group; group 0 is the agents' own exchange. `ops` is borrowed. Returns -EEXIST if the
  * group already has a subscriber, or -ENOSPC if too many high groups have one. */

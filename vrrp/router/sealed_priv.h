@@ -13,7 +13,7 @@
 struct sealed_peer {
         struct vrrp_sealed *s;
         uint64_t id, own_id, last_us;
-        bool gone;
+        bool lost;
         struct vrrp_ip address;
         uint8_t network[VRRP_SEAL_CLUSTER]; /* vrrp_sealed_network() of its address and the node IP */
         uint16_t key_id;
@@ -39,8 +39,8 @@ struct vrrp_sealed {
         void (*before_io)(void *userdata);
         void *userdata;
 
-        struct vrrp_sealed_gone gone[VRRP_LIST_MEMBERS];
-        size_t n_gone;
+        struct vrrp_sealed_lost lost[VRRP_LIST_MEMBERS];
+        size_t n_lost;
         struct sealed_peer *peers[2 * VRRP_LIST_MEMBERS];
         size_t n;
         uint64_t seq;     /* at least the last sequence number sent to any member that is no longer listed */
@@ -48,7 +48,7 @@ struct vrrp_sealed {
         struct sealed_subscriber groups[VRRP_SEALED_GROUPS + VRRP_SEALED_HIGH_GROUPS];
         uint32_t high_groups[VRRP_SEALED_HIGH_GROUPS]; /* the numbers of the last entries; 0: unused */
         struct vrrp_sealed_counters counters;
-        int strangers;    /* socket for datagrams from unknown senders; negative: none */
+        int unknown;      /* socket for datagrams from unknown senders; negative: none */
         uint64_t dropped; /* drops counted by sockets that are now closed */
 
         uint64_t random; /* the next nonce, generated in advance; 0: none yet */

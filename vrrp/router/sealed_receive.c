@@ -92,11 +92,11 @@ static void receive_authentic(struct sealed_peer *p, const struct vrrp_sealed_da
                 sealed_send_nonce(p, VRRP_SEAL_RESPONSE, in.nonce);
         if (v == VRRP_SESSION_CHALLENGE_IT || v == VRRP_SESSION_RESPOND_AND_CHALLENGE)
                 send_challenge(p);
-        if (v == VRRP_SESSION_PROVEN)
+        if (v == VRRP_SESSION_VERIFIED)
                 p->knows_packs = false; /* it may run an older release now */
-        if (v == VRRP_SESSION_PROVEN && !p->gone)
+        if (v == VRRP_SESSION_VERIFIED && !p->lost)
                 notify_peer_restarted(s, p->id);
-        if (v == VRRP_SESSION_ACCEPT && (!p->gone || d->header.type == VRRP_SEAL_LEASE + VRRP_LEASE_NACK))
+        if (v == VRRP_SESSION_ACCEPT && (!p->lost || d->header.type == VRRP_SEAL_LEASE + VRRP_LEASE_NACK))
                 accept_data(p, d, now_us, keep);
 }
 
@@ -104,7 +104,7 @@ static void receive_one(struct sealed_peer *p, const uint8_t *datagram, size_t s
         struct vrrp_sealed *s = p->s;
         struct vrrp_sealed_datagram d;
         const struct vrrp_seal_direction way = { .cluster = p->network, .src = p->id, .dst = p->own_id };
-        enum vrrp_seal_verdict v = vrrp_unseal(s->ring, &way, datagram, size, &d);
+        enum vrrp_seal_verdict v = vrrp_seal_open(s->ring, &way, datagram, size, &d);
 
         if (v == VRRP_SEAL_OK)
                 receive_authentic(p, &d, keep);

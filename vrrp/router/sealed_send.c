@@ -65,12 +65,12 @@ int vrrp_sealed_send(struct vrrp_sealed *s, uint64_t dst, uint32_t group, uint8_
         struct sealed_peer *p;
         int result = 0;
 
-        if (dst != 0 && dst != VRRP_LIST_GONE) {
+        if (dst != 0 && dst != VRRP_LIST_LOST) {
                 p = sealed_find_peer(s, dst);
-                return p && !p->gone ? send_message(p, group, type, body, size) : -ENOENT;
+                return p && !p->lost ? send_message(p, group, type, body, size) : -ENOENT;
         }
         for (size_t i = 0; i < s->n; i++) {
-                bool meant = s->peers[i]->gone == (dst == VRRP_LIST_GONE);
+                bool meant = s->peers[i]->lost == (dst == VRRP_LIST_LOST);
                 int r = meant ? send_message(s->peers[i], group, type, body, size) : 0;
 
                 result = result < 0 ? result : r;

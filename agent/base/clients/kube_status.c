@@ -141,7 +141,7 @@ int kube_status_error(const char *server, const char *subject, const struct kube
 
 /* Tests whether the namespace is missing. The API server creates kube-system and kube-public itself,
  * shortly after it reports that it is ready, so an object can arrive before its namespace. */
-static bool lacks_namespace(const struct kube_reply *reply) {
+static bool missing_namespace(const struct kube_reply *reply) {
         CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
 
         return is_status(status) &&
@@ -158,6 +158,6 @@ static bool violates_budget(const struct kube_reply *reply) {
 
 bool kube_status_is_transient(const struct kube_request *q, const struct kube_reply *reply) {
         if (reply->status == 404)
-                return q->body && lacks_namespace(reply);
+                return q->body && missing_namespace(reply);
         return (reply->status == 429 && !violates_budget(reply)) || reply->status >= 500;
 }

@@ -57,13 +57,13 @@ void disk_reserve_draw(const char *root) {
         for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
                 struct statvfs fs;
                 struct stat st;
-                bool lacks_inodes;
+                bool out_of_inodes;
 
                 if (root_path_below(path, root, dirs[i], NAME) < 0 || lstat(path, &st) < 0 ||
                     statvfs(path, &fs) < 0)
                         continue;
-                lacks_inodes = fs.f_files > 0 && fs.f_favail == 0;
-                if (lacks_inodes ||
+                out_of_inodes = fs.f_files > 0 && fs.f_favail == 0;
+                if (out_of_inodes ||
                     (free_bytes(&fs) < PART && (st.st_size <= PART || truncate(path, st.st_size - PART) < 0)))
                         (void)unlink(path);
         }

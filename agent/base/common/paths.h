@@ -12,15 +12,16 @@
 #define TRIARCH_HEALTH_CRT  TRIARCH_PKI_DIR "/healthcheck-client.crt"
 #define TRIARCH_HEALTH_CSR  TRIARCH_PKI_DIR "/healthcheck-client.csr"
 #define TRIARCH_HEALTH_KEY  TRIARCH_PKI_DIR "/healthcheck-client.key"
-#define TRIARCH_PATCHES_DIR "/etc/triarch/generations" /* their patches: agent/state/generation/document.h   \
-                                                        */
+#define TRIARCH_PATCHES_DIR                                                                                  \
+        "/etc/triarch/generations" /* their patches: agent/state/generation/document.h                       \
+                                    */
 #define TRIARCH_STATE_DIR        "/var/lib/triarch"
 #define TRIARCH_TOKEN_DIR        TRIARCH_STATE_DIR "/tokens"
 #define TRIARCH_SNAPSHOT_DIR     TRIARCH_STATE_DIR "/snapshots"
 #define TRIARCH_FAILED_LOGS_DIR  TRIARCH_STATE_DIR "/failed-logs" /* agent/diagnostics/logs/keep.h */
 #define TRIARCH_MEMBER_ID        "/etc/triarch/member.id"    /* a joining node's ID in the next member list */
 #define TRIARCH_MEMBERS_FILE     "/etc/triarch/members.json" /* the VIP's member list: lease rule 12 */
-#define TRIARCH_GONE_FILE        "/etc/triarch/gone.json"    /* agent/state/members/gone.h */
+#define TRIARCH_LOST_FILE        "/etc/triarch/gone.json"    /* agent/state/members/gone.h */
 #define TRIARCH_SERVICES_FILE    "/etc/triarch/services.json" /* agent/failover/services/table.h */
 #define TRIARCH_MASTER_ID        "/etc/triarch/master.id"     /* this machine's ID as etcd last listed it */
 #define TRIARCH_RETIRED_FILE     "/etc/triarch/retired.json"  /* no longer a master; kept until `reset` */

@@ -16,29 +16,29 @@
 
 enum { FILE_MAX = 1 << 20, TREE_DEPTH = 8, DIRS_OPEN = 16, ETCD_MS = 3000 };
 
-int report_put(struct report_writer *s, const char *name, const char *clean, size_t size, struct error *e) {
-        s->n_pieces++;
-        return s->put(s->userdata, name, clean, size, e);
+int report_put(struct report_writer *w, const char *name, const char *clean, size_t size, struct error *e) {
+        w->n_pieces++;
+        return w->put(w->userdata, name, clean, size, e);
 }
 
-int report_add(struct report_writer *s, const char *name, const char *text, size_t size, struct error *e) {
+int report_add(struct report_writer *w, const char *name, const char *text, size_t size, struct error *e) {
         CLEANUP(freep) char *clean = NULL;
         size_t n;
 
         if (scrub(text, size, &clean, &n) < 0)
                 return error_memory(e);
-        return report_put(s, name, clean, n, e);
+        return report_put(w, name, clean, n, e);
 }
 
-void report_missing(struct report_writer *s, const char *name, const char *fmt, ...) {
+void report_missing(struct report_writer *w, const char *name, const char *fmt, ...) {
         va_list ap;
 
-        s->n_missing++;
-        fprintf(s->missing_stream, "%s: ", name);
+        w->n_missing++;
+        fprintf(w->missing_stream, "%s: ", name);
         va_start(ap, fmt);
-        vfprintf(s->missing_stream, fmt, ap);
+        vfprintf(w->missing_stream, fmt, ap);
         va_end(ap);
-        fputc('\n', s->missing_stream);
+        fputc('\n', w->missing_stream);
 }
 
 /* ---- files ---- */
@@ -51,7 +51,7 @@ static const char *const files[] = {
         "/etc/fstab",
         TRIARCH_CONFIG_FILE,
         TRIARCH_MEMBERS_FILE,
-        TRIARCH_GONE_FILE,
+        TRIARCH_LOST_FILE,
         TRIARCH_SERVICES_FILE,
         TRIARCH_RETIRED_FILE,
         (TRIARCH_AGENT_DIR "/members.json"),
@@ -95,27 +95,27 @@ static int read_any(const char *path, char **ret, size_t *ret_size) {
         return 0;
 }
 
-static int add_file(struct report_writer *s, const char *path, struct error *e) {
+static int add_file(struct report_writer *w, const char *path, struct error *e) {
         CLEANUP(freep) char *text = NULL, *mounts = NULL;
         char real[PATH_MAX], name[PATH_MAX + 8];
         size_t size = 0;
         int r;
 
-        if (root_path(real, s->root, path) < 0 || (*s->root && !strncmp(path, "/proc/", 6)))
+        if (root_path(real, w->root, path) < 0 || (*w->root && !strncmp(path, "/proc/", 6)))
                 return 0;
         /* The log server has a mount namespace of its own, in which every file system is read-only. */
         if (!strcmp(path, "/proc/mounts") && access("/proc/1/mounts", R_OK) == 0)
                 snprintf(real, sizeof real, "/proc/1/mounts");
         if ((r = read_any(real, &text, &size)) < 0) {
-                report_missing(s, path, "%s", strerror(-r));
+                report_missing(w, path, "%s", strerror(-r));
                 return 0;
         }
         snprintf(name, sizeof name, "files%s", path);
         if (strcmp(path, "/etc/fstab") != 0 && strcmp(path, "/proc/mounts") != 0)
-                return report_add(s, name, text, size, e);
+                return report_add(w, name, text, size, e);
         if (scrub_mounts(text, size, &mounts, &size) < 0)
                 return error_memory(e);
-        return report_add(s, name, mounts, size, e);
+        return report_add(w, name, mounts, size, e);
 }
 
 /* ---- directory listings ---- */
@@ -143,7 +143,7 @@ static int on_entry(const char *path, const struct stat *st, int type, struct FT
         return 0;
 }
 
-static int add_listing(struct report_writer *s, struct error *e) {
+static int add_listing(struct report_writer *w, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char real[PATH_MAX];
         size_t size;
@@ -153,31 +153,31 @@ static int add_listing(struct report_writer *s, struct error *e) {
                 return error_memory(e);
         fputs("  mode   uid   gid       size modified\n", walk_out);
         for (size_t i = 0; i < ARRAY_SIZE(trees); i++)
-                if (root_path(real, s->root, trees[i]) == 0 &&
+                if (root_path(real, w->root, trees[i]) == 0 &&
                     nftw(real, on_entry, DIRS_OPEN, FTW_PHYS | FTW_MOUNT) < 0 && errno != ENOENT)
-                        report_missing(s, trees[i], "%s", strerror(errno));
+                        report_missing(w, trees[i], "%s", strerror(errno));
         r = fclose(TAKE_PTR(walk_out)) == 0 ? 0 : error_set(e, EXIT_FAILED, "out of memory");
-        return r < 0 ? r : report_add(s, "listing.txt", text, size, e);
+        return r < 0 ? r : report_add(w, "listing.txt", text, size, e);
 }
 
 /* ---- triarch's own status ---- */
 
-static int add_json(struct report_writer *s, const char *name, json_t *o, struct error *e) {
+static int add_json(struct report_writer *w, const char *name, json_t *o, struct error *e) {
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
 
         json_decref(o);
-        return text ? report_add(s, name, text, strlen(text), e) : error_set(e, EXIT_FAILED, "out of memory");
+        return text ? report_add(w, name, text, strlen(text), e) : error_set(e, EXIT_FAILED, "out of memory");
 }
 
-static int add_status(struct report_writer *s, struct error *e) {
+static int add_status(struct report_writer *w, struct error *e) {
         json_t *report = NULL;
         struct error why;
 
-        if (*s->root)
+        if (*w->root)
                 return 0;
-        if (agent_status(s->socket_path, &report, &why) == 0)
-                return add_json(s, "status.json", report, e);
-        report_missing(s, "status.json", "%s", why.message);
+        if (agent_status(w->socket_path, &report, &why) == 0)
+                return add_json(w, "status.json", report, e);
+        report_missing(w, "status.json", "%s", why.message);
         return 0;
 }
 
@@ -189,7 +189,7 @@ static void print_members(FILE *f, const struct etcd_members *m) {
 }
 
 /* Adds the etcd member list. The endpoints come from the configuration, because etcd may be external. */
-static int add_etcd(struct report_writer *s, struct error *e) {
+static int add_etcd(struct report_writer *w, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *text = NULL;
         struct etcd_members members;
@@ -197,50 +197,50 @@ static int add_etcd(struct report_writer *s, struct error *e) {
         size_t size;
         FILE *f;
 
-        if (*s->root)
+        if (*w->root)
                 return 0;
-        if (config_load(s->config_file, NULL, &c, &why) < 0 ||
+        if (config_load(w->config_file, NULL, &c, &why) < 0 ||
             etcd_own_members(c, ETCD_MS, &members, &why) < 0) {
-                report_missing(s, "etcd-members.txt", "%s%s%s", why.file, *why.file ? ": " : "", why.message);
+                report_missing(w, "etcd-members.txt", "%s%s%s", why.file, *why.file ? ": " : "", why.message);
                 return 0;
         }
         if (!(f = open_memstream(&text, &size)))
                 return error_memory(e);
         print_members(f, &members);
-        return fclose(f) == 0 ? report_add(s, "etcd-members.txt", text, size, e)
+        return fclose(f) == 0 ? report_add(w, "etcd-members.txt", text, size, e)
                               : error_set(e, EXIT_FAILED, "out of memory");
 }
 
-static int add_about(struct report_writer *s, struct error *e) {
+static int add_about(struct report_writer *w, struct error *e) {
         struct utsname u = { 0 };
         struct timespec now;
         char when[TIME_TEXT_SIZE];
 
         uname(&u);
         clock_gettime(CLOCK_REALTIME, &now);
-        return add_json(s, "about.json",
+        return add_json(w, "about.json",
                         json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:i}", "version", TRIARCH_VERSION, "time",
                                   time_text(now, when), "host", u.nodename, "kernel", u.release, "machine",
-                                  u.machine, "root", s->root, "cpus", (int)sysconf(_SC_NPROCESSORS_ONLN)),
+                                  u.machine, "root", w->root, "cpus", (int)sysconf(_SC_NPROCESSORS_ONLN)),
                         e);
 }
 
-int report_collect(struct report_writer *s, struct error *e) {
+int report_collect(struct report_writer *w, struct error *e) {
         static int (*const pieces[])(struct report_writer *, struct error *) = {
                 add_about, add_status, add_etcd, add_listing, report_network, report_journal, report_pods
         };
         int r = 0;
 
-        if (!(s->missing_stream = open_memstream(&s->missing, &s->missing_size)))
+        if (!(w->missing_stream = open_memstream(&w->missing, &w->missing_size)))
                 return error_memory(e);
         for (size_t i = 0; i < ARRAY_SIZE(pieces) && r == 0; i++)
-                r = pieces[i](s, e);
+                r = pieces[i](w, e);
         for (size_t i = 0; i < ARRAY_SIZE(files) && r == 0; i++)
-                r = add_file(s, files[i], e);
-        fflush(s->missing_stream);
-        if (r == 0 && s->n_missing)
-                r = report_add(s, "errors.txt", s->missing, s->missing_size, e);
-        fclose(TAKE_PTR(s->missing_stream));
-        free(TAKE_PTR(s->missing));
+                r = add_file(w, files[i], e);
+        fflush(w->missing_stream);
+        if (r == 0 && w->n_missing)
+                r = report_add(w, "errors.txt", w->missing, w->missing_size, e);
+        fclose(TAKE_PTR(w->missing_stream));
+        free(TAKE_PTR(w->missing));
         return r;
 }

@@ -40,7 +40,7 @@ static unsigned print_unit(FILE *f, sd_journal *j, const struct log_component *u
         return n;
 }
 
-static int add_unit(struct report_writer *s, sd_journal *j, const struct log_component *unit,
+static int add_unit(struct report_writer *w, sd_journal *j, const struct log_component *unit,
                     struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char name[160];
@@ -50,29 +50,29 @@ static int add_unit(struct report_writer *s, sd_journal *j, const struct log_com
 
         if (!f)
                 return error_memory(e);
-        n = print_unit(f, j, unit, s->journal_lines);
+        n = print_unit(f, j, unit, w->journal_lines);
         if (fclose(f) != 0)
                 return error_memory(e);
         snprintf(name, sizeof name, "journal/%s%s.txt", unit->name,
                  unit->kind == LOG_OF_UNIT ? ".service" : "");
         if (n == 0 && !unit->optional)
-                report_missing(s, name,
+                report_missing(w, name,
                                "no journal entries, or permission denied. Reading the journal requires root "
                                "or the group systemd-journal");
-        return n == 0 ? 0 : report_add(s, name, text, size, e);
+        return n == 0 ? 0 : report_add(w, name, text, size, e);
 }
 
-int report_journal(struct report_writer *s, struct error *e) {
+int report_journal(struct report_writer *w, struct error *e) {
         sd_journal *j = NULL;
-        int r = *s->root ? sd_journal_open_directory(&j, s->root, SD_JOURNAL_OS_ROOT)
+        int r = *w->root ? sd_journal_open_directory(&j, w->root, SD_JOURNAL_OS_ROOT)
                          : sd_journal_open(&j, SD_JOURNAL_LOCAL_ONLY);
 
         if (r < 0) {
-                report_missing(s, "journal", "%s", strerror(-r));
+                report_missing(w, "journal", "%s", strerror(-r));
                 return 0;
         }
         for (const struct log_component *c = log_components; c->name && r >= 0; c++)
-                r = c->kind == LOG_OF_POD ? 0 : add_unit(s, j, c, e);
+                r = c->kind == LOG_OF_POD ? 0 : add_unit(w, j, c, e);
         sd_journal_close(j);
         return r;
 }

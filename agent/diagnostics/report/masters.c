@@ -16,18 +16,18 @@ static int put_in_archive(void *userdata, const char *name, const char *data, si
 }
 
 static int collect_local(struct report_writer *total, struct directory *d, struct error *e) {
-        struct report_writer s = *total;
+        struct report_writer w = *total;
         int r;
 
-        s.put = put_in_archive, s.userdata = d, s.n_pieces = s.n_missing = 0;
-        r = report_collect(&s, e);
-        total->n_pieces += s.n_pieces;
-        total->n_missing += s.n_missing;
+        w.put = put_in_archive, w.userdata = d, w.n_pieces = w.n_missing = 0;
+        r = report_collect(&w, e);
+        total->n_pieces += w.n_pieces;
+        total->n_missing += w.n_missing;
         return r;
 }
 
-int report_this_machine(struct report_writer *s, struct archive_file *archive, struct error *e) {
-        return collect_local(s, &(struct directory){ archive, "" }, e);
+int report_this_machine(struct report_writer *w, struct archive_file *archive, struct error *e) {
+        return collect_local(w, &(struct directory){ archive, "" }, e);
 }
 
 /* Fails only if the archive cannot be written. Other failures are in remote->failure. */
@@ -64,25 +64,25 @@ static int add_notes(struct archive_file *archive, const struct log_notes *notes
         return archive_file_add(archive, "errors.txt", text, size, time(NULL), e);
 }
 
-int report_masters(struct report_writer *s, const struct log_masters *m, struct archive_file *archive,
+int report_masters(struct report_writer *w, const struct log_masters *m, struct archive_file *archive,
                    struct log_notes *notes, struct error *e) {
         CLEANUP(freep) struct log_remote *remotes = calloc(m->n, sizeof *remotes);
         int r = 0;
 
         if (!remotes)
                 return error_memory(e);
-        log_remotes_open(s->root, m, &(struct log_request){ .report_lines = s->journal_lines }, remotes);
+        log_remotes_open(w->root, m, &(struct log_request){ .report_lines = w->journal_lines }, remotes);
         for (size_t i = 0; i < m->n && r == 0; i++) /* first, while the other masters collect theirs */
                 if (m->v[i].local)
-                        r = collect_local(s, &(struct directory){ archive, m->v[i].name }, e);
+                        r = collect_local(w, &(struct directory){ archive, m->v[i].name }, e);
         for (size_t i = 0; i < m->n; i++) {
-                unsigned before = s->n_pieces;
+                unsigned before = w->n_pieces;
 
                 if (r == 0)
-                        r = collect_remote(s, &remotes[i], &(struct directory){ archive, m->v[i].name }, e);
+                        r = collect_remote(w, &remotes[i], &(struct directory){ archive, m->v[i].name }, e);
                 if (*remotes[i].failure.message)
                         log_note(notes, true, "the report of %s is %s: %s", m->v[i].name,
-                                 s->n_pieces > before ? "incomplete" : "missing", remotes[i].failure.message);
+                                 w->n_pieces > before ? "incomplete" : "missing", remotes[i].failure.message);
                 log_remote_close(&remotes[i]);
         }
         return r < 0 || notes->n == 0 ? r : add_notes(archive, notes, e);
@@ -96,13 +96,13 @@ static int put_in_stream(void *userdata, const char *name, const char *data, siz
 }
 
 int report_send(const char *root, unsigned lines, FILE *out, struct error *e) {
-        struct report_writer s = { .put = put_in_stream,
+        struct report_writer w = { .put = put_in_stream,
                                    .userdata = out,
                                    .root = root,
                                    .socket_path = TRIARCH_SOCKET,
                                    .config_file = TRIARCH_CONFIG_FILE,
                                    .journal_lines = lines };
-        int r = report_collect(&s, e);
+        int r = report_collect(&w, e);
 
-        return r < 0 ? r : (int)s.n_missing;
+        return r < 0 ? r : (int)w.n_missing;
 }

@@ -61,24 +61,24 @@ static void print_table(FILE *f, const char *path) {
                 fputs(line, f);
 }
 
-int report_network(struct report_writer *s, struct error *e) {
+int report_network(struct report_writer *w, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         struct ifaddrs *list = NULL;
         size_t size;
         FILE *f;
 
-        if (*s->root)
+        if (*w->root)
                 return 0;
         if (!(f = open_memstream(&text, &size)))
                 return error_memory(e);
         if (getifaddrs(&list) < 0)
-                report_missing(s, "network.txt", "failed to list the network interfaces: %m");
+                report_missing(w, "network.txt", "failed to list the network interfaces: %m");
         for (const struct ifaddrs *i = list; i; i = i->ifa_next)
                 print_address(f, i);
         if (list)
                 freeifaddrs(list);
         for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
                 print_table(f, tables[i]);
-        return fclose(f) == 0 ? report_add(s, "network.txt", text, size, e)
+        return fclose(f) == 0 ? report_add(w, "network.txt", text, size, e)
                               : error_set(e, EXIT_FAILED, "out of memory");
 }

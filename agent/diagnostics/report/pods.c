@@ -112,7 +112,7 @@ static int tail_text(const struct pod_list *list, size_t i, unsigned lines, stru
         return fflush(t.stream) == 0 ? print_tail(out, &t, lines) : -ENOMEM;
 }
 
-static int add_log(struct report_writer *s, const char *pod, const struct pod_list *list, size_t i,
+static int add_log(struct report_writer *w, const char *pod, const struct pod_list *list, size_t i,
                    struct cri_parser *p, struct error *e) {
         const struct pod_log *log = &list->v[i];
         CLEANUP(freep) char *text = NULL;
@@ -122,35 +122,35 @@ static int add_log(struct report_writer *s, const char *pod, const struct pod_li
 
         snprintf(name, sizeof name, "pods/%s/%s/%.100s", pod, *log->uid ? log->uid : "rolled-back",
                  log->name);
-        if ((r = tail_text(list, i, s->journal_lines, p, &text, &size)) == 0)
-                return report_put(s, name, text, size, e);
-        report_missing(s, name, "%s", strerror(-r));
+        if ((r = tail_text(list, i, w->journal_lines, p, &text, &size)) == 0)
+                return report_put(w, name, text, size, e);
+        report_missing(w, name, "%s", strerror(-r));
         return 0;
 }
 
-static int add_pod(struct report_writer *s, const char *logs_dir, const char *pod, struct error *e) {
+static int add_pod(struct report_writer *w, const char *logs_dir, const char *pod, struct error *e) {
         CLEANUP(log_notes_done) struct log_notes notes = { 0 };
         CLEANUP(pod_list_done) struct pod_list list = { 0 };
         CLEANUP(cri_parser_done) struct cri_parser parser = { .on_line = on_line };
         char name[LOG_COMPONENT_SIZE + 8];
-        int r = pod_list_load(s->root, logs_dir, pod, &list, &notes) < 0 ? error_memory(e) : 0;
+        int r = pod_list_load(w->root, logs_dir, pod, &list, &notes) < 0 ? error_memory(e) : 0;
 
         snprintf(name, sizeof name, "pods/%s", pod);
         if (notes.n > 0 || list.n == 0)
-                report_missing(s, name, "%s", notes.n > 0 ? *notes.v : "this pod has no log on this machine");
+                report_missing(w, name, "%s", notes.n > 0 ? *notes.v : "this pod has no log on this machine");
         for (size_t i = 0; i < list.n && r == 0; i++)
                 if (!strstr(list.v[i].name, ".gz")) /* the newest rotated file is not compressed */
-                        r = add_log(s, pod, &list, i, &parser, e);
+                        r = add_log(w, pod, &list, i, &parser, e);
         return r;
 }
 
-int report_pods(struct report_writer *s, struct error *e) {
+int report_pods(struct report_writer *w, struct error *e) {
         char logs_dir[PATH_MAX];
         int r = 0;
 
-        pod_logs_dir(s->root, logs_dir);
+        pod_logs_dir(w->root, logs_dir);
         for (const struct log_component *c = log_components; c->name && r == 0; c++)
                 if (c->kind == LOG_OF_POD)
-                        r = add_pod(s, logs_dir, c->name, e);
+                        r = add_pod(w, logs_dir, c->name, e);
         return r;
 }

@@ -49,7 +49,7 @@ static void notify_group(struct agent *a, const struct agent_group *g) {
                 return;
         }
         vrrp_router_status(g->router, &s);
-        sd_notifyf(0, "STATUS=%s for %s, %s: %s", vrrp_state_name(s.state), agent_group_name(g).v,
+        sd_notifyf(0, "STATUS=%s for %s, %s: %s", vrrp_fsm_state_name(s.state), agent_group_name(g).v,
                    health_class_name(a->health.published), a->health.reason);
 }
 

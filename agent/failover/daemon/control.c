@@ -15,20 +15,20 @@ void agent_answer(struct control_page *ret, json_t *o) {
 
 /* ---- parsing requests ---- */
 
-bool agent_request_parse(const struct control_request *q, json_t **ret_doc, struct agent_request *w,
+bool agent_request_parse(const struct control_request *q, json_t **ret_doc, struct agent_request *req,
                          struct control_page *ret) {
         json_int_t vrid = 0;
         json_error_t e;
 
-        *w = (struct agent_request){ .on = -1 };
+        *req = (struct agent_request){ .on = -1 };
         *ret_doc = json_loadb(q->size ? q->body : "{}", q->size ? q->size : 2, JSON_REJECT_DUPLICATES, &e);
         if (!*ret_doc || json_unpack_ex(*ret_doc, &e, JSON_STRICT, "{s?s, s?I, s?b, s?b, s?b, s?b}", "to",
-                                        &w->to, "group", &vrid, "on", &w->on, "force", &w->force, "upkeep",
-                                        &w->upkeep, "services", &w->services) < 0) {
+                                        &req->to, "group", &vrid, "on", &req->on, "force", &req->force,
+                                        "upkeep", &req->maintenance, "services", &req->services) < 0) {
                 control_refuse(ret, 400, "invalid request: %s", e.text);
                 return false;
         }
-        w->vrid = vrid;
+        req->vrid = vrid;
         return true;
 }
 
@@ -76,26 +76,26 @@ static void refuse_count(const struct agent *a, size_t n, int64_t vrid, struct c
 }
 
 /* Returns the single group that the request selects, or NULL with an error response in *ret. */
-struct agent_group *agent_request_group(struct agent *a, const struct agent_request *w,
+struct agent_group *agent_request_group(struct agent *a, const struct agent_request *req,
                                         struct control_page *ret) {
-        size_t n = count(a, w->vrid);
+        size_t n = count(a, req->vrid);
 
         if (n != 1)
-                refuse_count(a, n, w->vrid, ret);
+                refuse_count(a, n, req->vrid, ret);
         for (size_t i = 0; i < a->n_groups && n == 1; i++)
-                if (w->vrid == 0 || a->groups[i].vip->vrid == w->vrid)
+                if (req->vrid == 0 || a->groups[i].vip->vrid == req->vrid)
                         return &a->groups[i];
         return NULL;
 }
 
 /* Parses a request that must have the field "on". */
-static bool parse_switch(const struct control_request *q, json_t **doc, struct agent_request *w,
+static bool parse_switch(const struct control_request *q, json_t **doc, struct agent_request *req,
                          struct control_page *ret) {
-        if (!agent_request_parse(q, doc, w, ret))
+        if (!agent_request_parse(q, doc, req, ret))
                 return false;
-        if (w->on < 0)
+        if (req->on < 0)
                 control_refuse(ret, 400, "missing field \"on\": expected true or false");
-        return w->on >= 0;
+        return req->on >= 0;
 }
 
 /* ---- POST /v1/vip/standby ---- */
@@ -117,56 +117,58 @@ static bool may_enter_standby(const struct agent_group *g, struct control_page *
 
 /* Automatic maintenance only ends a standby that it started itself, in this process. `adopt --finish` relies
  * on that: its standby, from the configuration file or a request, keeps VRRP and the lease apart. */
-static void set_standby(struct agent_group *g, const struct agent_request *w) {
+static void set_standby(struct agent_group *g, const struct agent_request *req) {
         bool other_reason = g->standby && !g->standby_for_step;
 
-        g->standby_for_step = w->upkeep && w->on && !other_reason;
-        agent_group_standby(g, w->on || (w->upkeep && other_reason));
+        g->standby_for_step = req->maintenance && req->on && !other_reason;
+        agent_group_standby(g, req->on || (req->maintenance && other_reason));
 }
 
 void agent_control_standby(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent *a = userdata;
-        struct agent_request w;
+        struct agent_request req;
 
-        if (!parse_switch(q, &doc, &w, ret))
+        if (!parse_switch(q, &doc, &req, ret))
                 return;
-        if (count(a, w.vrid) == 0) {
-                refuse_count(a, 0, w.vrid, ret);
+        if (count(a, req.vrid) == 0) {
+                refuse_count(a, 0, req.vrid, ret);
                 return;
         }
-        for (size_t i = 0; i < a->n_groups && w.on && !w.force; i++)
-                if ((w.vrid == 0 || a->groups[i].vip->vrid == w.vrid) && a->groups[i].router &&
+        for (size_t i = 0; i < a->n_groups && req.on && !req.force; i++)
+                if ((req.vrid == 0 || a->groups[i].vip->vrid == req.vrid) && a->groups[i].router &&
                     !may_enter_standby(&a->groups[i], ret))
                         return;
         for (size_t i = 0; i < a->n_groups; i++)
-                if (w.vrid == 0 || a->groups[i].vip->vrid == w.vrid)
-                        set_standby(&a->groups[i], &w);
-        if (w.vrid == 0 && !w.upkeep) /* Service addresses stay while a control plane component restarts */
-                agent_services_standby(a, w.on);
-        agent_record(a, &(struct journal_entry){ .priority = LOG_NOTICE,
-                                                 .what = "standby",
-                                                 .from = w.on ? "off" : "on",
-                                                 .to = w.on ? "on" : "off",
-                                                 .reason = w.upkeep ? "requested by automatic maintenance"
-                                                                    : "requested by the operator" });
-        agent_answer(ret, json_pack("{s:b}", "standby", w.on));
+                if (req.vrid == 0 || a->groups[i].vip->vrid == req.vrid)
+                        set_standby(&a->groups[i], &req);
+        if (req.vrid == 0 &&
+            !req.maintenance) /* Service addresses stay while a control plane component restarts */
+                agent_services_standby(a, req.on);
+        agent_record(a,
+                     &(struct journal_entry){ .priority = LOG_NOTICE,
+                                              .what = "standby",
+                                              .from = req.on ? "off" : "on",
+                                              .to = req.on ? "on" : "off",
+                                              .reason = req.maintenance ? "requested by automatic maintenance"
+                                                                        : "requested by the operator" });
+        agent_answer(ret, json_pack("{s:b}", "standby", req.on));
 }
 
 /* ---- POST /v1/upkeep ---- */
 
 /* Sets whether this machine is running a maintenance step. While it is, no other master starts one. */
-void agent_control_upkeep(void *userdata, const struct control_request *q, struct control_page *ret) {
+void agent_control_maintenance(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent *a = userdata;
-        struct agent_request w;
+        struct agent_request req;
 
-        if (!parse_switch(q, &doc, &w, ret))
+        if (!parse_switch(q, &doc, &req, ret))
                 return;
-        a->upkeep = w.on;
-        agent_services_maintenance(a, w.on && w.services);
+        a->maintenance = req.on;
+        agent_services_maintenance(a, req.on && req.services);
         agent_exchange_changed(a);
-        agent_answer(ret, json_pack("{s:b}", "upkeep", w.on));
+        agent_answer(ret, json_pack("{s:b}", "upkeep", req.on));
 }
 
 /* ---- POST /v1/keys/reload ---- */

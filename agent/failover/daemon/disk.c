@@ -26,38 +26,38 @@ void agent_disk_judge(const char *dir, uint64_t left, uint64_t files, char out[H
 
 /* May block on a hung disk. Counts the reserved blocks too, because etcd runs as root. */
 static int usage_work(void *arg) {
-        struct disk_usage *l = arg;
+        struct disk_usage *u = arg;
         struct statvfs v;
 
-        if (statvfs(l->dir, &v) < 0)
+        if (statvfs(u->dir, &v) < 0)
                 return -errno;
-        l->left = (uint64_t)v.f_bfree * v.f_frsize;
-        l->files = v.f_files ? v.f_ffree : UINT64_MAX; /* btrfs allocates inodes on demand */
+        u->left = (uint64_t)v.f_bfree * v.f_frsize;
+        u->files = v.f_files ? v.f_ffree : UINT64_MAX; /* btrfs allocates inodes on demand */
         return 0;
 }
 
 static void usage_done(void *arg, int r) {
-        CLEANUP(freep) struct disk_usage *l = arg;
+        CLEANUP(freep) struct disk_usage *u = arg;
         char text[HEALTH_REASON] = "";
 
         if (r == 0)
-                agent_disk_judge(l->dir, l->left, l->files, text);
-        if (l->a->etcd)
-                etcd_probe_no_space(l->a->etcd, text);
+                agent_disk_judge(u->dir, u->left, u->files, text);
+        if (u->a->etcd)
+                etcd_probe_no_space(u->a->etcd, text);
 }
 
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         struct agent *a = userdata;
-        struct disk_usage *l = calloc(1, sizeof *l);
+        struct disk_usage *u = calloc(1, sizeof *u);
 
         sd_event_source_set_time(s, usec + EVERY_US);
         sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
-        if (!l)
+        if (!u)
                 return 0;
-        l->a = a;
-        snprintf(l->dir, sizeof l->dir, "%s", a->config->etcd_data_dir);
-        if (worker_run(a->worker, &(struct worker_job){ usage_work, usage_done, free, l }) < 0)
-                free(l);
+        u->a = a;
+        snprintf(u->dir, sizeof u->dir, "%s", a->config->etcd_data_dir);
+        if (worker_run(a->worker, &(struct worker_job){ usage_work, usage_done, free, u }) < 0)
+                free(u);
         return 0;
 }
 

@@ -30,10 +30,10 @@ static void on_message(void *userdata, const struct vrrp_sealed_in *in) {
         agent_health_arm(a);
 }
 
-static void on_proven(void *userdata, uint64_t id) {
+static void on_verified(void *userdata, uint64_t id) {
         struct agent *a = userdata;
 
-        health_node_proven(&a->node, id, agent_health_now());
+        health_node_verified(&a->node, id, agent_health_now());
         agent_health_arm(a);
 }
 
@@ -96,7 +96,7 @@ static void update_self(struct agent *a) {
                                  .gen = t->list.gen,
                                  .witness = a->config->witness || (m && m->witness),
                                  .space = etcd_probe_space(a->etcd),
-                                 .upkeep = a->upkeep };
+                                 .maintenance = a->maintenance };
 
         fill_keys(t->keys, &s);
         fill_groups(a, &s);
@@ -144,7 +144,7 @@ static struct evidence_params evidence_params(const struct config *c) {
 }
 
 int agent_exchange_join(struct agent *a, struct agent_transport *t) {
-        static const struct vrrp_sealed_ops ops = { .message = on_message, .peer_restarted = on_proven };
+        static const struct vrrp_sealed_ops ops = { .message = on_message, .peer_restarted = on_verified };
         struct evidence_params p = evidence_params(a->config);
         struct health_when now = agent_health_now();
         uint64_t seed;

@@ -209,7 +209,7 @@ static int on_file(sd_event_source *s, const struct inotify_event *ev, void *use
 
         (void)s;
         if (!ev->len || !strcmp(ev->name, "gone.json"))
-                agent_gone_reload(userdata);
+                agent_lost_reload(userdata);
         if (!ev->len || !strcmp(ev->name, "services.json"))
                 agent_services_reload(userdata);
         if (ev->len && strcmp(ev->name, "members.json") != 0)
@@ -232,7 +232,7 @@ static int watch_root_list(struct agent *a, struct error *e) {
         r = members_load(TRIARCH_MEMBERS_FILE, &a->root_list, &load_error); /* the watch retries it */
         if (r < 0 && r != -ENOENT)
                 log_load_error(a, &load_error);
-        agent_gone_init(a);
+        agent_lost_init(a);
         return 0;
 }
 
@@ -264,5 +264,5 @@ int agent_members_init(struct agent *a, struct error *e) {
 
 void agent_members_done(struct agent *a) {
         sd_event_source_disable_unref(a->root_watch);
-        free(a->gone);
+        free(a->lost);
 }

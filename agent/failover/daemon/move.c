@@ -60,24 +60,24 @@ static void refuse_unknown_member(const struct agent_transport *t, const char *n
         control_refuse(ret, 404, "member \"%.80s\" does not exist; %s", name, members);
 }
 
-static bool find_target(const struct agent_group *g, const struct agent_request *w, uint64_t *ret_id,
+static bool find_target(const struct agent_group *g, const struct agent_request *req, uint64_t *ret_id,
                         struct control_page *ret) {
         const struct vrrp_list_member *m;
 
         *ret_id = 0;
-        if (!w->to)
+        if (!req->to)
                 return true;
         if (!g->transport) {
                 control_refuse(ret, 400,
                                "cannot move the VIP to %s: with transport ip, the node with the highest "
                                "priority takes over. Omit the node name",
-                               w->to);
+                               req->to);
                 return false;
         }
-        if (!(m = member_by_name(g->transport, w->to)))
-                refuse_unknown_member(g->transport, w->to, ret);
+        if (!(m = member_by_name(g->transport, req->to)))
+                refuse_unknown_member(g->transport, req->to, ret);
         else if (m->witness)
-                control_refuse(ret, 400, "\"%s\" is a witness and cannot hold the VIP", w->to);
+                control_refuse(ret, 400, "\"%s\" is a witness and cannot hold the VIP", req->to);
         else
                 *ret_id = m->id;
         return *ret_id != 0;
@@ -96,7 +96,7 @@ static const char *target_problem(const struct agent_group *g, uint64_t id) {
         return "is unreachable";
 }
 
-static void hand_over(struct agent_group *g, const struct agent_request *w, uint64_t id,
+static void hand_over(struct agent_group *g, const struct agent_request *req, uint64_t id,
                       struct control_page *ret) {
         const char *problem = target_problem(g, id);
         int r;
@@ -105,9 +105,9 @@ static void hand_over(struct agent_group *g, const struct agent_request *w, uint
                 control_refuse(ret, 409, "this node already holds the VIP");
                 return;
         }
-        if (*problem && !w->force) {
-                control_refuse(ret, 409, "%s%s%s. Use --force to move the VIP anyway", w->to ? w->to : "",
-                               w->to ? " " : "", problem);
+        if (*problem && !req->force) {
+                control_refuse(ret, 409, "%s%s%s. Use --force to move the VIP anyway", req->to ? req->to : "",
+                               req->to ? " " : "", problem);
                 return;
         }
         r = vrrp_router_give_up(g->router, id, "moved by the operator");
@@ -115,7 +115,7 @@ static void hand_over(struct agent_group *g, const struct agent_request *w, uint
                 control_refuse(ret, 409, "failed to release the VIP: %s", strerror(-r));
         else
                 agent_answer(ret, json_pack("{s:s, s:s, s:s}", "address", agent_group_name(g).v, "from",
-                                            g->agent->config->node_name, "to", w->to ? w->to : ""));
+                                            g->agent->config->node_name, "to", req->to ? req->to : ""));
 }
 
 static const char *owner_name(const struct agent_group *g, const struct vrrp_router_status *s) {
@@ -130,7 +130,7 @@ static const char *owner_name(const struct agent_group *g, const struct vrrp_rou
 
 /* ---- another node is the owner ---- */
 
-static void ask_owner(struct agent_group *g, const struct agent_request *w,
+static void ask_owner(struct agent_group *g, const struct agent_request *req,
                       const struct vrrp_router_status *s, uint64_t id, struct control_ticket *ticket,
                       struct control_page *ret) {
         struct agent *a = g->agent;
@@ -138,8 +138,8 @@ static void ask_owner(struct agent_group *g, const struct agent_request *w,
         enum exchange_moved unused;
         uint64_t nonce = 0;
 
-        if (a->n_moves == AGENT_WAITING ||
-            !(nonce = health_node_move(&a->node, g->vip->vrid, id, w->force, agent_health_now(), &unused))) {
+        if (a->n_moves == AGENT_WAITING || !(nonce = health_node_move(&a->node, g->vip->vrid, id, req->force,
+                                                                      agent_health_now(), &unused))) {
                 control_refuse(ret, 503, "cannot forward the request to the VIP owner right now");
                 return;
         }
@@ -147,7 +147,7 @@ static void ask_owner(struct agent_group *g, const struct agent_request *w,
                 .ticket = ticket, .group = g, .nonce = nonce, .until_us = agent_now_us(a) + MOVE_WAIT_US
         };
         snprintf(m->from, sizeof m->from, "%s", owner_name(g, s));
-        snprintf(m->to, sizeof m->to, "%.*s", VRRP_LIST_NAME - 1, w->to ? w->to : "");
+        snprintf(m->to, sizeof m->to, "%.*s", VRRP_LIST_NAME - 1, req->to ? req->to : "");
         sd_event_source_set_time(a->move_timer, a->moves[0].until_us); /* the first entry is the oldest */
         sd_event_source_set_enabled(a->move_timer, SD_EVENT_ONESHOT);
         a->n_moves++;
@@ -215,7 +215,7 @@ void agent_move_done(struct agent *a) {
 
 /* ---- the request ---- */
 
-static void move(struct agent_group *g, const struct agent_request *w, struct control_ticket *ticket,
+static void move(struct agent_group *g, const struct agent_request *req, struct control_ticket *ticket,
                  struct control_page *ret) {
         struct vrrp_router_status s;
         uint64_t id;
@@ -225,17 +225,17 @@ static void move(struct agent_group *g, const struct agent_request *w, struct co
                                agent_group_name(g).v, g->problem);
                 return;
         }
-        if (!find_target(g, w, &id, ret))
+        if (!find_target(g, req, &id, ret))
                 return;
         vrrp_router_status(g->router, &s);
         if (s.state == VRRP_ACTIVE)
-                hand_over(g, w, id, ret);
+                hand_over(g, req, id, ret);
         else if (vrrp_ip_none(&s.active))
                 control_refuse(ret, 409, "no node is known to hold VIP %s", agent_group_name(g).v);
         else if (id && id == s.active_id)
-                control_refuse(ret, 409, "%s already holds VIP %s", w->to, agent_group_name(g).v);
+                control_refuse(ret, 409, "%s already holds VIP %s", req->to, agent_group_name(g).v);
         else if (g->transport && g->agent->exchange)
-                ask_owner(g, w, &s, id, ticket, ret);
+                ask_owner(g, req, &s, id, ticket, ret);
         else
                 control_refuse(ret, 409, "VIP %s is held by %s (%s). Run the command on that node",
                                agent_group_name(g).v, owner_name(g, &s), vrrp_ip_text(&s.active).v);
@@ -244,8 +244,8 @@ static void move(struct agent_group *g, const struct agent_request *w, struct co
 void agent_control_move(void *userdata, const struct control_request *q, struct control_page *ret) {
         CLEANUP(json_decrefp) json_t *doc = NULL;
         struct agent_group *g;
-        struct agent_request w;
+        struct agent_request req;
 
-        if (agent_request_parse(q, &doc, &w, ret) && (g = agent_request_group(userdata, &w, ret)))
-                move(g, &w, q->ticket, ret);
+        if (agent_request_parse(q, &doc, &req, ret) && (g = agent_request_group(userdata, &req, ret)))
+                move(g, &req, q->ticket, ret);
 }

@@ -187,8 +187,7 @@ static void observe(struct agent *a, const struct report *r) {
 
                 if (!t->sealed)
                         continue;
-                t->unknown_senders =
-                        (struct agent_growth){ seen->counters.strangers, seen->unknown_sender_us };
+                t->unknown_senders = (struct agent_growth){ seen->counters.unknown, seen->unknown_sender_us };
                 t->unauthenticated =
                         (struct agent_growth){ report_unauthenticated(seen), seen->unauthenticated_us };
                 seen++;
@@ -212,7 +211,7 @@ static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         return 0;
 }
 
-static void look_soon(struct agent *a) {
+static void refresh_soon(struct agent *a) {
         uint64_t due_us, soon_us = agent_now_us(a) + SOON_US;
 
         if (sd_event_source_get_time(a->overview->timer, &due_us) >= 0 && due_us > soon_us)
@@ -225,7 +224,7 @@ void agent_overview_role_changed(struct agent_group *g, enum vrrp_state from, co
                 g->released_us = vrrp_now_us();
         }
         g->agent->overview->send_us = 0;
-        look_soon(g->agent);
+        refresh_soon(g->agent);
 }
 
 /* ---- the peers' information ---- */
@@ -247,7 +246,7 @@ void agent_overview_receive(struct agent *a, uint64_t src, const uint8_t *body, 
                 if (peers[i].id == src || peers[i].info.at_us < p->info.at_us)
                         p = &peers[i];
         if (!same_roles(&p->info, &info))
-                look_soon(a);
+                refresh_soon(a);
         info.at_us = vrrp_now_us();
         *p = (struct peer){ .id = src, .info = info };
 }

@@ -64,7 +64,7 @@ static void fill_self(const struct agent *a, const struct agent_transport *t, st
                 m->accepts[m->n_accepts++] = t->keys->keys.v[i].id;
         m->class = a->health.published;
         m->reason = a->health.reason;
-        m->upkeep = a->upkeep;
+        m->maintenance = a->maintenance;
         report_own_checks(&a->health, m);
         for (size_t i = 0; i < a->n_groups; i++)
                 if (a->groups[i].transport == t) {
@@ -92,7 +92,7 @@ static void fill_from_report(const struct exchange_peer *x, struct report_member
         m->reason = r->reason;
         m->priority = r->priority;
         m->standby = r->standby;
-        m->upkeep = x->upkeep_us && now_us - x->upkeep_us < EXCHANGE_FRESH_US;
+        m->maintenance = x->maintenance_us && now_us - x->maintenance_us < EXCHANGE_FRESH_US;
         m->gen = r->gen;
         memcpy(m->checks, r->check, sizeof m->checks);
         if (now_us - x->space_us < EXCHANGE_FRESH_US)
@@ -115,7 +115,7 @@ static bool is_unreachable(const struct agent *a, const struct agent_transport *
 }
 
 static void fill_other(const struct agent *a, const struct agent_transport *t,
-                       const struct vrrp_sealed_peer *p, const struct vrrp_peer *heard,
+                       const struct vrrp_sealed_peer *p, const struct vrrp_peer *seen,
                        struct report_member *m) {
         const struct exchange_peer *x = a->exchange ? exchange_find(&a->node.exchange, m->id) : NULL;
         bool silent = is_unreachable(a, t, p);
@@ -126,12 +126,12 @@ static void fill_other(const struct agent *a, const struct agent_transport *t,
                 m->last_us = p->last_us;
                 m->key_id = p->key_id;
         }
-        if (heard && heard->last_us)
-                fill_from_router(heard, m);
-        if (x && x->heard)
+        if (seen && seen->last_us)
+                fill_from_router(seen, m);
+        if (x && x->seen)
                 fill_from_report(x, m);
         m->known = m->known && !silent;
-        m->upkeep = m->upkeep && !silent;
+        m->maintenance = m->maintenance && !silent;
         m->info = m->session ? agent_overview_peer(a, m->id) : NULL;
 }
 
@@ -172,7 +172,7 @@ static void fill_transport(const struct snapshot *s, const struct agent *a, cons
                                           .gen = t->list.gen };
         for (size_t i = 0; i < keys->n; i++)
                 ret->accepts[ret->n_accepts++] = keys->v[i].id;
-        ret->unknown_sender_us = grown_us(&t->unknown_senders, ret->counters.strangers);
+        ret->unknown_sender_us = grown_us(&t->unknown_senders, ret->counters.unknown);
         ret->unauthenticated_us = grown_us(&t->unauthenticated, report_unauthenticated(ret));
         fill_members(s, a, t, ret);
 }
@@ -274,7 +274,7 @@ static const struct control_route socket_routes[] = {
         { "POST", "/v1/vip/move", true, agent_control_move },
         { "POST", "/v1/vip/standby", true, agent_control_standby },
         { "POST", "/v1/keys/reload", true, agent_control_reload },
-        { "POST", "/v1/upkeep", true, agent_control_upkeep },
+        { "POST", "/v1/upkeep", true, agent_control_maintenance },
         { 0 },
 };
 static const struct control_route loopback_routes[] = {

@@ -15,7 +15,7 @@
 #include "vrrp/router/host.h"
 
 struct agent;
-struct gone;
+struct lost;
 
 enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16, AGENT_FRESH_INTERVALS = 10 };
 
@@ -85,13 +85,13 @@ struct agent {
         size_t n_transports;
         struct agent_transport *exchange; /* carries the health exchange; NULL: none yet */
         bool role_changed;                /* the peers need a new report */
-        bool upkeep;                      /* a maintenance step may have stopped a component here */
+        bool maintenance;                 /* a maintenance step may have stopped a component here */
         bool withheld;                    /* a fault is withheld, as last logged */
         unsigned asked;                   /* checks that peers have requested */
         bool several_interfaces;          /* sealed groups use more than one interface */
         struct vrrp_list root_list;       /* as written by the root services; gen 0: none yet */
         sd_event_source *root_watch;
-        struct gone *gone;           /* lost machines, as written by the root services, or NULL */
+        struct lost *lost;           /* lost machines, as written by the root services, or NULL */
         char retired[AGENT_PROBLEM]; /* why this machine is retired, or "" */
         struct agent_group *groups;
         size_t n_groups;
@@ -151,22 +151,22 @@ void agent_clients_done(struct agent *a); /* after the worker has stopped */
 
 /* control.c: control socket requests that change state */
 struct agent_request {
-        const char *to; /* member name, or NULL; borrowed from the JSON document */
-        int64_t vrid;   /* 0: not given */
-        int on, force;  /* on is -1 if not given */
-        int upkeep;     /* sent by automatic maintenance, not by the operator */
-        int services;   /* the maintenance step may stop the machine, so Service addresses must move */
+        const char *to;  /* member name, or NULL; borrowed from the JSON document */
+        int64_t vrid;    /* 0: not given */
+        int on, force;   /* on is -1 if not given */
+        int maintenance; /* sent by automatic maintenance, not by the operator */
+        int services;    /* the maintenance step may stop the machine, so Service addresses must move */
 };
 /* Parses a request. Returns false with an error response in *ret. The caller owns *ret_doc in either case. */
-bool agent_request_parse(const struct control_request *q, json_t **ret_doc, struct agent_request *w,
+bool agent_request_parse(const struct control_request *q, json_t **ret_doc, struct agent_request *req,
                          struct control_page *ret);
 /* Returns the single group that the request selects, or NULL with an error response in *ret. */
-struct agent_group *agent_request_group(struct agent *a, const struct agent_request *w,
+struct agent_group *agent_request_group(struct agent *a, const struct agent_request *req,
                                         struct control_page *ret);
 void agent_answer(struct control_page *ret, json_t *o); /* responds with 200; takes ownership of o */
 void agent_control_standby(void *userdata, const struct control_request *q, struct control_page *ret);
 void agent_control_reload(void *userdata, const struct control_request *q, struct control_page *ret);
-void agent_control_upkeep(void *userdata, const struct control_request *q, struct control_page *ret);
+void agent_control_maintenance(void *userdata, const struct control_request *q, struct control_page *ret);
 void agent_control_keys_read(struct agent *a); /* answers requests that wait for a key reload */
 
 /* move.c: POST /v1/vip/move */
@@ -253,9 +253,9 @@ void agent_members_text(const struct vrrp_list *list, char *out, size_t size);
 void agent_members_warn(struct agent *a, const struct vip_config *v, const struct vrrp_list *list);
 
 /* gone.c: the machines that a recovery has removed, and whether this machine is retired */
-void agent_gone_init(struct agent *a);        /* reads the files before the loop runs */
-void agent_gone_reload(struct agent *a);      /* reads them in the worker */
-void agent_gone_apply(struct agent_group *g); /* updates a running group and its transport */
+void agent_lost_init(struct agent *a);        /* reads the files before the loop runs */
+void agent_lost_reload(struct agent *a);      /* reads them in the worker */
+void agent_lost_apply(struct agent_group *g); /* updates a running group and its transport */
 
 /* keys.c */
 int agent_keys_init(struct agent *a); /* reads the files before the loop runs */

@@ -51,8 +51,8 @@ static void on_state(void *userdata, enum vrrp_state from, enum vrrp_state to, c
         record(g, &(struct journal_entry){ .priority = LOG_NOTICE,
                                            .message_id = JOURNAL_ID_STATE,
                                            .what = "state",
-                                           .from = vrrp_state_name(from),
-                                           .to = vrrp_state_name(to),
+                                           .from = vrrp_fsm_state_name(from),
+                                           .to = vrrp_fsm_state_name(to),
                                            .reason = reason ? reason : "" });
         agent_exchange_changed(a);
         agent_balance_changed(a);
@@ -274,8 +274,8 @@ static int open_group(struct agent_group *g, const struct ifaddrs *addresses, st
         vrrp_router_set_class(g->router, a->health.published, a->health.reason);
         agent_group_standby(g, g->standby);
         vrrp_router_start(g->router);
-        if (a->gone)
-                agent_gone_apply(g);
+        if (a->lost)
+                agent_lost_apply(g);
         vrrp_router_status(g->router, &s);
         g->link_up = s.link_up;
         return 0;

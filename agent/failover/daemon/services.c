@@ -23,8 +23,8 @@ static void on_state(void *userdata, enum vrrp_state from, enum vrrp_state to, c
         g->outranked_us = 0;
         if (from == VRRP_ACTIVE || to == VRRP_ACTIVE)
                 log_event(g, (struct journal_entry){ .priority = LOG_NOTICE,
-                                                     .from = vrrp_state_name(from),
-                                                     .to = vrrp_state_name(to),
+                                                     .from = vrrp_fsm_state_name(from),
+                                                     .to = vrrp_fsm_state_name(to),
                                                      .reason = reason ? reason : "" });
 }
 

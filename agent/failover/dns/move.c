@@ -215,7 +215,7 @@ static int evacuate(struct kube *k, const char *node, const char *prefix, struct
         return r;
 }
 
-void dns_evacuate_leaver(const char *node, const char *prefix) {
+void dns_evacuate_removed(const char *node, const char *prefix) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
         struct error e;

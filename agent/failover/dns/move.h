@@ -28,7 +28,7 @@ int dns_evacuate_step(struct kube *k, const char *node, struct error *e);
 /* Moves CoreDNS off a node that is about to leave the cluster, and cordons the node if a pod has to move.
  * Uses admin.conf, and blocks for DNS_EVACUATE_S at most. Prints its progress after `prefix`. A failure is
  * only a warning, because it must not prevent the removal. */
-void dns_evacuate_leaver(const char *node, const char *prefix);
+void dns_evacuate_removed(const char *node, const char *prefix);
 
 /* Waits until a rolling update of CoreDNS has finished, for DNS_START_S at most. An error ends the wait. */
 void dns_await_rollout(struct kube *k);

@@ -49,7 +49,7 @@ static struct exchange_peer *peer_of(struct exchange *x, uint64_t id) {
         return p;
 }
 
-void exchange_proven(struct exchange *x, uint64_t id) {
+void exchange_verified(struct exchange *x, uint64_t id) {
         for (size_t i = 0; i < x->n; i++)
                 if (x->peer[i].id == id)
                         x->peer[i].told = false;
@@ -57,7 +57,7 @@ void exchange_proven(struct exchange *x, uint64_t id) {
 }
 
 bool exchange_fresh(const struct exchange_peer *p, uint64_t now_us) {
-        return p->heard && now_us - p->last_us < EXCHANGE_FRESH_US;
+        return p->seen && now_us - p->last_us < EXCHANGE_FRESH_US;
 }
 
 bool exchange_compared(const struct exchange_peer *p, uint64_t now_us) {
@@ -74,11 +74,11 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
         x->sent_correction_ns = now.correction_ns;
         x->sent_us = now.us;
         send_message(x, 0, &m);
-        if (own->upkeep) /* a separate message: older releases drop reports with unknown flags */
-                send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_UPKEEP });
-        else if (x->sent_upkeep)
+        if (own->maintenance) /* a separate message: older releases drop reports with unknown flags */
+                send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_MAINTENANCE });
+        else if (x->sent_maintenance)
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_IDLE });
-        x->sent_upkeep = own->upkeep;
+        x->sent_maintenance = own->maintenance;
         if (own->space.size)
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_SPACE, .space = own->space });
 }
@@ -86,7 +86,7 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
 static void on_report(struct exchange *x, struct exchange_peer *p, const struct exchange_message *m,
                       struct exchange_now now) {
         x->owes |= !p->told;
-        p->told = p->heard = true;
+        p->told = p->seen = true;
         p->last_us = now.us;
         p->report = m->report;
         for (size_t i = 0; i < sizeof m->report.owns; i++)
@@ -208,11 +208,11 @@ void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, siz
         case EXCHANGE_CLIENTS: /* not decoded here */
         case EXCHANGE_INFO:
                 break;
-        case EXCHANGE_UPKEEP:
-                p->upkeep_us = now.us;
+        case EXCHANGE_MAINTENANCE:
+                p->maintenance_us = now.us;
                 break;
         case EXCHANGE_IDLE:
-                p->upkeep_us = 0;
+                p->maintenance_us = 0;
                 break;
         }
 }

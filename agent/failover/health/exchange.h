@@ -22,9 +22,9 @@ struct exchange_now {
 };
 struct exchange_peer { /* another master */
         uint64_t id;
-        bool heard;
+        bool seen;
         bool told; /* we have sent a report since its first one in this session, so it can verify ours */
-        uint64_t upkeep_us;         /* when it last reported a running maintenance step; 0: never */
+        uint64_t maintenance_us;    /* when it last reported a running maintenance step; 0: never */
         uint64_t last_us, owned_us; /* time of `report`, and of the last report with a VIP; 0: none */
         struct exchange_report report;
         struct etcd_space space; /* database size of its etcd member */
@@ -58,7 +58,7 @@ struct exchange {
         int64_t sent_ns; /* corrected clock_ns of the last report to all peers, which an ECHO refers to */
         int64_t sent_correction_ns;
         uint64_t sent_us;
-        bool sent_upkeep;
+        bool sent_maintenance;
         bool owes; /* a peer may lack our report: call exchange_send_report() now */
         size_t n;
         struct exchange_peer peer[EXCHANGE_PEERS];
@@ -72,7 +72,7 @@ void exchange_init(struct exchange *x, uint64_t self, uint64_t seed, const struc
 void exchange_set_list(struct exchange *x, const struct vrrp_list *list);
 /* Notes that a session with the peer has been verified. A report that we send now may arrive before the
  * peer has verified our session, so we send another one when the peer's first report arrives. */
-void exchange_proven(struct exchange *x, uint64_t id);
+void exchange_verified(struct exchange *x, uint64_t id);
 /* Sends the report to all peers. */
 void exchange_send_report(struct exchange *x, const struct exchange_report *own, struct exchange_now now);
 void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, size_t size,

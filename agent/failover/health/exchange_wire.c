@@ -86,7 +86,7 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
                 vrrp_write_uint(&w, m->space.in_use, 8);
                 vrrp_write_uint(&w, m->space.quota, 8);
                 break;
-        case EXCHANGE_UPKEEP:
+        case EXCHANGE_MAINTENANCE:
         case EXCHANGE_IDLE:
                 break;
         case EXCHANGE_CLIENTS:
@@ -189,8 +189,8 @@ static void take_report(struct vrrp_reader *r, struct exchange_report *report) {
 
 /* Checks the nonce. Requests and replies must have one, other messages must not, and a report may. */
 static bool nonce_fits(const struct exchange_message *m) {
-        bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_UPKEEP || m->type == EXCHANGE_IDLE ||
-                     m->type == EXCHANGE_SPACE;
+        bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_MAINTENANCE ||
+                     m->type == EXCHANGE_IDLE || m->type == EXCHANGE_SPACE;
 
         return m->type == EXCHANGE_REPORT || alone == (m->nonce == 0);
 }
@@ -225,7 +225,7 @@ bool exchange_decode(const uint8_t *body, size_t size, struct exchange_message *
                 ret->moved =
                         (enum exchange_moved)take_known(&r, EXCHANGE_MOVED_RESULTS, EXCHANGE_MOVED_UNFIT);
                 break;
-        case EXCHANGE_UPKEEP:
+        case EXCHANGE_MAINTENANCE:
         case EXCHANGE_IDLE:
                 break;
         case EXCHANGE_SPACE:

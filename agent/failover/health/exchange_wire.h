@@ -88,7 +88,7 @@ enum exchange_type {
         EXCHANGE_MEASURE,
         EXCHANGE_MOVE,
         EXCHANGE_MOVED,
-        EXCHANGE_UPKEEP,
+        EXCHANGE_MAINTENANCE,
         EXCHANGE_SPACE,
         EXCHANGE_CLIENTS,
         EXCHANGE_INFO,
@@ -117,7 +117,7 @@ struct exchange_report {        /* see REPORT above */
         enum vrrp_class class;  /* published: damped, and withheld unless a peer is healthier */
         enum vrrp_class judged; /* current status of the worst check */
         uint8_t priority;
-        bool standby, witness, upkeep;
+        bool standby, witness, maintenance;
         uint64_t gen;
         uint16_t sends;
         uint16_t accepts[VRRP_KEYS];

@@ -41,7 +41,7 @@ static struct exchange_report report_of(const struct health_node *n, uint64_t no
                                      .priority = n->self.priority,
                                      .standby = n->self.standby,
                                      .witness = n->self.witness,
-                                     .upkeep = n->self.upkeep,
+                                     .maintenance = n->self.maintenance,
                                      .space = n->self.space,
                                      .gen = n->self.gen,
                                      .sends = n->self.sends,
@@ -59,7 +59,7 @@ static struct exchange_report report_of(const struct health_node *n, uint64_t no
 /* Returns true if a change must be reported immediately. Ignores values that change with every probe. */
 static bool differs(const struct exchange_report *a, const struct exchange_report *b) {
         if (a->class != b->class || a->judged != b->judged || a->standby != b->standby ||
-            a->upkeep != b->upkeep || a->priority != b->priority || a->gen != b->gen ||
+            a->maintenance != b->maintenance || a->priority != b->priority || a->gen != b->gen ||
             a->sends != b->sends || a->n_accepts != b->n_accepts ||
             memcmp(a->accepts, b->accepts, sizeof a->accepts) != 0 ||
             memcmp(a->owns, b->owns, sizeof a->owns) != 0 || a->clock.verdict != b->clock.verdict)
@@ -271,10 +271,10 @@ void health_node_list(struct health_node *n, const struct vrrp_list *list) {
                 exchange_set_list(&n->exchange, list);
 }
 
-void health_node_proven(struct health_node *n, uint64_t id, struct health_when when) {
+void health_node_verified(struct health_node *n, uint64_t id, struct health_when when) {
         if (!n->joined)
                 return;
-        exchange_proven(&n->exchange, id);
+        exchange_verified(&n->exchange, id);
         after_event(n, n->health->published, false, when);
 }
 

@@ -18,7 +18,7 @@ struct health_when {
 /* The daemon's state of this node, apart from its health. */
 struct health_self {
         uint8_t priority;
-        bool standby, witness, upkeep;
+        bool standby, witness, maintenance;
         uint64_t gen;                /* of the newest member list on disk; 0: none */
         uint16_t sends;              /* key ID */
         uint16_t accepts[VRRP_KEYS]; /* key IDs */
@@ -70,7 +70,7 @@ void health_node_self(struct health_node *n, const struct health_self *self, str
 void health_node_list(struct health_node *n, const struct vrrp_list *list);
 /* Notes that a session with the member has been verified. Sends a report immediately, because the VIP can
  * only move to a member whose report has arrived. */
-void health_node_proven(struct health_node *n, uint64_t id, struct health_when when);
+void health_node_verified(struct health_node *n, uint64_t id, struct health_when when);
 /* Handles the body of an authenticated datagram from the member `src`. */
 void health_node_receive(struct health_node *n, uint64_t src, const uint8_t *body, size_t size,
                          struct health_when when);

@@ -148,7 +148,7 @@ static int run_round(struct allocator *a, struct error *e) {
 
 /* ---- pods on the masters ---- */
 
-static bool lacks_pod(const json_t *report, const struct service *s) {
+static bool missing_pod(const json_t *report, const struct service *s) {
         const json_t *address;
         size_t i;
 
@@ -175,7 +175,7 @@ static void check_pods(struct allocator *a) {
 
                 if (s->health_port && !report && agent_status(a->socket, &report, &e) < 0)
                         return;
-                s->without_pod = s->health_port && lacks_pod(report, s) ? before + 1 : 0;
+                s->without_pod = s->health_port && missing_pod(report, s) ? before + 1 : 0;
                 a->dirty |= (before >= POD_CHECKS_TO_WARN) != (s->without_pod >= POD_CHECKS_TO_WARN);
         }
 }

@@ -98,17 +98,17 @@ uint8_t placement_priority(const struct vrrp_list *list, uint64_t self, size_t p
         return (uint8_t)(PLACEMENT_PREFERRED - distance * PRIORITY_STEP);
 }
 
-static bool may_lack_rules(enum placement_health h) {
+static bool may_miss_rules(enum placement_health h) {
         return h == PLACEMENT_NO_TABLE || h == PLACEMENT_NO_PROXY;
 }
 
 uint8_t placement_effective_priority(uint8_t priority, enum placement_health h) {
-        return may_lack_rules(h) ? (uint8_t)(1 + priority / 32) : priority; /* below PRIORITY_LEAST */
+        return may_miss_rules(h) ? (uint8_t)(1 + priority / 32) : priority; /* below PRIORITY_LEAST */
 }
 
 bool placement_is_urgent(const struct vrrp_peer *better, enum placement_health own) {
         return better->class < placement_class(own) ||
-               (may_lack_rules(own) && better->priority >= PRIORITY_LEAST);
+               (may_miss_rules(own) && better->priority >= PRIORITY_LEAST);
 }
 
 static bool outranks(const struct vrrp_peer *a, const struct vrrp_peer *b) {

@@ -47,7 +47,7 @@ static int store(struct kube *k, const char *node, const json_t *config_map, con
 int write_claims(struct kube *k, const char *node, const json_t *members, const struct pool *pool,
                  struct services *all, struct error *e) {
         CLEANUP(jread_decref) json_t *config_map = NULL;
-        struct claims claims, trial;
+        struct claims claims, draft;
         int r = kube_get(k, &claims_ref, &config_map, e);
 
         if (r < 0)
@@ -55,11 +55,11 @@ int write_claims(struct kube *k, const char *node, const json_t *members, const 
         claims_parse(config_map, &claims);
         claims.sharing_blocked = claims_block_sharing(config_map, node, members);
         /* Release first, so that a Service that replaces another one is not refused the same address. */
-        trial = claims;
-        plan_addresses(pool, all, &trial);
-        for (size_t i = 0; i < trial.n; i++)
-                if (!plan_uses_claim(all, &trial.v[i]) && is_really_unused(k, all, &trial.v[i]))
-                        claims_remove(&claims, &trial.v[i].ip);
+        draft = claims;
+        plan_addresses(pool, all, &draft);
+        for (size_t i = 0; i < draft.n; i++)
+                if (!plan_uses_claim(all, &draft.v[i]) && is_really_unused(k, all, &draft.v[i]))
+                        claims_remove(&claims, &draft.v[i].ip);
         plan_addresses(pool, all, &claims);
         return store(k, node, config_map, &claims, e);
 }

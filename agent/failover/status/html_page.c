@@ -10,27 +10,27 @@ enum { REFRESH_S = 5, EVENTS_OPEN = 8 };
         "<path d='M12 5 4.5 18.5h15z' fill='none' stroke-width='2'/><circle cx='12' cy='5' r='3'/>"          \
         "<circle cx='4.5' cy='18.5' r='3'/><circle cx='19.5' cy='18.5' r='3'/>"
 
-static const struct look {
+static const struct style {
         enum html_tone tone;
         const char *word, *color, *icon; /* the color of the tab's icon; an SVG path */
-} looks[] = {
+} styles[] = {
         { HTML_GOOD, "Healthy", "1a7f4b", "m7 12.5 3.3 3.3L17 9" },
         { HTML_WARNING, "Needs attention", "c27a00", "M12 7v6.5m0 3.4v.1" },
         { HTML_BAD, "Unavailable", "cf2e2e", "m8.3 8.3 7.4 7.4m0-7.4-7.4 7.4" },
 };
 
-static void head(FILE *f, const struct html_view *v, const struct look *look) {
+static void head(FILE *f, const struct html_view *v, const struct style *style) {
         const struct config *c = v->report->config;
 
         html(f, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
                 "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
         if (!v->paused)
                 html(f, "<meta http-equiv=\"refresh\" content=\"%d\">\n", REFRESH_S);
-        html(f, "<title>%s · %s · triarch</title>\n", look->word, c->node_name);
+        html(f, "<title>%s · %s · triarch</title>\n", style->word, c->node_name);
         html(f,
              "<link rel=\"icon\" href=\"data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' "
              "viewBox='0 0 24 24' fill='%%23%s' stroke='%%23%s'>" LOGO "</svg>\">\n",
-             look->color, look->color);
+             style->color, style->color);
         fputs("<style>" HTML_PAGE_CSS "</style></head><body>\n", f);
         html(f,
              "<header><div class=\"brand\"><svg viewBox=\"0 0 24 24\" aria-hidden=\"true\">" LOGO
@@ -65,7 +65,7 @@ static void note(FILE *f, char *text) {
 
 /* Makes the first clause of the verdict the heading, and the rest a sentence below it. */
 static void banner(FILE *f, const struct html_view *v, struct status_verdict *verdict,
-                   const struct look *look) {
+                   const struct style *style) {
         char *rest = verdict->line + strcspn(verdict->line, ":.");
 
         if (*rest)
@@ -76,7 +76,7 @@ static void banner(FILE *f, const struct html_view *v, struct status_verdict *ve
         html(f,
              "<section id=\"verdict\" class=\"%s\"><svg viewBox=\"0 0 24 24\" role=\"img\" aria-label=\"%s\">"
              "<circle cx=\"12\" cy=\"12\" r=\"12\"/><path d=\"%s\"/></svg><div><h1>%s</h1><p>",
-             html_tone(look->tone), look->word, look->icon, verdict->line);
+             html_tone(style->tone), style->word, style->icon, verdict->line);
         html_prose(f, rest);
         html(f, "</p>");
         if (*verdict->note)
@@ -125,12 +125,12 @@ static void write_page(FILE *f, const struct html_view *v) {
                 html_vips, html_masters, html_services, html_rollout, html_timeline, events,
         };
         struct status_verdict verdict;
-        const struct look *look;
+        const struct style *style;
 
         status_verdict(&v->cluster.status, &verdict);
-        look = &looks[verdict.unavailable ? 2 : verdict.healthy ? 0 : 1];
-        head(f, v, look);
-        banner(f, v, &verdict, look);
+        style = &styles[verdict.unavailable ? 2 : verdict.healthy ? 0 : 1];
+        head(f, v, style);
+        banner(f, v, &verdict, style);
         for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
                 sections[i](f, v);
         html(f, "</main><footer>Read-only. Times are in UTC. For more, run <code>triarch status -v</code> as "

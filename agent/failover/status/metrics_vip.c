@@ -125,7 +125,7 @@ static void states(FILE *f, const struct report *r) {
 
                         fputs("triarch_vip_state", f);
                         group_labels(f, g);
-                        fprintf(f, ",state=\"%s\"} %d\n", vrrp_state_name(s),
+                        fprintf(f, ",state=\"%s\"} %d\n", vrrp_fsm_state_name(s),
                                 (g->routing ? g->router.state : VRRP_INIT) == s);
                 }
 }
@@ -191,7 +191,7 @@ static bool session(const struct report *r, const struct report_member *m, doubl
         return !m->self;
 }
 
-static bool heard(const struct report *r, const struct report_member *m, double *v) {
+static bool reachable(const struct report *r, const struct report_member *m, double *v) {
         *v = (double)report_age_ms(r, m->last_us) / 1e3;
         return !m->self && m->last_us;
 }
@@ -214,7 +214,7 @@ static const struct {
 } member_metrics[] = {
         { "member_session", "1 if the member is reachable and has an authenticated session with this node.",
           session },
-        { "member_last_heard_seconds", "Time since the last datagram from the member.", heard },
+        { "member_last_heard_seconds", "Time since the last datagram from the member.", reachable },
         { "member_class", "Health status that the member reports: 0 healthy, 1 degraded, 2 failed.",
           class_of },
         { "member_clock_offset_seconds", "The member's clock minus this node's clock.", offset },
@@ -263,7 +263,7 @@ static void refused(FILE *f, const struct report *r) {
 
                 for (enum vrrp_seal_verdict v = VRRP_SEAL_OK + 1; v < VRRP_SEAL_N_VERDICTS; v++)
                         refused_for(f, t, report_seal_verdict(v), t->counters.bad[v]);
-                refused_for(f, t, "stranger", t->counters.strangers);
+                refused_for(f, t, "stranger", t->counters.unknown);
         }
 }
 

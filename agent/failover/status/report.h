@@ -33,7 +33,7 @@ struct report_member { /* an entry in the member list of an interface's sealed g
         const char *name;
         struct vrrp_ip address;
         bool witness, self, standby;
-        bool upkeep;                        /* a maintenance step may have stopped a component there */
+        bool maintenance;                   /* a maintenance step may have stopped a component there */
         bool session;                       /* verified and, for a peer, reachable */
         uint64_t last_us;                   /* time of its last datagram; 0: never */
         uint64_t gen;                       /* of its member list; 0: unknown */

@@ -61,7 +61,7 @@ static void read_master(const struct report *r, const struct report_member *m, b
                 return;
         status_master_health(ret, health_class_name(m->class), m->reason);
         ret->standby = m->standby;
-        ret->maintenance = m->upkeep;
+        ret->maintenance = m->maintenance;
         ret->api_unchecked = reported && !m->checks[HEALTH_API_SERVER].enabled;
         ret->etcd_unchecked = reported && !m->checks[HEALTH_ETCD].enabled;
         if (m->self && r->etcd && r->etcd->is_learner == ETCD_FLAG_YES)

@@ -111,8 +111,8 @@ static void add_lease(json_t *o, const struct report *r, const struct report_gro
 static void add_state(json_t *o, const struct report *r, const struct report_group *g) {
         const struct vrrp_router_status *s = &g->router;
 
-        set(o, "state", json_string(vrrp_state_name(s->state)));
-        set(o, "phase", json_string(s->state_text ? s->state_text : vrrp_state_name(s->state)));
+        set(o, "state", json_string(vrrp_fsm_state_name(s->state)));
+        set(o, "phase", json_string(s->state_text ? s->state_text : vrrp_fsm_state_name(s->state)));
         set(o, "since", moment(r, s->since_us));
         set(o, "stateMs", json_integer((json_int_t)report_age_ms(r, s->since_us)));
         set(o, "owner", address(s->state == VRRP_ACTIVE ? &s->self : &s->active));
@@ -215,7 +215,7 @@ static json_t *member_json(const struct report *r, const struct report_transport
         json_t *o = json_pack("{s:s, s:o, s:o, s:s, s:s, s:o, s:b, s:b, s:b, s:b, s:i, s:I, s:i}", "name",
                               m->name, "address", address(&m->address), "id", id_text(m->id), "interface",
                               t->interface, "role", role, "owns", owns, "self", m->self, "witness",
-                              m->witness, "standby", m->standby, "upkeep", m->upkeep, "priority",
+                              m->witness, "standby", m->standby, "upkeep", m->maintenance, "priority",
                               (int)m->priority, "generation", (json_int_t)m->gen, "keyID", (int)m->key_id);
 
         if (m->sends) {
@@ -269,7 +269,7 @@ static json_t *transport_json(const struct report *r, const struct report_transp
                 if (v != VRRP_SEAL_OK)
                         json_object_set_new(bad, report_seal_verdict(v),
                                             json_integer((json_int_t)t->counters.bad[v]));
-        json_object_set_new(bad, "stranger", json_integer((json_int_t)t->counters.strangers));
+        json_object_set_new(bad, "stranger", json_integer((json_int_t)t->counters.unknown));
         o = json_pack("{s:s, s:i, s:s, s:i, s:o, s:I, s:I, s:I, s:I, s:o}", "interface", t->interface, "port",
                       (int)t->port, "keyFile", t->key_file, "sendsWithKey", (int)t->sends, "acceptsKeys",
                       accepts, "generation", (json_int_t)t->gen, "sent", (json_int_t)t->counters.sent,

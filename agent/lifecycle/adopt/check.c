@@ -39,7 +39,7 @@ static void check_pause_flag(struct adopt *a, const char *runs, const char *text
                               flag);
 }
 
-static void add_differs(struct adopt *a, const struct phase_file *f, const char *runs, size_t n,
+static void add_differs(struct adopt *a, const struct output_file *f, const char *runs, size_t n,
                         const char *otherwise) {
         char name[96], lines[900] = "";
         int found;
@@ -58,14 +58,14 @@ static void add_differs(struct adopt *a, const struct phase_file *f, const char 
 }
 
 static int check_file(struct adopt *a, const char *path, const char *text, size_t size, struct error *e) {
-        const struct phase_file f = {
+        const struct output_file f = {
                 .path = path, .text = text, .size = size, .yaml = ends_with(path, ".yaml")
         };
         CLEANUP(freep) char *runs = NULL;
         char real[PATH_MAX], name[96];
         struct error why = { 0 };
         size_t n = 0;
-        int r = phase_compare_file(&a->ctx, &f, &why);
+        int r = output_compare_file(&a->ctx, &f, &why);
 
         if (r == 1)
                 return 0;
@@ -103,21 +103,21 @@ static int check_files(struct adopt *a, struct error *e) {
         static const char *const names[] = { "etcd",           "kube-apiserver", "kube-controller-manager",
                                              "kube-scheduler", "kubelet-config", "kubelet-instance-config",
                                              "kubelet-flags" };
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         struct tmpl_pair proxies[MAX_PROXIES];
         struct tmpl_values values;
         int r;
 
-        if ((r = phase_values_new(&a->ctx, &v, e)) < 0 ||
+        if ((r = render_values_new(&a->ctx, &v, e)) < 0 ||
             (r = static_pod_load(a->root, "kube-apiserver", &api, e)) < 0)
                 return r;
         /* Use the proxy settings that kubeadm ran with, not those of this shell. */
-        values = *phase_values_get(v);
+        values = *render_values_get(v);
         values.proxy_envs = proxies;
-        values.n_proxy_envs = phase_pod_proxies(&api, a->config, proxies, MAX_PROXIES);
+        values.n_proxy_envs = render_pod_proxies(&api, a->config, proxies, MAX_PROXIES);
         for (size_t i = 0; r == 0 && i < ARRAY_SIZE(names); i++)
-                if (phase_wanted(v, names[i]))
+                if (render_wanted(v, names[i]))
                         r = check_template(a, &values, names[i], e);
         return r;
 }

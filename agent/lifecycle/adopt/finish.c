@@ -51,8 +51,8 @@ static int reload(struct finish *c, struct error *e) {
         int r;
 
         fflush(stdout);
-        finish_wait(&c->x.client, &c->record, WATCH_MS);
-        if ((r = finish_load(&c->x.client, &c->record, e)) < 0 || c->record.id == id)
+        finish_record_wait(&c->x.client, &c->record, WATCH_MS);
+        if ((r = finish_record_load(&c->x.client, &c->record, e)) < 0 || c->record.id == id)
                 return r;
         return error_set(e, EXIT_FAILED,
                          "another `triarch adopt --finish` ran at the same time. Run the command again to "
@@ -62,10 +62,10 @@ static int reload(struct finish *c, struct error *e) {
 /* ---- the checks ---- */
 
 static int check_cluster(struct finish *c, struct error *e) {
-        CLEANUP(declared_done) struct declared d = { 0 };
-        int r = declared_load(&c->x.client, &d, e);
+        CLEANUP(record_done) struct record rec = { 0 };
+        int r = record_load(&c->x.client, &rec, e);
 
-        if (r == 0 && declared_wanted(&d))
+        if (r == 0 && record_desired(&rec))
                 return error_set(e, EXIT_PREFLIGHT,
                                  "a configuration change or an upgrade is in progress. Wait until it has "
                                  "completed");
@@ -104,7 +104,7 @@ static int first_list(struct finish *c, struct vrrp_list *ret, struct error *e) 
 }
 
 static int store(struct finish *c, struct error *e) {
-        int r = finish_store(&c->x.client, &c->record, e);
+        int r = finish_record_store(&c->x.client, &c->record, e);
 
         return r != 0 ? r
                       : error_set(e, EXIT_FAILED,
@@ -128,8 +128,8 @@ static int ask(struct finish *c, bool first, struct error *e) {
                 printf("[adopt] checking %zu master%s\n", f->list.n, f->list.n == 1 ? "" : "s");
         do
                 r = reload(c, e);
-        while (r == 0 && finish_behind(f, FINISH_READY) > 0 &&
-               !wait_is_over(finish_behind(f, FINISH_PROBING) > 0 ? &respond : &whole));
+        while (r == 0 && finish_record_behind(f, FINISH_READY) > 0 &&
+               !wait_is_over(finish_record_behind(f, FINISH_PROBING) > 0 ? &respond : &whole));
         return r;
 }
 
@@ -138,9 +138,9 @@ static int ask_until_healthy(struct finish *c, struct error *e) {
         struct waiting w = wait_begin(HEALTH_S * UINT64_C(1000000), ASK_AGAIN_MS);
         int r = ask(c, true, e);
 
-        if (r == 0 && finish_only_unhealthy(&c->record))
+        if (r == 0 && finish_record_only_unhealthy(&c->record))
                 printf("[adopt] waiting up to %d s for all masters to become healthy\n", HEALTH_S);
-        while (r == 0 && finish_only_unhealthy(&c->record) && wait_more(&w))
+        while (r == 0 && finish_record_only_unhealthy(&c->record) && wait_more(&w))
                 if ((r = reload(c, e)) == 0)
                         r = ask(c, false, e);
         return r;
@@ -148,7 +148,7 @@ static int ask_until_healthy(struct finish *c, struct error *e) {
 
 /* Prints each master's answer, and returns the number of masters that block the switch. */
 static size_t print_answers(const struct finish_record *f) {
-        bool all_responded = finish_behind(f, FINISH_PROBING) == 0;
+        bool all_responded = finish_record_behind(f, FINISH_PROBING) == 0;
         size_t n = 0;
 
         for (size_t i = 0; i < f->list.n; i++) {
@@ -227,7 +227,7 @@ static int print_failure(const struct finish_record *f, struct error *e) {
                 if (f->masters[i].state < (f->phase == FINISH_SWITCH ? FINISH_SWITCHED : FINISH_DONE))
                         clean_line(stdout, "[adopt] still waiting for %s", f->list.v[i].name);
         }
-        if (finish_behind(f, FINISH_DONE) == 0)
+        if (finish_record_behind(f, FINISH_DONE) == 0)
                 return error_set(e, EXIT_FAILED,
                                  "the switch was rolled back, and all masters use VRRP again. Fix the cause, "
                                  "then run the command again");
@@ -243,7 +243,7 @@ static int follow(struct finish *c, struct error *e) {
         uint32_t printed = 0;
         int r;
 
-        while (finish_behind(f, FINISH_DONE) > 0 && !wait_is_over(&w)) {
+        while (finish_record_behind(f, FINISH_DONE) > 0 && !wait_is_over(&w)) {
                 if ((r = reload(c, e)) < 0)
                         return r;
                 for (size_t i = 0; i < f->list.n && f->phase != FINISH_ABORT; i++)
@@ -252,8 +252,8 @@ static int follow(struct finish *c, struct error *e) {
                                 printed |= 1U << i;
                         }
         }
-        return f->phase == FINISH_COMMIT && finish_behind(f, FINISH_DONE) == 0 ? print_success(c, e)
-                                                                               : print_failure(f, e);
+        return f->phase == FINISH_COMMIT && finish_record_behind(f, FINISH_DONE) == 0 ? print_success(c, e)
+                                                                                      : print_failure(f, e);
 }
 
 static int start(struct finish *c, bool dry_run, struct error *e) {
@@ -271,7 +271,7 @@ static int start(struct finish *c, bool dry_run, struct error *e) {
         /* The record is left to expire: deleting it could remove one that another command has just started.
          */
         if (etcd_lease_grant(&c->x.client, 1, &f->lease, e) == 0)
-                (void)finish_store(&c->x.client, f, e);
+                (void)finish_record_store(&c->x.client, f, e);
         if (blocking > 0)
                 return error_set(e, EXIT_PREFLIGHT, "%zu of %zu masters %s not ready. Nothing was changed",
                                  blocking, f->list.n, blocking == 1 ? "is" : "are");
@@ -302,9 +302,9 @@ int finish_run(bool dry_run, struct error *e) {
                 return r;
         external = c.config->etcd_external.endpoints.n > 0;
         if (!external && ((r = reconcile_init(&c.x, "", c.config, NULL, e)) < 0 ||
-                          (r = finish_load(&c.x.client, &c.record, e)) < 0))
+                          (r = finish_record_load(&c.x.client, &c.record, e)) < 0))
                 return r;
-        if (c.record.phase != FINISH_CHECK && finish_behind(&c.record, FINISH_DONE) > 0) {
+        if (c.record.phase != FINISH_CHECK && finish_record_behind(&c.record, FINISH_DONE) > 0) {
                 puts("[adopt] a switch to the lease is already in progress");
                 return dry_run ? 0 : follow(&c, e);
         }

@@ -106,14 +106,14 @@ static int convert_generations(struct reconcile *x, struct error *e) {
         int r;
 
         do {
-                CLEANUP(declared_done) struct declared d = { 0 };
+                CLEANUP(record_done) struct record rec = { 0 };
                 bool changed = false;
 
-                if ((r = declared_load(&x->client, &d, e)) < 0 ||
-                    (r = convert_generation(d.current_gen, x->config, &changed, e)) < 0 ||
-                    (r = convert_generation(d.previous, x->config, &changed, e)) < 0 || !changed)
+                if ((r = record_load(&x->client, &rec, e)) < 0 ||
+                    (r = convert_generation(rec.current_gen, x->config, &changed, e)) < 0 ||
+                    (r = convert_generation(rec.previous, x->config, &changed, e)) < 0 || !changed)
                         return r;
-                r = declared_store(&x->client, &d, e);
+                r = record_store(&x->client, &rec, e);
         } while (r == 0);
         return r < 0 ? r : 0;
 }

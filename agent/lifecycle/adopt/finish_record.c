@@ -8,7 +8,7 @@
 
 enum { RETRY_MS = 100 };
 
-size_t finish_behind(const struct finish_record *f, enum finish_state state) {
+size_t finish_record_behind(const struct finish_record *f, enum finish_state state) {
         size_t n = 0;
 
         for (size_t i = 0; i < f->list.n; i++)
@@ -16,7 +16,7 @@ size_t finish_behind(const struct finish_record *f, enum finish_state state) {
         return n;
 }
 
-bool finish_only_unhealthy(const struct finish_record *f) {
+bool finish_record_only_unhealthy(const struct finish_record *f) {
         bool any = false;
 
         for (const struct finish_master *m = f->masters; m < f->masters + f->list.n; m++) {
@@ -33,14 +33,14 @@ static enum finish_action next_in_switch(const struct finish_record *f, size_t s
 
         if (own < FINISH_LISTED)
                 return FINISH_DO_LIST;
-        if (own > FINISH_LISTED || finish_behind(f, FINISH_LISTED) > 0)
+        if (own > FINISH_LISTED || finish_record_behind(f, FINISH_LISTED) > 0)
                 return FINISH_DO_NOTHING;
         if (self != f->last)
                 return FINISH_DO_STANDBY;
-        return finish_behind(f, FINISH_SWITCHED) > 1 ? FINISH_DO_KEY : FINISH_DO_COMMIT;
+        return finish_record_behind(f, FINISH_SWITCHED) > 1 ? FINISH_DO_KEY : FINISH_DO_COMMIT;
 }
 
-enum finish_action finish_next(const struct finish_record *f, size_t self) {
+enum finish_action finish_record_next(const struct finish_record *f, size_t self) {
         enum finish_state own = f->masters[self].state;
 
         if (own == FINISH_DONE)
@@ -53,7 +53,7 @@ enum finish_action finish_next(const struct finish_record *f, size_t self) {
         case FINISH_COMMIT:
                 if (own < FINISH_SWITCHED)
                         return FINISH_DO_RELEASE;
-                return finish_behind(f, FINISH_SWITCHED) == 0 ? FINISH_DO_RESUME : FINISH_DO_NOTHING;
+                return finish_record_behind(f, FINISH_SWITCHED) == 0 ? FINISH_DO_RESUME : FINISH_DO_NOTHING;
         case FINISH_ABORT:
                 return FINISH_DO_ROLLBACK;
         }
@@ -77,7 +77,7 @@ static int parse_master(const json_t *o, struct finish_master *ret) {
         return 0;
 }
 
-int finish_parse(const char *text, size_t size, struct finish_record *ret) {
+int finish_record_parse(const char *text, size_t size, struct finish_record *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         json_t *list = NULL, *masters = NULL;
         int64_t phase = 0, last = 0;
@@ -110,7 +110,7 @@ static json_t *render_master(const struct finish_master *m) {
                          problem ? problem : json_string("see `journalctl -u " UNIT_ADOPT "`"));
 }
 
-char *finish_render(const struct finish_record *f) {
+char *finish_record_render(const struct finish_record *f) {
         CLEANUP(jread_decref) json_t *masters = json_array(), *o = NULL;
 
         for (size_t i = 0; i < f->list.n; i++)
@@ -122,14 +122,14 @@ char *finish_render(const struct finish_record *f) {
         return o ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
-int finish_load(const struct etcd_client *c, struct finish_record *ret, struct error *e) {
+int finish_record_load(const struct etcd_client *c, struct finish_record *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(c, SESSION_ADOPTION_KEY, &v, e);
 
         *ret = (struct finish_record){ 0 };
         if (r < 0)
                 return r;
-        if (v.revision > 0 && finish_parse(v.data, v.size, ret) < 0)
+        if (v.revision > 0 && finish_record_parse(v.data, v.size, ret) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "etcd key %s has a format that this release does not recognize. Update "
                                  "triarch",
@@ -140,15 +140,15 @@ int finish_load(const struct etcd_client *c, struct finish_record *ret, struct e
         return 0;
 }
 
-int finish_store(const struct etcd_client *c, const struct finish_record *f, struct error *e) {
+int finish_record_store(const struct etcd_client *c, const struct finish_record *f, struct error *e) {
         const struct etcd_value before = { .revision = f->revision, .lease = f->lease };
-        CLEANUP(freep) char *text = finish_render(f);
+        CLEANUP(freep) char *text = finish_record_render(f);
 
         return text ? etcd_put_over(c, SESSION_ADOPTION_KEY, &before, text, strlen(text), e)
                     : error_memory(e);
 }
 
-void finish_wait(const struct etcd_client *c, const struct finish_record *f, unsigned timeout_ms) {
+void finish_record_wait(const struct etcd_client *c, const struct finish_record *f, unsigned timeout_ms) {
         struct error unused; /* the next load reports a lasting failure */
 
         if (etcd_watch(c, SESSION_ADOPTION_KEY, f->at, timeout_ms, &unused) < 0)

@@ -62,21 +62,21 @@ enum finish_action {
         FINISH_DO_ROLLBACK,
 };
 /* Returns the next action of the master with index `self`. Pure. */
-enum finish_action finish_next(const struct finish_record *f, size_t self);
+enum finish_action finish_record_next(const struct finish_record *f, size_t self);
 /* Counts the masters that have not reached `state`. Pure. */
-size_t finish_behind(const struct finish_record *f, enum finish_state state);
+size_t finish_record_behind(const struct finish_record *f, enum finish_state state);
 /* Returns true if all masters have answered, and only their health blocks the switch. Pure. */
-bool finish_only_unhealthy(const struct finish_record *f);
+bool finish_record_only_unhealthy(const struct finish_record *f);
 
 /* Convert the stored form. Parsing returns -EBADMSG or -EPROTO; rendering returns NULL on failure. Pure. */
-int finish_parse(const char *text, size_t size, struct finish_record *ret);
-char *finish_render(const struct finish_record *f);
+int finish_record_parse(const char *text, size_t size, struct finish_record *ret);
+char *finish_record_render(const struct finish_record *f);
 
 /* Loads the record. Also returns 0 if the key does not exist. Errors are as in agent/base/clients/etcd.h. */
-int finish_load(const struct etcd_client *c, struct finish_record *ret, struct error *e);
+int finish_record_load(const struct etcd_client *c, struct finish_record *ret, struct error *e);
 /* Stores the record. Returns 1 if it was written, or 0 if another writer was first. */
-int finish_store(const struct etcd_client *c, const struct finish_record *f, struct error *e);
+int finish_record_store(const struct etcd_client *c, const struct finish_record *f, struct error *e);
 /* Waits up to timeout_ms for the record to change after it was loaded. */
-void finish_wait(const struct etcd_client *c, const struct finish_record *f, unsigned timeout_ms);
+void finish_record_wait(const struct etcd_client *c, const struct finish_record *f, unsigned timeout_ms);
 
 #endif

@@ -51,11 +51,11 @@ static int store(struct service *s, struct error *e) {
         struct finish_record *f = &s->record;
         int r;
 
-        if (finish_behind(f, FINISH_DONE) == 0 &&
+        if (finish_record_behind(f, FINISH_DONE) == 0 &&
             ((f->phase == FINISH_ABORT && (r = delete_lease_keys(&s->x.client, e)) < 0) ||
              (r = etcd_lease_grant(&s->x.client, KEEP_S, &f->lease, e)) < 0))
                 return r;
-        return finish_store(&s->x.client, f, e);
+        return finish_record_store(&s->x.client, f, e);
 }
 
 /* Records this master's progress. That is true regardless of what the others did meanwhile, so a conflict is
@@ -64,7 +64,7 @@ static int advance(struct service *s, enum finish_state state, struct error *e) 
         int r;
 
         do {
-                if ((r = finish_load(&s->x.client, &s->record, e)) < 0 || s->record.id != s->id ||
+                if ((r = finish_record_load(&s->x.client, &s->record, e)) < 0 || s->record.id != s->id ||
                     s->record.phase != s->phase)
                         return r;
                 s->record.masters[s->self].state = state;
@@ -115,7 +115,7 @@ static int probe(struct service *s, struct error *e) {
 
         if (r < 0 || f->masters[s->self].state != FINISH_PROBING)
                 return r;
-        if (finish_behind(f, FINISH_PROBING) > 0) {
+        if (finish_record_behind(f, FINISH_PROBING) > 0) {
                 s->timeout = wait_begin(PROBE_S * UINT64_C(1000000), 0);
                 return 0;
         }
@@ -134,10 +134,10 @@ static int probe(struct service *s, struct error *e) {
 
 /* Rule 5. */
 static int check_no_rollout(struct service *s, struct error *e) {
-        CLEANUP(declared_done) struct declared d = { 0 };
-        int r = declared_load(&s->x.client, &d, e);
+        CLEANUP(record_done) struct record rec = { 0 };
+        int r = record_load(&s->x.client, &rec, e);
 
-        if (r < 0 || !declared_wanted(&d))
+        if (r < 0 || !record_desired(&rec))
                 return r;
         return error_set(e, EXIT_FAILED, "a configuration change or an upgrade began during the switch");
 }
@@ -181,7 +181,7 @@ static int release(struct service *s, struct error *e) {
 
                 quick.timeout_ms = IDLE_MS;
                 s->record.masters[s->self].state = FINISH_SWITCHED;
-                (void)finish_store(&quick, &s->record, e);
+                (void)finish_record_store(&quick, &s->record, e);
         }
         return (r = finish_node_restart(s->config, true, e)) < 0 ? r : advance(s, FINISH_SWITCHED, e);
 }
@@ -209,7 +209,7 @@ static int skip_removed(struct service *s, struct error *e) {
 static int act(struct service *s, struct error *e) {
         int r;
 
-        switch (finish_next(&s->record, s->self)) {
+        switch (finish_record_next(&s->record, s->self)) {
         case FINISH_DO_CHECK:
                 return check(s, e);
         case FINISH_DO_PROBE:
@@ -269,7 +269,7 @@ static int run_round(struct service *s, struct error *e) {
         if ((r = config_load(TRIARCH_CONFIG_FILE, NULL, &s->config, e)) < 0 ||
             (r = config_resolve(s->config, e)) < 0 ||
             (r = reconcile_init(&s->x, "", s->config, NULL, e)) < 0 ||
-            (r = finish_load(&s->x.client, &s->record, e)) < 0)
+            (r = finish_record_load(&s->x.client, &s->record, e)) < 0)
                 return r;
         if (!(own = vrrp_list_at(&s->record.list, &s->x.self)))
                 return 1;
@@ -279,7 +279,7 @@ static int run_round(struct service *s, struct error *e) {
         r = s->phase == FINISH_SWITCH && wait_is_over(&s->timeout) ? timed_out(&s->record, &why)
                                                                    : act(s, &why);
         if (r == 0)
-                finish_wait(&s->x.client, &s->record, s->phase < FINISH_COMMIT ? BUSY_MS : IDLE_MS);
+                finish_record_wait(&s->x.client, &s->record, s->phase < FINISH_COMMIT ? BUSY_MS : IDLE_MS);
         if (r >= 0)
                 return 0;
         if (r == -EAGAIN || s->phase >= FINISH_COMMIT || s->record.id != s->id ||

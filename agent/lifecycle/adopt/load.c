@@ -280,7 +280,7 @@ static void detect_algorithm(struct adopt *a) {
 
         if (root_path_below(path, a->root, a->config->cert_dir, "apiserver.crt") == 0)
                 (void)pki_cert_algorithm(path, &found); /* adopt_check() reports a missing certificate */
-        if (found == PKI_ECDSA_P384 && !phase_version_has(a->config, TMPL_ECDSA_P384))
+        if (found == PKI_ECDSA_P384 && !render_version_has(a->config, TMPL_ECDSA_P384))
                 found = PKI_ECDSA_P256;
         a->config->alg = algorithms[found];
 }

@@ -39,7 +39,7 @@ static bool all_exist(struct adopt *a) {
 
 static void warn_external(struct adopt *a) {
         for (size_t i = 0; i < ARRAY_SIZE(authorities); i++)
-                if (phase_external_ca(&a->ctx, authorities[i]) &&
+                if (render_external_ca(&a->ctx, authorities[i]) &&
                     (a->config->etcd_external.endpoints.n == 0 || strcmp(authorities[i], "etcd/ca") != 0))
                         preflight_add(&a->found, PREFLIGHT_WARNING, "ExternalCA",
                                       "%s/%s.key is not on this master, so the CA is treated as external: "
@@ -87,7 +87,7 @@ int adopt_check_pki(struct adopt *a, struct error *e) {
         warn_external(a);
         if (!all_exist(a))
                 return 0;
-        if ((r = phase_pki_params(&a->ctx, &p, e)) < 0)
+        if ((r = render_pki_params(&a->ctx, &p, e)) < 0)
                 return r;
         p.super_admin = false;
         p.dry_run = p.runs = true;
@@ -114,9 +114,9 @@ int adopt_own_certs(struct adopt *a, struct error *e) {
         gid_t gid;
         int r;
 
-        if (!phase_external_ca(&a->ctx, "ca"))
+        if (!render_external_ca(&a->ctx, "ca"))
                 return phase_certs(&a->ctx, "triarch", e);
-        if ((r = phase_pki_params(&a->ctx, &p, e)) < 0 || (r = phase_agent_gid(&a->ctx, &gid, e)) < 0)
+        if ((r = render_pki_params(&a->ctx, &p, e)) < 0 || (r = phase_agent_gid(&a->ctx, &gid, e)) < 0)
                 return r;
         p.requests = true;
         return pki_triarch_ensure(&p, gid, on_request, &a->ctx, &pe) < 0 ? error_from_pki(e, EXIT_FAILED, &pe)

@@ -11,7 +11,7 @@ struct pki_params leaves_params(const char *root, const struct config *c) {
         const struct phase_ctx ctx = { .root = root, .config = c, .placeless = true };
         struct pki_params p = { 0 };
 
-        (void)phase_pki_params(&ctx, &p, NULL); /* fails only for a missing placement */
+        (void)render_pki_params(&ctx, &p, NULL); /* fails only for a missing placement */
         return p;
 }
 

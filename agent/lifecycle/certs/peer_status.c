@@ -41,14 +41,14 @@ void peer_status_note_renewed(time_t at, size_t count) {
         (void)state_file_store("", RENEWED_FILE, o);
 }
 
-struct peer_status_due peer_status_due(const struct config *c, const struct verification *t,
+struct peer_status_due peer_status_due(const struct config *c, const struct verification *v,
                                        const struct pki_leaf *leaf, const struct due *d) {
         CLEANUP(jread_decref) json_t *rejected = state_file_load("", REJECTED_FILE);
         const char *other = json_text(rejected, leaf->name);
-        struct peer_status_due due = { .at = verify_due_at(t, leaf, d, *other) };
+        struct peer_status_due due = { .at = verify_due_at(v, leaf, d, *other) };
 
         if (due.at > due_at(leaf, d)) {
-                due.here = verify_state(t, leaf) == VERIFY_ROLLED_BACK;
+                due.here = verify_state(v, leaf) == VERIFY_ROLLED_BACK;
                 snprintf(due.by, sizeof due.by, "%s",
                          !due.here      ? other
                          : c->node_name ? c->node_name
@@ -119,16 +119,16 @@ static json_t *own_status(const struct config *c) {
 
         for (size_t i = 0; pki_leaf_at(&p, i, &leaf, NULL) != 0; i++) {
                 struct peer_status_due due;
-                struct verification t;
+                struct verification v;
 
                 if (!leaf.signer || leaf.missing || leaf.external)
                         continue;
-                t = verify_load("", leaf.name);
-                due = peer_status_due(c, &t, &leaf, &d);
-                if (verify_holds_others(&t, &leaf))
+                v = verify_file_load("", leaf.name);
+                due = peer_status_due(c, &v, &leaf, &d);
+                if (verify_holds_others(&v, &leaf))
                         json_object_set_new(
                                 refused, leaf.name,
-                                json_string(*t.why ? t.why : "its verification is still in progress"));
+                                json_string(*v.why ? v.why : "its verification is still in progress"));
                 if (*due.by)
                         json_object_set_new(
                                 held, leaf.name,

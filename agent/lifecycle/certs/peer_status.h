@@ -37,7 +37,7 @@ struct peer_status_due {
         bool here;               /* later than due_at() because the local server rejected it */
         char by[NODE_NAME_SIZE]; /* the master whose server rejected it; "" if it is not postponed */
 };
-struct peer_status_due peer_status_due(const struct config *c, const struct verification *t,
+struct peer_status_due peer_status_due(const struct config *c, const struct verification *v,
                                        const struct pki_leaf *leaf, const struct due *d);
 
 #endif

@@ -13,10 +13,10 @@ static void ask(struct serving_cert *x) {
         served_fetch(&x->port, 1, SERVED_TIMEOUT_MS, &x->served);
 }
 
-static void read_again(const struct serving *t, struct serving_cert *x) {
+static void read_again(const struct serving *s, struct serving_cert *x) {
         struct pki_leaf leaf;
 
-        if (pki_leaf_named(t->p, x->leaf.name, &leaf) > 0)
+        if (pki_leaf_named(s->p, x->leaf.name, &leaf) > 0)
                 x->leaf = leaf;
 }
 
@@ -24,24 +24,24 @@ static bool is_served(const struct serving_cert *x) {
         return served_is(&x->served, x->leaf.hash);
 }
 
-void serving_add(struct serving *t, const struct pki_leaf *leaf, const struct served_port *port) {
-        struct serving_cert *x = &t->v[t->n];
+void serving_add(struct serving *s, const struct pki_leaf *leaf, const struct served_port *port) {
+        struct serving_cert *x = &s->v[s->n];
 
-        if (t->n == SERVING_MAX)
+        if (s->n == SERVING_MAX)
                 return;
-        t->n++;
+        s->n++;
         *x = (struct serving_cert){ .leaf = *leaf,
                                     .port = *port,
-                                    .verification = verify_load(t->p->root, leaf->name) };
+                                    .verification = verify_file_load(s->p->root, leaf->name) };
         x->awaited = verify_state(&x->verification, leaf) == VERIFY_OPEN;
         if (x->awaited)
                 ask(x);
 }
 
-struct serving_cert *serving_find(struct serving *t, const char *name) {
-        for (size_t i = 0; i < t->n; i++)
-                if (strcmp(t->v[i].leaf.name, name) == 0)
-                        return &t->v[i];
+struct serving_cert *serving_find(struct serving *s, const char *name) {
+        for (size_t i = 0; i < s->n; i++)
+                if (strcmp(s->v[i].leaf.name, name) == 0)
+                        return &s->v[i];
         return NULL;
 }
 
@@ -64,36 +64,36 @@ static int on_signed(void *userdata, const unsigned char hash[32], struct pki_er
         int r = 0;
 
         if (verify_begin(&x->verification, &x->leaf, b->t->due, &x->served, hash))
-                r = verify_store(b->t->p->root, x->leaf.name, &x->verification);
+                r = verify_file_store(b->t->p->root, x->leaf.name, &x->verification);
         return r < 0 && b->t->p->now < x->verification.last_weeks_s
                        ? pki_fail_errno(e, r, UPKEEP_DIR, "write")
                        : 0;
 }
 
-int serving_renew(struct serving *t, const char *name, struct pki_error *e) {
-        struct beginning b = { t, serving_find(t, name) };
+int serving_renew(struct serving *s, const char *name, struct pki_error *e) {
+        struct beginning b = { s, serving_find(s, name) };
         int r;
 
         if (!b.x)
-                return pki_renew(t->p, name, e);
+                return pki_renew(s->p, name, e);
         /* An unverified certificate must not become the rollback target. */
-        if (serving_is_pending(b.x) && pki_renew_undo(t->p, &b.x->leaf, NULL) == 0) {
+        if (serving_is_pending(b.x) && pki_renew_undo(s->p, &b.x->leaf, NULL) == 0) {
                 b.x->verification.refusals += b.x->verification.refusals == 0;
-                read_again(t, b.x);
+                read_again(s, b.x);
         }
         ask(b.x);
-        r = pki_renew_watched(t->p, name, &(struct pki_renew_watch){ on_signed, &b }, e);
-        read_again(t, b.x);
+        r = pki_renew_watched(s->p, name, &(struct pki_renew_watch){ on_signed, &b }, e);
+        read_again(s, b.x);
         b.x->awaited = verify_state(&b.x->verification, &b.x->leaf) == VERIFY_OPEN;
         return r;
 }
 
 /* ---- concluding a verification ---- */
 
-static bool probe_pending(struct serving *t) {
+static bool probe_pending(struct serving *s) {
         bool open = false;
 
-        for (struct serving_cert *x = t->v; x < t->v + t->n; x++) {
+        for (struct serving_cert *x = s->v; x < s->v + s->n; x++) {
                 if (serving_is_pending(x))
                         ask(x);
                 open = open || serving_is_pending(x);
@@ -101,19 +101,19 @@ static bool probe_pending(struct serving *t) {
         return open;
 }
 
-bool serving_wait(struct serving *t, unsigned limit_ms) {
+bool serving_wait(struct serving *s, unsigned limit_ms) {
         struct waiting w = wait_begin(limit_ms * UINT64_C(1000), PAUSE_MS);
 
-        while (probe_pending(t))
+        while (probe_pending(s))
                 if (!wait_more(&w))
                         return true;
         return false;
 }
 
-bool serving_is_starting(const struct serving *t) {
-        for (const struct serving_cert *x = t->v; x < t->v + t->n; x++)
+bool serving_is_starting(const struct serving *s) {
+        for (const struct serving_cert *x = s->v; x < s->v + s->n; x++)
                 if (serving_is_pending(x) && x->served.state != SERVED_CERT &&
-                    (x->verification.stays || t->due->only_to_start))
+                    (x->verification.stays || s->due->only_to_start))
                         return true;
         return false;
 }
@@ -139,41 +139,41 @@ static void set_refusal(struct serving_cert *x, const char *done, const char *de
 
 /* Returns true if the old certificate was restored. A disk that is too full for the record may still have
  * room for the rollback. */
-static bool conclude(const struct serving *t, struct serving_cert *x) {
-        enum verify_verdict verdict = verify_judge(&x->verification, &x->served, t->p->now);
+static bool conclude(const struct serving *s, struct serving_cert *x) {
+        enum verify_verdict verdict = verify_judge(&x->verification, &x->served, s->p->now);
         struct pki_error e = { 0 };
 
         if (verdict == VERIFY_PASSED) {
-                verify_remove(t->p->root, x->leaf.name);
+                verify_file_remove(s->p->root, x->leaf.name);
                 return false;
         }
         explain(x);
-        (void)verify_store(t->p->root, x->leaf.name, &x->verification);
+        (void)verify_file_store(s->p->root, x->leaf.name, &x->verification);
         if (verdict == VERIFY_UNCHANGED) {
                 set_refusal(x, "The new certificate is kept, because the previous one expires soon", "");
                 return false;
         }
-        if (pki_renew_undo(t->p, &x->leaf, &e) < 0) {
+        if (pki_renew_undo(s->p, &x->leaf, &e) < 0) {
                 set_refusal(x, "Failed to restore the previous certificate: ", e.reason);
                 return false;
         }
-        read_again(t, x);
+        read_again(s, x);
         return true;
 }
 
-void serving_evaluate(struct serving *t) {
-        for (struct serving_cert *x = t->v; x < t->v + t->n; x++) {
+void serving_evaluate(struct serving *s) {
+        for (struct serving_cert *x = s->v; x < s->v + s->n; x++) {
                 enum verify_state state;
 
                 if (x->awaited) /* the file may have been written externally in the meantime */
-                        read_again(t, x);
+                        read_again(s, x);
                 state = verify_state(&x->verification, &x->leaf);
                 if (state == VERIFY_NONE)
-                        verify_remove(t->p->root, x->leaf.name);
-                x->awaited = state == VERIFY_OPEN && conclude(t, x);
+                        verify_file_remove(s->p->root, x->leaf.name);
+                x->awaited = state == VERIFY_OPEN && conclude(s, x);
         }
-        serving_wait(t, t->limit_ms);
-        for (struct serving_cert *x = t->v; x < t->v + t->n; x++)
+        serving_wait(s, s->limit_ms);
+        for (struct serving_cert *x = s->v; x < s->v + s->n; x++)
                 if (x->awaited)
                         set_refusal(x, "The previous certificate was restored",
                                     is_served(x) ? " and is being served"

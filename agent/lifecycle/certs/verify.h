@@ -23,22 +23,22 @@ struct serving {
 };
 
 /* Adds a certificate that this port serves, with any verification record from an earlier run. */
-void serving_add(struct serving *t, const struct pki_leaf *leaf, const struct served_port *port);
+void serving_add(struct serving *s, const struct pki_leaf *leaf, const struct served_port *port);
 /* Returns NULL if the certificate was not added. */
-struct serving_cert *serving_find(struct serving *t, const char *name);
+struct serving_cert *serving_find(struct serving *s, const char *name);
 /* Returns true if the certificate is being verified and its port did not serve it at the last probe.
  * Returns false for NULL. */
 bool serving_is_pending(const struct serving_cert *x);
 
 /* Calls pki_renew(), and starts a verification if the certificate was added. */
-int serving_renew(struct serving *t, const char *name, struct pki_error *e);
+int serving_renew(struct serving *s, const char *name, struct pki_error *e);
 /* Waits up to limit_ms until no verification is pending. Returns true if one still is. */
-bool serving_wait(struct serving *t, unsigned limit_ms);
+bool serving_wait(struct serving *s, unsigned limit_ms);
 /* Returns true if a server with a pending verification is down because it is starting, after a boot or a
  * restart under the maintenance lock. That takes longer than a reload. */
-bool serving_is_starting(const struct serving *t);
+bool serving_is_starting(const struct serving *s);
 /* Concludes the verifications based on the last probe. Waits up to limit_ms until the ports serve the
  * certificates that were rolled back. */
-void serving_evaluate(struct serving *t);
+void serving_evaluate(struct serving *s);
 
 #endif

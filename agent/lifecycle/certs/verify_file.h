@@ -10,13 +10,13 @@
 #include <jansson.h>
 
 /* Parses a record. An invalid record counts as none, so that it cannot block a renewal. Pure. */
-struct verification verify_from_json(const json_t *o);
-json_t *verify_to_json(const struct verification *t);
+struct verification verify_file_from_json(const json_t *o);
+json_t *verify_file_to_json(const struct verification *v);
 
 /* Loads the record for `name`, which is the name in struct pki_leaf. */
-struct verification verify_load(const char *root, const char *name);
+struct verification verify_file_load(const char *root, const char *name);
 /* Returns 0 or a negative errno. */
-int verify_store(const char *root, const char *name, const struct verification *t);
-void verify_remove(const char *root, const char *name);
+int verify_file_store(const char *root, const char *name, const struct verification *v);
+void verify_file_remove(const char *root, const char *name);
 
 #endif

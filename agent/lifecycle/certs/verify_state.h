@@ -22,19 +22,19 @@ enum verify_state {
         VERIFY_OPEN,        /* the new certificate is in the file */
         VERIFY_ROLLED_BACK, /* it was rejected, and the old certificate is back in the file */
 };
-enum verify_state verify_state(const struct verification *t, const struct pki_leaf *leaf);
+enum verify_state verify_state(const struct verification *v, const struct pki_leaf *leaf);
 /* Returns true if the other masters must postpone their renewal. They do so from the start of a
  * verification until it passes. */
-bool verify_holds_others(const struct verification *t, const struct pki_leaf *leaf);
+bool verify_holds_others(const struct verification *v, const struct pki_leaf *leaf);
 
 /* Returns when the certificate is renewed automatically: due_at(), or later after rejections. */
-time_t verify_due_at(const struct verification *t, const struct pki_leaf *leaf, const struct due *d,
+time_t verify_due_at(const struct verification *v, const struct pki_leaf *leaf, const struct due *d,
                      bool refused_elsewhere);
 
 /* Starts a verification before `leaf` is replaced by the certificate with the given hash. Returns false if
- * nothing can be verified because the port does not serve this file. Otherwise the caller must store *t
+ * nothing can be verified because the port does not serve this file. Otherwise the caller must store *v
  * before it writes the certificate. */
-bool verify_begin(struct verification *t, const struct pki_leaf *leaf, const struct due *d,
+bool verify_begin(struct verification *v, const struct pki_leaf *leaf, const struct due *d,
                   const struct served *port, const unsigned char hash[32]);
 
 enum verify_verdict {
@@ -43,12 +43,12 @@ enum verify_verdict {
         VERIFY_UNCHANGED, /* store *t */
 };
 /* Decides an open verification after its server has had time to reload. */
-enum verify_verdict verify_judge(struct verification *t, const struct served *port, time_t now);
+enum verify_verdict verify_judge(struct verification *v, const struct served *port, time_t now);
 
 /* Returns true if this server needs a restart to load its file, regardless of who wrote the file. This is
  * never the case before the last two weeks of the served certificate, because the server may have a reason
  * to keep it, or may use another file. */
-bool verify_wants_restart(const struct verification *t, const struct pki_leaf *leaf,
+bool verify_wants_restart(const struct verification *v, const struct pki_leaf *leaf,
                           const struct served *port, time_t now);
 
 #endif

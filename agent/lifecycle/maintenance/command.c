@@ -44,23 +44,23 @@ static int spawn(struct command *c) {
 }
 
 static enum lock_result give_up(void) {
-        upkeep_note_store(&(struct upkeep_note){ 0 }, NULL);
+        state_note_store(&(struct state_note){ 0 }, NULL);
         return LOCK_ERROR;
 }
 
 enum lock_result command_begin(void *userdata, const struct lock_journal *j, uint64_t until_us,
                                struct error *e) {
         struct command *c = userdata;
-        struct upkeep_note note = { .id = j->id };
+        struct state_note note = { .id = j->id };
         int r;
 
         if ((r = boot_id(note.boot)) < 0) {
                 error_errno(e, r, NULL, "failed to read the boot ID");
                 return LOCK_ERROR;
         }
-        if (upkeep_note_store(&note, e) < 0)
+        if (state_note_store(&note, e) < 0)
                 return LOCK_ERROR;
-        if (upkeep_now_us() >= until_us) { /* the disk was slow, and the probe has expired */
+        if (facts_now_us() >= until_us) { /* the disk was slow, and the probe has expired */
                 error_set(e, EXIT_FAILED, "the health probe expired before the maintenance could start");
                 return give_up();
         }
@@ -70,8 +70,8 @@ enum lock_result command_begin(void *userdata, const struct lock_journal *j, uin
                 return give_up();
         }
         c->begun = true;
-        if (c->pid > 0 && upkeep_note_process(&note, c->pid) == 0)
-                upkeep_note_store(&note, NULL); /* if this fails, only this process waits for the command */
+        if (c->pid > 0 && state_note_process(&note, c->pid) == 0)
+                state_note_store(&note, NULL); /* if this fails, only this process waits for the command */
         return LOCK_OK;
 }
 

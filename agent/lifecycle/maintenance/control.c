@@ -8,45 +8,45 @@
 
 enum { START_S = 10, LOCK_PAUSE_MS = 500, LOCK_MS = 30000 };
 
-int upkeep_start_service(struct error *e) {
+int maintenance_start_service(struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *bus = NULL;
         int r = unit_bus_open(&bus, e);
 
         return r < 0 ? r : unit_start(bus, UNIT_UPKEEP, START_S, e);
 }
 
-int upkeep_pause(const struct config *c, struct error *e) {
+int maintenance_pause(const struct config *c, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        CLEANUP(freep) char *text = upkeep_paused_text(c);
-        struct upkeep_etcd x;
+        CLEANUP(freep) char *text = facts_paused_text(c);
+        struct facts_etcd x;
         int r;
 
-        if ((r = upkeep_etcd_init(&x, c, e)) < 0 || (r = etcd_get(&x.client, UPKEEP_PAUSED, &v, e)) < 0)
+        if ((r = facts_etcd_init(&x, c, e)) < 0 || (r = etcd_get(&x.client, FACTS_PAUSED_KEY, &v, e)) < 0)
                 return r;
         if (!text)
                 return error_memory(e);
-        if (v.revision == 0 && (r = etcd_put_if(&x.client, UPKEEP_PAUSED, 0, text, strlen(text), e)) < 0)
+        if (v.revision == 0 && (r = etcd_put_if(&x.client, FACTS_PAUSED_KEY, 0, text, strlen(text), e)) < 0)
                 return r;
         return 0;
 }
 
-int upkeep_resume(const struct config *c, struct error *e) {
-        struct upkeep_etcd x;
-        int r = upkeep_etcd_init(&x, c, e);
+int maintenance_resume(const struct config *c, struct error *e) {
+        struct facts_etcd x;
+        int r = facts_etcd_init(&x, c, e);
 
-        return r < 0 ? r : etcd_delete(&x.client, UPKEEP_PAUSED, e);
+        return r < 0 ? r : etcd_delete(&x.client, FACTS_PAUSED_KEY, e);
 }
 
-int upkeep_end_other(const struct config *config, const struct lock_step_type *rollout, const char *node,
-                     struct error *e) {
+int maintenance_end_other(const struct config *config, const struct lock_step_type *rollout, const char *node,
+                          struct error *e) {
         char text[LOCK_RECORD_MAX];
-        struct upkeep_etcd etcd;
+        struct facts_etcd etcd;
         struct lock_journal own;
         struct lock_record record;
         uint64_t revision;
         int r, n;
 
-        if ((r = upkeep_journal_load(rollout, &own, e)) < 0 || (r = upkeep_etcd_init(&etcd, config, e)) < 0)
+        if ((r = state_journal_load(rollout, &own, e)) < 0 || (r = facts_etcd_init(&etcd, config, e)) < 0)
                 return r;
         if (facts_record(&etcd, &record, &revision) != LOCK_RECORD_READ)
                 return error_set(e, EXIT_FAILED, "failed to read the maintenance lock from etcd");
@@ -61,24 +61,24 @@ int upkeep_end_other(const struct config *config, const struct lock_step_type *r
         return r < 0 ? r : 0;
 }
 
-int upkeep_end_own(const struct config *config, const struct lock_step_type *rollout, struct error *e) {
+int maintenance_end_own(const struct config *config, const struct lock_step_type *rollout, struct error *e) {
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = config, .rollout_steps = rollout };
         struct waiting w = wait_begin(LOCK_MS * UINT64_C(1000), LOCK_PAUSE_MS);
-        struct upkeep_note note;
+        struct state_note note;
         int k;
 
         if ((k = runner_init(&r, e)) < 0)
                 return k;
         while ((k = runner_lock(&r, e)) == -EBUSY && wait_more(&w))
                 ;
-        if (k < 0 || (k = upkeep_note_load(&note, e)) < 0)
+        if (k < 0 || (k = state_note_load(&note, e)) < 0)
                 return k;
         if (r.lock_state.journal.phase == LOCK_IDLE || r.lock_state.journal.phase == LOCK_LATER)
                 return 0;
         if (note.id != r.lock_state.journal.id)
-                note = (struct upkeep_note){ .id = r.lock_state.journal.id };
+                note = (struct state_note){ .id = r.lock_state.journal.id };
         note.ended = true;
-        if ((k = upkeep_note_store(&note, e)) < 0)
+        if ((k = state_note_store(&note, e)) < 0)
                 return k;
         return 1;
 }

@@ -8,19 +8,19 @@
 
 /* Starts triarch-upkeep.service, which completes any unfinished step on this machine and exits. If it
  * cannot be started, *e says why, and its timer starts it within an hour. */
-int upkeep_start_service(struct error *e);
+int maintenance_start_service(struct error *e);
 
 /* Pauses automatic maintenance on all masters. An existing pause keeps its author and time. */
-int upkeep_pause(const struct config *c, struct error *e);
+int maintenance_pause(const struct config *c, struct error *e);
 /* Removes the pause. The caller then starts the service. */
-int upkeep_resume(const struct config *c, struct error *e);
+int maintenance_resume(const struct config *c, struct error *e);
 
 /* Releases the lock on behalf of a master that cannot release it itself. `rollout` is as in
  * lock_journal_parse(). */
-int upkeep_end_other(const struct config *config, const struct lock_step_type *rollout, const char *node,
-                     struct error *e);
+int maintenance_end_other(const struct config *config, const struct lock_step_type *rollout, const char *node,
+                          struct error *e);
 /* Records that the maintenance of this machine is over. Returns 0 if it is not in maintenance. Otherwise
  * returns 1; the caller then starts the service, which verifies the machine and releases the lock. */
-int upkeep_end_own(const struct config *config, const struct lock_step_type *rollout, struct error *e);
+int maintenance_end_own(const struct config *config, const struct lock_step_type *rollout, struct error *e);
 
 #endif

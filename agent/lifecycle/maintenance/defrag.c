@@ -27,30 +27,30 @@ static int64_t count_of(const json_t *o, const char *key, int64_t most) {
 
 struct defrag_attempt defrag_last(void) {
         CLEANUP(jread_decref) json_t *o = state_file_load("", ATTEMPT_FILE);
-        struct defrag_attempt t = { .lock_id = strtoull(json_text(o, "turn"), NULL, 16),
+        struct defrag_attempt a = { .lock_id = strtoull(json_text(o, "turn"), NULL, 16),
                                     .at_s = count_of(o, "at", INT64_MAX),
                                     .room = json_is_true(json_object_get(o, "room")),
                                     .took_s = count_of(o, "took", DAY_S),
                                     .revision = (uint64_t)count_of(o, "revision", INT64_MAX) };
 
-        snprintf(t.problem, sizeof t.problem, "%s", json_text(o, "problem"));
-        return t;
+        snprintf(a.problem, sizeof a.problem, "%s", json_text(o, "problem"));
+        return a;
 }
 
-static int store(const struct defrag_attempt *t) {
+static int store(const struct defrag_attempt *a) {
         CLEANUP(jread_decref) json_t *o = NULL;
 
-        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_id(t->lock_id), "at",
-                      (json_int_t)t->at_s, "took", (json_int_t)t->took_s, "revision", (json_int_t)t->revision,
-                      "room", t->room, "problem", t->problem);
+        o = json_pack("{s:o, s:I, s:I, s:I, s:b, s:s}", "turn", json_id(a->lock_id), "at",
+                      (json_int_t)a->at_s, "took", (json_int_t)a->took_s, "revision", (json_int_t)a->revision,
+                      "room", a->room, "problem", a->problem);
         return state_file_store("", ATTEMPT_FILE, o);
 }
 
 /* ---- scheduling ---- */
 
 /* An attempt dated in the future was recorded by a different clock, and delays nothing. */
-static bool within(const struct defrag_attempt *t, int64_t now_s, int64_t span_s) {
-        return t->at_s && now_s >= t->at_s && now_s - t->at_s < span_s;
+static bool within(const struct defrag_attempt *a, int64_t now_s, int64_t span_s) {
+        return a->at_s && now_s >= a->at_s && now_s - a->at_s < span_s;
 }
 
 bool defrag_is_due(const struct etcd_space *s, const struct defrag_attempt *last, int64_t now_s) {
@@ -76,16 +76,16 @@ struct lock_due defrag_step(int64_t now_s) {
 }
 
 /* Even after a failure, the lock is kept until the member is healthy again. */
-enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *l) {
+enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *p) {
         struct defrag_attempt last = defrag_last();
 
         if (last.lock_id != j->id)
                 return LOCK_NOT_DONE;
-        return *last.problem && l->healthy ? LOCK_FAILED : LOCK_DONE;
+        return *last.problem && p->healthy ? LOCK_FAILED : LOCK_DONE;
 }
 
-bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, struct error *e) {
-        const struct master_probe *self = probe_self(l);
+bool defrag_needs_disk(const struct config *c, const struct cluster_probe *p, struct error *e) {
+        const struct master_probe *self = probe_self(p);
         uint64_t need, left;
         struct statvfs v;
 
@@ -104,7 +104,7 @@ bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, st
 
 /* ---- snapshots ---- */
 
-bool defrag_snapshot_runs(const struct upkeep_etcd *x) {
+bool defrag_snapshot_runs(const struct facts_etcd *x) {
         struct etcd_client client = x->client;
 
         client.timeout_ms = PROBE_TIMEOUT_MS;
@@ -112,7 +112,7 @@ bool defrag_snapshot_runs(const struct upkeep_etcd *x) {
 }
 
 /* Fails if a snapshot is in progress. etcdctl takes no lock, so etcd's metrics are checked again. */
-static int refuse_snapshot(int lock, const struct upkeep_etcd *x, struct error *e) {
+static int refuse_snapshot(int lock, const struct facts_etcd *x, struct error *e) {
         if (lock != -EWOULDBLOCK && !defrag_snapshot_runs(x))
                 return 0;
         return error_set(e, EXIT_FAILED,
@@ -130,28 +130,28 @@ static unsigned fitness(const struct master_probe *m) {
         return 1U + 2U * !m->witness + (etcd_space_has_room(&m->space) && !etcd_space_is_wasted(&m->space));
 }
 
-static int transfer_leadership(const struct etcd_client *own, const struct cluster_probe *l,
+static int transfer_leadership(const struct etcd_client *own, const struct cluster_probe *p,
                                struct error *e) {
-        const struct master_probe *best = &l->v[0];
+        const struct master_probe *best = &p->v[0];
         struct etcd_status now;
         int r = etcd_status(own, &now, e);
 
         if (r < 0 || now.leader != now.id)
                 return r;
-        for (size_t i = 1; i < l->n; i++)
-                if (fitness(&l->v[i]) > fitness(best))
-                        best = &l->v[i];
+        for (size_t i = 1; i < p->n; i++)
+                if (fitness(&p->v[i]) > fitness(best))
+                        best = &p->v[i];
         return fitness(best) ? etcd_move_leader(own, best->id, e) : 0;
 }
 
 /* Records the attempt before it begins, because etcd continues even if this process is killed. */
-static int begin(const struct defrag_attempt *t, uint64_t until_us, struct error *e) {
+static int begin(const struct defrag_attempt *a, uint64_t until_us, struct error *e) {
         struct defrag_attempt before = defrag_last();
-        int r = store(t);
+        int r = store(a);
 
         if (r < 0)
                 return error_errno(e, r, UPKEEP_DIR "/" ATTEMPT_FILE, "failed to write");
-        if (upkeep_now_us() < until_us)
+        if (facts_now_us() < until_us)
                 return 0;
         (void)store(&before);
         return error_set(
@@ -159,11 +159,10 @@ static int begin(const struct defrag_attempt *t, uint64_t until_us, struct error
                 "the health probe expired before the defragmentation could start; probing the masters again");
 }
 
-enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
-                            const struct cluster_probe *l, uint64_t lock_id, uint64_t until_us,
-                            struct error *e) {
-        CLEANUP(closep) int lock = etcd_data_lock("", c, LOCK_EX | LOCK_NB);
-        struct defrag_attempt t = { .lock_id = lock_id, .at_s = time(NULL) };
+enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x, const struct cluster_probe *p,
+                            uint64_t lock_id, uint64_t until_us, struct error *e) {
+        CLEANUP(closep) int lock = snapshot_data_lock("", c, LOCK_EX | LOCK_NB);
+        struct defrag_attempt a = { .lock_id = lock_id, .at_s = time(NULL) };
         struct etcd_client patient = x->client;
         struct etcd_space after;
         uint64_t began_us;
@@ -173,16 +172,16 @@ enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
         /* The API servers normally compact etcd, but they coordinate that with a write, which the alarm
          * blocks. */
         if ((lock_id == 0 && etcd_compact(&patient, x->at, e) < 0) ||
-            transfer_leadership(&x->client, l, e) < 0 || refuse_snapshot(lock, x, e) < 0 ||
-            begin(&t, until_us, e) < 0)
+            transfer_leadership(&x->client, p, e) < 0 || refuse_snapshot(lock, x, e) < 0 ||
+            begin(&a, until_us, e) < 0)
                 return LOCK_ERROR;
-        began_us = upkeep_now_us();
+        began_us = facts_now_us();
         if ((r = etcd_defragment(&patient, e)) < 0)
-                snprintf(t.problem, sizeof t.problem, "%.255s", e->message);
-        t.took_s = (int64_t)((upkeep_now_us() - began_us) / 1000000);
-        t.at_s = time(NULL);
-        t.revision = x->at;
-        t.room = r == 0 && etcd_space_ask(&x->client, &after, e) == 0 && etcd_space_has_room(&after);
-        (void)store(&t);
+                snprintf(a.problem, sizeof a.problem, "%.255s", e->message);
+        a.took_s = (int64_t)((facts_now_us() - began_us) / 1000000);
+        a.at_s = time(NULL);
+        a.revision = x->at;
+        a.room = r == 0 && etcd_space_ask(&x->client, &after, e) == 0 && etcd_space_has_room(&after);
+        (void)store(&a);
         return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }

@@ -27,18 +27,17 @@ bool defrag_was_ineffective(const struct defrag_attempt *last, uint64_t revision
 /* Returns the step, with the current date in its change name. */
 struct lock_due defrag_step(int64_t now_s);
 /* Returns the effect of the defragmentation that the journal names. */
-enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *l);
+enum lock_effect defrag_effect(const struct lock_journal *j, const struct cluster_probe *p);
 /* Returns true if the copy that etcd creates would not fit on its disk. *e says how much space is needed. */
-bool defrag_lacks_disk(const struct config *c, const struct cluster_probe *l, struct error *e);
+bool defrag_needs_disk(const struct config *c, const struct cluster_probe *p, struct error *e);
 
 /* Tells whether this machine's member is sending a snapshot, whichever program asked for it. */
-bool defrag_snapshot_runs(const struct upkeep_etcd *x);
+bool defrag_snapshot_runs(const struct facts_etcd *x);
 
 /* Transfers the leadership to another member, then defragments. lock_id 0 means during the alarm, and
  * it then compacts first. It begins before until_us (CLOCK_BOOTTIME), or not at all and returns
  * LOCK_ERROR. */
-enum lock_result defrag_run(const struct config *c, const struct upkeep_etcd *x,
-                            const struct cluster_probe *l, uint64_t lock_id, uint64_t until_us,
-                            struct error *e);
+enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x, const struct cluster_probe *p,
+                            uint64_t lock_id, uint64_t until_us, struct error *e);
 
 #endif

@@ -13,14 +13,14 @@
 
 enum { CALL_MS = 9000 }; /* long enough for a write to receive etcd's own result */
 
-uint64_t upkeep_now_us(void) {
+uint64_t facts_now_us(void) {
         struct timespec t;
 
         clock_gettime(CLOCK_BOOTTIME, &t);
         return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
-char *upkeep_paused_text(const struct config *c) {
+char *facts_paused_text(const struct config *c) {
         char now[TIME_TEXT_SIZE];
         CLEANUP(json_decrefp)
         json_t *o = json_pack("{s:i, s:s, s:s}", "format", 1, "node", c->node_name, "since",
@@ -29,19 +29,19 @@ char *upkeep_paused_text(const struct config *c) {
         return o ? json_dumps(o, JSON_COMPACT) : NULL;
 }
 
-int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error *e) {
+int facts_etcd_init(struct facts_etcd *x, const struct config *c, struct error *e) {
         return etcd_own_client(c, "", CALL_MS, &x->files, &x->client, e);
 }
 
 /* Returns a client with a short timeout, because a probe is valid for only a few seconds. */
-static struct etcd_client reader(const struct upkeep_etcd *x) {
+static struct etcd_client reader(const struct facts_etcd *x) {
         struct etcd_client client = x->client;
 
         client.timeout_ms = PROBE_TIMEOUT_MS;
         return client;
 }
 
-enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint64_t *ret_revision) {
+enum lock_read facts_record(struct facts_etcd *x, struct lock_record *ret, uint64_t *ret_revision) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         struct etcd_client client = reader(x);
         struct error e;
@@ -57,12 +57,12 @@ enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint
                                                                               : LOCK_RECORD_NEWER;
 }
 
-static bool is_paused(const struct upkeep_etcd *x) {
+static bool is_paused(const struct facts_etcd *x) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         struct etcd_client client = reader(x);
         struct error e;
 
-        return etcd_get(&client, UPKEEP_PAUSED, &v, &e) == 0 && v.revision > 0;
+        return etcd_get(&client, FACTS_PAUSED_KEY, &v, &e) == 0 && v.revision > 0;
 }
 
 /* Asks the local agent whether this master's agent is reachable and has a step in progress. If the agents
@@ -71,9 +71,9 @@ static void read_agent_state(const struct standby_state *standby_now, struct loc
         const json_t *entry = standby_member(standby_now, m->name);
         bool no_peers = json_array_size(json_object_get(standby_now->report, "members")) < 2;
 
-        m->heard = m->self || json_is_true(json_object_get(entry, "session")) ||
-                   (no_peers && (m->answers || m->in_sync));
-        m->busy = !m->self && m->heard && json_is_true(json_object_get(entry, "upkeep"));
+        m->reachable = m->self || json_is_true(json_object_get(entry, "session")) ||
+                       (no_peers && (m->answers || m->in_sync));
+        m->busy = !m->self && m->reachable && json_is_true(json_object_get(entry, "upkeep"));
 }
 
 static void copy_masters(const struct cluster_probe *probe, const struct standby_state *standby_now,
@@ -100,14 +100,14 @@ static bool is_shutting_down(void) {
 }
 
 /* Derives the effect of an operator request from the note, which is written when the request begins. */
-static enum lock_effect effect_of_command(const struct lock_journal *j, const struct upkeep_note *n,
+static enum lock_effect effect_of_command(const struct lock_journal *j, const struct state_note *n,
                                           const char *boot) {
         if (n->id != j->id)
                 return LOCK_NOT_DONE;
         if (j->due.step == LOCK_STEP_COMMAND) {
                 if (strcmp(n->boot, boot) != 0)
                         return LOCK_DONE;
-                return upkeep_note_runs(n, boot) || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
+                return state_note_runs(n, boot) || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
         }
         return !n->ended || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
 }
@@ -126,14 +126,14 @@ static void probe_for(const struct config *c, const struct lock_journal *j, stru
         probe_masters(c, kept, ret, &unused);
 }
 
-void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_connections *kept,
+void facts_gather(const struct config *c, struct facts_etcd *x, struct probe_connections *kept,
                   const struct lock_journal *j, struct cluster_probe *probe, struct lock_facts *ret) {
         CLEANUP(standby_done) struct standby_state standby_now;
-        struct upkeep_note note;
+        struct state_note note;
         struct error e;
 
         etcd_own_pick(c, &x->client);
-        *ret = (struct lock_facts){ .probed_us = upkeep_now_us(), .wall_s = time(NULL) };
+        *ret = (struct lock_facts){ .probed_us = facts_now_us(), .wall_s = time(NULL) };
         snprintf(ret->node, sizeof ret->node, "%s", c->node_name);
         boot_id(ret->boot);
         if (getrandom(&ret->random, sizeof ret->random, 0) != sizeof ret->random || !ret->random)
@@ -147,12 +147,12 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_co
         probe_for(c, j, kept, probe);
         ret->healthy = probe->healthy;
         ret->full = probe->full;
-        ret->no_disk = defrag_lacks_disk(c, probe, &e);
+        ret->no_disk = defrag_needs_disk(c, probe, &e);
         copy_masters(probe, &standby_now, ret);
         ret->read = facts_record(x, &ret->record, &ret->revision);
         ret->paused = ret->read != LOCK_RECORD_UNREAD && is_paused(x);
-        if (upkeep_note_load(&note, &e) < 0)
-                note = (struct upkeep_note){ 0 };
+        if (state_note_load(&note, &e) < 0)
+                note = (struct state_note){ 0 };
         ret->ended = note.id && note.id == j->id && note.ended;
         if (j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE)
                 ret->step.effect = effect_of_command(j, &note, ret->boot);
@@ -163,5 +163,5 @@ void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_co
         else
                 ret->step.effect = restart_effect(c, j->due.step);
         ret->step.check = probe->healthy ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
-        ret->now_us = upkeep_now_us();
+        ret->now_us = facts_now_us();
 }

@@ -9,28 +9,28 @@
 #include "agent/lifecycle/maintenance/lock.h"
 #include "agent/lifecycle/maintenance/probe.h"
 
-#define UPKEEP_PAUSED "/triarch/upkeep/paused" /* exists while paused; says by whom and when */
+#define FACTS_PAUSED_KEY "/triarch/upkeep/paused" /* exists while paused; says by whom and when */
 /* Returns the key's value for this machine and the current time. It is malloc'ed, or NULL if out of
  * memory. */
-char *upkeep_paused_text(const struct config *c);
+char *facts_paused_text(const struct config *c);
 
 /* The client for this machine's etcd. It is valid as long as `config` and `files` are. */
-struct upkeep_etcd {
+struct facts_etcd {
         struct etcd_files files;
         struct etcd_client client;
         uint64_t at; /* the store's revision at the last read of the record; 0 if that read failed */
 };
-int upkeep_etcd_init(struct upkeep_etcd *x, const struct config *c, struct error *e);
+int facts_etcd_init(struct facts_etcd *x, const struct config *c, struct error *e);
 
 /* Returns CLOCK_BOOTTIME, which keeps running while the machine is suspended. */
-uint64_t upkeep_now_us(void);
+uint64_t facts_now_us(void);
 
 /* Collects all facts except `due`, `ineffective` and `force`, which are planned elsewhere. *probe
  * receives the details for display. */
-void facts_gather(const struct config *c, struct upkeep_etcd *x, struct probe_connections *kept,
+void facts_gather(const struct config *c, struct facts_etcd *x, struct probe_connections *kept,
                   const struct lock_journal *j, struct cluster_probe *probe, struct lock_facts *ret);
 
 /* Reads only the lock record. */
-enum lock_read facts_record(struct upkeep_etcd *x, struct lock_record *ret, uint64_t *ret_revision);
+enum lock_read facts_record(struct facts_etcd *x, struct lock_record *ret, uint64_t *ret_revision);
 
 #endif

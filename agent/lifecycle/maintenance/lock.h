@@ -30,13 +30,13 @@ enum { LOCK_MASTERS = 16 };
 struct lock_master {
         char name[NODE_NAME_SIZE];
         bool self;
-        bool witness; /* has no API server and never holds the VIP */
-        bool voter;   /* is a voter in the committed member list; always false with an external etcd */
-        bool in_sync; /* its member responds, has a leader, and is not lagging */
-        bool room;    /* its database file is well below the quota */
-        bool answers; /* its API server is ready at the node IP */
-        bool heard;   /* its agent is reachable */
-        bool busy;    /* its agent reports a step in progress: lock_busy() of its journal */
+        bool witness;   /* has no API server and never holds the VIP */
+        bool voter;     /* is a voter in the committed member list; always false with an external etcd */
+        bool in_sync;   /* its member responds, has a leader, and is not lagging */
+        bool room;      /* its database file is well below the quota */
+        bool answers;   /* its API server is ready at the node IP */
+        bool reachable; /* its agent is reachable */
+        bool busy;      /* its agent reports a step in progress: lock_busy() of its journal */
 };
 
 enum lock_read {
@@ -180,7 +180,7 @@ struct lock_state {
         uint64_t tried_us;                 /* when the old files were last restored */
         uint64_t seen;                     /* like the journal's, but also kept if the disk is full */
         uint64_t watch_revision, watch_us; /* the record's current revision, and when it was first seen */
-        uint64_t tight_us, tight_look_us;  /* since when this member has lacked room; the last probe */
+        uint64_t tight_us, tight_probe_us; /* since when this member has lacked room; the last probe */
         uint64_t rescue_us;                /* since when it has tried to enter standby for rule 12 */
 };
 

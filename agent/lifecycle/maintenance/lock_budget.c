@@ -60,8 +60,8 @@ static enum lock_why agents(const struct lock_facts *f, const char **whom) {
         if (!f->lease || f->n_masters <= 2 || !LOCK_RULE(AGENTS))
                 return LOCK_WHY_NOTHING;
         for (const struct lock_master *m = f->masters; m < f->masters + f->n_masters; m++) {
-                rest += !m->self && m->heard;
-                if (!m->self && !m->heard)
+                rest += !m->self && m->reachable;
+                if (!m->self && !m->reachable)
                         *whom = m->name;
         }
         return rest > f->n_masters / 2 ? LOCK_WHY_NOTHING : LOCK_WHY_AGENTS;

@@ -42,7 +42,8 @@ enum lock_why lock_why_unavailable(const struct lock_state *s, const struct lock
         if (r->held)
                 return LOCK_WHY_HALTED;
         if (r->stops >= LOCK_STOPS_ETCD && LOCK_RULE(MACHINE))
-                return holder->heard || holder->answers || holder->in_sync ? LOCK_WHY_LOCKED : LOCK_WHY_DEAD;
+                return holder->reachable || holder->answers || holder->in_sync ? LOCK_WHY_LOCKED
+                                                                               : LOCK_WHY_DEAD;
         return LOCK_RULE(TAKE_OVER) ? LOCK_WHY_NOTHING : LOCK_WHY_LOCKED;
 }
 
@@ -61,7 +62,7 @@ enum lock_why lock_lost(const struct lock_state *s, const struct lock_facts *f, 
         if (f->read != LOCK_RECORD_READ || f->record.number >= s->seen || !LOCK_RULE(SET_BACK))
                 return LOCK_WHY_NOTHING;
         for (size_t i = 0; i < f->n_masters; i++)
-                if (!f->masters[i].self && !f->masters[i].heard) {
+                if (!f->masters[i].self && !f->masters[i].reachable) {
                         *whom = f->masters[i].name;
                         return LOCK_WHY_LOST;
                 }

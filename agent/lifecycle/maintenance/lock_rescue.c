@@ -10,7 +10,7 @@ static void wait_for(const struct lock_facts *f, struct lock_action *a, enum loc
         a->until_us = f->now_us + (lock_why_needs_operator(why) ? LOCK_SOON_US : AGAIN_US);
 }
 
-static bool lacks_room(const struct lock_master *m) {
+static bool out_of_room(const struct lock_master *m) {
         return m->voter && m->in_sync && !m->room;
 }
 
@@ -18,7 +18,7 @@ static const struct lock_master *first_without_room(const struct lock_facts *f) 
         const struct lock_master *first = NULL;
 
         for (const struct lock_master *m = f->masters; m < f->masters + f->n_masters; m++)
-                if (lacks_room(m) &&
+                if (out_of_room(m) &&
                     (LOCK_RULE(ORDER) ? !first || strcmp(m->name, first->name) < 0 : !first || m->self))
                         first = m;
         return first;
@@ -32,16 +32,16 @@ static const struct lock_master *unresponsive_voter(const struct lock_facts *f) 
         return NULL;
 }
 
-static void track_lack_of_room(struct lock_state *s, const struct lock_facts *f) {
+static void track_low_space(struct lock_state *s, const struct lock_facts *f) {
         bool tight = false;
 
         for (size_t i = 0; i < f->n_masters; i++)
-                tight |= f->full && f->masters[i].self && lacks_room(&f->masters[i]);
+                tight |= f->full && f->masters[i].self && out_of_room(&f->masters[i]);
         if (!tight)
                 s->tight_us = 0;
-        else if (s->tight_us == 0 || f->probed_us > s->tight_look_us + LOCK_GAP_US)
+        else if (s->tight_us == 0 || f->probed_us > s->tight_probe_us + LOCK_GAP_US)
                 s->tight_us = f->now_us;
-        s->tight_look_us = f->probed_us;
+        s->tight_probe_us = f->probed_us;
 }
 
 /* Returns what blocks freeing space here now or, if all members have room, disarming the alarm. */
@@ -107,7 +107,7 @@ bool lock_rescue(struct lock_state *s, const struct lock_facts *f, struct lock_a
         const char *whom;
         enum lock_why why;
 
-        track_lack_of_room(s, f);
+        track_low_space(s, f);
         if (j->phase == LOCK_UNRECOGNIZED || (!f->full && !j->rescue) || !LOCK_RULE(RESCUE))
                 return false;
         /* This member may still be defragmenting, but rule 7 still applies to a component that is down. */

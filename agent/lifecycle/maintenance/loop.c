@@ -60,7 +60,7 @@ static int lock_for_service(struct runner *r, struct error *e) {
 
                 if (k != -EBUSY)
                         return k;
-                runner_wait(r, upkeep_now_us() + SERVICE_BUSY_MS * UINT64_C(1000), &stop);
+                runner_wait(r, facts_now_us() + SERVICE_BUSY_MS * UINT64_C(1000), &stop);
         }
         return 0;
 }
@@ -132,7 +132,7 @@ static void cancel_request(struct runner *r) {
                 runner_publish_state(r, "");
         runner_unlock(r);
         if (r->lock_state.journal.phase != LOCK_IDLE || r->lock_state.journal.rescue)
-                upkeep_start_service(&e);
+                maintenance_start_service(&e);
 }
 
 /* Returns whether this command holds the maintenance lock or is about to acquire it. */
@@ -160,7 +160,7 @@ static void after_failure(struct loop *l, const struct lock_action *a, const str
                 runner_unlock(r);
                 exchange_peer_status(r);
         }
-        runner_wait(r, upkeep_now_us() + pause_ms * 1000, &stop);
+        runner_wait(r, facts_now_us() + pause_ms * 1000, &stop);
 }
 
 /* Reports the reason for waiting, and waits. Returns false if the service exits instead. */
@@ -169,8 +169,8 @@ static bool wait_for(struct loop *l, const struct lock_action *a) {
         bool service = !l->over;
         char text[LINE];
 
-        upkeep_why_text(r, a, text, sizeof text);
-        if (!upkeep_same_why(&l->reported, a) || (service && (*r->ops->why || r->ops->active)))
+        runner_text_why(r, a, text, sizeof text);
+        if (!runner_text_repeats(&l->reported, a) || (service && (*r->ops->why || r->ops->active)))
                 report(l, text);
         runner_publish_state(r, service && a->why == LOCK_WHY_NOTHING && !*r->ops->why ? "" : text);
         /* The service yields to an operator's command. A request may be waiting for `maintenance end`. */
@@ -196,8 +196,8 @@ static void after_action(struct loop *l, const struct lock_action *a) {
                 runner_publish_state(l->runner, "");
                 /* The service cleans up if this process is killed. */
                 if (l->over && (a->journal.phase == LOCK_ASKING || a->journal.rescue))
-                        upkeep_start_service(&unused);
-        } else if (!l->over && upkeep_action_text(l->runner, a, text, sizeof text)) {
+                        maintenance_start_service(&unused);
+        } else if (!l->over && runner_text_action(l->runner, a, text, sizeof text)) {
                 report(l, text);
                 l->reported = *a;
         }
@@ -227,7 +227,7 @@ static int run_rounds(struct loop *l, struct error *e) {
         return k;
 }
 
-int service_follow(struct runner *r, struct error *e) {
+int loop_service(struct runner *r, struct error *e) {
         struct loop l = { .runner = r };
         int k;
 
@@ -237,7 +237,7 @@ int service_follow(struct runner *r, struct error *e) {
         return k < 0 ? k : 0;
 }
 
-int request_follow(struct runner *r, request_done_fn over, struct error *e) {
+int loop_request(struct runner *r, request_done_fn over, struct error *e) {
         struct loop l = { .runner = r, .over = over };
         int k;
 

@@ -124,7 +124,7 @@ void node_state_progress(const struct node_state *s, const char *node, int64_t n
                          struct step_progress *ret) {
         int64_t verified_in_s = s->verified_s <= 0 ? -1 : s->verified_s > now_s ? s->verified_s - now_s : 0;
 
-        request_progress(s->request, node, verified_in_s, ret);
+        request_step_progress(s->request, node, verified_in_s, ret);
         if (s->request == REQUEST_NONE && *s->change) {
                 *ret = (struct step_progress){ .step = 1, .steps = 1, .left_s = -1 };
                 snprintf(ret->node, sizeof ret->node, "%s", node);
@@ -136,7 +136,7 @@ void node_state_progress(const struct node_state *s, const char *node, int64_t n
 /* ---- in etcd ---- */
 
 static void key_of(const char *node, char out[512]) {
-        snprintf(out, 512, "%s%s", UPKEEP_NODES, node);
+        snprintf(out, 512, "%s%s", NODE_STATE_PREFIX, node);
 }
 
 int node_state_load(const struct etcd_client *c, const char *node, struct node_state *ret, struct error *e) {

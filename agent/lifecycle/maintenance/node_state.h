@@ -7,7 +7,7 @@
 #include "agent/lifecycle/maintenance/request_steps.h"
 #include "agent/lifecycle/maintenance/restart.h"
 
-#define UPKEEP_NODES "/triarch/upkeep/node/" /* + the node's name */
+#define NODE_STATE_PREFIX "/triarch/upkeep/node/" /* + the node's name */
 
 enum { NODE_STATE_DONE = 8, NODE_STATE_DUE = RESTARTS };
 
@@ -26,7 +26,7 @@ struct node_state {
         int64_t gap_us;  /* the longest gap so far, as above */
         /* Older releases do not publish these two. */
         enum request_step request; /* the step of an operator's maintenance */
-        int64_t verified_s;        /* as request_verified_at() */
+        int64_t verified_s;        /* as request_step_verified_at() */
         struct {
                 char what[64];
                 int64_t at_s;

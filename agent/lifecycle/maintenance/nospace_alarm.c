@@ -9,10 +9,10 @@ enum { ASK_MS = 1000, EVERY_US = 20000000 };
 
 static bool is_raised(const struct config *c, struct kept_connection *kept) {
         struct etcd_status status;
-        struct upkeep_etcd x;
+        struct facts_etcd x;
         struct error e;
 
-        if (!c->cluster || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0)
+        if (!c->cluster || c->etcd_external.endpoints.n || facts_etcd_init(&x, c, &e) < 0)
                 return false;
         x.client.timeout_ms = ASK_MS;
         x.client.kept = kept;
@@ -22,9 +22,9 @@ static bool is_raised(const struct config *c, struct kept_connection *kept) {
 void nospace_alarm_wake(const struct config *c, struct kept_connection *kept, uint64_t *next_us) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
-        if (upkeep_now_us() < *next_us)
+        if (facts_now_us() < *next_us)
                 return;
-        *next_us = upkeep_now_us() + EVERY_US;
+        *next_us = facts_now_us() + EVERY_US;
         if (is_raised(c, kept) && unit_bus_open(&b, NULL) == 0)
                 (void)unit_start(b, UNIT_UPKEEP, 0, NULL);
 }

@@ -188,7 +188,7 @@ static int add_components(struct round *r, struct error *e) {
 }
 
 /* Evaluates each member against the one with the highest committed index. */
-static void evaluate_etcd(const struct round *r, struct cluster_probe *l) {
+static void evaluate_etcd(const struct round *r, struct cluster_probe *p) {
         const struct etcd_status *most = NULL;
 
         for (size_t i = 0; i < r->n; i++)
@@ -197,14 +197,14 @@ static void evaluate_etcd(const struct round *r, struct cluster_probe *l) {
                         most = &r->v[i].status;
         for (size_t i = 0; i < r->n; i++) {
                 const struct question *q = &r->v[i];
-                struct master_probe *m = &l->v[q->master];
+                struct master_probe *m = &p->v[q->master];
 
                 if (q->what != ASK_ETCD)
                         continue;
                 m->runs = q->good;
                 m->leads = q->good && q->status.leader == q->status.id;
                 m->space = q->space;
-                l->full |= q->status.full;
+                p->full |= q->status.full;
                 if (q->good)
                         m->in_sync = etcd_status_in_sync(&q->status, most ? most->leader : 0,
                                                          most ? most->committed : 0, m->etcd_why);
@@ -213,39 +213,39 @@ static void evaluate_etcd(const struct round *r, struct cluster_probe *l) {
         }
 }
 
-static void evaluate_api(const struct round *r, struct cluster_probe *l) {
+static void evaluate_api(const struct round *r, struct cluster_probe *p) {
         for (size_t i = 0; i < r->n; i++)
                 if (r->v[i].what == ASK_API) {
-                        l->v[r->v[i].master].serves = r->v[i].good;
-                        memcpy(l->v[r->v[i].master].api_why, r->v[i].why, PROBE_REASON_SIZE);
+                        p->v[r->v[i].master].serves = r->v[i].good;
+                        memcpy(p->v[r->v[i].master].api_why, r->v[i].why, PROBE_REASON_SIZE);
                 }
 }
 
-const struct master_probe *probe_self(const struct cluster_probe *l) {
-        for (size_t i = 0; i < l->n; i++)
-                if (l->v[i].self)
-                        return &l->v[i];
+const struct master_probe *probe_self(const struct cluster_probe *p) {
+        for (size_t i = 0; i < p->n; i++)
+                if (p->v[i].self)
+                        return &p->v[i];
         return NULL;
 }
 
-static void evaluate_self(const struct round *r, struct cluster_probe *l) {
-        const struct master_probe *self = probe_self(l);
+static void evaluate_self(const struct round *r, struct cluster_probe *p) {
+        const struct master_probe *self = probe_self(p);
 
         if (!self)
-                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason,
+                snprintf(p->unhealthy_reason, sizeof p->unhealthy_reason,
                          "this machine is not in the member list");
         else if (!self->serves && !self->witness)
-                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "kube-apiserver: %s",
+                snprintf(p->unhealthy_reason, sizeof p->unhealthy_reason, "kube-apiserver: %s",
                          self->api_why);
-        else if (!l->external && !self->in_sync)
-                snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "etcd: %s", self->etcd_why);
-        for (size_t i = 0; i < r->n && !*l->unhealthy_reason; i++)
+        else if (!p->external && !self->in_sync)
+                snprintf(p->unhealthy_reason, sizeof p->unhealthy_reason, "etcd: %s", self->etcd_why);
+        for (size_t i = 0; i < r->n && !*p->unhealthy_reason; i++)
                 if (r->v[i].what >= ASK_COMPONENT && !r->v[i].good)
-                        snprintf(l->unhealthy_reason, sizeof l->unhealthy_reason, "%s: %s",
+                        snprintf(p->unhealthy_reason, sizeof p->unhealthy_reason, "%s: %s",
                                  r->v[i].what == ASK_KUBELET ? "kubelet"
                                                              : component_name((unsigned)r->v[i].master),
                                  r->v[i].why);
-        l->healthy = !*l->unhealthy_reason;
+        p->healthy = !*p->unhealthy_reason;
 }
 
 static int find_files(const struct config *c, struct probe_files *ret, const char **ret_own_etcd,

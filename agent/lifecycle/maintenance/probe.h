@@ -55,6 +55,6 @@ int probe_master_at(const struct config *c, const struct etcd_members *members, 
 int probe_masters(const struct config *c, struct probe_connections *kept, struct cluster_probe *ret,
                   struct error *e);
 /* Returns this machine's entry, or NULL if it is not listed or the list is unknown. */
-const struct master_probe *probe_self(const struct cluster_probe *l);
+const struct master_probe *probe_self(const struct cluster_probe *p);
 
 #endif

@@ -6,6 +6,6 @@
 #include "agent/state/members/reconcile.h"
 
 /* Runs until the process is killed. Prints errors and retries. */
-_Noreturn void reconcile_follow(struct reconcile *x);
+_Noreturn void reconcile_loop(struct reconcile *x);
 
 #endif

@@ -33,11 +33,11 @@ enum request_step request_step_of(const struct lock_journal *j, enum lock_effect
         }
 }
 
-int64_t request_verified_at(const struct lock_state *t, const struct lock_facts *f) {
-        if (t->journal.phase == LOCK_ENDING)
+int64_t request_step_verified_at(const struct lock_state *s, const struct lock_facts *f) {
+        if (s->journal.phase == LOCK_ENDING)
                 return f->wall_s;
-        return t->journal.phase == LOCK_VERIFYING && t->steady_us
-                       ? f->wall_s + SETTLE_S - (int64_t)((f->now_us - t->steady_us) / 1000000)
+        return s->journal.phase == LOCK_VERIFYING && s->steady_us
+                       ? f->wall_s + SETTLE_S - (int64_t)((f->now_us - s->steady_us) / 1000000)
                        : 0;
 }
 
@@ -53,8 +53,8 @@ json_t *request_step_list(const char *node, bool drain) {
         return list;
 }
 
-void request_progress(enum request_step step, const char *node, int64_t verified_in_s,
-                      struct step_progress *ret) {
+void request_step_progress(enum request_step step, const char *node, int64_t verified_in_s,
+                           struct step_progress *ret) {
         *ret = (struct step_progress){ .step = step, .steps = REQUEST_STEPS };
         if (step == REQUEST_NONE)
                 return;

@@ -18,12 +18,12 @@ enum request_step {
 /* Returns the step that this master is at, or REQUEST_NONE if its journal is about other work. */
 enum request_step request_step_of(const struct lock_journal *j, enum lock_effect effect);
 /* Returns the wall time at which the verification will be complete, or 0 while the master is not healthy. */
-int64_t request_verified_at(const struct lock_state *t, const struct lock_facts *f);
+int64_t request_step_verified_at(const struct lock_state *s, const struct lock_facts *f);
 
 /* Returns all steps as a list of step_list_add(). */
 json_t *request_step_list(const char *node, bool drain);
 /* Describes a step, except for what it waits for. verified_in_s is negative if it is unknown. */
-void request_progress(enum request_step step, const char *node, int64_t verified_in_s,
-                      struct step_progress *ret);
+void request_step_progress(enum request_step step, const char *node, int64_t verified_in_s,
+                           struct step_progress *ret);
 
 #endif

@@ -62,7 +62,7 @@ static void check_port(const struct config *c, const char *name, struct restart 
             (due_s = written_since(leaf.path, x->started_s)) == INT64_MAX)
                 return;
         served_fetch(&port, 1, SERVED_TIMEOUT_MS, &served);
-        verification = verify_load("", name);
+        verification = verify_file_load("", name);
         if (!verify_wants_restart(&verification, &leaf, &served, p.now))
                 return;
         if (verify_state(&verification, &leaf) != VERIFY_OPEN)
@@ -189,7 +189,7 @@ enum lock_result restart_act(const struct config *c, enum lock_step step, uint64
                 return LOCK_ERROR;
         if (r == 0 || now.due_s > time(NULL))
                 return LOCK_OK;
-        if (upkeep_now_us() >= until_us) {
+        if (facts_now_us() >= until_us) {
                 error_set(e, EXIT_FAILED, "the health probe expired before the restart could begin");
                 return LOCK_ERROR;
         }

@@ -24,7 +24,7 @@ int runner_init(struct runner *r, struct error *e) {
         curl_global_init(CURL_GLOBAL_DEFAULT);
         r->lock = -1;
         r->state.gap_us = -1;
-        k = upkeep_etcd_init(&r->etcd, r->config, e);
+        k = facts_etcd_init(&r->etcd, r->config, e);
         r->etcd.client.kept = &r->connections.own_etcd;
         return k;
 }
@@ -52,9 +52,9 @@ int runner_lock(struct runner *r, struct error *e) {
 
         if (r->lock >= 0)
                 return 0;
-        if ((k = upkeep_lock(&r->lock, e)) < 0)
+        if ((k = state_lock(&r->lock, e)) < 0)
                 return k;
-        if ((k = upkeep_journal_load(r->rollout_steps, &now, e)) < 0) {
+        if ((k = state_journal_load(r->rollout_steps, &now, e)) < 0) {
                 runner_unlock(r);
                 return k;
         }
@@ -92,7 +92,7 @@ static void start_gap_meter(struct runner *r) {
                  config_host_port(vrrp_ip_text(&c->vips.items[0].addresses[0].ip).v, c->bind_port, host));
         if (gap_meter_new(&q, &r->gap_meter, &e) < 0)
                 r->gap_meter = NULL;
-        r->gap_meter_us = upkeep_now_us();
+        r->gap_meter_us = facts_now_us();
 }
 
 /* Updates the measured gap. Measuring is expensive, so it stops when the gap cannot grow any more: once the
@@ -106,7 +106,7 @@ static void update_gap_meter(struct runner *r) {
         gap_meter_take(r->gap_meter, &m);
         if (m.gap_us > r->state.gap_us)
                 r->state.gap_us = m.gap_us;
-        if (upkeep_now_us() > r->gap_meter_us + GAP_MAX_US || p == LOCK_IDLE || p == LOCK_LATER ||
+        if (facts_now_us() > r->gap_meter_us + GAP_MAX_US || p == LOCK_IDLE || p == LOCK_LATER ||
             p == LOCK_ENDING || (p == LOCK_VERIFYING && (r->probe.healthy || r->facts.n_masters > 2)))
                 gap_meter_free(TAKE_PTR(r->gap_meter));
 }
@@ -116,7 +116,7 @@ static void update_gap_meter(struct runner *r) {
 /* Writes the journal. The write has certainly failed only if the error occurred before the new file was
  * renamed into place. */
 static enum lock_result write_journal(const struct lock_journal *j, struct error *e) {
-        int k = upkeep_journal_store(j, e);
+        int k = state_journal_store(j, e);
 
         return k == 0 ? LOCK_OK : k == -ENOSPC || k == -EROFS || k == -EDQUOT ? LOCK_ERROR : LOCK_IN_DOUBT;
 }
@@ -192,7 +192,7 @@ static enum lock_result free_space(struct runner *r, uint64_t until_us, struct e
 }
 
 static enum lock_result disarm_alarm(const struct runner *r, uint64_t until_us, struct error *e) {
-        if (upkeep_now_us() < until_us)
+        if (facts_now_us() < until_us)
                 return etcd_disarm_nospace(&r->etcd.client, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
         error_set(e, EXIT_FAILED, "the health probe expired before the alarm could be disarmed");
         return LOCK_ERROR;
@@ -250,7 +250,7 @@ static void plan(struct runner *r, struct lock_facts *f) {
 
                 f->step = r->ops->probe(r->ops, &r->etcd, j, f, &due);
                 f->due = due;
-                f->now_us = upkeep_now_us();
+                f->now_us = facts_now_us();
         }
         if (ret->step != LOCK_STEP_NONE ||
             (j->due.step == LOCK_STEP_ROLLOUT && j->phase != LOCK_IDLE && j->phase != LOCK_LATER))
@@ -278,7 +278,7 @@ static void plan_space(const struct runner *r, struct lock_facts *f) {
                 f->due = defrag_step(f->wall_s);
         if (f->full || f->due.step == LOCK_STEP_DEFRAGMENT) {
                 f->sending = defrag_snapshot_runs(&r->etcd);
-                f->now_us = upkeep_now_us();
+                f->now_us = facts_now_us();
         }
 }
 
@@ -321,7 +321,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
                 node_state_step(&r->state, &r->lock_state.journal, &ret->journal, r->facts.wall_s);
                 r->state_published = false;
         }
-        lock_answer(&r->lock_state, ret, result, upkeep_now_us());
+        lock_answer(&r->lock_state, ret, result, facts_now_us());
         return result;
 }
 
@@ -339,7 +339,7 @@ void runner_publish_state(struct runner *r, const char *why) {
         if (r->state_published && !strcmp(r->state.why, why) && r->state.request == request)
                 return;
         r->state.request = request;
-        r->state.verified_s = request_verified_at(&r->lock_state, &r->facts);
+        r->state.verified_s = request_step_verified_at(&r->lock_state, &r->facts);
         snprintf(r->state.why, sizeof r->state.why, "%s", why);
         r->state.at_s = time(NULL);
         r->state_published = node_state_store(&r->etcd.client, r->config->node_name, &r->state, &e) == 0;
@@ -354,7 +354,7 @@ void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_a
         uint64_t now_us;
 
         client.cancel = stop;
-        while (!*stop && (now_us = upkeep_now_us()) < until_us) {
+        while (!*stop && (now_us = facts_now_us()) < until_us) {
                 uint64_t left_ms = (until_us - now_us) / 1000 + 1;
                 unsigned ms = left_ms < WATCH_MS ? (unsigned)left_ms : WATCH_MS;
                 struct error e;
@@ -362,7 +362,7 @@ void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_a
 
                 if (k > 0)
                         return;
-                if (k < 0 && (now_us = upkeep_now_us()) < until_us) {
+                if (k < 0 && (now_us = facts_now_us()) < until_us) {
                         left_ms = (until_us - now_us) / 1000 + 1;
                         wait_pause(left_ms < REST_MS ? (unsigned)left_ms : REST_MS);
                 }

@@ -14,7 +14,7 @@ struct step_ops {
         /* Called after each probe. Returns the state of the journal's step, which is f->step unless the step
          * is the rollout's. If *due is empty, it also does the work that needs no lock, which may take long,
          * and may ask for a step there. */
-        struct lock_step_state (*probe)(struct step_ops *ops, const struct upkeep_etcd *x,
+        struct lock_step_state (*probe)(struct step_ops *ops, const struct facts_etcd *x,
                                         const struct lock_journal *j, const struct lock_facts *f,
                                         struct lock_due *due);
         /* Performs LOCK_ACT or LOCK_ROLL_BACK. */
@@ -43,7 +43,7 @@ struct runner {
         struct lock_state lock_state;
         struct lock_facts facts;    /* from the last round */
         struct cluster_probe probe; /* the probe behind those facts */
-        struct upkeep_etcd etcd;
+        struct facts_etcd etcd;
         struct probe_connections connections;
         uint64_t waiting_us; /* since when it has waited for the same reason; 0: it is not waiting */
         enum lock_why waiting_for;

@@ -3,26 +3,26 @@
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/snapshot/size.h"
 
-bool upkeep_same_why(struct lock_action *said, const struct lock_action *a) {
+bool runner_text_repeats(struct lock_action *said, const struct lock_action *a) {
         bool same = said->what == a->what && said->why == a->why && !strcmp(said->whom, a->whom);
 
         *said = *a;
         return same;
 }
 
-static const char *detail_of(const struct cluster_probe *l, const struct lock_action *a) {
-        if ((a->why == LOCK_WHY_VERIFYING || a->why == LOCK_WHY_UNVERIFIED) && !l->healthy)
-                return l->unhealthy_reason;
-        for (size_t i = 0; i < l->n; i++)
-                if (!strcmp(l->v[i].name, a->whom))
-                        return a->why == LOCK_WHY_APISERVER ? l->v[i].api_why
+static const char *detail_of(const struct cluster_probe *p, const struct lock_action *a) {
+        if ((a->why == LOCK_WHY_VERIFYING || a->why == LOCK_WHY_UNVERIFIED) && !p->healthy)
+                return p->unhealthy_reason;
+        for (size_t i = 0; i < p->n; i++)
+                if (!strcmp(p->v[i].name, a->whom))
+                        return a->why == LOCK_WHY_APISERVER ? p->v[i].api_why
                                : a->why == LOCK_WHY_VOTERS || a->why == LOCK_WHY_FULL_SILENT
-                                       ? l->v[i].etcd_why
+                                       ? p->v[i].etcd_why
                                        : "";
         return "";
 }
 
-bool upkeep_action_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
+bool runner_text_action(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
         const struct master_probe *self = probe_self(&r->probe);
         bool step = a->what == LOCK_ACT && r->lock_state.journal.due.step == LOCK_STEP_DEFRAGMENT;
         char before[SNAPSHOT_TEXT], after[SNAPSHOT_TEXT];
@@ -85,14 +85,14 @@ static bool rollout_text(const struct runner *r, const struct lock_action *a, ch
         return true;
 }
 
-void upkeep_why_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
+void runner_text_why(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
         const char *detail = detail_of(&r->probe, a);
         struct error disk;
         size_t n;
 
         if (rollout_text(r, a, out, size) || space_text(r, a, out, size))
                 return;
-        if (a->why == LOCK_WHY_DISK && defrag_lacks_disk(r->config, &r->probe, &disk))
+        if (a->why == LOCK_WHY_DISK && defrag_needs_disk(r->config, &r->probe, &disk))
                 detail = disk.message;
         if (a->why == LOCK_WHY_RUNNING && r->lock_state.journal.due.step == LOCK_STEP_COMMAND) {
                 snprintf(out, size, "the command is running, or the machine is shutting down");

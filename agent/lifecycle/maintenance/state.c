@@ -10,7 +10,7 @@
 #define LOCK_FILE "/run/triarch-upkeep.lock"
 enum { NOTE_MAX = 1024 };
 
-int upkeep_lock(int *ret_fd, struct error *e) {
+int state_lock(int *ret_fd, struct error *e) {
         int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600), r;
 
         if (fd < 0)
@@ -46,7 +46,7 @@ static int load(const char *file, size_t max, char **ret, size_t *ret_size, stru
         return r < 0 ? error_errno(e, r, file, "failed to read") : 0;
 }
 
-int upkeep_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret, struct error *e) {
+int state_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         int r = load(LOCK_JOURNAL, LOCK_JOURNAL_MAX, &text, &size, e);
@@ -57,7 +57,7 @@ int upkeep_journal_load(const struct lock_step_type *rollout, struct lock_journa
         return r;
 }
 
-int upkeep_journal_store(const struct lock_journal *j, struct error *e) {
+int state_journal_store(const struct lock_journal *j, struct error *e) {
         char text[LOCK_JOURNAL_MAX];
         int n = lock_journal_render(j, text, sizeof text);
 
@@ -66,7 +66,7 @@ int upkeep_journal_store(const struct lock_journal *j, struct error *e) {
 
 /* ---- the note ---- */
 
-int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
+int state_note_load(struct state_note *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
         int64_t pid, started;
@@ -79,15 +79,15 @@ int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
                 { 0 },
         };
         size_t size;
-        int r = load(UPKEEP_NOTE, NOTE_MAX, &text, &size, e);
+        int r = load(STATE_NOTE, NOTE_MAX, &text, &size, e);
 
-        *ret = (struct upkeep_note){ 0 };
+        *ret = (struct state_note){ 0 };
         if (r < 0 || !text)
                 return r;
         o = jread_parse(text, size);
         if ((r = jread_object(o, fields, NULL)) < 0) {
-                *ret = (struct upkeep_note){ 0 };
-                return error_file(e, r, UPKEEP_NOTE,
+                *ret = (struct state_note){ 0 };
+                return error_file(e, r, STATE_NOTE,
                                   "this triarch release does not recognize the file's format");
         }
         ret->pid = (pid_t)pid;
@@ -95,14 +95,14 @@ int upkeep_note_load(struct upkeep_note *ret, struct error *e) {
         return 0;
 }
 
-int upkeep_note_store(const struct upkeep_note *n, struct error *e) {
+int state_note_store(const struct state_note *n, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
 
         o = json_pack("{s:o, s:s, s:i, s:I, s:b}", "id", json_id(n->id), "boot", n->boot, "pid", (int)n->pid,
                       "started", (json_int_t)n->started, "ended", n->ended);
         text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
-        return text ? store(UPKEEP_NOTE, text, e) : error_memory(e);
+        return text ? store(STATE_NOTE, text, e) : error_memory(e);
 }
 
 /* Returns the process's start time, field 22 of /proc/PID/stat. That field follows a name in parentheses,
@@ -130,12 +130,12 @@ static uint64_t start_of(pid_t pid) {
         return started;
 }
 
-int upkeep_note_process(struct upkeep_note *n, pid_t pid) {
+int state_note_process(struct state_note *n, pid_t pid) {
         n->pid = pid;
         n->started = start_of(pid);
         return n->started ? 0 : -ESRCH;
 }
 
-bool upkeep_note_runs(const struct upkeep_note *n, const char *boot) {
+bool state_note_runs(const struct state_note *n, const char *boot) {
         return n->pid > 0 && !strcmp(n->boot, boot) && start_of(n->pid) == n->started;
 }

@@ -9,30 +9,30 @@
 #include "agent/lifecycle/maintenance/lock_journal.h"
 #include <sys/types.h>
 
-#define UPKEEP_NOTE UPKEEP_DIR "/step.json"
+#define STATE_NOTE UPKEEP_DIR "/step.json"
 
 /* Takes an flock, which is held until the descriptor is closed. Returns -EBUSY if another process is using
  * the journal. */
-int upkeep_lock(int *ret_fd, struct error *e);
+int state_lock(int *ret_fd, struct error *e);
 
 /* Loads the journal. Unrecognized content is reported in *ret as LOCK_UNRECOGNIZED. Returns a negative
  * errno with *e if the file cannot be read. */
-int upkeep_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret, struct error *e);
-int upkeep_journal_store(const struct lock_journal *j, struct error *e);
+int state_journal_load(const struct lock_step_type *rollout, struct lock_journal *ret, struct error *e);
+int state_journal_store(const struct lock_journal *j, struct error *e);
 
 /* The note about a command, or about a maintenance period with a begin and an end. */
-struct upkeep_note {
+struct state_note {
         uint64_t id;          /* the ID of its lock; 0: there is no note */
         char boot[LOCK_BOOT]; /* the boot ID when it started */
         pid_t pid;            /* the command's process, or 0 */
         uint64_t started;     /* its start time from /proc, which guards against PID reuse */
         bool ended;           /* the operator has run `maintenance end` */
 };
-int upkeep_note_load(struct upkeep_note *ret, struct error *e);
-int upkeep_note_store(const struct upkeep_note *n, struct error *e);
+int state_note_load(struct state_note *ret, struct error *e);
+int state_note_store(const struct state_note *n, struct error *e);
 /* Fills in pid and started. Returns -ESRCH if the process does not exist. */
-int upkeep_note_process(struct upkeep_note *n, pid_t pid);
+int state_note_process(struct state_note *n, pid_t pid);
 /* Returns true if that process is still running. */
-bool upkeep_note_runs(const struct upkeep_note *n, const char *boot);
+bool state_note_runs(const struct state_note *n, const char *boot);
 
 #endif

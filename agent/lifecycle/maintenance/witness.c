@@ -3,11 +3,11 @@
 #include "agent/base/common/clean.h"
 #include "agent/lifecycle/maintenance/facts.h"
 
-const struct master_probe *witness_successor(const struct cluster_probe *l) {
+const struct master_probe *witness_successor(const struct cluster_probe *p) {
         const struct master_probe *best = NULL;
         size_t voters = 0, fit = 0;
 
-        for (const struct master_probe *m = l->v; m < l->v + l->n; m++) {
+        for (const struct master_probe *m = p->v; m < p->v + p->n; m++) {
                 voters += m->votes;
                 if (!m->votes || m->witness || !m->in_sync)
                         continue;
@@ -18,14 +18,14 @@ const struct master_probe *witness_successor(const struct cluster_probe *l) {
         return fit > voters / 2 ? best : NULL;
 }
 
-static bool leads(const struct upkeep_etcd *x) {
+static bool leads(const struct facts_etcd *x) {
         struct etcd_status s;
         struct error unused;
 
         return etcd_status(&x->client, &s, &unused) == 0 && s.leader == s.id;
 }
 
-static bool is_lock_free(struct upkeep_etcd *x) {
+static bool is_lock_free(struct facts_etcd *x) {
         struct lock_record record;
         uint64_t revision;
 
@@ -34,11 +34,11 @@ static bool is_lock_free(struct upkeep_etcd *x) {
 
 void witness_yield(const struct config *c) {
         const struct master_probe *to;
-        struct upkeep_etcd x;
+        struct facts_etcd x;
         struct cluster_probe probe;
         struct error e;
 
-        if (!c->witness || c->etcd_external.endpoints.n || upkeep_etcd_init(&x, c, &e) < 0 || !leads(&x))
+        if (!c->witness || c->etcd_external.endpoints.n || facts_etcd_init(&x, c, &e) < 0 || !leads(&x))
                 return;
         if (probe_masters(c, NULL, &probe, &e) < 0 || !(to = witness_successor(&probe)) || !is_lock_free(&x))
                 return;

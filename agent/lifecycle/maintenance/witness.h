@@ -10,7 +10,7 @@ struct master_probe;
 
 /* Chooses the new leader. Returns NULL while the masters that are in sync do not form a majority by
  * themselves, because writes then wait for a witness anyway. Pure. */
-const struct master_probe *witness_successor(const struct cluster_probe *l);
+const struct master_probe *witness_successor(const struct cluster_probe *p);
 
 /* Transfers the leadership if this machine is a witness and the leader. Reports success on stdout and
  * failure on stderr. Does nothing while a master holds the maintenance lock, because that master may be

@@ -84,7 +84,7 @@ static int put_endpoint(const struct sync *s, unsigned changes, const struct nod
 
         if (!(changes & NODE_CHANGE_ENDPOINT))
                 return 0;
-        return kubeconfig_replace_server(sync_path(s, KUBE_KUBELET_CONF, path), node_spec_endpoint(from, old),
+        return kubeconfig_server_replace(sync_path(s, KUBE_KUBELET_CONF, path), node_spec_endpoint(from, old),
                                          node_spec_endpoint(to, new), e);
 }
 

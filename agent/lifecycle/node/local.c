@@ -156,7 +156,7 @@ int sync_report(struct sync *s, enum sync_state state, const char *why, struct e
         report.cgroups = sync_cgroups(s, NULL);
         token_files_find(s->root, time(NULL), &report.tokens);
         if (state == SYNC_PACKAGE)
-                report.packaging = kubelet_packaging(s->root);
+                report.packaging = package_manager(s->root);
         if (state == SYNC_APPLYING || state == SYNC_FAILED)
                 report.attempt = state == SYNC_FAILED ? s->journal.failure.attempt : s->node.signal_attempt;
         if (!(patch = node_report_patch(&report)))

@@ -8,7 +8,7 @@
 
 enum { SAYS_MS = 10000 };
 
-const char *kubelet_installed(char out[KUBELET_VERSION]) {
+const char *package_installed(char out[KUBELET_VERSION]) {
         static const char *const argv[] = { "kubelet", "--version", NULL };
         char said[256] = "";
 
@@ -18,7 +18,7 @@ const char *kubelet_installed(char out[KUBELET_VERSION]) {
         return out;
 }
 
-unsigned kubelet_minor(const char *version) {
+unsigned package_minor(const char *version) {
         const char *dot = strchr(version, '.');
 
         return dot ? (unsigned)strtoul(dot + 1, NULL, 10) : 0;
@@ -26,15 +26,15 @@ unsigned kubelet_minor(const char *version) {
 
 /* For a downgrade, only the version skew matters. For a new minor version any patch release is accepted,
  * because package repositories may offer only the newest. */
-bool kubelet_will_do(const char *installed, const char *other, const char *goal) {
+bool package_suffices(const char *installed, const char *other, const char *goal) {
         char upstream[TMPL_VERSION_SIZE];
 
         if (!*installed)
                 return false;
         if (live_config_compare(goal, other) < 0)
-                return kubelet_minor(installed) <= kubelet_minor(goal);
-        return kubelet_minor(installed) == kubelet_minor(goal) &&
-               (kubelet_minor(goal) != kubelet_minor(other) ||
+                return package_minor(installed) <= package_minor(goal);
+        return package_minor(installed) == package_minor(goal) &&
+               (package_minor(goal) != package_minor(other) ||
                 live_config_compare(installed, tmpl_version_upstream(goal, upstream)) >= 0);
 }
 
@@ -56,7 +56,7 @@ static bool has_line(const char *root, const char *file, const char *after, cons
         return false;
 }
 
-enum kubelet_packaging kubelet_packaging(const char *root) {
+enum package_manager package_manager(const char *root) {
         if (root_has(root, DPKG_STATUS))
                 return has_line(root, DPKG_STATUS, "Package: kubelet\n", "Status: ", " hold ")
                                ? PACKAGING_APT_HELD
@@ -68,13 +68,13 @@ enum kubelet_packaging kubelet_packaging(const char *root) {
                        : PACKAGING_DNF;
 }
 
-bool kubelet_is_held(const char *root) {
-        enum kubelet_packaging p = kubelet_packaging(root);
+bool package_is_held(const char *root) {
+        enum package_manager p = package_manager(root);
 
         return p != PACKAGING_APT && p != PACKAGING_DNF;
 }
 
-const char *kubelet_command_for(enum kubelet_packaging p, const char *version, bool down,
+const char *package_command_for(enum package_manager p, const char *version, bool down,
                                 char out[KUBELET_TEXT]) {
         char upstream[TMPL_VERSION_SIZE];
         bool held = p == PACKAGING_APT_HELD;
@@ -96,6 +96,6 @@ const char *kubelet_command_for(enum kubelet_packaging p, const char *version, b
         return out;
 }
 
-const char *kubelet_command(const char *root, const char *version, bool down, char out[KUBELET_TEXT]) {
-        return kubelet_command_for(kubelet_packaging(root), version, down, out);
+const char *package_command(const char *root, const char *version, bool down, char out[KUBELET_TEXT]) {
+        return package_command_for(package_manager(root), version, down, out);
 }

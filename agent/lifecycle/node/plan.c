@@ -23,13 +23,13 @@ void sync_plan_done(struct sync_plan *p) {
 static int assume_current(struct sync *s, struct error *e) {
         const struct node_spec *previous = &s->desired.previous,
                                *base = previous->config ? previous : &s->desired.spec;
-        unsigned minor = MAX(kubelet_minor(s->node.kubelet), tmpl_minor_first());
+        unsigned minor = MAX(package_minor(s->node.kubelet), tmpl_minor_first());
         struct node_spec *applied = &s->journal.applied;
         char version[32];
         int r;
 
         snprintf(version, sizeof version, "v1.%u.0", minor);
-        r = node_spec_assume(base, minor == kubelet_minor(base->config->kubernetes_version) ? NULL : version,
+        r = node_spec_assume(base, minor == package_minor(base->config->kubernetes_version) ? NULL : version,
                              applied, e);
         if (r == 0 && previous->kubelet && !(applied->kubelet = strdup(previous->kubelet)))
                 return error_memory(e);
@@ -76,10 +76,10 @@ static bool runs_version(const struct sync *s, const struct sync_plan *p) {
         if (is_unverified(s, NODE_CHANGE_VERSION))
                 return false;
         if (!p->owns_kubelet)
-                return kubelet_will_do(s->node.kubelet, from, to);
+                return package_suffices(s->node.kubelet, from, to);
         to = tmpl_version_upstream(to, goal);
         return !strcmp(tmpl_version_upstream(s->node.kubelet, running), to) &&
-               !strcmp(tmpl_version_upstream(kubelet_installed(installed), running), to);
+               !strcmp(tmpl_version_upstream(package_installed(installed), running), to);
 }
 
 static int plan_kubelet(const struct sync *s, struct sync_plan *p, struct error *e) {
@@ -113,10 +113,10 @@ static void plan_endpoint(const struct sync *s, struct sync_plan *p) {
 
         sync_path(s, KUBE_KUBELET_CONF, path);
         if (p->changes & NODE_CHANGE_ENDPOINT &&
-            kubeconfig_has_server(path, node_spec_endpoint(&s->journal.applied, url)))
+            kubeconfig_server_is(path, node_spec_endpoint(&s->journal.applied, url)))
                 return;
         p->changes &= ~(unsigned)NODE_CHANGE_ENDPOINT;
-        if (!kubeconfig_has_server(path, node_spec_endpoint(&s->desired.spec, url)))
+        if (!kubeconfig_server_is(path, node_spec_endpoint(&s->desired.spec, url)))
                 note_kept(p, "endpoint");
 }
 

@@ -215,8 +215,8 @@ int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e) {
         if (!p->owns_kubelet && (r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0)
                 return r;
         if (p->changes & NODE_CHANGE_VERSION && !p->owns_kubelet &&
-            !kubelet_will_do(kubelet_installed(installed), s->journal.applied.config->kubernetes_version,
-                             c.c.kubernetes_version))
+            !package_suffices(package_installed(installed), s->journal.applied.config->kubernetes_version,
+                              c.c.kubernetes_version))
                 return SYNC_PACKAGE;
         return SYNC_PREPARED;
 }

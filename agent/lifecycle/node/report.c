@@ -108,7 +108,7 @@ static void read_report(const char *text, struct node_report *ret) {
         ret->attempt = read_count(o, "attempt");
         ret->state = (enum sync_state)find_word(states, SYNC_STATES, json_text(o, "state"));
         ret->cgroups = (enum node_cgroups)find_word(cgroups, CGROUPS_KINDS, json_text(o, "cgroups"));
-        ret->packaging = (enum kubelet_packaging)find_word(packagings, PACKAGINGS, json_text(o, "packaging"));
+        ret->packaging = (enum package_manager)find_word(packagings, PACKAGINGS, json_text(o, "packaging"));
 }
 
 static void read_signal(const char *text, struct node_view *ret) {

@@ -44,7 +44,7 @@ struct node_report {
         char spec[NODE_SPEC_ID];    /* the spec that `state` is about */
         enum sync_state state;
         int64_t attempt; /* SYNC_APPLYING, SYNC_FAILED: from the signal */
-        enum kubelet_packaging packaging;
+        enum package_manager packaging;
         char why[NODE_WHY]; /* for SYNC_DONE, the values that the worker keeps */
         struct rotation ca; /* the spec's record, once the worker's files match it completely */
         struct token_files tokens;

@@ -128,17 +128,17 @@ static int set_images(struct node_spec *s, const struct config *c, struct error 
 
 static int set_kubelet(struct node_spec *s, const struct config *c, struct error *e) {
         struct config unpatched = *c; /* a shallow copy; patches apply to one node, and may be gone */
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         struct tmpl_error why = { 0 };
         struct tmpl_values values;
         size_t size;
         int r;
 
         unpatched.patches_dir = NULL;
-        r = phase_values_new(&(struct phase_ctx){ .config = &unpatched, .root = "" }, &v, e);
+        r = render_values_new(&(struct phase_ctx){ .config = &unpatched, .root = "" }, &v, e);
         if (r < 0)
                 return r;
-        values = *phase_values_get(v);
+        values = *render_values_get(v);
         values.resolv_conf = NULL; /* it describes this machine, and each worker has its own */
         r = tmpl_render("kubelet-config-shared", &values, &s->kubelet, &size, &why);
         return r < 0 ? error_file(e, r, NULL, "failed to render the kubelet configuration: %s",

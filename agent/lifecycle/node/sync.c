@@ -141,8 +141,8 @@ static void await_signal(struct sync *s) {
         if (s->node.report.state ==
             SYNC_PACKAGE) { /* `kubelet --version` is too expensive for every second */
                 w.pause_ms *= 3;
-                kubelet_installed(before);
-                while (wait_more(&w) && !strcmp(kubelet_installed(now), before))
+                package_installed(before);
+                while (wait_more(&w) && !strcmp(package_installed(now), before))
                         ;
                 return;
         }

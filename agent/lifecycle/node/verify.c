@@ -86,7 +86,7 @@ static int begin(struct sync *s, struct verification *v, struct error *e) {
                 return r;
         (void)read_lease(s, v, e); /* early, so that the new kubelet's first renewal counts */
         if (s->journal.undo.changes & NODE_CHANGE_VERSION)
-                kubelet_installed(v->version);
+                package_installed(v->version);
         return 0;
 }
 

@@ -27,11 +27,11 @@ static uint64_t raised_revision(const struct recover *x) {
 }
 
 static int write_fresh(struct recover *x, const char *dir) {
-        CLEANUP(freep) char *paused = upkeep_paused_text(x->config);
+        CLEANUP(freep) char *paused = facts_paused_text(x->config);
         struct database_fresh f = { .name = x->self.name,
                                     .peer_url = x->self.peer_url,
                                     .revision = raised_revision(x),
-                                    .key = UPKEEP_PAUSED,
+                                    .key = FACTS_PAUSED_KEY,
                                     .value = paused };
         uint64_t ids[2];
         int r = paused ? file_mkdir_p(x->data_dir, 0700) : -ENOMEM;

@@ -74,7 +74,7 @@ struct search {
         struct used used;
 };
 
-static int lacks_key(void *userdata, const struct database_key *key) {
+static int missing_key(void *userdata, const struct database_key *key) {
         struct search *s = userdata;
 
         return is_encrypted(key->value, &s->used) && !find(s->now, &s->used, find(s->then, &s->used, NULL));
@@ -85,7 +85,7 @@ int encryption_find_missing(const struct database *d, const char *have, const ch
         CLEANUP(forget) struct ydocs now = parse(have);
         CLEANUP(forget) struct ydocs then = parse(had);
         struct search s = { .now = &now, .then = &then };
-        int r = database_each(d, lacks_key, &s);
+        int r = database_each(d, missing_key, &s);
 
         if (r > 0)
                 snprintf(ret_missing, ENCRYPTION_TEXT, "%s:%s:%s", s.used.provider, s.used.version,

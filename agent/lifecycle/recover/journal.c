@@ -11,7 +11,7 @@ int recover_journal_parse(const char *text, size_t size, struct recover_journal 
                 { .name = "from", .type = JREAD_STRING, .target = ret->from, .size = sizeof ret->from },
                 { .name = "cluster", .type = JREAD_INT, .target = &ret->cluster, .max = INT64_MAX },
                 { .name = "revision", .type = JREAD_INT, .target = &ret->revision, .max = INT64_MAX },
-                { .name = "goneBefore", .type = JREAD_INT, .target = &ret->gone_before, .max = INT64_MAX },
+                { .name = "goneBefore", .type = JREAD_INT, .target = &ret->lost_before, .max = INT64_MAX },
                 { .name = "masters", .type = JREAD_OBJECT, .target = &masters },
                 { 0 },
         };
@@ -41,7 +41,7 @@ int recover_journal_store(const char *root, const struct recover_journal *j, str
         CLEANUP(jread_decref)
         json_t *o = json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "next", j->next, "from", j->from, "cluster",
                               (json_int_t)j->cluster, "revision", (json_int_t)j->revision, "goneBefore",
-                              (json_int_t)j->gone_before, "masters", members_to_json(&j->masters));
+                              (json_int_t)j->lost_before, "masters", members_to_json(&j->masters));
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
         char path[PATH_MAX];
         int r = text ? root_path(path, root, RECOVER_JOURNAL) : -ENOMEM;

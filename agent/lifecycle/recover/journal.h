@@ -16,7 +16,7 @@ struct recover_journal {
         char next[32];             /* the first unfinished step; "": there is no journal */
         char from[65];             /* SHA-256 of the snapshot's database; "": from a member */
         int64_t cluster, revision; /* of the new etcd */
-        int64_t gone_before;       /* `since` of the list `gone`; while unchanged, no node is removed yet */
+        int64_t lost_before;       /* `since` of the list `lost`; while unchanged, no node is removed yet */
         struct vrrp_list masters;  /* before the recovery */
 };
 /* Parses a journal; a pure function. Returns 0, -EBADMSG or -EPROTO. */

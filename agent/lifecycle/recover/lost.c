@@ -62,7 +62,7 @@ static int list_masters(const struct recover *x, struct vrrp_list *ret, struct e
         int r;
 
         if ((f && (r = members_parse(f->text, f->size, f->path, &theirs, e)) < 0) ||
-            (r = gone_last_list(x->root, x->config, &theirs, ret, e)) < 0)
+            (r = lost_last_list(x->root, x->config, &theirs, ret, e)) < 0)
                 return r;
         add_voters(ret, &x->own_members);
         if (!x->from || (x->source->db.revision > x->own_revision && ret->gen == theirs.gen))

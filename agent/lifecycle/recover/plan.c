@@ -257,12 +257,12 @@ int recover_check(struct recover *x, struct error *e) {
  * since then. */
 static int read_journal(struct recover *x, struct error *e) {
         struct recover_journal *j = &x->journal;
-        struct gone gone;
+        struct lost lost;
         int r;
 
-        if ((r = recover_journal_load(x->root, j, e)) < 0 || (r = gone_load(x->root, &gone, e)) < 0)
+        if ((r = recover_journal_load(x->root, j, e)) < 0 || (r = lost_load(x->root, &lost, e)) < 0)
                 return r;
-        if (*j->next && (uint64_t)j->gone_before != gone.since) {
+        if (*j->next && (uint64_t)j->lost_before != lost.since) {
                 if (!x->source || !strcmp(x->source->verdict.sha256, j->from))
                         return 0;
                 if (!x->go_back)

@@ -67,7 +67,7 @@ static int units_start(struct recover *x, struct error *e) {
 static int remove_lost(struct recover *x, struct error *e) {
         int r;
 
-        if ((r = units_stop(x, e)) < 0 || (r = gone_recover(x->root, x->config, &x->journal.masters, e)) < 0)
+        if ((r = units_stop(x, e)) < 0 || (r = lost_recover(x->root, x->config, &x->journal.masters, e)) < 0)
                 return r;
         return remove_all(x, TRIARCH_TOKEN_DIR, e);
 }
@@ -104,7 +104,7 @@ static int snapshot(struct recover *x, struct error *e) {
 
         if (!day)
                 return error_memory(e);
-        if (snapshot_extra(x->root, x->config, on_omitted, day, e) < 0)
+        if (snapshot_daily_extra(x->root, x->config, on_omitted, day, e) < 0)
                 recover_log("warning: %s%s%s. Take a snapshot manually with `triarch snapshot save FILE`",
                             e->file, *e->file ? ": " : "", e->message);
         else
@@ -131,7 +131,7 @@ static const struct step {
  * mistake partly written data for its own. */
 static int begin(struct recover *x, struct error *e) {
         char dir[PATH_MAX];
-        struct gone gone;
+        struct lost lost;
         int r;
 
         if ((r = remove_all(x, RECOVER_JOURNAL, e)) < 0 || (r = recover_data_make(x, e)) < 0)
@@ -142,9 +142,9 @@ static int begin(struct recover *x, struct error *e) {
         if (!*x->root && !x->bare && (r = rotation_match_configuration(x->config, e)) < 0)
                 return r;
         if ((r = recover_machine_fill(x, e)) < 0 || (r = recover_ring_store(x, e)) < 0 ||
-            (r = gone_load(x->root, &gone, e)) < 0)
+            (r = lost_load(x->root, &lost, e)) < 0)
                 return r;
-        x->journal.gone_before = (int64_t)gone.since;
+        x->journal.lost_before = (int64_t)lost.since;
         memcpy(x->journal.from, x->source->verdict.sha256, sizeof x->journal.from);
         source_free(TAKE_PTR(x->source)); /* etcd may need the disk space */
         return 0;

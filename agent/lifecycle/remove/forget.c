@@ -7,8 +7,8 @@
 
 enum { TRIES = 5 };
 
-int upkeep_lock_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
-                     struct error *e) {
+int peer_lock_read(const struct etcd_client *c, struct lock_record *ret, uint64_t *ret_revision,
+                   struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(c, LOCK_KEY, &v, e);
 
@@ -21,22 +21,23 @@ int upkeep_lock_read(const struct etcd_client *c, struct lock_record *ret, uint6
         return -EPROTO;
 }
 
-int upkeep_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e) {
+int peer_lock_holder(const struct etcd_client *c, struct lock_record *ret, struct error *e) {
         uint64_t revision;
-        int r = upkeep_lock_read(c, ret, &revision, e);
+        int r = peer_lock_read(c, ret, &revision, e);
 
         return r < 0 ? r : *ret->node != '\0';
 }
 
-int upkeep_holder_name(const struct config *c, unsigned timeout_ms, char *out, size_t size, struct error *e) {
+int peer_lock_holder_name(const struct config *c, unsigned timeout_ms, char *out, size_t size,
+                          struct error *e) {
         struct lock_record record;
-        struct upkeep_etcd etcd;
-        int r = upkeep_etcd_init(&etcd, c, e);
+        struct facts_etcd etcd;
+        int r = facts_etcd_init(&etcd, c, e);
 
         if (r < 0)
                 return r;
         etcd.client.timeout_ms = timeout_ms;
-        if ((r = upkeep_holder(&etcd.client, &record, e)) >= 0)
+        if ((r = peer_lock_holder(&etcd.client, &record, e)) >= 0)
                 snprintf(out, size, "%s", record.node);
         return r;
 }
@@ -46,7 +47,7 @@ static int drop_from_lock(const struct etcd_client *c, const char *node, struct 
                 char text[LOCK_RECORD_MAX];
                 struct lock_record record;
                 uint64_t revision;
-                int r = upkeep_lock_read(c, &record, &revision, e);
+                int r = peer_lock_read(c, &record, &revision, e);
                 bool had = !strcmp(record.node, node);
 
                 if (r < 0 || !lock_record_drop(&record, node))
@@ -61,8 +62,8 @@ static int drop_from_lock(const struct etcd_client *c, const char *node, struct 
         return -EAGAIN;
 }
 
-int upkeep_forget(const struct etcd_client *c, const char *node, struct error *e) {
-        static const char *const prefixes[] = { UPKEEP_NODES, PEER_STATUS_KEYS };
+int peer_lock_forget(const struct etcd_client *c, const char *node, struct error *e) {
+        static const char *const prefixes[] = { NODE_STATE_PREFIX, PEER_STATUS_KEYS };
         char key[512];
         int r = 0;
 

@@ -21,7 +21,7 @@ enum { LIMIT_S = 60, PAUSE_MS = 200, KEY_SIZE = 64 };
 
 #define say(...) (clean_line(stdout, "[remove] " __VA_ARGS__), (void)fflush(stdout))
 
-static const char *key_of(const char *prefix, const struct leaver *old, char out[KEY_SIZE]) {
+static const char *key_of(const char *prefix, const struct master_ref *old, char out[KEY_SIZE]) {
         snprintf(out, KEY_SIZE, "%s%016" PRIx64, prefix, old->id);
         return out;
 }
@@ -29,7 +29,7 @@ static const char *key_of(const char *prefix, const struct leaver *old, char out
 static int note_open(void *userdata, const struct etcd_value *v) {
         struct removal *r = userdata;
 
-        if (r->n_open < ARRAY_SIZE(r->open) && leaver_parse(v->data, v->size, &r->open[r->n_open]) == 0)
+        if (r->n_open < ARRAY_SIZE(r->open) && master_ref_parse(v->data, v->size, &r->open[r->n_open]) == 0)
                 r->n_open++;
         return 0;
 }
@@ -37,7 +37,7 @@ static int note_open(void *userdata, const struct etcd_value *v) {
 /* The lock is read before the probe: if it is unchanged when it is acquired, no step has begun in between. */
 int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e) {
         struct etcd_client hasty;
-        int k, turn;
+        int k, lock;
 
         r->n_open = 0;
         if ((k = reconcile_init(&r->x, "", c, endpoint, e)) < 0)
@@ -46,36 +46,36 @@ int removal_probe(struct removal *r, const struct config *c, const char *endpoin
         etcd_own_pick(c, &r->x.client);
         hasty = r->x.client;
         hasty.timeout_ms = PROBE_TIMEOUT_MS;
-        turn = upkeep_lock_read(&hasty, &r->turn, &r->lock_revision, e);
-        if ((k = roster_read(c, &r->x.client, &r->roster, e)) < 0 || !r->roster.agreed)
+        lock = peer_lock_read(&hasty, &r->lock, &r->lock_revision, e);
+        if ((k = membership_read(c, &r->x.client, &r->members, e)) < 0 || !r->members.agreed)
                 return k;
-        if (turn < 0 && /* an election was in progress */
-            ((k = upkeep_lock_read(&r->x.client, &r->turn, &r->lock_revision, e)) < 0 ||
-             (k = roster_read(c, &r->x.client, &r->roster, e)) < 0))
+        if (lock < 0 && /* an election was in progress */
+            ((k = peer_lock_read(&r->x.client, &r->lock, &r->lock_revision, e)) < 0 ||
+             (k = membership_read(c, &r->x.client, &r->members, e)) < 0))
                 return k;
         return etcd_each(&r->x.client, REMOVAL_PREFIX, note_open, r, e);
 }
 
-static void print_count(FILE *to, const char *when, const char *name, struct roster_count n) {
+static void print_count(FILE *to, const char *when, const char *name, struct membership_count n) {
         clean_line(to, "Quorum %s%s: %zu of %zu up, %zu needed; %s.", when, name, n.up, n.voters, n.needed,
                    n.up < n.needed    ? "LOST"
                    : n.up == n.needed ? "cannot tolerate the failure of a master"
                                       : "can tolerate the failure of a master");
 }
 
-void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to) {
-        print_count(to, "now", "", roster_count(&r->roster, NULL));
+void removal_print_quorum(const struct removal *r, const struct membership_master *old, FILE *to) {
+        print_count(to, "now", "", membership_count(&r->members, NULL));
         if (old)
-                print_count(to, "without ", old->who.name, roster_count(&r->roster, old));
+                print_count(to, "without ", old->who.name, membership_count(&r->members, old));
         fflush(to);
 }
 
-int removal_check_lock(const struct removal *r, const struct leaver *old, struct error *e) {
-        const char *holder = r->turn.node;
+int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e) {
+        const char *holder = r->lock.node;
 
         if (!*holder || !strcmp(holder, old->name))
                 return 0;
-        if (!strcmp(r->turn.step, STEP))
+        if (!strcmp(r->lock.step, STEP))
                 return error_file(e, -EBUSY, NULL,
                                   "%s is being removed. Wait for that to finish. If the removal was "
                                   "interrupted, run `triarch master remove %s` to complete it",
@@ -85,11 +85,11 @@ int removal_check_lock(const struct removal *r, const struct leaver *old, struct
                 "%s holds the maintenance lock (%s) and may stop a component. Wait until it "
                 "finishes; see `triarch maintenance status`. If that master does not come back, run "
                 "`triarch maintenance end --node %s`",
-                holder, r->turn.step, holder);
+                holder, r->lock.step, holder);
 }
 
-static int acquire_lock(struct removal *r, const struct leaver *old, struct error *e) {
-        struct lock_record t = r->turn;
+static int acquire_lock(struct removal *r, const struct master_ref *old, struct error *e) {
+        struct lock_record t = r->lock;
         char text[LOCK_RECORD_MAX];
         int k = removal_check_lock(r, old, e);
 
@@ -113,30 +113,31 @@ static int acquire_lock(struct removal *r, const struct leaver *old, struct erro
 
 /* Marks the master as removed. This precedes the change of the member list, because a running master that
  * is not marked adds itself again. */
-static int mark(struct removal *r, const struct leaver *old, struct error *e) {
-        CLEANUP(freep) char *text = leaver_render(old);
+static int mark(struct removal *r, const struct master_ref *old, struct error *e) {
+        CLEANUP(freep) char *text = master_ref_render(old);
         char key[KEY_SIZE];
         int k = text ? etcd_put_own(&r->x.client, key_of(REMOVAL_PREFIX, old, key), text, e)
                      : error_memory(e);
 
-        return k < 0 ? k : etcd_put_own(&r->x.client, key_of(GONE_REMOVED_PREFIX, old, key), text, e);
+        return k < 0 ? k : etcd_put_own(&r->x.client, key_of(LOST_REMOVED_PREFIX, old, key), text, e);
 }
 
 /* Moves the VIP and the etcd leadership away. If this fails, clients see an election instead of a planned
  * handover. */
-static void hand_over(const struct removal *r, const struct roster_master *old) {
+static void hand_over(const struct removal *r, const struct membership_master *old) {
         struct etcd_client its = etcd_client_with(&r->x.files, old->client_url, PROBE_TIMEOUT_MS);
         struct error unused;
 
         if (old->owner)
                 standby_move_vips_from(r->x.config, old->who.name);
-        for (const struct roster_master *m = r->roster.v; old->leads && m < r->roster.v + r->roster.n; m++)
+        for (const struct membership_master *m = r->members.v; old->leads && m < r->members.v + r->members.n;
+             m++)
                 if (m != old && m->up && m->serves && etcd_move_leader(&its, m->who.id, &unused) == 0)
                         return;
 }
 
 /* Returns 1 when done, or 0 if it must be retried. */
-static int try_remove(struct removal *r, const struct leaver *old, struct error *e) {
+static int try_remove(struct removal *r, const struct master_ref *old, struct error *e) {
         int k = reconcile_expel(&r->x, old->id, e);
 
         if (k > 0 && (k = masters_remove(r->x.config, &r->x.client, old->id, e)) == 0)
@@ -144,8 +145,8 @@ static int try_remove(struct removal *r, const struct leaver *old, struct error 
         return k == -EAGAIN ? 0 : k;
 }
 
-int removal_remove_member(struct removal *r, const struct leaver *old, struct error *e) {
-        const struct roster_master *m = roster_by_id(&r->roster, old->id);
+int removal_remove_member(struct removal *r, const struct master_ref *old, struct error *e) {
+        const struct membership_master *m = membership_by_id(&r->members, old->id);
         struct waiting w;
         int k;
 
@@ -155,7 +156,7 @@ int removal_remove_member(struct removal *r, const struct leaver *old, struct er
                 return k;
         say("removing %s; maintenance on the other masters is blocked until this finishes", old->name);
         if (m->answers && !r->x.config->dns_disabled)
-                dns_evacuate_leaver(old->name, "[remove]");
+                dns_evacuate_removed(old->name, "[remove]");
         hand_over(r, m);
         w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         w.told_us = w.begun_us;
@@ -168,13 +169,13 @@ int removal_remove_member(struct removal *r, const struct leaver *old, struct er
         return 0;
 }
 
-static bool is_taken_over(const struct removal *r, const struct leaver *old, const char *word) {
-        const struct roster_master *m = roster_find(&r->roster, word);
+static bool is_taken_over(const struct removal *r, const struct master_ref *old, const char *word) {
+        const struct membership_master *m = membership_find(&r->members, word);
 
         return m && m->who.id != old->id;
 }
 
-int removal_clean(struct removal *r, const struct leaver *old, struct error *e) {
+int removal_clean(struct removal *r, const struct master_ref *old, struct error *e) {
         CLEANUP(kube_freep) struct kube *api = NULL;
         int k;
 
@@ -199,8 +200,9 @@ static bool is_rotating(void) {
         return several;
 }
 
-static int rotate_key(struct removal *r, const struct leaver *old, struct error *e) {
-        const struct roster_master *down = roster_count(&r->roster, roster_by_id(&r->roster, old->id)).down;
+static int rotate_key(struct removal *r, const struct master_ref *old, struct error *e) {
+        const struct membership_master *down =
+                membership_count(&r->members, membership_by_id(&r->members, old->id)).down;
         int k;
 
         if (!config_by_majority(r->x.config)) {
@@ -227,16 +229,16 @@ static int rotate_key(struct removal *r, const struct leaver *old, struct error 
 }
 
 /* Releases the lock, unless a successor with the same name now holds it for its own step. */
-static int release_lock(struct removal *r, const struct leaver *old, struct error *e) {
+static int release_lock(struct removal *r, const struct master_ref *old, struct error *e) {
         struct lock_record t;
-        int k = upkeep_holder(&r->x.client, &t, e);
+        int k = peer_lock_holder(&r->x.client, &t, e);
 
         if (k < 0 || (!strcmp(t.node, old->name) && t.id != old->id && is_taken_over(r, old, old->name)))
                 return k;
-        return upkeep_forget(&r->x.client, old->name, e);
+        return peer_lock_forget(&r->x.client, old->name, e);
 }
 
-int removal_finish(struct removal *r, const struct leaver *old, struct error *e) {
+int removal_finish(struct removal *r, const struct master_ref *old, struct error *e) {
         char key[KEY_SIZE];
         int k;
 

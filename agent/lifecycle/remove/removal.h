@@ -17,10 +17,10 @@
 
 struct removal {
         struct reconcile x;
-        struct roster roster;
-        struct lock_record turn; /* as it was before the probe */
+        struct membership members;
+        struct lock_record lock; /* as it was before the probe */
         uint64_t lock_revision;
-        struct leaver open[ETCD_MAX_MEMBERS]; /* unfinished removals */
+        struct master_ref open[ETCD_MAX_MEMBERS]; /* unfinished removals */
         size_t n_open;
 };
 
@@ -28,16 +28,16 @@ struct removal {
  * the roster is filled. */
 int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
 /* Prints the quorum as it is now, and as it would be without `old` (may be NULL). */
-void removal_print_quorum(const struct removal *r, const struct roster_master *old, FILE *to);
+void removal_print_quorum(const struct removal *r, const struct membership_master *old, FILE *to);
 /* Returns -EBUSY with *e if another master holds the lock. */
-int removal_check_lock(const struct removal *r, const struct leaver *old, struct error *e);
+int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e);
 
 /* Removes the master from the VIP's member list, then from etcd. The caller has checked the roster. -EBUSY
  * means that nothing was changed, because another master holds the lock or has held it since the probe. */
-int removal_remove_member(struct removal *r, const struct leaver *old, struct error *e);
+int removal_remove_member(struct removal *r, const struct master_ref *old, struct error *e);
 /* Deletes the master's Kubernetes objects, unless a successor has its name or node IP. */
-int removal_clean(struct removal *r, const struct leaver *old, struct error *e);
+int removal_clean(struct removal *r, const struct master_ref *old, struct error *e);
 /* Calls removal_clean(), rotates the VIP key, and releases the lock. */
-int removal_finish(struct removal *r, const struct leaver *old, struct error *e);
+int removal_finish(struct removal *r, const struct master_ref *old, struct error *e);
 
 #endif

@@ -7,8 +7,8 @@
 
 enum { PAUSE_MS = 1000 };
 
-static int take_out(struct removal *r, const struct leaver *old, struct error *e) {
-        const struct roster_master *m = roster_by_id(&r->roster, old->id);
+static int take_out(struct removal *r, const struct master_ref *old, struct error *e) {
+        const struct membership_master *m = membership_by_id(&r->members, old->id);
         int k = m ? removal_check_lock(r, old, e) : 0;
 
         if (k < 0 || !m)
@@ -17,9 +17,10 @@ static int take_out(struct removal *r, const struct leaver *old, struct error *e
         return removal_remove_member(r, old, e);
 }
 
-static int before_join(const struct join *j, struct removal *r, const struct leaver *old, struct error *e) {
-        const struct roster_master *m = roster_by_id(&r->roster, old->id);
-        int k = roster_may_replace(&r->roster, m, old->destroyed, e);
+static int before_join(const struct join *j, struct removal *r, const struct master_ref *old,
+                       struct error *e) {
+        const struct membership_master *m = membership_by_id(&r->members, old->id);
+        int k = membership_may_replace(&r->members, m, old->destroyed, e);
 
         if (k < 0)
                 return k;
@@ -40,17 +41,17 @@ static int before_join(const struct join *j, struct removal *r, const struct lea
         return 0;
 }
 
-static int after_join(struct removal *r, const struct leaver *old, struct error *e) {
+static int after_join(struct removal *r, const struct master_ref *old, struct error *e) {
         int k;
 
-        if ((k = roster_may_remove(&r->roster, roster_by_id(&r->roster, old->id), e)) < 0 ||
+        if ((k = membership_may_remove(&r->members, membership_by_id(&r->members, old->id), e)) < 0 ||
             (k = take_out(r, old, e)) < 0)
                 return k;
         return removal_finish(r, old, e);
 }
 
 /* Until this machine has its own etcd, it queries the other masters in rotation. */
-static int try_once(struct join *j, const struct leaver *old, bool joined, unsigned attempt,
+static int try_once(struct join *j, const struct master_ref *old, bool joined, unsigned attempt,
                     struct error *e) {
         const char *endpoint =
                 joined || !j->state.n_endpoints ? NULL : j->state.endpoints[attempt % j->state.n_endpoints];
@@ -60,7 +61,7 @@ static int try_once(struct join *j, const struct leaver *old, bool joined, unsig
         return k < 0 ? k : joined ? after_join(&r, old, e) : before_join(j, &r, old, e);
 }
 
-int replace_master(struct join *j, const struct leaver *old, bool joined, struct error *e) {
+int replace_master(struct join *j, const struct master_ref *old, bool joined, struct error *e) {
         struct waiting w = wait_begin((uint64_t)j->config->timeouts.control_plane_us, PAUSE_MS);
         struct error why = { 0 };
         unsigned attempt = 0;

@@ -8,6 +8,6 @@
 
 #include "agent/setup/join/run.h"
 
-int replace_master(struct join *j, const struct leaver *old, bool joined, struct error *e);
+int replace_master(struct join *j, const struct master_ref *old, bool joined, struct error *e);
 
 #endif

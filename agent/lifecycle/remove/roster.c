@@ -7,7 +7,7 @@
 
 /* Reads the member list. It tries twice, because a read fails if it coincides with an election. */
 static int read_members(const struct config *c, struct etcd_client client, struct etcd_members *m,
-                        struct roster *ret, struct error *e) {
+                        struct membership *ret, struct error *e) {
         int r;
 
         client.timeout_ms = PROBE_TIMEOUT_MS;
@@ -18,7 +18,7 @@ static int read_members(const struct config *c, struct etcd_client client, struc
 }
 
 /* Uses the VIP's member list in etcd, because a joining machine has no local copy yet. */
-static int find_witnesses(const struct etcd_client *client, struct roster *ret, struct error *e) {
+static int find_witnesses(const struct etcd_client *client, struct membership *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         struct vip_record record;
         int r = etcd_get(client, VIP_ETCD_MEMBERS, &v, e);
@@ -33,20 +33,21 @@ static int find_witnesses(const struct etcd_client *client, struct roster *ret, 
 }
 
 static void fill(const struct etcd_member *m, const struct master_probe *seen, const json_t *entry,
-                 bool external, struct roster_master *ret) {
-        bool heard = json_is_true(json_object_get(entry, "self")) ||
-                     json_is_true(json_object_get(entry, "session"));
+                 bool external, struct membership_master *ret) {
+        bool reachable = json_is_true(json_object_get(entry, "self")) ||
+                         json_is_true(json_object_get(entry, "session"));
 
-        *ret = (struct roster_master){ .who = { .id = m->id,
-                                                .witness = json_is_true(json_object_get(entry, "witness")) },
-                                       .self = seen->self,
-                                       .learner = m->learner,
-                                       .leads = seen->leads,
-                                       .up = external ? seen->serves || heard : seen->in_sync,
-                                       .answers = seen->runs || seen->serves,
-                                       .serves = seen->serves,
-                                       .unheard = entry && !heard,
-                                       .owner = json_array_size(json_object_get(entry, "owns")) > 0 };
+        *ret = (struct membership_master){
+                .who = { .id = m->id, .witness = json_is_true(json_object_get(entry, "witness")) },
+                .self = seen->self,
+                .learner = m->learner,
+                .leads = seen->leads,
+                .up = external ? seen->serves || reachable : seen->in_sync,
+                .answers = seen->runs || seen->serves,
+                .serves = seen->serves,
+                .unreachable = entry && !reachable,
+                .owner = json_array_size(json_object_get(entry, "owns")) > 0
+        };
         snprintf(ret->who.name, sizeof ret->who.name, "%s", *m->name ? m->name : seen->address);
         snprintf(ret->who.address, sizeof ret->who.address, "%.45s", seen->address);
         memcpy(ret->client_url, m->client_url, sizeof ret->client_url);
@@ -57,25 +58,25 @@ static void fill(const struct etcd_member *m, const struct master_probe *seen, c
 }
 
 static int by_name(const void *a, const void *b) {
-        return strverscmp(((const struct roster_master *)a)->who.name,
-                          ((const struct roster_master *)b)->who.name);
+        return strverscmp(((const struct membership_master *)a)->who.name,
+                          ((const struct membership_master *)b)->who.name);
 }
 
-int roster_read(const struct config *c, const struct etcd_client *client, struct roster *ret,
-                struct error *e) {
+int membership_read(const struct config *c, const struct etcd_client *client, struct membership *ret,
+                    struct error *e) {
         CLEANUP(standby_done) struct standby_state standby_now = { 0 };
         struct etcd_members m;
         struct cluster_probe probe;
         int r;
 
-        *ret = (struct roster){ .external = c->etcd_external.endpoints.n > 0 };
+        *ret = (struct membership){ .external = c->etcd_external.endpoints.n > 0 };
         if ((r = read_members(c, *client, &m, ret, e)) < 0 || (r = probe_master_at(c, &m, &probe, e)) < 0)
                 return r;
         standby_read(c, &standby_now);
         for (ret->n = 0; ret->n < m.n; ret->n++) {
                 fill(&m.v[ret->n], &probe.v[ret->n], standby_member(&standby_now, m.v[ret->n].name),
                      ret->external, &ret->v[ret->n]);
-                ret->v[ret->n].unheard &= config_by_majority(c);
+                ret->v[ret->n].unreachable &= config_by_majority(c);
         }
         qsort(ret->v, ret->n, sizeof ret->v[0], by_name);
         return ret->agreed ? find_witnesses(client, ret, e) : 0;

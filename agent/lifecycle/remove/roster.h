@@ -7,46 +7,47 @@
 #include "agent/lifecycle/maintenance/probe.h"
 #include "agent/state/members/leaver.h"
 
-struct roster_master {
-        struct leaver who; /* named after its address if its etcd has never started */
+struct membership_master {
+        struct master_ref who; /* named after its address if its etcd has never started */
         char client_url[256];
         bool self, learner, leads;
         bool up;      /* counts toward the quorum; with an external etcd: serving or reachable */
         bool answers; /* its etcd or API server responds, healthy or not */
         bool serves;
-        bool unheard;                /* has a VIP vote, and the local agent cannot reach it */
+        bool unreachable;            /* has a VIP vote, and the local agent cannot reach it */
         bool owner;                  /* holds a VIP */
         char why[PROBE_REASON_SIZE]; /* why it is not up or not serving, or "" */
 };
-struct roster {
-        struct roster_master v[ETCD_MAX_MEMBERS]; /* sorted by name */
+struct membership {
+        struct membership_master v[ETCD_MAX_MEMBERS]; /* sorted by name */
         size_t n;
         bool external;
         bool agreed; /* false: etcd has no quorum, and this is the queried member's own list */
 };
 
 /* Reads the roster, blocking for a few seconds. Errors are as in agent/base/clients/etcd.h. */
-int roster_read(const struct config *c, const struct etcd_client *client, struct roster *ret,
-                struct error *e);
+int membership_read(const struct config *c, const struct etcd_client *client, struct membership *ret,
+                    struct error *e);
 
 /* ---- roster_check.c: pure ---- */
 
-const struct roster_master *roster_by_id(const struct roster *r, uint64_t id);
-/* Finds a master with leaver_is(). */
-const struct roster_master *roster_find(const struct roster *r, const char *word);
+const struct membership_master *membership_by_id(const struct membership *all, uint64_t id);
+/* Finds a master with master_ref_is(). */
+const struct membership_master *membership_find(const struct membership *all, const char *word);
 
-struct roster_count {
-        size_t voters, up, needed;                  /* needed: a majority of the voters */
-        size_t heard, full, serving;                /* among the voters; full: not witnesses */
-        const struct roster_master *down, *unheard; /* one example of each, or NULL */
+struct membership_count {
+        size_t voters, up, needed;                          /* needed: a majority of the voters */
+        size_t reachable, full, serving;                    /* among the voters; full: not witnesses */
+        const struct membership_master *down, *unreachable; /* one example of each, or NULL */
 };
 /* Counts the masters, excluding `without`, which may be NULL. */
-struct roster_count roster_count(const struct roster *r, const struct roster_master *without);
+struct membership_count membership_count(const struct membership *all,
+                                         const struct membership_master *without);
 
 /* Return 0, or -EBUSY with the reason and the remedy in *e. `old` is NULL if the master is no longer a
  * member. */
-int roster_may_remove(const struct roster *r, const struct roster_master *old, struct error *e);
-int roster_may_replace(const struct roster *r, const struct roster_master *old, bool destroyed,
-                       struct error *e);
+int membership_may_remove(const struct membership *all, const struct membership_master *old, struct error *e);
+int membership_may_replace(const struct membership *all, const struct membership_master *old, bool destroyed,
+                           struct error *e);
 
 #endif

@@ -3,49 +3,51 @@
 
 #define refuse(e, ...) error_file(e, -EBUSY, NULL, __VA_ARGS__)
 
-const struct roster_master *roster_by_id(const struct roster *r, uint64_t id) {
-        for (size_t i = 0; i < r->n; i++)
-                if (r->v[i].who.id == id)
-                        return &r->v[i];
+const struct membership_master *membership_by_id(const struct membership *all, uint64_t id) {
+        for (size_t i = 0; i < all->n; i++)
+                if (all->v[i].who.id == id)
+                        return &all->v[i];
         return NULL;
 }
 
-const struct roster_master *roster_find(const struct roster *r, const char *word) {
-        for (size_t i = 0; i < r->n; i++)
-                if (leaver_is(&r->v[i].who, word))
-                        return &r->v[i];
+const struct membership_master *membership_find(const struct membership *all, const char *word) {
+        for (size_t i = 0; i < all->n; i++)
+                if (master_ref_is(&all->v[i].who, word))
+                        return &all->v[i];
         return NULL;
 }
 
-struct roster_count roster_count(const struct roster *r, const struct roster_master *without) {
-        struct roster_count n = { 0 };
+struct membership_count membership_count(const struct membership *all,
+                                         const struct membership_master *without) {
+        struct membership_count n = { 0 };
 
-        for (const struct roster_master *m = r->v; m < r->v + r->n; m++) {
+        for (const struct membership_master *m = all->v; m < all->v + all->n; m++) {
                 if (m == without || m->learner)
                         continue;
                 n.voters++;
                 n.up += m->up;
-                n.heard += !m->unheard;
+                n.reachable += !m->unreachable;
                 n.full += !m->who.witness;
                 n.serving += m->serves;
                 if (!m->up)
                         n.down = m;
-                if (m->unheard)
-                        n.unheard = m;
+                if (m->unreachable)
+                        n.unreachable = m;
         }
         n.needed = n.voters / 2 + 1;
         return n;
 }
 
-static int check_agreed(const struct roster *r, struct error *e) {
-        return r->agreed ? 0
-                         : refuse(e,
-                                  "etcd has no quorum, so its membership cannot change. Bring another master "
-                                  "back. If most masters are permanently lost, use `triarch recover`");
+static int check_agreed(const struct membership *all, struct error *e) {
+        return all->agreed
+                       ? 0
+                       : refuse(e,
+                                "etcd has no quorum, so its membership cannot change. Bring another master "
+                                "back. If most masters are permanently lost, use `triarch recover`");
 }
 
-static int check_rest(const struct roster *r, const struct roster_master *old, struct error *e) {
-        struct roster_count rest = roster_count(r, old);
+static int check_rest(const struct membership *all, const struct membership_master *old, struct error *e) {
+        struct membership_count rest = membership_count(all, old);
 
         if (rest.up < rest.needed && rest.down)
                 return refuse(e,
@@ -53,11 +55,11 @@ static int check_rest(const struct roster *r, const struct roster_master *old, s
                               "are needed. %s is down (%s). Bring it back%s",
                               old->who.name, rest.up, rest.voters, rest.needed, rest.down->who.name,
                               rest.down->why, old->up ? ", or remove it first" : "");
-        if (rest.heard < rest.needed && rest.unheard)
+        if (rest.reachable < rest.needed && rest.unreachable)
                 return refuse(e,
                               "the VIP would lose its majority without %s, because the agent on %s is "
                               "unreachable. Check `systemctl status triarch-agent` on that master",
-                              old->who.name, rest.unheard->who.name);
+                              old->who.name, rest.unreachable->who.name);
         if (old->serves && rest.serving == 0)
                 return refuse(e,
                               "%s has the only API server that responds. Repair another one first; `triarch "
@@ -66,23 +68,24 @@ static int check_rest(const struct roster *r, const struct roster_master *old, s
         return 0;
 }
 
-int roster_may_remove(const struct roster *r, const struct roster_master *old, struct error *e) {
-        int k = check_agreed(r, e);
+int membership_may_remove(const struct membership *all, const struct membership_master *old,
+                          struct error *e) {
+        int k = check_agreed(all, e);
 
         if (k < 0 || !old || old->learner)
                 return k;
-        if (roster_count(r, old).full == 0)
+        if (membership_count(all, old).full == 0)
                 return refuse(e,
                               "%s is the last master with an API server. Use `triarch master replace %s` to "
                               "replace it",
                               old->who.name, old->who.name);
-        return check_rest(r, old, e);
+        return check_rest(all, old, e);
 }
 
-int roster_may_replace(const struct roster *r, const struct roster_master *old, bool destroyed,
-                       struct error *e) {
-        const struct roster_master *down = roster_count(r, old).down;
-        int k = check_agreed(r, e);
+int membership_may_replace(const struct membership *all, const struct membership_master *old, bool destroyed,
+                           struct error *e) {
+        const struct membership_master *down = membership_count(all, old).down;
+        int k = check_agreed(all, e);
 
         if (k < 0)
                 return k;
@@ -91,11 +94,11 @@ int roster_may_replace(const struct roster *r, const struct roster_master *old, 
                               "%s is not destroyed: it responds at %s. Power it off and wipe it, or replace "
                               "it without --old-machine-destroyed",
                               old->who.name, old->who.address);
-        if (down && !r->external)
+        if (down && !all->external)
                 return refuse(e,
                               "%s is down (%s), and etcd accepts no new member until that is resolved. Bring "
                               "it back, or run `triarch master %s %s` first",
                               down->who.name, down->why, old && old->up ? "replace" : "remove",
                               down->who.name);
-        return !old || old->up || old->learner ? 0 : check_rest(r, old, e);
+        return !old || old->up || old->learner ? 0 : check_rest(all, old, e);
 }

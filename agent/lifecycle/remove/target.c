@@ -1,11 +1,11 @@
 #include "agent/lifecycle/remove/target.h"
 
-bool target_find(const struct removal *r, const char *node, bool destroyed, struct leaver *ret) {
-        const struct roster_master *listed = roster_find(&r->roster, node);
-        const struct leaver *found = listed ? &listed->who : NULL;
+bool target_find(const struct removal *r, const char *node, bool destroyed, struct master_ref *ret) {
+        const struct membership_master *listed = membership_find(&r->members, node);
+        const struct master_ref *found = listed ? &listed->who : NULL;
 
         for (size_t i = 0; i < r->n_open; i++)
-                if (leaver_is(&r->open[i], node))
+                if (master_ref_is(&r->open[i], node))
                         found = &r->open[i];
         if (!found)
                 return false;
@@ -17,15 +17,15 @@ bool target_find(const struct removal *r, const char *node, bool destroyed, stru
 int target_not_found(const struct removal *r, const char *node, struct error *e) {
         char names[512] = "";
 
-        for (size_t i = 0, at = 0; i < r->roster.n; i++, at = strlen(names))
-                snprintf(names + at, sizeof names - at, "%s%s", i ? ", " : "", r->roster.v[i].who.name);
+        for (size_t i = 0, at = 0; i < r->members.n; i++, at = strlen(names))
+                snprintf(names + at, sizeof names - at, "%s%s", i ? ", " : "", r->members.v[i].who.name);
         return error_set(e, EXIT_INPUT,
                          "master \"%.253s\" not found. The masters are: %s. To add a master, run `triarch "
                          "token create --print-join-command`",
                          node, names);
 }
 
-int target_check(const struct roster_master *listed, const struct leaver *old, struct error *e) {
+int target_check(const struct membership_master *listed, const struct master_ref *old, struct error *e) {
         if (listed && listed->self)
                 return error_set(e, EXIT_FAILED,
                                  "cannot remove %s because it is this machine. Run the command on another "

@@ -151,7 +151,7 @@ int snapshot_check_end(struct snapshot_check *c) {
         if (c->begun)
                 return 0;
         c->begun = true;
-        return snapshot_about_read(c->first.data ? c->first.data : "", c->first.size, &c->about);
+        return snapshot_metadata_read(c->first.data ? c->first.data : "", c->first.size, &c->about);
 }
 
 /* ---- the verdict ---- */
@@ -237,7 +237,7 @@ static int on_data(void *userdata, const void *data, size_t size, struct error *
 static int on_end(void *userdata, struct error *e) {
         int r = snapshot_check_end(userdata);
 
-        return r < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_ABOUT " in the snapshot is invalid"), r : 0;
+        return r < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_METADATA " in the snapshot is invalid"), r : 0;
 }
 
 static int check(const char *name, const void *data, size_t size, const uint8_t *key,
@@ -250,7 +250,7 @@ static int check(const char *name, const void *data, size_t size, const uint8_t 
         if (snapshot_check_new(&c) < 0)
                 return error_memory(e);
         to.userdata = c;
-        if ((r = snapshot_parse(data, size, name, key, &to, e)) < 0)
+        if ((r = snapshot_read_memory(data, size, name, key, &to, e)) < 0)
                 return r;
         snapshot_check_verdict(c, ret);
         return 0;

@@ -153,8 +153,8 @@ int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn wa
         return c->snapshot_copies && (r = copy(c, &other, ret, e)) < 0 ? r : 1;
 }
 
-int snapshot_extra(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
-                   struct error *e) {
+int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn_fn warn,
+                         struct snapshot_day *ret, struct error *e) {
         char dir[PATH_MAX], prefix[PREFIX];
         const struct snapshot_store own = { .dir = dir, .prefix = prefix };
         const struct snapshot_job job = {

@@ -23,7 +23,7 @@ int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn wa
                    const char **ret_why, struct error *e);
 /* Takes an additional snapshot in the same directory, without a copy and without deleting older snapshots.
  * Returns 0, or a negative errno with *e. */
-int snapshot_extra(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
-                   struct error *e);
+int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn_fn warn,
+                         struct snapshot_day *ret, struct error *e);
 
 #endif

@@ -4,7 +4,7 @@
 #include <fcntl.h>
 
 /* Locks etcd's data directory, which etcd itself does not lock, so that no lock file has to be written. */
-int etcd_data_lock(const char *root, const struct config *c, int how) {
+int snapshot_data_lock(const char *root, const struct config *c, int how) {
         char path[PATH_MAX];
         int fd, r = c->etcd_external.endpoints.n ? -ENOENT : root_path(path, root, c->etcd_data_dir);
 

@@ -8,6 +8,6 @@
 
 /* Takes the lock; `how` is the operation of flock(2), LOCK_SH for a snapshot. Returns the descriptor that
  * holds the lock, or a negative errno, e.g. if this machine has no etcd data directory. */
-int etcd_data_lock(const char *root, const struct config *c, int how);
+int snapshot_data_lock(const char *root, const struct config *c, int how);
 
 #endif

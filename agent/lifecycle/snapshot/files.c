@@ -130,7 +130,7 @@ bool snapshot_files_on_host(const struct static_pod *p, const char *path, char o
         return static_pod_host_path(p, path, out) >= POD_MOUNT_FILE;
 }
 
-static int lacks_keys(const char *path, struct error *e) {
+static int missing_keys(const char *path, struct error *e) {
         return error_file(e, -ENOENT, path,
                           "failed to read the keys that encrypt etcd's data; a snapshot cannot be "
                           "restored without them. Restore the file from another master");
@@ -144,7 +144,7 @@ static int add_named(struct find *x, const struct named_file *f, struct error *e
         if ((r = add_file(x, f->host)) > 0 && named_file_is_encryption(f))
                 snprintf(x->to->encryption, sizeof x->to->encryption, "%s", f->host);
         if (r == 0 && named_file_is_encryption(f))
-                return lacks_keys(f->host, e);
+                return missing_keys(f->host, e);
         if (r == 0 && f->state != NAMED_PRESENT && !f->optional)
                 x->warn(f->host, "is required, but is missing on this master and therefore in the snapshot");
         return r;
@@ -197,7 +197,7 @@ static int add_key_ring(struct find *x, const struct config *c, struct error *e)
         for (size_t i = 0; i < keys.n && r > 0; i++)
                 if (!key_id_is_identity(keys.v[i]) && ring_key_path(c->cert_dir, keys.v[i], path))
                         r = add_file(x, path);
-        return r == 0 ? lacks_keys(path, e) : r;
+        return r == 0 ? missing_keys(path, e) : r;
 }
 
 static int add_configured(struct find *x, const struct config *c) {

@@ -4,7 +4,7 @@
 
 static const char when_format[] = "%Y-%m-%dT%H:%M:%SZ";
 
-json_t *snapshot_about_write(const struct snapshot_metadata *a) {
+json_t *snapshot_metadata_write(const struct snapshot_metadata *a) {
         char when[32];
         struct tm tm;
 
@@ -32,7 +32,7 @@ static int read_time(const char *text, int64_t *ret) {
 #define NUMBER(key, member)                                                                                  \
         { .name = (key), .type = JREAD_INT, .target = &ret->member, .max = INT64_MAX }
 
-int snapshot_about_read(const char *text, size_t size, struct snapshot_metadata *ret) {
+int snapshot_metadata_read(const char *text, size_t size, struct snapshot_metadata *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         char when[32];
         const struct jread_field fields[] = {

@@ -11,7 +11,7 @@ static int64_t available_bytes(const struct statvfs *v, unsigned free_percent) {
         return ((int64_t)v->f_bavail - (int64_t)(v->f_blocks / 100 * free_percent)) * (int64_t)v->f_frsize;
 }
 
-int snapshot_room(const char *dir, unsigned free_percent, int64_t *ret) {
+int snapshot_out_room(const char *dir, unsigned free_percent, int64_t *ret) {
         struct statvfs v;
 
         if (statvfs(dir, &v) < 0)

@@ -36,6 +36,6 @@ void snapshot_out_done(struct snapshot_out *o);
 
 /* Computes how many bytes can be written under `dir` before only `free_percent` of its file system is
  * free. *ret is negative if less than that is already free. Returns 0 or a negative errno. */
-int snapshot_room(const char *dir, unsigned free_percent, int64_t *ret);
+int snapshot_out_room(const char *dir, unsigned free_percent, int64_t *ret);
 
 #endif

@@ -19,10 +19,10 @@
 #include "agent/lifecycle/snapshot/output.h"
 #include <jansson.h>
 
-#define SNAPSHOT_ABOUT "snapshot.json"
-#define SNAPSHOT_FILES "files" /* followed by an absolute path */
-#define SNAPSHOT_ETCD  "etcd.db"
-#define SNAPSHOT_SUMS  "SHA256SUMS"
+#define SNAPSHOT_METADATA "snapshot.json"
+#define SNAPSHOT_FILES    "files" /* followed by an absolute path */
+#define SNAPSHOT_ETCD     "etcd.db"
+#define SNAPSHOT_SUMS     "SHA256SUMS"
 
 enum {
         SNAPSHOT_NAME_MAX = PATH_MAX + 8,
@@ -39,9 +39,9 @@ struct snapshot_metadata {
         char cert_dir[PATH_MAX], encryption[PATH_MAX]; /* encryption configuration; "" if unused */
         bool external_etcd;
 };
-json_t *snapshot_about_write(const struct snapshot_metadata *a);
+json_t *snapshot_metadata_write(const struct snapshot_metadata *a);
 /* Parses snapshot.json. Returns -EBADMSG if it is invalid, or -EPROTO if it has a newer format. */
-int snapshot_about_read(const char *text, size_t size, struct snapshot_metadata *ret);
+int snapshot_metadata_read(const char *text, size_t size, struct snapshot_metadata *ret);
 
 /* The text of SHA256SUMS, which both the writer and the reader compute while streaming. */
 struct snapshot_sums;

@@ -119,17 +119,17 @@ static int read_data(struct reader *x, size_t keep_max, const struct snapshot_vi
 
 static int read_metadata(struct reader *x, struct error *e) {
         struct snapshot_metadata unused;
-        int r = strcmp(x->name, SNAPSHOT_ABOUT) != 0 ? not_a_snapshot(x, e) : 0;
+        int r = strcmp(x->name, SNAPSHOT_METADATA) != 0 ? not_a_snapshot(x, e) : 0;
 
         if (r < 0 || (r = read_data(x, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
                 return r;
         x->about = true;
-        r = snapshot_about_read(x->kept ? x->kept : "", x->size, &unused);
+        r = snapshot_metadata_read(x->kept ? x->kept : "", x->size, &unused);
         if (r == -EPROTO)
                 return error_file(e, r, x->source.name,
                                   "the snapshot was written by a newer release of triarch. Use that release "
                                   "to read it");
-        return r < 0 ? bad(x, e, SNAPSHOT_ABOUT " in the snapshot is invalid") : 0;
+        return r < 0 ? bad(x, e, SNAPSHOT_METADATA " in the snapshot is invalid") : 0;
 }
 
 /* Passes the metadata to the visitor like any other member. */
@@ -208,8 +208,8 @@ static int read_all(struct reader *x, struct error *e) {
         return x->ended ? 0 : bad(x, e, "the snapshot is truncated");
 }
 
-int snapshot_parse(const void *data, size_t size, const char *name, const uint8_t *key,
-                   const struct snapshot_visit *visit, struct error *e) {
+int snapshot_read_memory(const void *data, size_t size, const char *name, const uint8_t *key,
+                         const struct snapshot_visit *visit, struct error *e) {
         CLEANUP(reader_done) struct reader x = { .visit = visit, .source.fd = -1 };
         int r = begin(&x, name, data, size, key, e);
 
@@ -217,7 +217,7 @@ int snapshot_parse(const void *data, size_t size, const char *name, const uint8_
 }
 
 int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_visit *visit, struct error *e) {
-        return snapshot_parse(NULL, 0, path, key, visit, e);
+        return snapshot_read_memory(NULL, 0, path, key, visit, e);
 }
 
 /* ---- decryption without parsing ---- */

@@ -22,8 +22,8 @@ struct snapshot_visit {
  * file is truncated, modified or not a snapshot, and -EACCES if it is encrypted and `key` does not match. */
 int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_visit *visit, struct error *e);
 /* Reads a snapshot from memory, like snapshot_read(). `name` is the file name for messages. */
-int snapshot_parse(const void *data, size_t size, const char *name, const uint8_t *key,
-                   const struct snapshot_visit *visit, struct error *e);
+int snapshot_read_memory(const void *data, size_t size, const char *name, const uint8_t *key,
+                         const struct snapshot_visit *visit, struct error *e);
 
 /* Decrypts a snapshot and writes the plaintext to `out` unchanged. Returns 0, or the errors of
  * snapshot_read(). */

@@ -40,16 +40,16 @@ static int data(struct save *s, const void *bytes, size_t size, struct error *e)
 }
 
 static int add_metadata(struct save *s, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = snapshot_about_write(&s->about);
+        CLEANUP(jread_decref) json_t *o = snapshot_metadata_write(&s->about);
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
         int r;
 
         if (!text)
                 return error_memory(e);
-        if ((r = member(s, SNAPSHOT_ABOUT, strlen(text), 0600, s->about.time_s, e)) < 0 ||
+        if ((r = member(s, SNAPSHOT_METADATA, strlen(text), 0600, s->about.time_s, e)) < 0 ||
             (r = data(s, text, strlen(text), e)) < 0)
                 return r;
-        return snapshot_check_end(s->check) < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_ABOUT " is not valid")
+        return snapshot_check_end(s->check) < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_METADATA " is not valid")
                                                 : 0;
 }
 
@@ -222,7 +222,7 @@ int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, 
         if (snapshot_check_new(&check) < 0)
                 return error_memory(e);
         s.check = check;
-        lock = etcd_data_lock(job->root, job->config, LOCK_SH);
+        lock = snapshot_data_lock(job->root, job->config, LOCK_SH);
         if ((r = describe(&s, e)) < 0 || (r = save(&s, &files, e)) < 0)
                 return r;
         snapshot_check_verdict(check, ret);

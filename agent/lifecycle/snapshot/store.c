@@ -99,7 +99,7 @@ int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, stru
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
         int64_t room, could;
         size_t stay;
-        int r = snapshot_room(s->dir, s->free_percent, &room);
+        int r = snapshot_out_room(s->dir, s->free_percent, &room);
 
         if (r < 0)
                 return error_errno(e, r, s->dir, "failed to determine the free space for a snapshot");

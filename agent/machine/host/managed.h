@@ -1,6 +1,6 @@
 /* Reversible changes to the host: triarch's own files in other programs' directories, edits of existing
  * files, and runtime values. Certificates, manifests and the kubelet's files are not covered;
- * phase_put_file() writes those.
+ * output_put_file() writes those.
  *
  * Before each change, the original state is synced to /var/lib/triarch/host (0700): a copy of each file
  * (0600) and a journal of all changes. `triarch reset` can therefore restore contents, mode and owner

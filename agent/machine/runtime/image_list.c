@@ -34,7 +34,7 @@ int images_list(const struct config *c, struct str_list *ret, struct error *e) {
         *ret = (struct str_list){ .items = calloc(MAX_IMAGES + 1, sizeof *ret->items) };
         if (!ret->items)
                 return error_memory(e);
-        for (size_t i = 0; (r = phase_image(&ctx, i, name, sizeof name)) == 0; i++)
+        for (size_t i = 0; (r = render_image(&ctx, i, name, sizeof name)) == 0; i++)
                 if ((r = add(ret, name, e)) < 0)
                         return r;
         if (r == -ENOENT)

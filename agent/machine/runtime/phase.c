@@ -52,12 +52,12 @@ bool runtime_will_do(const struct phase_ctx *ctx) {
 /* --- desired settings --------------------------------------------------------------------------- */
 
 static int find_sandbox(const struct phase_ctx *ctx, char *out, size_t size, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
-        int r = phase_values_new(ctx, &v, e);
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
+        int r = render_values_new(ctx, &v, e);
 
         if (r < 0)
                 return r;
-        for (size_t i = 0; (r = tmpl_image(phase_values_get(v), i, out, size)) == 0; i++) {
+        for (size_t i = 0; (r = tmpl_image(render_values_get(v), i, out, size)) == 0; i++) {
                 const char *name = strrchr(out, '/');
 
                 if (name && !strncmp(name, "/pause:", 7))

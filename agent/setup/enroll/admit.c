@@ -146,7 +146,7 @@ static int check_node(struct session *x) {
 /* Refuses the name or address of the replaced master, whose certificates remain valid for both until they
  * expire. */
 static int check_successor(struct session *x) {
-        const struct leaver *old = &x->token.replaces;
+        const struct master_ref *old = &x->token.replaces;
         bool named = !strcmp(old->name, x->q.node_name);
         struct error e;
 

@@ -47,16 +47,16 @@ static int host_members(void *userdata, struct etcd_members *ret, struct error *
 }
 
 static bool host_changes(void *userdata, struct error *e) {
-        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(record_done) struct record rec = { 0 };
         struct etcd_client client = host_etcd(userdata, false);
-        int r = declared_load(&client, &d, e);
+        int r = record_load(&client, &rec, e);
 
-        if (r < 0 || !declared_wanted(&d))
+        if (r < 0 || !record_desired(&rec))
                 return r == -EPROTO;
         error_set(e, EXIT_FAILED,
                   "generation %lld of the cluster's configuration is being rolled out, and no machine can "
                   "join until the rollout has finished. Run `triarch status` on a master to see its progress",
-                  (long long)generation_number(declared_wanted(&d)));
+                  (long long)generation_number(record_desired(&rec)));
         return true;
 }
 

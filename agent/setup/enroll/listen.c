@@ -23,7 +23,7 @@ enum {
 /* Shared memory that the children write and the listener reads. */
 struct shared {
         struct enroll_reported told;
-        _Atomic bool heard[ALL_CHILDREN];
+        _Atomic bool requested[ALL_CHILDREN];
 };
 
 struct listener {
@@ -75,7 +75,7 @@ static bool evict_idle(struct listener *l, const struct vrrp_ip *address) {
         for (size_t i = 0; i < ALL_CHILDREN; i++) {
                 struct child *c = &l->children[i];
 
-                if (c->pid > 0 && !c->ending && !atomic_load(&l->shared->heard[i]) &&
+                if (c->pid > 0 && !c->ending && !atomic_load(&l->shared->requested[i]) &&
                     (!address || vrrp_ip_equal(&c->address, address)) &&
                     (!oldest || c->number < oldest->number))
                         oldest = c;
@@ -127,7 +127,7 @@ static _Noreturn void child_run(const struct child *c, int fd, unsigned hold_s, 
         sigset_t none;
 
         own.told = &l->shared->told;
-        own.heard = &l->shared->heard[c - l->children];
+        own.requested = &l->shared->requested[c - l->children];
         own.busy = busy;
         sigemptyset(&none);
         sigprocmask(SIG_SETMASK, &none, NULL);
@@ -151,7 +151,7 @@ static int child_start(struct listener *l, int fd, struct vrrp_ip address, unsig
         int r;
 
         *c = (struct child){ .l = l, .address = address, .number = ++l->number };
-        atomic_store(&l->shared->heard[c - l->children], false);
+        atomic_store(&l->shared->requested[c - l->children], false);
         if ((c->pid = fork()) == 0)
                 child_run(c, fd, hold_s, busy);
         r = c->pid < 0 ? -errno : sd_event_add_child(l->event, &source, c->pid, WEXITED, on_child, c);

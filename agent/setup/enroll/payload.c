@@ -88,7 +88,7 @@ static json_t *payload_to_json(const struct enroll_payload *b) {
         return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*, s:o*, s:O*, s:o*}", "version", ENROLL_VERSION,
                          "role", enroll_role_name(b->role), "entries", entries_to_json(b), "config",
                          b->config, "position", (int)b->position, "members", members_to_json(&b->members),
-                         "replaces", leaver_to_json(&b->replaces), "files",
+                         "replaces", master_ref_to_json(&b->replaces), "files",
                          b->files.n ? file_set_to_json(&b->files) : NULL, "digests",
                          json_object_size(b->digests) ? b->digests : NULL, "keys",
                          b->keys.n || b->keys.n_signers ? ring_to_json(&b->keys) : NULL);
@@ -171,7 +171,7 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
                 .name = "members", .type = JREAD_ARRAY, .target = &members, .size = ETCD_MAX_MEMBERS
         };
         if ((r = jread_object(o, fields, NULL)) < 0 ||
-            (r = leaver_from_json(json_object_get(o, "replaces"), &b->replaces)) < 0)
+            (r = master_ref_from_json(json_object_get(o, "replaces"), &b->replaces)) < 0)
                 return r;
         if (json_object_get(o, "files") &&
             (r = file_set_from_json(json_object_get(o, "files"), &b->files)) < 0)

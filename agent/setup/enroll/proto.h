@@ -161,7 +161,7 @@ struct enroll_payload {
         char *certificate;                /* worker: the kubelet's certificate in PEM; owned */
         unsigned position;                /* master: its position; the priority is 250 - 20 * position */
         struct etcd_members members;      /* master: the members before this join */
-        struct leaver replaces;           /* master: the master that it replaces */
+        struct master_ref replaces;       /* master: the master that it replaces */
         struct ring keys;                 /* master: the keys that the configuration names */
         struct file_set files;            /* master: the shared files; owned */
         char machine[HOST_IDENTITY_SIZE]; /* host_identity() of the server; may be "" */

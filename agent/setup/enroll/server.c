@@ -137,8 +137,8 @@ static enum enroll_outcome handle_request(const struct enroll_server *s, struct 
         }
         if (r < 0)
                 return ENROLL_OUT_BROKEN;
-        if (s->heard)
-                atomic_store(s->heard, true);
+        if (s->requested)
+                atomic_store(s->requested, true);
         c->deadline_us = monotonic_us() + ANSWER_TIMEOUT_MS * INT64_C(1000);
         out = answer(&x, c, monotonic_us());
         OPENSSL_cleanse(x.kp, sizeof x.kp);

@@ -60,7 +60,7 @@ struct enroll_server { /* constant while serving */
         struct enroll_ops ops;
         /* These fields belong to the process that serves one connection. The pointers may be NULL. */
         struct enroll_reported *told; /* counts logged refusals */
-        _Atomic bool *heard;          /* set when the peer has sent its request */
+        _Atomic bool *requested;      /* set when the peer has sent its request */
         bool busy;                    /* tell the peer to retry */
 };
 /* Initializes the server. `c` is this master's own configuration; it is borrowed, like root and ops. */

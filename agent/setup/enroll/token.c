@@ -40,7 +40,7 @@ char *token_render(const struct token *t) {
                       "id", t->id, "role", enroll_role_name(t->role), "wrapped", hex, "created",
                       (json_int_t)t->created_s, "expires", (json_int_t)t->expires_s, "uses",
                       (int)t->uses_left, "node", t->node, "address", t->address, "bound", bindings_to_json(t),
-                      "replaces", leaver_to_json(&t->replaces));
+                      "replaces", master_ref_to_json(&t->replaces));
         return o ? json_dumps(o, JSON_INDENT(1)) : NULL;
 }
 
@@ -86,7 +86,7 @@ int token_parse(const char *text, size_t size, struct token *t) {
         int r = jread_object(o, fields, NULL);
 
         if (r < 0 || (r = enroll_role_parse(role, &t->role)) < 0 ||
-            (r = leaver_from_json(json_object_get(o, "replaces"), &t->replaces)) < 0)
+            (r = master_ref_from_json(json_object_get(o, "replaces"), &t->replaces)) < 0)
                 return r;
         t->uses_left = (unsigned)uses;
         return bindings_from_json(bound, t);

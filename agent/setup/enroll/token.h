@@ -22,7 +22,7 @@ struct token {
                 char node[254];
         } bound[TOKEN_MAX_USES];
         unsigned n_bound;
-        struct leaver replaces; /* the master that the joiner replaces */
+        struct master_ref replaces; /* the master that the joiner replaces */
 };
 typedef int (*token_fn)(void *userdata, const struct token *t);
 
@@ -32,7 +32,7 @@ struct token_terms {
         unsigned ttl_s;
         unsigned uses;              /* 1 to TOKEN_MAX_USES */
         const char *node, *address; /* NULL or "": any */
-        struct leaver replaces;
+        struct master_ref replaces;
 };
 
 /* Returns true if the ID is six letters or digits. IDs come from the network, and are used in file names

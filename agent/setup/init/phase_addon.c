@@ -63,7 +63,7 @@ static int dns_replicas(struct kube *k, unsigned *ret, struct error *e) {
         return 0;
 }
 
-static int put_part(struct phase_ctx *ctx, const struct phase_values *v, struct kube *k,
+static int put_part(struct phase_ctx *ctx, const struct render_values *v, struct kube *k,
                     const struct addon_part *part, struct error *e) {
         CLEANUP(jread_decref) json_t *objects = NULL;
         CLEANUP(freep) char *text = NULL;
@@ -86,7 +86,7 @@ static int put_part(struct phase_ctx *ctx, const struct phase_values *v, struct 
         return r < 0 ? r : put_objects(ctx, k, objects, part->mode, e);
 }
 
-static int put_addon(struct phase_ctx *ctx, const struct phase_values *v, struct kube *k, const char *addon,
+static int put_addon(struct phase_ctx *ctx, const struct render_values *v, struct kube *k, const char *addon,
                      struct error *e) {
         const char *why = addon_unwanted(ctx->config, addon);
         const struct addon_part *part;
@@ -104,13 +104,13 @@ static int put_addon(struct phase_ctx *ctx, const struct phase_values *v, struct
 
 int phase_addon(struct phase_ctx *ctx, const char *sub, struct error *e) {
         static const char *const addons[] = { "coredns", "kube-proxy", "flannel" };
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r;
 
         if (phase_kube_absent(ctx))
                 return 0;
-        if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = phase_kube_open(ctx, &k, e)) < 0)
+        if ((r = render_values_new(ctx, &v, e)) < 0 || (r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(addons); i++)
                 if (!sub || !strcmp(sub, "all") || !strcmp(sub, addons[i]))

@@ -97,7 +97,7 @@ int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e) {
 
         if (sub && !strcmp(sub, "vip-key"))
                 return phase_vip_files(ctx, e);
-        if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
+        if ((r = phase_clock_gate(ctx, e)) < 0 || (r = render_pki_params(ctx, &p, e)) < 0)
                 return r;
         if (all || strcmp(sub, "triarch") != 0) {
                 if ((r = provided_note_generated(ctx, all ? "all" : sub, e)) < 0)
@@ -124,7 +124,7 @@ int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return 0;
         if (dry_list_kubeconfigs(ctx, sub))
                 return 0;
-        if ((r = phase_clock_gate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0)
+        if ((r = phase_clock_gate(ctx, e)) < 0 || (r = render_pki_params(ctx, &p, e)) < 0)
                 return r;
         /* An operator who provides all certificates may skip their phase. */
         if ((!sub || !strcmp(sub, "all")) && (r = provided_note_generated(ctx, "", e)) < 0)
@@ -179,7 +179,7 @@ static int check_without_ca(const struct pki_params *p, struct error *e) {
 int phase_certs_check(const struct phase_ctx *ctx, struct error *e) {
         struct pki_error pe = { 0 };
         struct pki_params p;
-        int r = phase_pki_params(ctx, &p, e);
+        int r = render_pki_params(ctx, &p, e);
 
         if (r < 0 || !runs_completely(ctx->config, "certs") || !has_pki_files(&p))
                 return r;

@@ -32,7 +32,7 @@ static int create_missing(struct phase_ctx *ctx, const char *phase, struct kube 
                           struct error *e) {
         CLEANUP(freep) char *text = NULL;
         struct kube_text t = { .name = name, .mode = KUBE_ONCE };
-        int r = phase_render_objects(t.name, NULL, &text, &t.size, e);
+        int r = render_objects(t.name, NULL, &text, &t.size, e);
 
         t.text = text;
         return r < 0 ? r : phase_kube_put(ctx, phase, k, &t, e);
@@ -190,7 +190,7 @@ int phase_kube_apply(struct phase_ctx *ctx, const char *phase, struct kube *k, c
                      const struct tmpl_pair *pairs, struct error *e) {
         CLEANUP(secret_freep) char *text = NULL;
         struct kube_text t = { .name = name, .mode = KUBE_OURS };
-        int r = phase_render_objects(name, pairs, &text, &t.size, e);
+        int r = render_objects(name, pairs, &text, &t.size, e);
 
         t.text = text;
         return r < 0 ? r : phase_kube_put(ctx, phase, k, &t, e);

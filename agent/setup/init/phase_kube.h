@@ -21,7 +21,7 @@ int phase_kube_open(struct phase_ctx *ctx, struct kube **ret, struct error *e);
  * Secrets. */
 int phase_kube_put(struct phase_ctx *ctx, const char *phase, struct kube *k, const struct kube_text *t,
                    struct error *e);
-/* Calls phase_kube_put() on the output of phase_render_objects(), in mode KUBE_OURS. */
+/* Calls phase_kube_put() on the output of render_objects(), in mode KUBE_OURS. */
 int phase_kube_apply(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
                      const struct tmpl_pair *pairs, struct error *e);
 

@@ -27,7 +27,7 @@ static bool wants(const char *sub, const char *name) {
 static int upload_kubeadm(struct phase_ctx *ctx, struct kube *k, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = phase_render_cluster(ctx->config, &text, &size, e);
+        int r = render_cluster(ctx->config, &text, &size, e);
 
         if (r < 0)
                 return r;
@@ -48,20 +48,20 @@ static int config_hash(const char *text, char out[HASH_TEXT]) {
 }
 
 static int upload_kubelet(struct phase_ctx *ctx, struct kube *k, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(freep) char *text = NULL;
         char hash[HASH_TEXT];
         size_t size;
         int r;
 
-        if ((r = phase_values_new(ctx, &v, e)) < 0 ||
-            (r = phase_render(v, "kubelet-config-shared", &text, &size, e)) < 0)
+        if ((r = render_values_new(ctx, &v, e)) < 0 ||
+            (r = render_template(v, "kubelet-config-shared", &text, &size, e)) < 0)
                 return r;
         if ((r = config_hash(text, hash)) < 0)
                 return no_memory("kubelet-config", e);
         const struct tmpl_pair pairs[] = {
                 { "kubelet", text },
-                { "kubelet_hash", phase_values_get(v)->kubelet_config ? NULL : hash },
+                { "kubelet_hash", render_values_get(v)->kubelet_config ? NULL : hash },
                 { 0 },
         };
 
@@ -88,7 +88,7 @@ int phase_upload_config(struct phase_ctx *ctx, const char *sub, struct error *e)
 /* Returns the CRI socket if this version of kubeadm reads it from a Node annotation, else NULL. Such a
  * kubeadm does not upgrade a node that lacks the annotation. */
 static const char *socket_annotation(const struct config *c) {
-        return phase_version_has(c, TMPL_INSTANCE_CONFIG) ? NULL : c->cri_socket;
+        return render_version_has(c, TMPL_INSTANCE_CONFIG) ? NULL : c->cri_socket;
 }
 
 static void print_marks(const struct config *c, const struct kube_node_marks *m) {
@@ -180,7 +180,7 @@ static int cluster_info(struct phase_ctx *ctx, struct kube *k, struct error *e) 
                 return no_memory("cluster-info", e);
         const struct tmpl_pair inner[] = { { "ca_base64", base64 }, { "server", server }, { 0 } };
 
-        if ((r = phase_render_objects("cluster-info-kubeconfig", inner, &text, &size, e)) < 0)
+        if ((r = render_objects("cluster-info-kubeconfig", inner, &text, &size, e)) < 0)
                 return r;
         const struct tmpl_pair pairs[] = { { "kubeconfig", text }, { 0 } };
 

@@ -73,15 +73,15 @@ static int store_keys(struct phase_ctx *ctx, struct error *e) {
 }
 
 int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *dir = ctx->config->etcd_data_dir;
         char real[PATH_MAX];
         int r;
 
         (void)sub;
-        if ((r = phase_values_new(ctx, &v, e)) < 0)
+        if ((r = render_values_new(ctx, &v, e)) < 0)
                 return r;
-        if (!phase_wanted(v, "etcd"))
+        if (!render_wanted(v, "etcd"))
                 return register_external(ctx, e);
         r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : file_mkdir_p(real, 0700);
         if (r < 0)
@@ -91,7 +91,7 @@ int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return error_errno(e, -errno, dir, "failed to set the directory's mode to 0700");
         if (phase_is_dry(ctx) && access(real, F_OK) < 0)
                 phase_would(ctx, "etcd", "created %s/", dir);
-        return phase_put_template(ctx, "etcd", v, "etcd", e);
+        return output_put_template(ctx, "etcd", v, "etcd", e);
 }
 
 static const struct {
@@ -114,12 +114,12 @@ static int no_control_plane(const struct phase_ctx *ctx, struct error *e) {
 }
 
 int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         int r;
 
         if (ctx->config->witness)
                 return no_control_plane(ctx, e);
-        if ((r = phase_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0 ||
+        if ((r = render_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0 ||
             (r = store_keys(ctx, e)) < 0)
                 return r;
         if ((!sub || !strcmp(sub, "all") || !strcmp(sub, "apiserver")) &&
@@ -127,7 +127,7 @@ int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
                 if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))
-                        if ((r = phase_put_template(ctx, "control-plane", v, pods[i].template, e)) < 0)
+                        if ((r = output_put_template(ctx, "control-plane", v, pods[i].template, e)) < 0)
                                 return r;
         return 0;
 }

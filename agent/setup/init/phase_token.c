@@ -38,7 +38,7 @@ int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e) {
                                     "created and printed a token that is valid for %u joins", TOKEN_USES);
                 return 0;
         }
-        if (phase_external_ca(ctx, "ca")) {
+        if (render_external_ca(ctx, "ca")) {
                 printf("[show-join-command] no token was created: a joining master needs the CA key, which "
                        "is not on this machine\n");
                 return 0;

@@ -109,21 +109,21 @@ static int finalize(struct phase_ctx *ctx, const char *phase, struct error *e) {
 
         if (phase_dry_kubelet(ctx, phase))
                 return 0;
-        if ((r = phase_pki_params(ctx, &p, e)) < 0)
+        if ((r = render_pki_params(ctx, &p, e)) < 0)
                 return r;
         r = pki_kubelet_finalize(&p, on_finalize, &reporter, &pe);
         return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
 }
 
 static int kubelet_files(struct phase_ctx *ctx, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *name;
         int r;
 
-        if ((r = phase_values_new(ctx, &v, e)) < 0)
+        if ((r = render_values_new(ctx, &v, e)) < 0)
                 return r;
         for (size_t i = 0; (name = tmpl_kubelet_file(i)); i++)
-                if (phase_wanted(v, name) && (r = phase_put_template(ctx, "kubelet-start", v, name, e)) < 0)
+                if (render_wanted(v, name) && (r = output_put_template(ctx, "kubelet-start", v, name, e)) < 0)
                         return r;
         if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx) &&
             (r = profile_restrict_kubelet(ctx->root, e)) < 0)
@@ -169,7 +169,7 @@ int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error 
 /* Writes a systemd drop-in for a non-default enrollment port. The socket unit itself has the default port. */
 static int enroll_port_file(struct phase_ctx *ctx, struct error *e) {
         char text[128];
-        struct phase_file f = { .path = TRIARCH_ENROLL_DROPIN, .mode = 0644, .text = text };
+        struct output_file f = { .path = TRIARCH_ENROLL_DROPIN, .mode = 0644, .text = text };
 
         if (ctx->config->enroll_port == PORT_ENROLL)
                 return 0;
@@ -177,7 +177,7 @@ static int enroll_port_file(struct phase_ctx *ctx, struct error *e) {
                 text, sizeof text,
                 "# Written by triarch from enrollPort.\n[Socket]\nListenStream=\nListenStream=%u\n",
                 ctx->config->enroll_port);
-        return phase_put_file(ctx, "agent", &f, e);
+        return output_put_file(ctx, "agent", &f, e);
 }
 
 static void warn_unstored_skips(const struct config *c, const struct config *stored) {
@@ -212,7 +212,7 @@ static void keep_equivalent_text(const struct phase_ctx *ctx, char **text, size_
 
 static int agent_files(struct phase_ctx *ctx, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        struct phase_file f = { .path = TRIARCH_CONFIG_FILE };
+        struct output_file f = { .path = TRIARCH_CONFIG_FILE };
         int r;
 
         if ((r = phase_agent_gid(ctx, &f.gid, e)) < 0)
@@ -225,7 +225,7 @@ static int agent_files(struct phase_ctx *ctx, struct error *e) {
          * a tree does not have the agent's group yet, installing the package creates the group and assigns
          * the file to it. */
         f.mode = f.gid == (gid_t)-1 ? 0600 : 0640;
-        if ((r = phase_put_file(ctx, "agent", &f, e)) < 0)
+        if ((r = output_put_file(ctx, "agent", &f, e)) < 0)
                 return r;
         return enroll_port_file(ctx, e);
 }
@@ -233,7 +233,7 @@ static int agent_files(struct phase_ctx *ctx, struct error *e) {
 int phase_agent_check(const struct phase_ctx *ctx, struct error *e) {
         CLEANUP(config_freep) struct config *stored = NULL;
         CLEANUP(freep) char *text = NULL;
-        struct phase_file f = { .path = TRIARCH_CONFIG_FILE };
+        struct output_file f = { .path = TRIARCH_CONFIG_FILE };
         struct error unused;
         char path[PATH_MAX];
 
@@ -243,7 +243,7 @@ int phase_agent_check(const struct phase_ctx *ctx, struct error *e) {
         if (config_render(ctx->config, false, &text, &f.size) < 0)
                 return error_memory(e);
         f.text = text;
-        return phase_compare_file(ctx, &f, e);
+        return output_compare_file(ctx, &f, e);
 }
 
 int phase_agent(struct phase_ctx *ctx, const char *sub, struct error *e) {

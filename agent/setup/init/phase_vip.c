@@ -75,7 +75,7 @@ static void remove_old_lists(const struct phase_ctx *ctx) {
 static int members_file(struct phase_ctx *ctx, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
-        struct phase_file f = { .path = TRIARCH_MEMBERS_FILE, .mode = 0644 };
+        struct output_file f = { .path = TRIARCH_MEMBERS_FILE, .mode = 0644 };
         struct vrrp_list list;
         int r;
 
@@ -91,7 +91,7 @@ static int members_file(struct phase_ctx *ctx, struct error *e) {
                 remove_old_lists(ctx);
         f.text = text;
         f.size = strlen(text);
-        return phase_put_file(ctx, "certs", &f, e);
+        return output_put_file(ctx, "certs", &f, e);
 }
 
 int phase_vip_files(struct phase_ctx *ctx, struct error *e) {

@@ -101,7 +101,7 @@ static int dry_known(struct join *j, struct error *e) {
         if ((r = phase_kubelet_start(ctx, NULL, e)) < 0 ||
             (!j->worker && (r = phase_agent(ctx, NULL, e)) < 0))
                 return r;
-        return phase_finish_dry(ctx, "join", e);
+        return output_finish_dry(ctx, "join", e);
 }
 
 int join_dry_run(struct join *j, struct error *e) {

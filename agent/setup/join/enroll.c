@@ -305,7 +305,7 @@ static int make_directory_of(const char *path, struct error *e) {
         return r;
 }
 
-/* Writes one file of the payload. phase_put_file() is not used, because it prints a diff and some files are
+/* Writes one file of the payload. output_put_file() is not used, because it prints a diff and some files are
  * keys. */
 static int put_entry(struct join *j, enum enroll_entry i, const char *text, struct error *e) {
         const struct enroll_entry_place *place = enroll_entry_place(i);

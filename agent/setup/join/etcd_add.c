@@ -72,7 +72,7 @@ static int check_version(const struct join *j, const struct etcd_client *client,
         struct etcd_version v;
         struct error unused;
 
-        if (phase_image_named(&j->ctx, "etcd", &image) < 0 || !minor_version(image.tag) ||
+        if (render_image_named(&j->ctx, "etcd", &image) < 0 || !minor_version(image.tag) ||
             etcd_version(client, &v, &unused) < 0 || minor_version(v.cluster) <= minor_version(image.tag))
                 return 0;
         error_set(e, EXIT_FAILED,

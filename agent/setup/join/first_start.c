@@ -32,13 +32,13 @@ static bool kubelet_can_run(const struct join *j) {
 }
 
 static int read_pod(struct first *f, const struct join *j, struct error *why) {
-        const char *urls, *lacks;
+        const char *urls, *missing;
 
         if (static_pod_load(j->root, "etcd", &f->pod, why) < 0)
                 return error_set(why, EXIT_FAILED, "failed to read the etcd manifest");
-        if ((lacks = run_missing(&f->pod)))
+        if ((missing = run_missing(&f->pod)))
                 return error_set(why, EXIT_FAILED,
-                                 "the etcd pod has a value for \"%s\" that requires a kubelet", lacks);
+                                 "the etcd pod has a value for \"%s\" that requires a kubelet", missing);
         if ((urls = static_pod_flag(&f->pod, "listen-metrics-urls")))
                 config_metrics_url(j->config, urls, f->metrics);
         return *f->metrics ? 0 : error_set(why, EXIT_FAILED, "etcd has no plain HTTP metrics port");

@@ -34,12 +34,12 @@ static int read_etcd(struct join *j, const char *what, read_fn *read_once, void 
         return r;
 }
 
-static int read_declared(const struct etcd_client *client, void *ret, struct error *e) {
-        return declared_load(client, ret, e);
+static int read_record(const struct etcd_client *client, void *ret, struct error *e) {
+        return record_load(client, ret, e);
 }
 
-static int load_declared(struct join *j, struct declared *ret, struct error *e) {
-        return read_etcd(j, "for the cluster's generation", read_declared, ret, e);
+static int load_record(struct join *j, struct record *ret, struct error *e) {
+        return read_etcd(j, "for the cluster's generation", read_record, ret, e);
 }
 
 static int read_has_lease(const struct etcd_client *client, void *ret, struct error *e) {
@@ -77,24 +77,24 @@ static bool changed_since_enrollment(const json_t *generation) {
                at > st.st_mtime && at <= time(NULL);
 }
 
-static bool has_current_signers(const struct config *c, const struct declared *d) {
+static bool has_current_signers(const struct config *c, const struct record *rec) {
         const struct rotations own = rotations_of(c);
         struct rotations current, wanted;
         struct error unused;
 
-        return generation_rotations(d->current_gen, c, &current, &unused) == 0 &&
-               generation_rotations(declared_wanted(d) ? declared_wanted(d) : d->current_gen, c, &wanted,
+        return generation_rotations(rec->current_gen, c, &current, &unused) == 0 &&
+               generation_rotations(record_desired(rec) ? record_desired(rec) : rec->current_gen, c, &wanted,
                                     &unused) == 0 &&
                rotation_may_join(&own, &current, &wanted);
 }
 
-static bool has_current_keys(const struct config *c, const struct declared *d) {
+static bool has_current_keys(const struct config *c, const struct record *rec) {
         const struct key_state own = key_state_of(c);
         struct key_state current;
         struct error unused;
 
-        return !d->current_gen || (generation_keys(d->current_gen, c, &current, &unused) == 0 &&
-                                   key_may_join(&own, &current) && has_current_signers(c, d));
+        return !rec->current_gen || (generation_keys(rec->current_gen, c, &current, &unused) == 0 &&
+                                     key_may_join(&own, &current) && has_current_signers(c, rec));
 }
 
 static int stale(struct error *e) {
@@ -108,16 +108,17 @@ static int stale(struct error *e) {
  * long. */
 int join_check_generation(struct join *j, struct error *e) {
         CLEANUP(config_freep) struct config *current_gen = NULL;
-        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(record_done) struct record rec = { 0 };
         const struct config *c = j->config;
         int r;
 
         if (*j->root)
                 return 0;
-        if ((r = load_declared(j, &d, e)) < 0 || !d.current_gen ||
-            (r = generation_config(d.current_gen, c, &current_gen, e)) < 0)
+        if ((r = load_record(j, &rec, e)) < 0 || !rec.current_gen ||
+            (r = generation_config(rec.current_gen, c, &current_gen, e)) < 0)
                 return r;
-        if (!declared_wanted(&d) && !changed_since_enrollment(d.current_gen) && has_current_keys(c, &d) &&
+        if (!record_desired(&rec) && !changed_since_enrollment(rec.current_gen) &&
+            has_current_keys(c, &rec) &&
             live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) >= 0 &&
             (!config_vip(c) || !config_vip(current_gen) ||
              config_is_vip(config_vip(c), &config_vip(current_gen)->addresses[0].ip)))
@@ -126,14 +127,14 @@ int join_check_generation(struct join *j, struct error *e) {
 }
 
 int join_check_keys(struct join *j, struct error *e) {
-        CLEANUP(declared_done) struct declared d = { 0 };
-        int r = *j->root ? 0 : load_declared(j, &d, e);
+        CLEANUP(record_done) struct record rec = { 0 };
+        int r = *j->root ? 0 : load_record(j, &rec, e);
 
-        return r < 0 || has_current_keys(j->config, &d) ? r : stale(e);
+        return r < 0 || has_current_keys(j->config, &rec) ? r : stale(e);
 }
 
 int join_patches(struct join *j, struct error *e) {
-        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(record_done) struct record rec = { 0 };
         CLEANUP(freep) char *text = NULL;
         char dir[PATH_MAX];
         size_t size;
@@ -141,13 +142,13 @@ int join_patches(struct join *j, struct error *e) {
 
         if (*j->root || j->config->patches_dir) /* --patches, or an earlier run */
                 return 0;
-        if ((r = load_declared(j, &d, e)) < 0 ||
-            !generation_patches_dir(generation_patches(d.current_gen), dir))
+        if ((r = load_record(j, &rec, e)) < 0 ||
+            !generation_patches_dir(generation_patches(rec.current_gen), dir))
                 return r;
-        if ((r = generation_patches_write(generation_patches(d.current_gen), dir, e)) < 0)
+        if ((r = generation_patches_write(generation_patches(rec.current_gen), dir, e)) < 0)
                 return r;
         printf("[join] stored the patches of generation %lld in %s\n",
-               (long long)generation_number(d.current_gen), dir);
+               (long long)generation_number(rec.current_gen), dir);
         if (!(j->config->patches_dir = strdup(dir)) || config_render(j->config, false, &text, &size) < 0)
                 return error_memory(e);
         return join_file_put(j->root, JOIN_CONFIG, text, size, e);

@@ -35,7 +35,7 @@ static int sign_own(struct join *j, struct credentials *c, struct error *e) {
         struct pki_params p;
         int r;
 
-        if ((r = join_shared_pki(j, e)) < 0 || (r = phase_pki_params(&j->ctx, &p, e)) < 0)
+        if ((r = join_shared_pki(j, e)) < 0 || (r = render_pki_params(&j->ctx, &p, e)) < 0)
                 return r;
         if (pki_node_key(&c->key) < 0 || pki_node_request(c->key, &csr) < 0)
                 return error_memory(e);

@@ -3,8 +3,8 @@
 #include "agent/setup/join/run.h"
 #include <errno.h>
 
-int join_replace_note(struct join *j, const struct leaver *old, struct error *e) {
-        CLEANUP(freep) char *text = leaver_render(old);
+int join_replace_note(struct join *j, const struct master_ref *old, struct error *e) {
+        CLEANUP(freep) char *text = master_ref_render(old);
 
         if (!old->id)
                 return 0;
@@ -13,13 +13,13 @@ int join_replace_note(struct join *j, const struct leaver *old, struct error *e)
 
 static int replace(struct join *j, bool joined, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        struct leaver old;
+        struct master_ref old;
         size_t size;
         int r = join_file_get(j->root, JOIN_REPLACES, &text, &size, e);
 
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        if (leaver_parse(text, size, &old) < 0)
+        if (master_ref_parse(text, size, &old) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the join journal is corrupt. Run `triarch reset` to start over");
         if (*j->root)

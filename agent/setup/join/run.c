@@ -105,7 +105,7 @@ static int check_needed(const struct join *j, struct error *e) {
 }
 
 static int before_first_change(struct join *j, struct error *e) {
-        int r = phase_validate(&j->ctx, e);
+        int r = render_validate(&j->ctx, e);
 
         return r < 0 || join_has(j->root, JOIN_FOUND) ? r : join_found_save(j, e);
 }

@@ -21,7 +21,7 @@ struct join {
         unsigned verbose;
         /* Called if the token replaces a master: once before the new member is added, and once after this
          * machine has joined. */
-        int (*replace)(struct join *j, const struct leaver *old, bool joined, struct error *e);
+        int (*replace)(struct join *j, const struct master_ref *old, bool joined, struct error *e);
         /* Called when a join is undone, to delete this machine's automatic maintenance state from etcd.
          * May be NULL. */
         int (*forget)(const struct etcd_client *c, const char *node, struct error *e);
@@ -107,7 +107,7 @@ int join_found_save(const struct join *j, struct error *e);
 int join_found_load(const char *root, char **ret, struct error *e);
 /* The steps for replacing a master. The first records the bundle's old master in the journal. The second
  * calls j->replace and then join_etcd_add(). The third calls j->replace at the end of the join. */
-int join_replace_note(struct join *j, const struct leaver *old, struct error *e);
+int join_replace_note(struct join *j, const struct master_ref *old, struct error *e);
 int join_replace_and_add(struct join *j, struct error *e);
 int join_replace_end(struct join *j, struct error *e);
 /* Fails if the cluster's configuration has changed since this machine enrolled. */

@@ -48,7 +48,7 @@ static void on_file(void *userdata, enum pki_action action, const char *file) {
 static int install(struct join *j, const char *key, const char *certificate, struct error *e) {
         struct pki_error pe = { 0 };
         struct pki_params p;
-        int r = phase_pki_params(&j->ctx, &p, e);
+        int r = render_pki_params(&j->ctx, &p, e);
 
         if (r < 0)
                 return r;

@@ -214,7 +214,7 @@ int preflight_run_files(const struct phase_ctx *ctx, const json_t *digests, stru
 
 int phase_preflight(struct phase_ctx *ctx, const char *sub, struct error *e) {
         struct error differs = { 0 };
-        int ours = phase_is_ours(ctx, &differs);
+        int ours = output_is_ours(ctx, &differs);
 
         (void)sub;
         if (ours < 0 && ours != -EEXIST) {

@@ -64,7 +64,7 @@ void preflight_firewalld(struct preflight *p, const struct preflight_check *c) {
 /* Accepts a manifest that an earlier run wrote from the same configuration. On join the configuration is
  * not known yet, so only the journal of an earlier join (rerun) makes an existing manifest acceptable. */
 void preflight_manifest(struct preflight *p, const struct preflight_check *c) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *path = tmpl_path(c->arg, NULL);
         struct error e = { 0 };
         char name[96], real[PATH_MAX];
@@ -74,8 +74,8 @@ void preflight_manifest(struct preflight *p, const struct preflight_check *c) {
                 return;
         if (p->ctx->join)
                 preflight_add(p, c->level, name, "%s already exists", path);
-        else if (phase_values_new(p->ctx, &v, &e) < 0 ||
-                 (phase_wanted(v, c->arg) && phase_compare_template(p->ctx, v, c->arg, &e) < 0))
+        else if (render_values_new(p->ctx, &v, &e) < 0 ||
+                 (render_wanted(v, c->arg) && output_compare_template(p->ctx, v, c->arg, &e) < 0))
                 preflight_add(p, c->level, name, "%s: %s", path, e.message);
 }
 

@@ -21,7 +21,7 @@ static void check_volume(struct preflight *p, const struct preflight_check *c, c
                                 "directory, such as /var/lib/kubelet/volumeplugins");
 }
 
-static void check_pod(struct preflight *p, const struct preflight_check *c, const struct phase_values *v,
+static void check_pod(struct preflight *p, const struct preflight_check *c, const struct render_values *v,
                       const char *name) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         CLEANUP(freep) char *text = NULL;
@@ -29,7 +29,7 @@ static void check_pod(struct preflight *p, const struct preflight_check *c, cons
         struct error unused; /* the phase that writes the manifest reports it */
         size_t size;
 
-        if (!phase_wanted(v, name) || phase_render(v, name, &text, &size, &unused) < 0 ||
+        if (!render_wanted(v, name) || render_template(v, name, &text, &size, &unused) < 0 ||
             static_pod_parse(text, size, name, &pod, &unused) < 0)
                 return;
         volumes = ynode_get(ynode_get(pod.docs.items[0], "spec"), "volumes");
@@ -38,11 +38,11 @@ static void check_pod(struct preflight *p, const struct preflight_check *c, cons
 }
 
 void preflight_host_paths(struct preflight *p, const struct preflight_check *c) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         struct error unused;
         const char *name;
 
-        if (p->ctx->worker || phase_values_new(p->ctx, &v, &unused) < 0)
+        if (p->ctx->worker || render_values_new(p->ctx, &v, &unused) < 0)
                 return;
         for (size_t i = 0; (name = tmpl_pod(i)); i++)
                 check_pod(p, c, v, name);

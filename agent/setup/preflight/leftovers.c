@@ -13,7 +13,7 @@
 /* Finds the files that the phase kubelet-start would refuse. A dry run shows their differences itself. A join
  * does not have the cluster's configuration yet, and can compare only the drop-in. */
 void preflight_kubelet_files(struct preflight *p, const struct preflight_check *c) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         struct config config = *p->ctx->config;
         struct phase_ctx ctx = *p->ctx;
         const char *template;
@@ -24,12 +24,12 @@ void preflight_kubelet_files(struct preflight *p, const struct preflight_check *
         if (ctx.join) /* the node IP is not known yet either, and the drop-in does not contain it */
                 config.advertise_address = (char *)"192.0.2.1";
         if (p->rerun || phase_is_dry(p->ctx) || !preflight_will_run(p, "kubelet-start") ||
-            phase_values_new(&ctx, &v, &e) < 0)
+            render_values_new(&ctx, &v, &e) < 0)
                 return;
         for (size_t i = 0; (template = tmpl_kubelet_file(i)); i++) {
                 const char *path = tmpl_path(template, NULL);
 
-                if (!root_has(p->ctx->root, path) || !phase_wanted(v, template))
+                if (!root_has(p->ctx->root, path) || !render_wanted(v, template))
                         continue;
                 preflight_path_name(name, c->name, path);
                 if (p->ctx->join && strcmp(template, "kubelet-dropin") != 0)
@@ -37,7 +37,7 @@ void preflight_kubelet_files(struct preflight *p, const struct preflight_check *
                                       "%s already exists. The join stops later unless the file matches this "
                                       "cluster. Move it away",
                                       path);
-                else if (phase_compare_template(p->ctx, v, template, &e) == -EEXIST)
+                else if (output_compare_template(p->ctx, v, template, &e) == -EEXIST)
                         preflight_add(p, c->level, name, "%s: %s", path, e.message);
         }
 }

@@ -215,7 +215,7 @@ void preflight_vrid(struct preflight *p, const struct preflight_check *c) {
         if (p->rerun || !has_interface(vip))
                 return;
         if (r >= 0)
-                r = vrrp_port_heard(p->vrid_fd, left_ms > 0 ? (unsigned)left_ms : 0, &who);
+                r = vrrp_port_wait_advert(p->vrid_fd, left_ms > 0 ? (unsigned)left_ms : 0, &who);
         if (r > 0)
                 preflight_add(p, c->level, c->name,
                               "the virtual router ID %u is already in use on %s by %s. Choose a different "

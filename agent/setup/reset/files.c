@@ -264,7 +264,7 @@ static int empty_state(struct reset *r, struct error *e) {
 static const char *const own_files[] = {
         TRIARCH_ENROLL_DROPIN,    TRIARCH_MEMBERS_FILE,
         TRIARCH_MEMBER_ID,        TRIARCH_VIP_KEY,
-        TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_GONE_FILE,
+        TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_LOST_FILE,
         TRIARCH_MASTER_ID,        TRIARCH_RETIRED_FILE,
         TRIARCH_SERVICES_FILE,    (TRIARCH_CONFIG_FILE ".before-recovery"),
         TRIARCH_CONFIG_FILE,      (GENERATED_KEYS_FILE),

@@ -186,7 +186,7 @@ static int confirm(const struct reconcile *x, struct retired *note, struct error
         if (!*x->root && (r = delete_node(x, &masters, e)) < 0 && r != -ENOENT)
                 clean_line(stdout, "[retire] %s. If the Node still exists, run: kubectl delete node %s",
                            e->message, x->config->node_name);
-        if ((r = gone_forget(&client, vrrp_ip_text(&x->self).v, e)) < 0)
+        if ((r = lost_forget(&client, vrrp_ip_text(&x->self).v, e)) < 0)
                 return r;
         puts("[retire] all control plane components on this machine are stopped");
         note->confirmed = true;

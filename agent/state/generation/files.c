@@ -96,7 +96,7 @@ static int not_found(const char *dir, struct error *e) {
                           "the directory from another master");
 }
 
-int generation_files_attach(json_t *g, const struct file_set *given, const struct declared *d,
+int generation_files_attach(json_t *g, const struct file_set *given, const struct record *rec,
                             const char *root, const struct config *own, struct error *e) {
         CLEANUP(file_set_done) struct file_set stored = { 0 };
         uint8_t key[PKI_AEAD_KEY];
@@ -110,7 +110,7 @@ int generation_files_attach(json_t *g, const struct file_set *given, const struc
         if (!given || strcmp(given->dir, dir) != 0)
                 given = file_set_load(root, dir, &stored, e) == 0 ? &stored : NULL;
         if (!given)
-                return (files = files_in(d->current_gen, dir)) || (files = files_in(d->previous, dir))
+                return (files = files_in(rec->current_gen, dir)) || (files = files_in(rec->previous, dir))
                                ? put_files(g, json_incref(files), e)
                                : not_found(dir, e);
         if ((r = derive_key(root, own, key, e)) < 0)

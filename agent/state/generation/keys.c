@@ -5,8 +5,8 @@
 #include "agent/base/util/file.h"
 #include "agent/state/generation/fields.h"
 
-#define KEY_REQUESTS DECLARED_PREFIX "keys/request/"
-#define KEY_ANSWERS  DECLARED_PREFIX "keys/answer/"
+#define KEY_REQUESTS RECORD_PREFIX "keys/request/"
+#define KEY_ANSWERS  RECORD_PREFIX "keys/answer/"
 #define KEY_LABEL    "triarch key requests v1"
 
 enum { NAME = 128, LEASE_S = 60, ANSWER_MS = 8000, PAUSE_MS = 50 };
@@ -158,15 +158,15 @@ static int answer_one(void *userdata, const struct etcd_value *v) {
         return r < 0 ? r : 0;
 }
 
-int generation_keys_answer(const struct etcd_client *c, const struct config *own, const struct declared *d,
+int generation_keys_answer(const struct etcd_client *c, const struct config *own, const struct record *rec,
                            struct error *e) {
         CLEANUP(transfer_done) struct transfer t = { .client = c, .e = e };
         struct rotations from, to;
         struct key_state s;
 
-        if (!declared_wanted(d) || generation_keys(declared_wanted(d), own, &s, e) < 0 ||
-            generation_rotations(d->current_gen, own, &from, e) < 0 ||
-            generation_rotations(declared_wanted(d), own, &to, e) < 0 ||
+        if (!record_desired(rec) || generation_keys(record_desired(rec), own, &s, e) < 0 ||
+            generation_rotations(rec->current_gen, own, &from, e) < 0 ||
+            generation_rotations(record_desired(rec), own, &to, e) < 0 ||
             (key_state_is_off(&s) && rotations_same(&from, &to)))
                 return 0;
         ring_load("", own->cert_dir, &s, &t.ring);

@@ -34,7 +34,7 @@ int generation_signers_fetch(const struct etcd_client *c, const struct config *o
                              const struct rotations *from, const struct rotations *to, struct error *e);
 /* Answers the open requests for the keys of the desired generation. Errors are as in
  * agent/base/clients/etcd.h. */
-int generation_keys_answer(const struct etcd_client *c, const struct config *own, const struct declared *d,
+int generation_keys_answer(const struct etcd_client *c, const struct config *own, const struct record *rec,
                            struct error *e);
 
 /* ---- the messages (keys_wire.c). `shared` is derived from sa.key. Functions return 0 or a negative errno */

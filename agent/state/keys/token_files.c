@@ -28,7 +28,7 @@ static bool read_signer(const char *first, const char *second, time_t now, struc
                pki_probe_key_id(json_text(header, "kid"), ret);
 }
 
-bool token_next_signer(const char **at, time_t now, struct pki_id *ret) {
+bool token_files_next_signer(const char **at, time_t now, struct pki_id *ret) {
         for (const char *start; (start = strstr(*at, TOKEN_START));) {
                 *at = start + strspn(start, TOKEN_LETTERS);
                 if (**at == '.' && read_signer(start, *at + 1, now, ret))
@@ -49,7 +49,7 @@ static void search_file(const char *real, const char *path, time_t now, struct t
         }
         snprintf(f.path, sizeof f.path, "%s", path);
         clean_blank(f.path);
-        for (const char *at = text; token_next_signer(&at, now, &f.signer);)
+        for (const char *at = text; token_files_next_signer(&at, now, &f.signer);)
                 if (found->n < TOKEN_FILES_MAX)
                         found->v[found->n++] = f;
                 else

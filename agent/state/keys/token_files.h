@@ -7,7 +7,7 @@
 #include "pki/authority.h"
 
 /* Finds the next token in the text that has not expired, and moves *at behind it. Pure. */
-bool token_next_signer(const char **at, time_t now, struct pki_id *ret);
+bool token_files_next_signer(const char **at, time_t now, struct pki_id *ret);
 
 enum { TOKEN_FILES_MAX = 8, TOKEN_FILE_PATH = 128 };
 struct token_files {

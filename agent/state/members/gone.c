@@ -5,7 +5,7 @@
 
 enum { JUMP = 1000 }; /* more generations than the lost machines can have created on their own */
 
-static int machine_from_json(const json_t *o, struct gone_machine *m) {
+static int machine_from_json(const json_t *o, struct lost_machine *m) {
         const struct vrrp_list_member *own;
         json_t *knows = NULL;
         uint64_t id = 0;
@@ -24,7 +24,7 @@ static int machine_from_json(const json_t *o, struct gone_machine *m) {
         return 0;
 }
 
-int gone_parse(const char *text, size_t size, struct gone *ret) {
+int lost_parse(const char *text, size_t size, struct lost *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         int64_t version, since, key;
         json_t *machines = NULL;
@@ -34,61 +34,61 @@ int gone_parse(const char *text, size_t size, struct gone *ret) {
                 { .name = "oldKey",
                   .type = JREAD_INT,
                   .target = &key,
-                  .min = GONE_KEY_DUE,
+                  .min = LOST_KEY_DUE,
                   .max = UINT16_MAX },
-                { .name = "machines", .type = JREAD_ARRAY, .target = &machines, .size = GONE_MAX },
+                { .name = "machines", .type = JREAD_ARRAY, .target = &machines, .size = LOST_MAX },
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
 
         if (r < 0)
                 return r;
-        *ret = (struct gone){ .version = (uint64_t)version, .since = (uint64_t)since, .old_key = (int)key };
+        *ret = (struct lost){ .version = (uint64_t)version, .since = (uint64_t)since, .old_key = (int)key };
         for (; ret->n < json_array_size(machines); ret->n++)
                 if ((r = machine_from_json(json_array_get(machines, ret->n), &ret->v[ret->n])) < 0)
                         return r;
         return 0;
 }
 
-char *gone_render(const struct gone *g) {
+char *lost_render(const struct lost *l) {
         CLEANUP(jread_decref)
-        json_t *o = json_pack("{s:I, s:I, s:i, s:[]}", "version", (json_int_t)g->version, "since",
-                              (json_int_t)g->since, "oldKey", g->old_key, "machines");
+        json_t *o = json_pack("{s:I, s:I, s:i, s:[]}", "version", (json_int_t)l->version, "since",
+                              (json_int_t)l->since, "oldKey", l->old_key, "machines");
 
-        for (size_t i = 0; i < g->n; i++)
+        for (size_t i = 0; i < l->n; i++)
                 if (json_array_append_new(json_object_get(o, "machines"),
-                                          json_pack("{s:o, s:o}", "id", json_id(g->v[i].member.id), "knows",
-                                                    members_to_json(&g->v[i].knows))) < 0)
+                                          json_pack("{s:o, s:o}", "id", json_id(l->v[i].member.id), "knows",
+                                                    members_to_json(&l->v[i].knows))) < 0)
                         return NULL;
         return o ? json_dumps(o, 0) : NULL;
 }
 
-int gone_find(const struct gone *g, const char *machine) {
-        for (size_t i = 0; i < g->n; i++)
-                if (members_is(&g->v[i].member, machine))
+int lost_find(const struct lost *l, const char *machine) {
+        for (size_t i = 0; i < l->n; i++)
+                if (members_is(&l->v[i].member, machine))
                         return (int)i;
         return -1;
 }
 
-void gone_drop(struct gone *g, size_t i) {
-        g->n--;
-        memmove(&g->v[i], &g->v[i + 1], (g->n - i) * sizeof g->v[0]);
-        g->version++;
+void lost_drop(struct lost *l, size_t i) {
+        l->n--;
+        memmove(&l->v[i], &l->v[i + 1], (l->n - i) * sizeof l->v[0]);
+        l->version++;
 }
 
-static void drop_at(struct gone *g, const struct vrrp_ip *address) {
-        int i = gone_find(g, vrrp_ip_text(address).v);
+static void drop_at(struct lost *l, const struct vrrp_ip *address) {
+        int i = lost_find(l, vrrp_ip_text(address).v);
 
         if (i >= 0)
-                gone_drop(g, (size_t)i);
+                lost_drop(l, (size_t)i);
 }
 
-int gone_plan(struct gone *g, const struct vrrp_list *last, const struct vrrp_list_member *self,
+int lost_plan(struct lost *l, const struct vrrp_list *last, const struct vrrp_list_member *self,
               uint64_t now_s, struct vrrp_list *ret) {
-        uint64_t gen = (last->gen > g->version ? last->gen : g->version) + JUMP;
+        uint64_t gen = (last->gen > l->version ? last->gen : l->version) + JUMP;
 
         *ret = (struct vrrp_list){ .gen = gen > now_s ? gen : now_s, .n = 1, .v = { *self } };
-        drop_at(g, &self->address);
+        drop_at(l, &self->address);
         for (size_t i = 0; i < last->n; i++) {
                 const struct vrrp_list_member *m = &last->v[i];
 
@@ -97,12 +97,12 @@ int gone_plan(struct gone *g, const struct vrrp_list *last, const struct vrrp_li
                         ret->v[0].witness = m->witness;
                         continue;
                 }
-                drop_at(g, &m->address);
-                if (g->n == GONE_MAX)
+                drop_at(l, &m->address);
+                if (l->n == LOST_MAX)
                         return -E2BIG;
-                g->v[g->n++] = (struct gone_machine){ *m, *last };
+                l->v[l->n++] = (struct lost_machine){ *m, *last };
         }
-        g->version = g->since = ret->gen;
-        g->old_key = GONE_KEY_DUE;
+        l->version = l->since = ret->gen;
+        l->old_key = LOST_KEY_DUE;
         return vrrp_list_check(ret);
 }

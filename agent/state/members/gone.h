@@ -5,7 +5,7 @@
  * has its address, or when the operator requests it. The VIP key is rotated after the last entry has been
  * removed.
  *
- * GONE_KEY in etcd and TRIARCH_GONE_FILE on each master contain the same text. triarch-reconcile copies
+ * LOST_KEY in etcd and TRIARCH_LOST_FILE on each master contain the same text. triarch-reconcile copies
  * the higher version over the lower one, in either direction:
  *
  *   {"version": N, "since": N, "oldKey": N, "machines": [{"id": 16 hex digits, "knows": as in list.h}]} */
@@ -15,23 +15,23 @@
 #include "agent/base/config/settings.h"
 #include "agent/state/members/vip_record.h"
 
-#define GONE_KEY VIP_ETCD_PREFIX "gone"
+#define LOST_KEY VIP_ETCD_PREFIX "gone"
 /* Followed by a master's ID (masters.h) in 16 hex digits. The key marks a master that the operator is
  * removing and that must not return. */
-#define GONE_REMOVED_PREFIX "/triarch/removed/"
+#define LOST_REMOVED_PREFIX "/triarch/removed/"
 
-enum { GONE_MAX = VRRP_LIST_MEMBERS, GONE_KEY_DUE = -1 };
+enum { LOST_MAX = VRRP_LIST_MEMBERS, LOST_KEY_DUE = -1 };
 
-struct gone_machine {
+struct lost_machine {
         struct vrrp_list_member member;
         struct vrrp_list knows; /* its last member list: it accepts only these IDs and addresses */
 };
-struct gone {
+struct lost {
         uint64_t version; /* increases with each change; 0: there has been no recovery */
         uint64_t since;   /* the generation that the last recovery forced */
-        int old_key;      /* GONE_KEY_DUE, then the ID of the key being replaced, then 0 */
+        int old_key;      /* LOST_KEY_DUE, then the ID of the key being replaced, then 0 */
         size_t n;
-        struct gone_machine v[GONE_MAX];
+        struct lost_machine v[LOST_MAX];
 };
 
 /* ---- gone_store.c: blocking ---- */
@@ -39,36 +39,36 @@ struct gone {
 /* Gets the member list that a recovery on this machine starts from: the newest of root's list, the agent's
  * copies and `other` (from a snapshot; may be NULL). Generation 0 means that there is none. Changes
  * nothing. */
-int gone_last_list(const char *root, const struct config *c, const struct vrrp_list *other,
+int lost_last_list(const char *root, const struct config *c, const struct vrrp_list *other,
                    struct vrrp_list *ret, struct error *e);
 /* Marks all other machines in that list as lost, and makes this machine the only member. Only writes
  * files, and may be repeated. triarch-reconcile must not be running. A running agent applies the result
  * immediately, and reconcile_once() copies both lists into an etcd that has no keys below /triarch/.
  * Returns -EPERM if this machine is retired. */
-int gone_recover(const char *root, const struct config *c, const struct vrrp_list *other, struct error *e);
+int lost_recover(const char *root, const struct config *c, const struct vrrp_list *other, struct error *e);
 
 /* These read the list from disk or from etcd. *ret is all zero if there is none. ret_revision may be NULL. */
-int gone_load(const char *root, struct gone *ret, struct error *e);
-int gone_read(const struct etcd_client *client, struct gone *ret, uint64_t *ret_revision, struct error *e);
-int gone_store(const char *root, const struct gone *g, struct error *e);
+int lost_load(const char *root, struct lost *ret, struct error *e);
+int lost_read(const struct etcd_client *client, struct lost *ret, uint64_t *ret_revision, struct error *e);
+int lost_store(const char *root, const struct lost *l, struct error *e);
 /* Writes the list to etcd. Returns the same values as etcd_put_if(). */
-int gone_write(const struct etcd_client *client, const struct gone *g, uint64_t revision, struct error *e);
+int lost_write(const struct etcd_client *client, const struct lost *l, uint64_t revision, struct error *e);
 /* Removes the machine with this name or address, which can no longer come back. Returns 1 if it was in
  * etcd's list, and 0 if it was not. */
-int gone_forget(const struct etcd_client *client, const char *machine, struct error *e);
+int lost_forget(const struct etcd_client *client, const char *machine, struct error *e);
 
 /* ---- gone.c: pure ---- */
 
 /* Returns 0, -EBADMSG or -EPROTO. */
-int gone_parse(const char *text, size_t size, struct gone *ret);
-char *gone_render(const struct gone *g); /* NULL: out of memory */
+int lost_parse(const char *text, size_t size, struct lost *ret);
+char *lost_render(const struct lost *l); /* NULL: out of memory */
 /* Returns the index of the machine with this name or address, or -1. */
-int gone_find(const struct gone *g, const char *machine);
-void gone_drop(struct gone *g, size_t i);
-/* Plans a recovery on `self`, starting from the list `last`. Adds the lost machines to *g and creates the
+int lost_find(const struct lost *l, const char *machine);
+void lost_drop(struct lost *l, size_t i);
+/* Plans a recovery on `self`, starting from the list `last`. Adds the lost machines to *l and creates the
  * new member list. Its generation is at least the current time in seconds, so that the later of two
  * independent recoveries wins. Returns -E2BIG if there are too many lost machines. */
-int gone_plan(struct gone *g, const struct vrrp_list *last, const struct vrrp_list_member *self,
+int lost_plan(struct lost *l, const struct vrrp_list *last, const struct vrrp_list_member *self,
               uint64_t now_s, struct vrrp_list *ret);
 
 #endif

@@ -12,67 +12,67 @@
 
 enum { TRIES = 10 };
 
-int gone_load(const char *root, struct gone *ret, struct error *e) {
+int lost_load(const char *root, struct lost *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         char path[PATH_MAX];
         size_t size;
         int r;
 
-        *ret = (struct gone){ 0 };
-        if ((r = root_path(path, root, TRIARCH_GONE_FILE)) == 0 &&
+        *ret = (struct lost){ 0 };
+        if ((r = root_path(path, root, TRIARCH_LOST_FILE)) == 0 &&
             (r = file_read(path, ETCD_VALUE_MAX, &text, &size)) == 0)
-                r = gone_parse(text, size, ret);
+                r = lost_parse(text, size, ret);
         if (r < 0 && r != -ENOENT)
-                return error_errno(e, r, TRIARCH_GONE_FILE, "failed to read the list of lost machines");
+                return error_errno(e, r, TRIARCH_LOST_FILE, "failed to read the list of lost machines");
         return 0;
 }
 
-int gone_store(const char *root, const struct gone *g, struct error *e) {
-        CLEANUP(freep) char *text = gone_render(g);
+int lost_store(const char *root, const struct lost *l, struct error *e) {
+        CLEANUP(freep) char *text = lost_render(l);
         char path[PATH_MAX];
-        int r = text ? root_path(path, root, TRIARCH_GONE_FILE) : -ENOMEM;
+        int r = text ? root_path(path, root, TRIARCH_LOST_FILE) : -ENOMEM;
 
         if (r < 0 || (r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
-                return error_errno(e, r, TRIARCH_GONE_FILE, "failed to write the list of lost machines");
+                return error_errno(e, r, TRIARCH_LOST_FILE, "failed to write the list of lost machines");
         return 0;
 }
 
-int gone_read(const struct etcd_client *client, struct gone *ret, uint64_t *ret_revision, struct error *e) {
+int lost_read(const struct etcd_client *client, struct lost *ret, uint64_t *ret_revision, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        int r = etcd_get(client, GONE_KEY, &v, e);
+        int r = etcd_get(client, LOST_KEY, &v, e);
 
-        *ret = (struct gone){ 0 };
+        *ret = (struct lost){ 0 };
         if (r < 0)
                 return r;
         if (ret_revision)
                 *ret_revision = v.revision;
-        if (v.revision > 0 && (r = gone_parse(v.data, v.size, ret)) < 0)
+        if (v.revision > 0 && (r = lost_parse(v.data, v.size, ret)) < 0)
                 error_set(e, EXIT_FAILED,
                           "etcd key %s does not contain a list of lost machines that this version of triarch "
                           "can read",
-                          GONE_KEY);
+                          LOST_KEY);
         return r;
 }
 
-int gone_write(const struct etcd_client *client, const struct gone *g, uint64_t revision, struct error *e) {
-        CLEANUP(freep) char *text = gone_render(g);
+int lost_write(const struct etcd_client *client, const struct lost *l, uint64_t revision, struct error *e) {
+        CLEANUP(freep) char *text = lost_render(l);
 
-        return text ? etcd_put_if(client, GONE_KEY, revision, text, strlen(text), e) : error_memory(e);
+        return text ? etcd_put_if(client, LOST_KEY, revision, text, strlen(text), e) : error_memory(e);
 }
 
-int gone_forget(const struct etcd_client *client, const char *machine, struct error *e) {
+int lost_forget(const struct etcd_client *client, const char *machine, struct error *e) {
         for (unsigned i = 0; i < TRIES; i++) {
                 uint64_t revision;
-                struct gone g;
-                int at, r = gone_read(client, &g, &revision, e);
+                struct lost l;
+                int at, r = lost_read(client, &l, &revision, e);
 
-                if (r < 0 || (at = gone_find(&g, machine)) < 0)
+                if (r < 0 || (at = lost_find(&l, machine)) < 0)
                         return r;
-                gone_drop(&g, (size_t)at);
-                if ((r = gone_write(client, &g, revision, e)) != 0)
+                lost_drop(&l, (size_t)at);
+                if ((r = lost_write(client, &l, revision, e)) != 0)
                         return r;
         }
-        error_set(e, EXIT_FAILED, "failed to update etcd key %s: too many concurrent changes", GONE_KEY);
+        error_set(e, EXIT_FAILED, "failed to update etcd key %s: too many concurrent changes", LOST_KEY);
         return -EAGAIN;
 }
 
@@ -85,7 +85,7 @@ static int take_newer(const char *path, struct vrrp_list *newest, struct error *
         return r == -ENOENT ? 0 : r;
 }
 
-int gone_last_list(const char *root, const struct config *c, const struct vrrp_list *other,
+int lost_last_list(const char *root, const struct config *c, const struct vrrp_list *other,
                    struct vrrp_list *ret, struct error *e) {
         CLEANUP(globfree) glob_t copies = { 0 }; /* the agent keeps one per interface */
         char path[PATH_MAX], name[PATH_MAX], pattern[PATH_MAX];
@@ -113,25 +113,25 @@ static int own_member(const struct config *c, struct vrrp_list_member *ret, stru
         return 0;
 }
 
-int gone_recover(const char *root, const struct config *c, const struct vrrp_list *other, struct error *e) {
+int lost_recover(const char *root, const struct config *c, const struct vrrp_list *other, struct error *e) {
         struct vrrp_list_member self;
         struct vrrp_list last, list;
         char path[PATH_MAX];
-        struct gone g;
+        struct lost l;
         int r;
 
         if (root_has(root, TRIARCH_RETIRED_FILE))
                 return error_file(e, -EPERM, TRIARCH_RETIRED_FILE,
                                   "this machine is retired because the cluster continued without it. Run "
                                   "`triarch reset` first");
-        if ((r = own_member(c, &self, e)) < 0 || (r = gone_last_list(root, c, other, &last, e)) < 0 ||
-            (r = gone_load(root, &g, e)) < 0)
+        if ((r = own_member(c, &self, e)) < 0 || (r = lost_last_list(root, c, other, &last, e)) < 0 ||
+            (r = lost_load(root, &l, e)) < 0)
                 return r;
-        if ((r = gone_plan(&g, &last, &self, (uint64_t)time(NULL), &list)) < 0 ||
+        if ((r = lost_plan(&l, &last, &self, (uint64_t)time(NULL), &list)) < 0 ||
             (r = root_path(path, root, TRIARCH_MEMBERS_FILE)) < 0)
                 return error_errno(e, r, NULL, "failed to build the list of lost machines");
         /* Store the lost machines first, because the new member list no longer names them. */
-        if ((r = gone_store(root, &g, e)) < 0)
+        if ((r = lost_store(root, &l, e)) < 0)
                 return r;
         return config_by_majority(c) ? members_store(path, &list, e) : 0;
 }

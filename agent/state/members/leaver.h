@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct leaver {
+struct master_ref {
         uint64_t id; /* from masters_list(); only the ID differs from a successor of the same name; 0: none */
         char name[254], address[46];
         bool witness;
@@ -15,11 +15,11 @@ struct leaver {
 };
 
 /* Returns true if `word` is the master's name, address or ID, in any spelling. */
-bool leaver_is(const struct leaver *l, const char *word);
+bool master_ref_is(const struct master_ref *m, const char *word);
 
-json_t *leaver_to_json(const struct leaver *l);                      /* NULL: ID 0, or out of memory */
-int leaver_from_json(const json_t *o, struct leaver *ret);           /* o NULL: ID 0. 0 or -EBADMSG */
-char *leaver_render(const struct leaver *l);                         /* malloc'ed; NULL as above */
-int leaver_parse(const char *text, size_t size, struct leaver *ret); /* 0 or -EBADMSG */
+json_t *master_ref_to_json(const struct master_ref *m);            /* NULL: ID 0, or out of memory */
+int master_ref_from_json(const json_t *o, struct master_ref *ret); /* o NULL: ID 0. 0 or -EBADMSG */
+char *master_ref_render(const struct master_ref *m);               /* malloc'ed; NULL as above */
+int master_ref_parse(const char *text, size_t size, struct master_ref *ret); /* 0 or -EBADMSG */
 
 #endif

@@ -184,10 +184,10 @@ int masters_enlist_first(const char *root, const struct config *c, const struct 
 
 /* Deletes the keys that a later cluster in the same etcd would mistake for its own. */
 static int forget(const struct etcd_client *client, struct error *e) {
-        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, GONE_KEY, ETCD_TENANT_OWNER,
+        static const char *const keys[] = { VIP_ETCD_MEMBERS, VIP_ETCD_KEYS, LOST_KEY, ETCD_TENANT_OWNER,
                                             MASTERS_KEY };
         static const char *const prefixes[] = {
-                "/triarch/upkeep/",  GONE_REMOVED_PREFIX,  "/triarch/enroll/",
+                "/triarch/upkeep/",  LOST_REMOVED_PREFIX,  "/triarch/enroll/",
                 "/triarch/leaving/", "/triarch/declared/", "/triarch/workers/"
         };
         int r = 0;

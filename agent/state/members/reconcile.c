@@ -238,24 +238,24 @@ static int push_file(struct reconcile *x, const struct etcd_members *members, st
 /* Removes an entry that is no longer a voting etcd member. `members` was listed before `now` was read, so
  * a master that joined in between appears only in the record, just like one that has left. The members are
  * therefore listed again before an entry is removed. */
-static int drop_gone(struct reconcile *x, const struct etcd_members *members, struct reconcile_current *now,
-                     struct error *e) {
-        int gone = vip_record_gone(&now->record, members), r;
+static int drop_removed(struct reconcile *x, const struct etcd_members *members,
+                        struct reconcile_current *now, struct error *e) {
+        int removed = vip_record_removed(&now->record, members), r;
         struct etcd_members later;
         struct vip_record next;
 
-        if (gone < 0)
+        if (removed < 0)
                 return 0;
         if ((r = reconcile_masters(x, &later, e)) < 0)
                 return r;
-        if ((gone = vip_record_gone(&now->record, &later)) < 0 ||
+        if ((removed = vip_record_removed(&now->record, &later)) < 0 ||
             !vip_record_spares_one(&now->record, &later) ||
-            vip_record_without(&now->record, (size_t)gone, &next) < 0)
+            vip_record_without(&now->record, (size_t)removed, &next) < 0)
                 return 0;
         if ((r = reconcile_publish(x, now, &next, e)) <= 0)
                 return r < 0 ? r : 1;
         reconcile_log(x, "removed %s from the member list because it is no longer a voting etcd member",
-                      now->record.list.v[gone].name);
+                      now->record.list.v[removed].name);
         return reconcile_read(x, now, e);
 }
 
@@ -294,10 +294,10 @@ int reconcile_once(struct reconcile *x, struct error *e) {
         if (vip_record_identify(&now.record, &members) &&
             ((r = write_record(x, &now.record, now.revision, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0))
                 return r;
-        if ((waits = drop_gone(x, &members, &now, e)) < 0)
+        if ((waits = drop_removed(x, &members, &now, e)) < 0)
                 return waits;
         if ((r = reconcile_settle(x, &now.record, e)) >= 0)
-                r = reconcile_gone(x, &members, &now.record.list, e);
+                r = reconcile_lost(x, &members, &now.record.list, e);
         return r < 0 ? r : waits;
 }
 

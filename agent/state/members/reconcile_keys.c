@@ -257,7 +257,7 @@ int reconcile_rotate_keys(struct reconcile *x, struct error *e) {
         int r;
 
         reconcile_pick(x);
-        if ((r = reconcile_gone_none(x, e)) < 0)
+        if ((r = reconcile_lost_none(x, e)) < 0)
                 return r;
         do
                 r = rotate_step(x, e);

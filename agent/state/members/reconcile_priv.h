@@ -41,10 +41,10 @@ int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error
 
 /* reconcile_gone.c: synchronizes the list of lost machines between etcd and the disk, and rotates the VIP
  * key once the list is empty. */
-int reconcile_gone(struct reconcile *x, const struct etcd_members *members, const struct vrrp_list *list,
+int reconcile_lost(struct reconcile *x, const struct etcd_members *members, const struct vrrp_list *list,
                    struct error *e);
 /* Returns -EBUSY while that list has entries. */
-int reconcile_gone_none(struct reconcile *x, struct error *e);
+int reconcile_lost_none(struct reconcile *x, struct error *e);
 
 /* reconcile_keys.c: a key rotation that does not block. */
 /* Returns the ID of the newest key, or 0 if this machine cannot read the keys yet. */

@@ -47,7 +47,7 @@ int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error
         char key[64];
         int r;
 
-        snprintf(key, sizeof key, GONE_REMOVED_PREFIX "%016llx", (unsigned long long)id);
+        snprintf(key, sizeof key, LOST_REMOVED_PREFIX "%016llx", (unsigned long long)id);
         return (r = etcd_get(client, key, &v, e)) < 0 ? r : v.revision > 0;
 }
 
@@ -55,11 +55,11 @@ int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error
  * list, or a list from after the recovery. */
 static int check_lost(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
                       struct error *e) {
-        struct gone g;
-        int r = gone_read(client, &g, NULL, e);
+        struct lost l;
+        int r = lost_read(client, &l, NULL, e);
 
-        if (r < 0 || k->list.gen == 0 || k->list.gen >= g.since ||
-            gone_find(&g, vrrp_ip_text(&x->self).v) < 0)
+        if (r < 0 || k->list.gen == 0 || k->list.gen >= l.since ||
+            lost_find(&l, vrrp_ip_text(&x->self).v) < 0)
                 return r;
         return retire(x, client, "the cluster was recovered without it", e);
 }
@@ -91,14 +91,14 @@ static int check(const struct reconcile *x, const struct etcd_client *client, co
  * Otherwise the lost machines are usually powered off and not worth waiting for. */
 static void add_lost(const struct reconcile *x, struct vrrp_list *asked) {
         struct error unused;
-        struct gone g;
+        struct lost l;
         uint64_t gen;
 
-        if (gone_load(x->root, &g, &unused) < 0 || g.n == 0 || reconcile_agent_gen(x, 0, &gen, &unused) < 0 ||
+        if (lost_load(x->root, &l, &unused) < 0 || l.n == 0 || reconcile_agent_gen(x, 0, &gen, &unused) < 0 ||
             gen <= asked->gen)
                 return;
-        for (size_t i = 0; i < g.n && asked->n < ARRAY_SIZE(asked->v); i++)
-                asked->v[asked->n++] = g.v[i].member;
+        for (size_t i = 0; i < l.n && asked->n < ARRAY_SIZE(asked->v); i++)
+                asked->v[asked->n++] = l.v[i].member;
 }
 
 int reconcile_ask_others(struct reconcile *x, struct error *e) {

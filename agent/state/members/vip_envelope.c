@@ -77,17 +77,17 @@ static struct pki_transcript transcript_of(const uint8_t public[PKI_X25519_SIZE]
 
 static int seal_one(const uint8_t public[PKI_X25519_SIZE], const char *plain, size_t size, json_t *list) {
         struct pki_transcript t = transcript_of(public);
-        CLEANUP(freep) uint8_t *box = NULL;
+        CLEANUP(freep) uint8_t *cipher = NULL;
         CLEANUP(freep) char *text = NULL;
         char to[HEX + 1];
         size_t n;
-        int r = pki_payload_seal(nothing_shared, &t, plain, size, &box, &n);
+        int r = pki_payload_seal(nothing_shared, &t, plain, size, &cipher, &n);
 
         if (r < 0)
                 return r;
         if (!(text = malloc(2 * n + 1)))
                 return -ENOMEM;
-        hex_encode(box, n, text);
+        hex_encode(cipher, n, text);
         hex_encode(public, PKI_X25519_SIZE, to);
         return json_array_append_new(list, json_pack("{s:s, s:s}", "to", to, "box", text)) ? -ENOMEM : 0;
 }
@@ -119,10 +119,10 @@ static int read_list(const char *text, size_t size, json_t **ret_o, json_t **ret
         return jread_object(*ret_o, fields, NULL);
 }
 
-static int read_one(const json_t *o, uint8_t public[PKI_X25519_SIZE], const char **ret_box) {
+static int read_one(const json_t *o, uint8_t public[PKI_X25519_SIZE], const char **ret_cipher) {
         const struct jread_field fields[] = {
                 { .name = "to", .type = JREAD_HEX, .target = public, .size = PKI_X25519_SIZE },
-                { .name = "box", .type = JREAD_TEXT, .target = ret_box, .size = (size_t)4 * PLAIN_MAX },
+                { .name = "box", .type = JREAD_TEXT, .target = ret_cipher, .size = (size_t)4 * PLAIN_MAX },
                 { 0 },
         };
 
@@ -131,25 +131,25 @@ static int read_one(const json_t *o, uint8_t public[PKI_X25519_SIZE], const char
 
 int vip_envelope_read_to(const char *text, size_t size, struct vip_envelope_to *ret) {
         CLEANUP(jread_decref) json_t *o = NULL;
-        const char *box;
+        const char *cipher;
         json_t *list;
         int r = read_list(text, size, &o, &list);
 
         for (ret->n = 0; r == 0 && ret->n < json_array_size(list); ret->n++)
-                r = read_one(json_array_get(list, ret->n), ret->v[ret->n], &box);
+                r = read_one(json_array_get(list, ret->n), ret->v[ret->n], &cipher);
         return r;
 }
 
-static int open_one(const char *box, const struct vip_envelope_pair *own, char **ret, size_t *ret_size) {
+static int open_one(const char *cipher, const struct vip_envelope_pair *own, char **ret, size_t *ret_size) {
         struct pki_transcript t = transcript_of(own->public);
-        size_t n = strlen(box) / 2;
+        size_t n = strlen(cipher) / 2;
         CLEANUP(freep) uint8_t *bytes = malloc(n + 1);
         uint8_t *plain = NULL;
         int r;
 
         if (!bytes)
                 return -ENOMEM;
-        if ((r = hex_decode(box, bytes, n)) < 0 ||
+        if ((r = hex_decode(cipher, bytes, n)) < 0 ||
             (r = pki_payload_open(nothing_shared, &t, own->private, (struct pki_bytes){ bytes, n }, &plain,
                                   ret_size)) < 0)
                 return r;
@@ -161,13 +161,13 @@ int vip_envelope_open(const char *text, size_t size, const struct vip_envelope_p
                       size_t *ret_size) {
         CLEANUP(jread_decref) json_t *o = NULL;
         uint8_t to[PKI_X25519_SIZE];
-        const char *box;
+        const char *cipher;
         json_t *list;
         int r = read_list(text, size, &o, &list);
 
         for (size_t i = 0; r == 0 && i < json_array_size(list); i++)
-                if ((r = read_one(json_array_get(list, i), to, &box)) == 0 &&
+                if ((r = read_one(json_array_get(list, i), to, &cipher)) == 0 &&
                     !memcmp(to, own->public, sizeof to))
-                        return open_one(box, own, ret, ret_size);
+                        return open_one(cipher, own, ret, ret_size);
         return r < 0 ? r : -EACCES;
 }

@@ -79,7 +79,7 @@ void vip_record_first(const struct vrrp_list *list, const struct etcd_members *m
 
 /* Compares etcd member IDs, because a machine that rejoined at the same address is a different member. An
  * entry without an ID may still join, unless a machine with a different name has its address. */
-int vip_record_gone(const struct vip_record *r, const struct etcd_members *members) {
+int vip_record_removed(const struct vip_record *r, const struct etcd_members *members) {
         for (size_t i = 0; i < r->list.n; i++) {
                 const struct etcd_member *m =
                         r->etcd[i] ? NULL : vip_record_voter(members, &r->list.v[i].address);

@@ -38,7 +38,7 @@ void vip_record_first(const struct vrrp_list *list, const struct etcd_members *m
  * record changed. The generation never changes. */
 bool vip_record_identify(struct vip_record *r, const struct etcd_members *members);
 /* Returns the index of an entry that is no longer a voting etcd member, or -1. */
-int vip_record_gone(const struct vip_record *r, const struct etcd_members *members);
+int vip_record_removed(const struct vip_record *r, const struct etcd_members *members);
 /* Returns true if the list would still be a majority of etcd's voting members with one entry fewer.
  * Otherwise no entry is removed automatically. */
 bool vip_record_spares_one(const struct vip_record *r, const struct etcd_members *members);

@@ -112,7 +112,7 @@ static int compute(const struct addon_source *from, const struct addon_part *par
         size_t size;
         int r;
 
-        if ((r = find_images(phase_values_get(from->values), x, e)) < 0)
+        if ((r = find_images(render_values_get(from->values), x, e)) < 0)
                 return r;
         snprintf(x->api_url, sizeof x->api_url, "https://%s",
                  config_host_port(c->endpoint_host, c->endpoint_port, endpoint));
@@ -122,7 +122,7 @@ static int compute(const struct addon_source *from, const struct addon_part *par
         if (!strcmp(part->name, "flannel-configmap") && make_net_conf(c, &x->net_conf) < 0)
                 return error_memory(e);
         if (!strcmp(part->name, "kube-proxy-configmap"))
-                return phase_render(from->values, "kube-proxy-config", &x->proxy_config, &size, e);
+                return render_template(from->values, "kube-proxy-config", &x->proxy_config, &size, e);
         return 0;
 }
 
@@ -150,7 +150,7 @@ static const char *other_cni_dir(const struct addon_source *from) {
 
 static int render(const struct addon_source *from, const struct addon_part *part, const struct values *x,
                   char **ret, size_t *ret_size, struct tmpl_error *why) {
-        const struct tmpl_values *v = phase_values_get(from->values);
+        const struct tmpl_values *v = render_values_get(from->values);
         const struct config *c = from->config;
         const struct tmpl_pair pairs[] = {
                 { "coredns_image", x->images[0] },     { "proxy_image", x->images[1] },

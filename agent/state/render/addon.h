@@ -23,7 +23,7 @@ enum { ADDON_DNS_REPLICAS = 2 }; /* on creation, as in kubeadm */
 /* The input for rendering. The version, images and patches come from `values`. */
 struct addon_source {
         const struct config *config;
-        const struct phase_values *values;
+        const struct render_values *values;
         unsigned dns_replicas;   /* the current number of CoreDNS replicas */
         const char *cni_bin_dir; /* where the container runtime looks for CNI plugins */
         const char *root;        /* the --root directory; NULL means "" */

@@ -16,10 +16,10 @@ static void show(const struct phase_ctx *ctx, const char *path, const char *data
         fflush(stdout);
 }
 
-int phase_dry_file(struct phase_ctx *ctx, const char *phase, const struct phase_file *f, struct error *e) {
+int output_dry_file(struct phase_ctx *ctx, const char *phase, const struct output_file *f, struct error *e) {
         CLEANUP(freep) char *text = strndup(f->text, f->size);
         struct error why = { 0 };
-        int r = phase_compare_file(ctx, f, &why);
+        int r = output_compare_file(ctx, f, &why);
 
         if (!text)
                 return error_memory(e);
@@ -40,7 +40,7 @@ int phase_dry_file(struct phase_ctx *ctx, const char *phase, const struct phase_
         return 0;
 }
 
-int phase_finish_dry(const struct phase_ctx *ctx, const char *command, struct error *e) {
+int output_finish_dry(const struct phase_ctx *ctx, const char *command, struct error *e) {
         if (ctx->refused)
                 return error_set(e, EXIT_FAILED,
                                  "dry run: nothing was changed. %u existing files do not match this "

@@ -41,17 +41,17 @@ static bool find_decided(const char *root, struct key_state *ret) {
         return true;
 }
 
-/* Renders the manifest, because a patch may add the flag too. Errors are left to phase_validate(). */
+/* Renders the manifest, because a patch may add the flag too. Errors are left to render_validate(). */
 static bool has_own_flag(const char *root, const struct config *c) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         CLEANUP(freep) char *text = NULL;
         struct key_state unused_state;
         struct error unused;
         size_t size;
 
-        return phase_values_new(&(struct phase_ctx){ .config = c, .root = root }, &v, &unused) == 0 &&
-               phase_render(v, "kube-apiserver", &text, &size, &unused) == 0 &&
+        return render_values_new(&(struct phase_ctx){ .config = c, .root = root }, &v, &unused) == 0 &&
+               render_template(v, "kube-apiserver", &text, &size, &unused) == 0 &&
                static_pod_parse(text, size, "", &api, &unused) == 0 &&
                !encryption_of_pod(&api, &unused_state);
 }

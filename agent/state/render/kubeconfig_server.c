@@ -3,7 +3,7 @@
 #include "agent/base/util/file.h"
 #include "pki/kubeconfig.h"
 
-bool kubeconfig_has_server(const char *path, const char *url) {
+bool kubeconfig_server_is(const char *path, const char *url) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         CLEANUP(secret_freep) char *text = NULL;
         struct error unused;
@@ -13,12 +13,12 @@ bool kubeconfig_has_server(const char *path, const char *url) {
                pki_kubeconfig_parse(text, strlen(text), &k, why) == 0 && !strcmp(k.server, url);
 }
 
-int kubeconfig_replace_server(const char *path, const char *old, const char *new, struct error *e) {
+int kubeconfig_server_replace(const char *path, const char *old, const char *new, struct error *e) {
         CLEANUP(secret_freep) char *text = NULL;
         size_t n = strlen(old);
         int r = text_file_read(path, &text, e);
 
-        if (r < 0 || !text || !kubeconfig_has_server(path, old))
+        if (r < 0 || !text || !kubeconfig_server_is(path, old))
                 return r;
         for (size_t from = 0; strstr(text + from, old);) {
                 size_t at = (size_t)(strstr(text + from, old) - text);

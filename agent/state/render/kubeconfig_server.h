@@ -6,9 +6,9 @@
 #include <stdbool.h>
 
 /* Tests whether the current context connects to `url`. */
-bool kubeconfig_has_server(const char *path, const char *url);
+bool kubeconfig_server_is(const char *path, const char *url);
 /* Replaces the URL if it is `old`, and preserves every other byte, because operators add contexts and
  * comments. Returns 0, or a negative errno with *e. */
-int kubeconfig_replace_server(const char *path, const char *old, const char *new, struct error *e);
+int kubeconfig_server_replace(const char *path, const char *old, const char *new, struct error *e);
 
 #endif

@@ -109,11 +109,11 @@ static int get_text(struct kube *k, const char *name, const char *key, char **re
 
 static int kubelet_text(const struct config *c, const char *root, char **ret, size_t *ret_size) {
         const struct phase_ctx ctx = { .config = c, .root = root };
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         struct error unused;
-        int r = phase_values_new(&ctx, &v, &unused);
+        int r = render_values_new(&ctx, &v, &unused);
 
-        return r < 0 ? r : phase_render(v, "kubelet-config-shared", ret, ret_size, &unused);
+        return r < 0 ? r : render_template(v, "kubelet-config-shared", ret, ret_size, &unused);
 }
 
 static void drop_if_same(char **text, const char *own, size_t size) {
@@ -131,7 +131,7 @@ static int read_config_maps(const struct config *c, struct kube *k, struct texts
         if (get_text(k, "kubeadm-config", "ClusterConfiguration", &ret->cluster) == -ENOMEM ||
             (ret->cluster && get_text(k, "kubelet-config", "kubelet", &ret->kubelet) == -ENOMEM))
                 return -ENOMEM;
-        if (phase_render_cluster(c, &cluster, &size, NULL) == 0)
+        if (render_cluster(c, &cluster, &size, NULL) == 0)
                 drop_if_same(&ret->cluster, cluster, size);
         return 0;
 }
@@ -186,7 +186,7 @@ static void keep_v1beta4_fields(const struct config *c, const struct texts *t, s
         now->ca_certificate_validity_s = c->ca_certificate_validity_s;
 }
 
-/* Removes the arguments that phase_render_cluster() derives from the field `keys`. */
+/* Removes the arguments that render_cluster() derives from the field `keys`. */
 static void drop_derived_arguments(struct name_values *args) {
         struct key_state unused;
 
@@ -310,7 +310,7 @@ int live_config_by(const struct config *c, const char *root, struct kube *k, str
             ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = apply_version(&pod, now, e)) < 0))
                 return r;
         ctx.config = now ? now : c;
-        if (phase_image_named(&ctx, "etcd", &planned) == 0 && is_newer(root, "etcd", planned.tag, &pod) &&
+        if (render_image_named(&ctx, "etcd", &planned) == 0 && is_newer(root, "etcd", planned.tag, &pod) &&
             ((!now && (r = combine(c, &none, false, &now, e)) < 0) || (r = apply_etcd(&pod, now)) < 0))
                 return r;
         *ret = TAKE_PTR(now);

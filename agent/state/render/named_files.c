@@ -227,9 +227,9 @@ void named_files_add_running(struct named_files *f) {
 }
 
 int named_files_of_config(const struct phase_ctx *ctx, struct named_files *ret, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *name;
-        int r = ctx->worker ? 0 : phase_values_new(ctx, &v, e);
+        int r = ctx->worker ? 0 : render_values_new(ctx, &v, e);
 
         *ret = (struct named_files){ .root = ctx->root, .config = ctx->config, .set = ctx->files };
         for (size_t i = 0; r == 0 && v && (name = tmpl_pod(i)); i++) {
@@ -237,7 +237,7 @@ int named_files_of_config(const struct phase_ctx *ctx, struct named_files *ret, 
                 CLEANUP(freep) char *text = NULL;
                 size_t size;
 
-                if (phase_wanted(v, name) && (r = phase_render(v, name, &text, &size, e)) == 0 &&
+                if (render_wanted(v, name) && (r = render_template(v, name, &text, &size, e)) == 0 &&
                     (r = static_pod_parse(text, size, name, &pod, e)) == 0)
                         named_files_add_pod(ret, name, &pod);
         }

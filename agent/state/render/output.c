@@ -28,7 +28,7 @@ static void first_difference(const char *have, const char *want, char *out, size
         }
 }
 
-static bool same_file(const char *old, size_t n, const struct phase_file *f, struct tmpl_error *why) {
+static bool same_file(const char *old, size_t n, const struct output_file *f, struct tmpl_error *why) {
         int r = f->yaml ? tmpl_equal(old, n, f->text, f->size, why)
                         : n == f->size && !memcmp(old, f->text, n);
 
@@ -50,7 +50,7 @@ static bool same_flags(const char *path, const char *old, const char *wanted) {
         return flag_differences(old, wanted, differences, sizeof differences) == 0;
 }
 
-int phase_compare_file(const struct phase_ctx *ctx, const struct phase_file *f, struct error *e) {
+int output_compare_file(const struct phase_ctx *ctx, const struct output_file *f, struct error *e) {
         CLEANUP(freep) char *old = NULL;
         struct tmpl_error why = { 0 };
         char real[PATH_MAX];
@@ -93,13 +93,13 @@ static int make_parent(const struct phase_ctx *ctx, const char *path) {
         return phase_path(ctx, dir, real) ? file_mkdir_p(real, mode) : -ENAMETOOLONG;
 }
 
-int phase_put_file(struct phase_ctx *ctx, const char *phase, const struct phase_file *f, struct error *e) {
+int output_put_file(struct phase_ctx *ctx, const char *phase, const struct output_file *f, struct error *e) {
         char real[PATH_MAX];
         int r;
 
         if (phase_is_dry(ctx))
-                return phase_dry_file(ctx, phase, f, e);
-        if ((r = phase_compare_file(ctx, f, e)) < 0)
+                return output_dry_file(ctx, phase, f, e);
+        if ((r = output_compare_file(ctx, f, e)) < 0)
                 return r;
         if (r == 0) {
                 if ((r = make_parent(ctx, f->path)) < 0)
@@ -115,49 +115,49 @@ int phase_put_file(struct phase_ctx *ctx, const char *phase, const struct phase_
 }
 
 /* Renders a template into *ret. The caller frees *text. */
-static int render(const struct phase_values *v, const char *name, char **text, struct phase_file *ret,
+static int render(const struct render_values *v, const char *name, char **text, struct output_file *ret,
                   struct error *e) {
         unsigned mode = 0600;
         size_t size;
-        int r = phase_render(v, name, text, &size, e);
+        int r = render_template(v, name, text, &size, e);
 
         if (r < 0)
                 return r;
-        *ret = (struct phase_file){ .path = tmpl_path(name, &mode), .text = *text, .size = size };
+        *ret = (struct output_file){ .path = tmpl_path(name, &mode), .text = *text, .size = size };
         ret->mode = (mode_t)mode;
         ret->yaml = !strcmp(strrchr(ret->path, '.'), ".yaml");
         return 0;
 }
 
-int phase_put_template(struct phase_ctx *ctx, const char *phase, const struct phase_values *v,
-                       const char *name, struct error *e) {
+int output_put_template(struct phase_ctx *ctx, const char *phase, const struct render_values *v,
+                        const char *name, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        struct phase_file f;
+        struct output_file f;
         int r = render(v, name, &text, &f, e);
 
-        return r < 0 ? r : phase_put_file(ctx, phase, &f, e);
+        return r < 0 ? r : output_put_file(ctx, phase, &f, e);
 }
 
-int phase_compare_template(const struct phase_ctx *ctx, const struct phase_values *v, const char *name,
-                           struct error *e) {
+int output_compare_template(const struct phase_ctx *ctx, const struct render_values *v, const char *name,
+                            struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        struct phase_file f;
+        struct output_file f;
         int r = render(v, name, &text, &f, e);
 
-        return r < 0 ? r : phase_compare_file(ctx, &f, e);
+        return r < 0 ? r : output_compare_file(ctx, &f, e);
 }
 
-int phase_is_ours(const struct phase_ctx *ctx, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+int output_is_ours(const struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *name;
         int r, found = 0;
 
-        if ((r = phase_values_new(ctx, &v, e)) < 0)
+        if ((r = render_values_new(ctx, &v, e)) < 0)
                 return r;
         for (size_t i = 0; (name = tmpl_pod(i)); i++) {
-                if (!phase_wanted(v, name))
+                if (!render_wanted(v, name))
                         continue;
-                if ((r = phase_compare_template(ctx, v, name, e)) < 0)
+                if ((r = output_compare_template(ctx, v, name, e)) < 0)
                         return r;
                 found |= r;
         }

@@ -9,7 +9,7 @@ static const enum pki_alg algorithms[] = {
         [ALG_RSA_3072] = PKI_RSA_3072,     [ALG_RSA_4096] = PKI_RSA_4096,
 };
 
-bool phase_version_has(const struct config *c, enum tmpl_trait trait) {
+bool render_version_has(const struct config *c, enum tmpl_trait trait) {
         const struct feature_gates *gates = &c->feature_gates;
         struct tmpl_gate copy[MAX_GATES];
         size_t n = gates->n < MAX_GATES ? gates->n : MAX_GATES;
@@ -19,7 +19,7 @@ bool phase_version_has(const struct config *c, enum tmpl_trait trait) {
         return tmpl_version_has(c->kubernetes_version, copy, n, trait);
 }
 
-int phase_pki_params(const struct phase_ctx *ctx, struct pki_params *ret, struct error *e) {
+int render_pki_params(const struct phase_ctx *ctx, struct pki_params *ret, struct error *e) {
         const struct config *c = ctx->config;
 
         if (!c->advertise_address && !ctx->placeless)
@@ -46,7 +46,7 @@ int phase_pki_params(const struct phase_ctx *ctx, struct pki_params *ret, struct
                 .external_etcd = c->etcd_external.endpoints.n > 0,
                 .etcd_crt = c->etcd_external.cert_file,
                 .witness = c->witness,
-                .kubelet_to_endpoint = c->witness || !phase_version_has(c, TMPL_LOCAL_KUBELET),
+                .kubelet_to_endpoint = c->witness || !render_version_has(c, TMPL_LOCAL_KUBELET),
                 .dry_run = c->dry_run,
                 .now = time(NULL),
                 .super_admin = !ctx->join,

@@ -2,8 +2,8 @@
 #include "agent/state/render/values.h"
 #include <strings.h>
 
-size_t phase_pod_proxies(const struct static_pod *pod, const struct config *c, struct tmpl_pair out[],
-                         size_t max) {
+size_t render_pod_proxies(const struct static_pod *pod, const struct config *c, struct tmpl_pair out[],
+                          size_t max) {
         static const char suffix[] = "_proxy";
         const struct ynode *list = ynode_get(pod->container, "env");
         size_t n = 0;

@@ -27,11 +27,11 @@ int profile_files_put(struct phase_ctx *ctx, const char *phase, struct error *e)
         for (size_t i = 0; i < ARRAY_SIZE(files) && has_files(ctx->config) && r == 0; i++) {
                 const struct tmpl_data *data = template_of(files[i]);
                 CLEANUP(freep) char *text = strndup((const char *)data->text, data->size);
-                const struct phase_file f = {
+                const struct output_file f = {
                         .path = files[i], .mode = 0600, .text = text, .size = data->size, .yaml = true
                 };
 
-                r = text ? phase_put_file(ctx, phase, &f, e) : error_memory(e);
+                r = text ? output_put_file(ctx, phase, &f, e) : error_memory(e);
         }
         return r;
 }
@@ -73,7 +73,7 @@ int profile_validate(const struct phase_ctx *ctx, struct error *e) {
         const struct name_values *args = &c->controller_manager.extra_args;
 
         if (ctx->join || ctx->guess || c->witness || !profile_signs_kubelets(c) ||
-            !phase_external_ca(ctx, "ca") || config_argument(args, "cluster-signing-key-file") ||
+            !render_external_ca(ctx, "ca") || config_argument(args, "cluster-signing-key-file") ||
             config_argument(args, "cluster-signing-kubelet-serving-key-file"))
                 return 0;
         return error_set(

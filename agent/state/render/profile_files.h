@@ -7,7 +7,7 @@
 
 /* Returns the i-th policy file of a hardened master, or NULL past the end. */
 const char *profile_file(size_t i);
-/* Creates the policy files, as phase_put_file() does. Does nothing for the default profile or on a witness.
+/* Creates the policy files, as output_put_file() does. Does nothing for the default profile or on a witness.
  */
 int profile_files_put(struct phase_ctx *ctx, const char *phase, struct error *e);
 /* Creates only the missing policy files, silently, for a rollout. */

@@ -40,7 +40,7 @@ int startable_kubelet(const struct config *c, const struct ynode *configuration,
         return 0;
 }
 
-int startable_addons(const struct config *c, const struct phase_values *v, struct error *e) {
+int startable_addons(const struct config *c, const struct render_values *v, struct error *e) {
         static const char *const patched[] = { "coredns", "kube-proxy" };
         const struct addon_source from = {
                 .config = c, .values = v, .dns_replicas = ADDON_DNS_REPLICAS, .cni_bin_dir = ""
@@ -48,7 +48,7 @@ int startable_addons(const struct config *c, const struct phase_values *v, struc
         const struct addon_part *part;
         int r = 0;
 
-        if (!phase_values_get(v)->n_patches || !c->endpoint_host)
+        if (!render_values_get(v)->n_patches || !c->endpoint_host)
                 return 0;
         for (size_t a = 0; a < ARRAY_SIZE(patched); a++)
                 for (size_t i = 0;

@@ -8,6 +8,6 @@
 int startable_pod(const struct config *c, const char *name, const struct static_pod *pod, struct error *e);
 int startable_kubelet(const struct config *c, const struct ynode *configuration, struct error *e);
 /* Applies the patches of the add-ons, which init would otherwise try only in its last phase. */
-int startable_addons(const struct config *c, const struct phase_values *v, struct error *e);
+int startable_addons(const struct config *c, const struct render_values *v, struct error *e);
 
 #endif

@@ -141,14 +141,14 @@ static int check_kubelet(const struct phase_ctx *ctx, const char *text, size_t s
                                 e);
 }
 
-int phase_validate(const struct phase_ctx *ctx, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+int render_validate(const struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         struct pki_params p;
         const char *name;
         int r;
 
-        if ((r = profile_validate(ctx, e)) < 0 || (r = phase_pki_params(ctx, &p, e)) < 0 ||
-            (r = phase_values_new(ctx, &v, e)) < 0)
+        if ((r = profile_validate(ctx, e)) < 0 || (r = render_pki_params(ctx, &p, e)) < 0 ||
+            (r = render_values_new(ctx, &v, e)) < 0)
                 return r;
         for (size_t i = 0; r == 0; i++) {
                 CLEANUP(freep) char *text = NULL;
@@ -156,7 +156,7 @@ int phase_validate(const struct phase_ctx *ctx, struct error *e) {
 
                 if (!(name = i < ARRAY_SIZE(pods) ? pods[i].name : tmpl_kubelet_file(i - ARRAY_SIZE(pods))))
                         break;
-                if (!phase_wanted(v, name) || (r = phase_render(v, name, &text, &size, e)) < 0)
+                if (!render_wanted(v, name) || (r = render_template(v, name, &text, &size, e)) < 0)
                         continue;
                 if (i < ARRAY_SIZE(pods))
                         r = ctx->worker ? 0 : check_pod(ctx, i, text, size, e);

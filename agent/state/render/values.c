@@ -17,7 +17,7 @@
 enum { MAX_CA_DIRS = 8, MAX_PROXIES = 16 };
 
 /* The template values and the storage for their lists. */
-struct phase_values {
+struct render_values {
         struct tmpl_values v;
         const char *ca_dirs[MAX_CA_DIRS + 1];
         struct tmpl_pair proxies[MAX_PROXIES + 1]; /* the environment's, and NO_PROXY */
@@ -80,7 +80,7 @@ static void free_component(struct tmpl_extra *x) {
         free((void *)x->envs);
 }
 
-void phase_values_free(struct phase_values *v) {
+void render_values_free(struct render_values *v) {
         if (!v)
                 return;
         free_component(&v->v.apiserver);
@@ -100,7 +100,7 @@ void phase_values_free(struct phase_values *v) {
 }
 
 /* Copies every non-empty variable whose name ends in _proxy, in upper or lower case, as kubeadm does. */
-static int copy_proxies(struct phase_values *v) {
+static int copy_proxies(struct render_values *v) {
         for (char **env = environ; env && *env && v->v.n_proxy_envs < MAX_PROXIES; env++) {
                 const char *eq = strchr(*env, '=');
                 size_t i = v->v.n_proxy_envs;
@@ -116,7 +116,7 @@ static int copy_proxies(struct phase_values *v) {
         return 0;
 }
 
-static void find_ca_dirs(const struct phase_ctx *ctx, struct phase_values *v) {
+static void find_ca_dirs(const struct phase_ctx *ctx, struct render_values *v) {
         const char *dir;
         size_t n = 0;
 
@@ -138,7 +138,7 @@ static void read_host_name(const struct phase_ctx *ctx, char *out, size_t size) 
 }
 
 /* Finds the host name in lower case, which is the kubelet's default node name. */
-static void find_host_name(const struct phase_ctx *ctx, struct phase_values *v) {
+static void find_host_name(const struct phase_ctx *ctx, struct render_values *v) {
         if (*ctx->root)
                 read_host_name(ctx, v->host_name, sizeof v->host_name);
         else if (gethostname(v->host_name, sizeof v->host_name - 1) < 0)
@@ -151,7 +151,7 @@ static void find_host_name(const struct phase_ctx *ctx, struct phase_values *v) 
         v->v.host_name = v->host_name;
 }
 
-static int copy_gates(const struct feature_gates *from, struct phase_values *v) {
+static int copy_gates(const struct feature_gates *from, struct render_values *v) {
         if (!(v->gates = calloc(from->n + 1, sizeof *v->gates)))
                 return -ENOMEM;
         for (size_t i = 0; i < from->n; i++)
@@ -162,7 +162,7 @@ static int copy_gates(const struct feature_gates *from, struct phase_values *v) 
 }
 
 /* Joins the URLs of the external etcd for --etcd-servers. */
-static int join_endpoints(const struct str_list *from, struct phase_values *v) {
+static int join_endpoints(const struct str_list *from, struct render_values *v) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         FILE *f = from->n ? open_memstream(&text, &size) : NULL;
@@ -179,7 +179,7 @@ static int join_endpoints(const struct str_list *from, struct phase_values *v) {
 
 /* Joins the taints with which a worker or witness registers. A master is tainted later, when its API
  * server is up. */
-static int join_taints(const struct phase_ctx *ctx, struct phase_values *v) {
+static int join_taints(const struct phase_ctx *ctx, struct render_values *v) {
         const struct taints *taints =
                 ctx->worker || ctx->config->witness ? config_taints(ctx->config, true) : NULL;
         CLEANUP(freep) char *text = NULL;
@@ -201,7 +201,7 @@ static int join_taints(const struct phase_ctx *ctx, struct phase_values *v) {
         return 0;
 }
 
-static int copy_patches(const struct config *c, struct phase_values *v, struct error *e) {
+static int copy_patches(const struct config *c, struct render_values *v, struct error *e) {
         int r = patches_load(c->patches_dir, &v->patches, e);
 
         v->v.patches = v->patches.v;
@@ -209,7 +209,7 @@ static int copy_patches(const struct config *c, struct phase_values *v, struct e
         return r;
 }
 
-static bool names_shared_file(const struct phase_values *v, const char *pod, const struct tmpl_extra *x) {
+static bool names_shared_file(const struct render_values *v, const char *pod, const struct tmpl_extra *x) {
         for (size_t i = 0; i < x->n_args; i++)
                 if (strstr(x->args[i].value, FILE_SET_MOUNT "/"))
                         return true;
@@ -223,7 +223,7 @@ static bool names_shared_file(const struct phase_values *v, const char *pod, con
 }
 
 /* Only the pods that use the shared files mount them, so only those restart when a file changes. */
-static void mount_shared_files(const struct config *c, struct phase_values *v) {
+static void mount_shared_files(const struct config *c, struct render_values *v) {
         const struct {
                 const char *name;
                 struct tmpl_extra *extra;
@@ -243,7 +243,7 @@ static void mount_shared_files(const struct config *c, struct phase_values *v) {
 }
 
 /* The certificates directory is already mounted. */
-static void add_encryption(const struct config *c, struct phase_values *v) {
+static void add_encryption(const struct config *c, struct render_values *v) {
         const struct key_state keys = key_state_of(c);
         struct tmpl_extra *x = &v->v.apiserver;
 
@@ -253,7 +253,7 @@ static void add_encryption(const struct config *c, struct phase_values *v) {
                         (struct tmpl_pair){ KEY_FLAG, v->encryption_file };
 }
 
-static void add_rotation(const struct config *c, struct phase_values *v) {
+static void add_rotation(const struct config *c, struct render_values *v) {
         const size_t n = v->v.external_ca ? 0 : rotation_signing_of(c, &v->signing);
         struct tmpl_extra *x = &v->v.controller_manager;
         const struct rotation_marks *m = &v->marks;
@@ -268,7 +268,7 @@ static void add_rotation(const struct config *c, struct phase_values *v) {
         v->v.scheduler.keys_mark = *m->scheduler ? m->scheduler : NULL;
 }
 
-bool phase_external_ca(const struct phase_ctx *ctx, const char *name) {
+bool render_external_ca(const struct phase_ctx *ctx, const char *name) {
         char base[PATH_MAX], file[PATH_MAX + 4];
 
         if (root_path_below(base, ctx->root, ctx->config->cert_dir, name) < 0)
@@ -300,7 +300,7 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                 .service_subnet = c->service_subnet,
                 .pod_subnet = c->pod_subnet,
                 .cluster_dns = c->cluster_dns,
-                .external_ca = phase_external_ca(ctx, "ca"),
+                .external_ca = render_external_ca(ctx, "ca"),
                 .cert_dir = c->cert_dir,
                 .etcd_data_dir = c->etcd_data_dir,
                 .initial_cluster = ctx->initial_cluster,
@@ -320,17 +320,17 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
         };
 }
 
-int phase_image(const struct phase_ctx *ctx, size_t i, char *out, size_t size) {
+int render_image(const struct phase_ctx *ctx, size_t i, char *out, size_t size) {
         struct tmpl_values v = scalars(ctx);
 
         return tmpl_image(&v, i, out, size);
 }
 
-int phase_image_named(const struct phase_ctx *ctx, const char *name, struct static_pod_image *ret) {
+int render_image_named(const struct phase_ctx *ctx, const char *name, struct static_pod_image *ret) {
         char image[512];
         size_t n = strlen(name);
 
-        for (size_t i = 0; phase_image(ctx, i, image, sizeof image) == 0; i++) {
+        for (size_t i = 0; render_image(ctx, i, image, sizeof image) == 0; i++) {
                 const char *last = strrchr(image, '/');
 
                 if (last && !strncmp(last + 1, name, n) && last[1 + n] == ':')
@@ -339,8 +339,8 @@ int phase_image_named(const struct phase_ctx *ctx, const char *name, struct stat
         return -ENOENT;
 }
 
-int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = calloc(1, sizeof *v);
+int render_values_new(const struct phase_ctx *ctx, struct render_values **ret, struct error *e) {
+        CLEANUP(render_values_freep) struct render_values *v = calloc(1, sizeof *v);
         const struct config *c = ctx->config;
         int r;
 
@@ -376,12 +376,12 @@ int phase_values_new(const struct phase_ctx *ctx, struct phase_values **ret, str
         return 0;
 }
 
-const struct tmpl_values *phase_values_get(const struct phase_values *v) {
+const struct tmpl_values *render_values_get(const struct render_values *v) {
         return &v->v;
 }
 
-int phase_render(const struct phase_values *v, const char *name, char **ret, size_t *ret_size,
-                 struct error *e) {
+int render_template(const struct render_values *v, const char *name, char **ret, size_t *ret_size,
+                    struct error *e) {
         struct tmpl_error why = { 0 };
         int r = tmpl_render(name, &v->v, ret, ret_size, &why);
 
@@ -391,8 +391,8 @@ int phase_render(const struct phase_values *v, const char *name, char **ret, siz
         return r;
 }
 
-int phase_render_objects(const char *name, const struct tmpl_pair *pairs, char **ret, size_t *ret_size,
-                         struct error *e) {
+int render_objects(const char *name, const struct tmpl_pair *pairs, char **ret, size_t *ret_size,
+                   struct error *e) {
         struct tmpl_error why = { 0 };
         int r = tmpl_render_objects(name, pairs, NULL, ret, ret_size, &why);
 
@@ -402,8 +402,8 @@ int phase_render_objects(const char *name, const struct tmpl_pair *pairs, char *
         return r;
 }
 
-int phase_render_cluster(const struct config *c, char **ret, size_t *ret_size, struct error *e) {
-        const bool external_ca = phase_external_ca(&(struct phase_ctx){ .config = c, .root = "" }, "ca");
+int render_cluster(const struct config *c, char **ret, size_t *ret_size, struct error *e) {
+        const bool external_ca = render_external_ca(&(struct phase_ctx){ .config = c, .root = "" }, "ca");
         CLEANUP(profiled_done) struct profiled all = { 0 };
         CLEANUP(freep) char *text = NULL;
         struct tmpl_error why = { 0 };
@@ -418,7 +418,7 @@ int phase_render_cluster(const struct config *c, char **ret, size_t *ret_size, s
         return r;
 }
 
-bool phase_wanted(const struct phase_values *v, const char *name) {
+bool render_wanted(const struct render_values *v, const char *name) {
         return tmpl_wanted(name, &v->v);
 }
 
@@ -428,7 +428,7 @@ static void warn_external(const struct phase_ctx *ctx, void (*warn)(void *userda
         char text[PATH_MAX + 256];
 
         for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-                if (!phase_external_ca(ctx, names[i]))
+                if (!render_external_ca(ctx, names[i]))
                         continue;
                 snprintf(text, sizeof text,
                          "%s/%s.key does not exist, so triarch treats this CA as external and signs no "
@@ -438,11 +438,11 @@ static void warn_external(const struct phase_ctx *ctx, void (*warn)(void *userda
         }
 }
 
-int phase_warnings(const struct phase_ctx *ctx, void (*warn)(void *userdata, const char *text),
-                   void *userdata, struct error *e) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+int render_warnings(const struct phase_ctx *ctx, void (*warn)(void *userdata, const char *text),
+                    void *userdata, struct error *e) {
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         struct tmpl_error why = { 0 };
-        int r = phase_values_new(ctx, &v, e);
+        int r = render_values_new(ctx, &v, e);
 
         if (r < 0)
                 return r;

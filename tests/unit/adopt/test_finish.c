@@ -60,7 +60,7 @@ static bool act(struct model *m, size_t i) {
                 [FINISH_DO_ROLLBACK] = { VRRP, FINISH_DONE },
         };
         struct finish_record *f = &m->read[i];
-        enum finish_action action = finish_next(f, i);
+        enum finish_action action = finish_record_next(f, i);
 
         if (action == FINISH_DO_COMMIT)
                 f->phase = FINISH_COMMIT;
@@ -79,7 +79,7 @@ static enum finish_phase run_model(unsigned seed) {
         m.stored.last = (size_t)rand_r(&seed) % n;
         for (size_t i = 0; i < n; i++)
                 m.read[i] = m.stored;
-        for (unsigned step = 0; step < STEPS && finish_behind(&m.stored, FINISH_DONE) > 0; step++) {
+        for (unsigned step = 0; step < STEPS && finish_record_behind(&m.stored, FINISH_DONE) > 0; step++) {
                 size_t i = (size_t)rand_r(&seed) % n;
                 int chance = rand_r(&seed) % 100;
                 bool aborts = chance == 0 && m.read[i].phase == FINISH_SWITCH, crashes = chance > 80;
@@ -93,7 +93,7 @@ static enum finish_phase run_model(unsigned seed) {
                 m.read[i] = m.stored;
                 assert_false(count_running(&m, VRRP) > 0 && count_running(&m, LEASE) > 0);
         }
-        assert_int_equal(finish_behind(&m.stored, FINISH_DONE), 0);
+        assert_int_equal(finish_record_behind(&m.stored, FINISH_DONE), 0);
         assert_int_equal(count_running(&m, m.stored.phase == FINISH_COMMIT ? LEASE : VRRP), n);
         return m.stored.phase;
 }
@@ -117,8 +117,8 @@ static void the_record_survives_a_round_trip(void **state) {
         f.last = 2;
         snprintf(f.masters[1].problem, FINISH_PROBLEM, "two\nlines");
         snprintf(f.masters[2].problem, FINISH_PROBLEM, "cut \xc3");
-        assert_non_null(text = finish_render(&f));
-        assert_int_equal(finish_parse(text, strlen(text), &again), 0);
+        assert_non_null(text = finish_record_render(&f));
+        assert_int_equal(finish_record_parse(text, strlen(text), &again), 0);
         assert_int_equal(again.id, 7);
         assert_int_equal(again.phase, FINISH_SWITCH);
         assert_int_equal(again.last, 2);
@@ -128,9 +128,9 @@ static void the_record_survives_a_round_trip(void **state) {
         assert_non_null(strstr(again.masters[2].problem, "journalctl"));
 
         f.last = 3;
-        assert_non_null(invalid = finish_render(&f));
-        assert_int_equal(finish_parse(invalid, strlen(invalid), &again), -EBADMSG);
-        assert_int_equal(finish_parse("{\"format\": 2}", 13, &again), -EPROTO);
+        assert_non_null(invalid = finish_record_render(&f));
+        assert_int_equal(finish_record_parse(invalid, strlen(invalid), &again), -EBADMSG);
+        assert_int_equal(finish_record_parse("{\"format\": 2}", 13, &again), -EPROTO);
 }
 
 /* ---- the configuration ---- */
@@ -198,13 +198,13 @@ static void test_only_health_is_waited_for(void **state) {
                                    .masters = { { .state = FINISH_READY }, { .state = FINISH_READY } } };
 
         (void)state;
-        assert_false(finish_only_unhealthy(&f));
+        assert_false(finish_record_only_unhealthy(&f));
         f.masters[0] = (struct finish_master){ FINISH_READY, "it is unhealthy: timeout" };
-        assert_true(finish_only_unhealthy(&f));
+        assert_true(finish_record_only_unhealthy(&f));
         f.masters[1] = (struct finish_master){ FINISH_READY, "it is in standby" };
-        assert_false(finish_only_unhealthy(&f));
+        assert_false(finish_record_only_unhealthy(&f));
         f.masters[1] = (struct finish_master){ FINISH_ASKED, "" };
-        assert_false(finish_only_unhealthy(&f));
+        assert_false(finish_record_only_unhealthy(&f));
 }
 
 /* A plan needs an interface with the node IP. */
@@ -253,7 +253,7 @@ static void test_no_rollout_returns_to_vrrp(void **state) {
 
         enter_own_network(flags.advertise_address);
         assert_int_equal(config_parse(text, strlen(text), "test", &flags, &c, &e), 0);
-        assert_int_equal(phase_pki_params(&(struct phase_ctx){ .config = c, .root = "" }, &params, &e), 0);
+        assert_int_equal(render_pki_params(&(struct phase_ctx){ .config = c, .root = "" }, &params, &e), 0);
         assert_int_equal(pki_certs_ensure(&params, "all", NULL, NULL, &(struct pki_error){ 0 }), 0);
         assert_int_equal(generation_new(1, c, NULL, &vrrp, &e), 0);
         assert_int_equal(finish_convert(c, false), 0);
@@ -263,7 +263,7 @@ static void test_no_rollout_returns_to_vrrp(void **state) {
                 (struct transition){ .own = c, .from = vrrp, .to = vrrp, .overwrite = true }));
         assert_false(election_is_refused((struct transition){ .own = c, .from = vrrp, .to = vrrp }));
         assert_false(election_is_refused(
-                (struct transition){ .own = c, .from = vrrp, .to = lease, .kind = DECLARED_ADOPT }));
+                (struct transition){ .own = c, .from = vrrp, .to = lease, .kind = RECORD_ADOPT }));
 }
 
 int main(void) {

@@ -87,14 +87,14 @@ static const char *run(struct master *m) {
 }
 
 static bool others_wait(const struct master *m) {
-        struct verification t = verify_load(m->p.root, NAME);
+        struct verification t = verify_file_load(m->p.root, NAME);
         struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
 
         return verify_holds_others(&t, &leaf);
 }
 
 static bool wants_restart(const struct master *m) {
-        struct verification t = verify_load(m->p.root, NAME);
+        struct verification t = verify_file_load(m->p.root, NAME);
         struct pki_leaf leaf = fixture_leaf(&m->p, NAME);
 
         return verify_wants_restart(&t, &leaf, &m->t.v[0].served, m->p.now);
@@ -220,7 +220,7 @@ static void stop_everywhere(void *state, bool full) {
                 run(&m);
                 if (!has_old(&m) || !others_wait(&m))
                         fail_msg("after point %ld the next run does not end the trial", point);
-                verify_remove(state, NAME);
+                verify_file_remove(state, NAME);
         }
         print_message("%ld points\n", point - 1);
         assert_uint_in_range(point, 20, 199);

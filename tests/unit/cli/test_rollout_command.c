@@ -10,15 +10,15 @@ static const char plain[] = AGENT, setting[] = AGENT "timeSync: {maxOffset: 1s}\
                   encrypted[] = AGENT "keys: {encryption: {active: a}}\n",
                   rotated[] = AGENT "keys: {rotation: {etcd: {stage: trust}}}\n";
 
-static struct declared running(const char *text) {
-        return (struct declared){ .current_gen = json_pack("{s:s}", "config", plain),
-                                  .route = json_pack("[{s:s}]", "config", text) };
+static struct record running(const char *text) {
+        return (struct record){ .current_gen = json_pack("{s:s}", "config", plain),
+                                .route = json_pack("[{s:s}]", "config", text) };
 }
 
-static struct declared completed(const char *text) {
-        return (struct declared){ .previous = json_pack("{s:s}", "config", plain),
-                                  .current_gen = json_pack("{s:s}", "config", text),
-                                  .result = DECLARED_VERIFIED };
+static struct record completed(const char *text) {
+        return (struct record){ .previous = json_pack("{s:s}", "config", plain),
+                                .current_gen = json_pack("{s:s}", "config", text),
+                                .result = RECORD_VERIFIED };
 }
 
 static void expect_refusal(int r, const struct error *e, const char *text) {
@@ -29,22 +29,22 @@ static void expect_refusal(int r, const struct error *e, const char *text) {
 static void test_undo_of_each_kind(void **state) {
         static const struct {
                 const char *text;
-                enum declared_kind kind;
+                enum record_kind kind;
                 int owner;
                 const char *refusal; /* once it is complete */
         } cases[] = {
-                { setting, DECLARED_CONFIG, UNDO_CONFIG, NULL },
-                { setting, DECLARED_ADOPT, UNDO_CONFIG, NULL },
-                { setting, DECLARED_UPGRADE, UNDO_UPGRADE, NULL },
-                { encrypted, DECLARED_CONFIG, UNDO_CONFIG, "triarch secrets-encrypt" },
-                { rotated, DECLARED_CONFIG, UNDO_ROTATION, "triarch certs rotate-ca undo" },
+                { setting, RECORD_CONFIG, UNDO_CONFIG, NULL },
+                { setting, RECORD_ADOPT, UNDO_CONFIG, NULL },
+                { setting, RECORD_UPGRADE, UNDO_UPGRADE, NULL },
+                { encrypted, RECORD_CONFIG, UNDO_CONFIG, "triarch secrets-encrypt" },
+                { rotated, RECORD_CONFIG, UNDO_ROTATION, "triarch certs rotate-ca undo" },
         };
         struct error e;
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-                CLEANUP(declared_done) struct declared during = running(cases[i].text);
-                CLEANUP(declared_done) struct declared after = completed(cases[i].text);
+                CLEANUP(record_done) struct record during = running(cases[i].text);
+                CLEANUP(record_done) struct record after = completed(cases[i].text);
 
                 during.kind = after.kind = cases[i].kind;
                 assert_int_equal(cmd_rollout_choose_undo(&during, &e), cases[i].owner);
@@ -56,24 +56,24 @@ static void test_undo_of_each_kind(void **state) {
 }
 
 static void test_undo_spares_the_change_before_a_failed_one(void **state) {
-        CLEANUP(declared_done) struct declared d = completed(setting);
+        CLEANUP(record_done) struct record d = completed(setting);
         struct error e;
 
         (void)state;
         d.first_hop = true;
-        d.result = DECLARED_FAILED;
+        d.result = RECORD_FAILED;
         expect_refusal(cmd_rollout_choose_undo(&d, &e), &e, "already rolled back");
-        expect_refusal(cmd_rollout_choose_undo(&(struct declared){ 0 }, &e), &e, "no earlier generation");
+        expect_refusal(cmd_rollout_choose_undo(&(struct record){ 0 }, &e), &e, "no earlier generation");
 }
 
 static void test_retry_keeps_the_requested_direction(void **state) {
-        CLEANUP(declared_done) struct declared d = running(setting);
+        CLEANUP(record_done) struct record d = running(setting);
         struct error e;
 
         (void)state;
         assert_int_equal(cmd_rollout_choose_retry(&d, false, &e), RETRY_FOLLOW);
         snprintf(d.failed_on, sizeof d.failed_on, "cp2");
-        d.stage = DECLARED_HALTED;
+        d.stage = RECORD_HALTED;
         d.back = d.alone = true;
         assert_int_equal(cmd_rollout_choose_retry(&d, false, &e), RETRY_MASTERS);
         d.alone = false;
@@ -81,13 +81,13 @@ static void test_retry_keeps_the_requested_direction(void **state) {
 }
 
 static void test_retry_after_the_masters(void **state) {
-        CLEANUP(declared_done) struct declared d = completed(setting);
+        CLEANUP(record_done) struct record d = completed(setting);
         struct error e;
 
         (void)state;
         assert_int_equal(cmd_rollout_choose_retry(&d, true, &e), RETRY_WORKERS);
         expect_refusal(cmd_rollout_choose_retry(&d, false, &e), &e, "no rollout is in progress");
-        d.result = DECLARED_FAILED;
+        d.result = RECORD_FAILED;
         expect_refusal(cmd_rollout_choose_retry(&d, true, &e), &e, "repeat the command");
 }
 

@@ -11,7 +11,7 @@ enum { MASTERS = 5, HISTORIES = 1500, EVENTS = 60 };
 static const char *const names[MASTERS] = { "a", "b", "c", "d", "e" };
 
 struct world {
-        struct declared d;
+        struct record d;
         json_t *listed;
         int64_t has[MASTERS], objects; /* generations */
 };
@@ -20,9 +20,9 @@ static json_t *generation(int number) {
         return json_pack("{s:i, s:s}", "number", number, "config", "x");
 }
 
-static void begin(struct world *w, enum declared_kind kind, size_t masters, int legs) {
+static void begin(struct world *w, enum record_kind kind, size_t masters, int legs) {
         *w = (struct world){ .listed = json_array(), .objects = 1 };
-        w->d = (struct declared){
+        w->d = (struct record){
                 .kind = kind, .current_gen = generation(1), .route = json_array(), .witnesses = json_array()
         };
         for (size_t i = 0; i < masters; i++) {
@@ -37,32 +37,32 @@ static void begin(struct world *w, enum declared_kind kind, size_t masters, int 
 }
 
 static void end(struct world *w) {
-        declared_done(&w->d);
+        record_done(&w->d);
         json_decref(w->listed);
 }
 
-static void through_text(struct declared *d) {
-        CLEANUP(freep) char *text = declared_render(d);
+static void through_text(struct record *d) {
+        CLEANUP(freep) char *text = record_render(d);
 
-        declared_done(d);
-        assert_int_equal(declared_parse(text, strlen(text), d), 0);
+        record_done(d);
+        assert_int_equal(record_parse(text, strlen(text), d), 0);
 }
 
 /* The master whose go it is does its part; or begins it, and no more. */
 static void work(struct world *w, bool whole) {
-        struct declared *d = &w->d;
+        struct record *d = &w->d;
         const char *name = progress_next_master(d, w->listed);
-        int64_t goal = generation_number(d->back ? d->current_gen : declared_wanted(d));
+        int64_t goal = generation_number(d->back ? d->current_gen : record_desired(d));
 
         if (!name) {
                 progress_advance(d, w->listed);
                 return;
         }
-        if (d->stage >= DECLARED_MASTERS && !d->back)
+        if (d->stage >= RECORD_MASTERS && !d->back)
                 progress_touch(d, name);
-        if (d->stage == DECLARED_PUBLISH)
+        if (d->stage == RECORD_PUBLISH)
                 w->objects = whole ? goal : 0;
-        else if (d->stage >= DECLARED_MASTERS)
+        else if (d->stage >= RECORD_MASTERS)
                 w->has[*name - 'a'] = whole ? goal : 0;
         if (whole)
                 progress_done(d, w->listed, name);
@@ -75,7 +75,7 @@ static const char *trace(struct world *w, unsigned most) {
 
         *text = '\0';
         for (const char *name; most-- > 0 && (name = progress_next_master(&w->d, w->listed)); work(w, true))
-                n += (size_t)snprintf(text + n, sizeof text - n, "%s:%s ", declared_stage_word(w->d.stage),
+                n += (size_t)snprintf(text + n, sizeof text - n, "%s:%s ", record_stage_word(w->d.stage),
                                       name);
         return text;
 }
@@ -84,14 +84,14 @@ static void test_upgrade_and_its_way_down(void **state) {
         struct world w;
 
         (void)state;
-        begin(&w, DECLARED_UPGRADE, 3, 1);
+        begin(&w, RECORD_UPGRADE, 3, 1);
         assert_string_equal(trace(&w, 99),
                             "prepare:a prepare:b prepare:c snapshot:a masters:a masters:b masters:c "
                             "kubelets:b publish:a ");
-        assert_int_equal(w.d.result, DECLARED_VERIFIED);
+        assert_int_equal(w.d.result, RECORD_VERIFIED);
         assert_int_equal(generation_number(w.d.previous), 1);
         end(&w);
-        begin(&w, DECLARED_DOWNGRADE, 2, 1);
+        begin(&w, RECORD_DOWNGRADE, 2, 1);
         json_array_append_new(w.d.witnesses, json_string("a"));
         assert_string_equal(trace(&w, 99),
                             "prepare:a prepare:b snapshot:b publish:b kubelets:b masters:a masters:b ");
@@ -102,24 +102,24 @@ static void test_refuted(void **state) {
         struct world w;
 
         (void)state;
-        begin(&w, DECLARED_CONFIG, 3, 1);
+        begin(&w, RECORD_CONFIG, 3, 1);
         trace(&w, 3);
         work(&w, false);
         progress_fail(&w.d, w.listed, "a", "it\nends");
         assert_string_equal(trace(&w, 99), "masters:a ");
-        assert_int_equal(w.d.result, DECLARED_FAILED);
+        assert_int_equal(w.d.result, RECORD_FAILED);
         assert_string_equal(w.d.why, "it ends");
         end(&w);
 
-        begin(&w, DECLARED_CONFIG, 3, 1);
+        begin(&w, RECORD_CONFIG, 3, 1);
         trace(&w, 4);
         work(&w, false);
         progress_fail(&w.d, w.listed, "b", "it ends");
         assert_string_equal(trace(&w, 99), "masters:b ");
-        assert_int_equal(w.d.stage, DECLARED_HALTED);
+        assert_int_equal(w.d.stage, RECORD_HALTED);
         progress_undo(&w.d, w.listed);
         assert_string_equal(trace(&w, 99), "masters:a ");
-        assert_int_equal(w.d.result, DECLARED_UNDONE);
+        assert_int_equal(w.d.result, RECORD_UNDONE);
         end(&w);
 }
 
@@ -127,12 +127,12 @@ static void test_no_api_server_falls_below_a_late_kubelet(void **state) {
         struct world w;
 
         (void)state;
-        begin(&w, DECLARED_UPGRADE, 3, 1);
+        begin(&w, RECORD_UPGRADE, 3, 1);
         json_array_append_new(w.d.late, json_string("a"));
         trace(&w, 8);
-        assert_int_equal(w.d.stage, DECLARED_KUBELETS);
+        assert_int_equal(w.d.stage, RECORD_KUBELETS);
         progress_fail(&w.d, w.listed, "b", "it ends");
-        assert_int_equal(w.d.stage, DECLARED_HALTED);
+        assert_int_equal(w.d.stage, RECORD_HALTED);
         progress_undo(&w.d, w.listed);
         assert_string_equal(trace(&w, 99), "kubelets:b kubelets:a masters:c masters:b masters:a ");
         end(&w);
@@ -140,7 +140,7 @@ static void test_no_api_server_falls_below_a_late_kubelet(void **state) {
 
 /* Runs a configuration change up to the third master's step, while the second master still observes. */
 static void begin_observed(struct world *w) {
-        begin(w, DECLARED_CONFIG, 3, 1);
+        begin(w, RECORD_CONFIG, 3, 1);
         trace(w, 4);
         progress_settle(&w->d, "kube-apiserver");
         progress_observe(&w->d, "b", true);
@@ -161,10 +161,10 @@ static void test_late_failures(void **state) {
         assert_true(progress_fail_late(&w.d, w.listed, "b", "it exits"));
         assert_false(progress_fail_late(&w.d, w.listed, "c", "here too"));
         assert_string_equal(trace(&w, 99), "masters:b ");
-        assert_int_equal(w.d.stage, DECLARED_HALTED);
+        assert_int_equal(w.d.stage, RECORD_HALTED);
         assert_true(progress_fail_late(&w.d, w.listed, "c", "here too"));
         assert_string_equal(trace(&w, 99), "masters:c ");
-        assert_int_equal(w.d.stage, DECLARED_HALTED);
+        assert_int_equal(w.d.stage, RECORD_HALTED);
         assert_string_equal(json_string_value(json_array_get(w.d.notes, 0)),
                             "the change also failed on b: it exits");
         assert_null(progress_observer(&w.d, w.listed));
@@ -178,12 +178,12 @@ static void test_late_failures(void **state) {
         end(&w);
 
         /* The add-ons have the new version by now. */
-        begin(&w, DECLARED_UPGRADE, 3, 1);
+        begin(&w, RECORD_UPGRADE, 3, 1);
         trace(&w, 8);
-        assert_int_equal(w.d.stage, DECLARED_PUBLISH);
+        assert_int_equal(w.d.stage, RECORD_PUBLISH);
         assert_true(progress_fail_late(&w.d, w.listed, "b", "it exits"));
         assert_true(progress_fail_late(&w.d, w.listed, "c", "here too"));
-        assert_true(w.d.stage == DECLARED_HALTED && !w.d.back);
+        assert_true(w.d.stage == RECORD_HALTED && !w.d.back);
         end(&w);
 }
 
@@ -192,18 +192,18 @@ static void test_what_undo_goes_back_to(void **state) {
         struct world w;
 
         (void)state;
-        for (enum declared_kind kind = DECLARED_CONFIG; kind <= DECLARED_UPGRADE; kind += 2) {
+        for (enum record_kind kind = RECORD_CONFIG; kind <= RECORD_UPGRADE; kind += 2) {
                 begin(&w, kind, 3, 2);
                 trace(&w, 99);
                 assert_int_equal(generation_number(w.d.current_gen), 3);
-                assert_int_equal(generation_number(w.d.previous), kind == DECLARED_CONFIG ? 1 : 2);
+                assert_int_equal(generation_number(w.d.previous), kind == RECORD_CONFIG ? 1 : 2);
                 end(&w);
         }
 }
 
 static void check_claims(const struct world *w) {
         struct progress_failure failure;
-        const struct declared *d = &w->d;
+        const struct record *d = &w->d;
         int64_t current_gen = generation_number(d->current_gen);
         size_t at_work = 0;
 
@@ -212,25 +212,25 @@ static void check_claims(const struct world *w) {
 
                 at_work += progress_concerns(d, w->listed, name);
                 if (w->has[*name - 'a'] != current_gen) /* C2, C4, C5 */
-                        assert_true(declared_wanted(d) && names_have(d->touched, name));
+                        assert_true(record_desired(d) && names_have(d->touched, name));
         }
         if (w->objects != current_gen)
-                assert_true(declared_wanted(d) && d->published);
-        if (d->stage != DECLARED_PREPARE && progress_next_master(d, w->listed))
+                assert_true(record_desired(d) && d->published);
+        if (d->stage != RECORD_PREPARE && progress_next_master(d, w->listed))
                 assert_int_equal(at_work, 1); /* C1 */
         if (progress_failure(d, &failure) && failure.state == FAILURE_ROLLING_BACK)
                 assert_true(d->back); /* C3 */
-        if (d->result == DECLARED_FAILED)
+        if (d->result == RECORD_FAILED)
                 assert_true(progress_failure(d, &failure) && failure.state == FAILURE_ROLLED_BACK &&
                             *failure.why);
-        if (declared_wanted(d) && d->stage == DECLARED_HALTED)
+        if (record_desired(d) && d->stage == RECORD_HALTED)
                 assert_true(progress_failure(d, &failure) && failure.state == FAILURE_HALTED);
-        if (declared_wanted(d) && d->passed && d->back)
+        if (record_desired(d) && d->passed && d->back)
                 assert_true(d->alone); /* C6 */
 }
 
 static void happen(struct world *w, unsigned dice) {
-        struct declared *d = &w->d;
+        struct record *d = &w->d;
         const char *whose = progress_next_master(d, w->listed);
         char name[2] = "";
 
@@ -243,7 +243,7 @@ static void happen(struct world *w, unsigned dice) {
                 progress_again(d);
         else if (dice == 3 && json_array_size(w->listed) > 1)
                 json_array_remove(w->listed, (size_t)random() % json_array_size(w->listed));
-        else if (dice == 4 && whose && !d->back && d->stage == DECLARED_MASTERS &&
+        else if (dice == 4 && whose && !d->back && d->stage == RECORD_MASTERS &&
                  progress_is_last(d, w->listed, whose))
                 d->passed = true;
         else if (dice == 5 && json_array_size(d->touched) > 0) {
@@ -256,27 +256,27 @@ static void happen(struct world *w, unsigned dice) {
 
 static void test_claims_on_random_histories(void **state) {
         unsigned seed = getenv("TEST_SEED") ? (unsigned)strtoul(getenv("TEST_SEED"), NULL, 10) : 1;
-        unsigned results[DECLARED_RESULTS] = { 0 };
+        unsigned results[RECORD_RESULTS] = { 0 };
         struct world w;
 
         (void)state;
         print_message("seed %u\n", seed);
         srandom(seed);
         for (unsigned h = 0; h < HISTORIES; h++) {
-                begin(&w, (enum declared_kind)(h % DECLARED_KINDS), 1 + h % MASTERS, 1 + h % 3);
-                for (unsigned i = 0; i < EVENTS && declared_wanted(&w.d); i++) {
+                begin(&w, (enum record_kind)(h % RECORD_KINDS), 1 + h % MASTERS, 1 + h % 3);
+                for (unsigned i = 0; i < EVENTS && record_desired(&w.d); i++) {
                         happen(&w, (unsigned)random() % 40);
                         through_text(&w.d);
                         check_claims(&w);
                 }
-                for (unsigned i = 0; i < 100 && declared_wanted(&w.d) && w.d.stage != DECLARED_HALTED; i++)
+                for (unsigned i = 0; i < 100 && record_desired(&w.d) && w.d.stage != RECORD_HALTED; i++)
                         work(&w, true);
                 check_claims(&w);
-                assert_true(!declared_wanted(&w.d) || (w.d.stage == DECLARED_HALTED && *w.d.failed_on));
+                assert_true(!record_desired(&w.d) || (w.d.stage == RECORD_HALTED && *w.d.failed_on));
                 results[w.d.result]++;
                 end(&w);
         }
-        for (size_t i = 0; i < DECLARED_RESULTS; i++)
+        for (size_t i = 0; i < RECORD_RESULTS; i++)
                 assert_true(results[i] > HISTORIES / 100);
 }
 
@@ -286,12 +286,12 @@ static int parse_changed(const char *old, const char *new) {
         char *at;
         int r;
 
-        begin(&w, DECLARED_CONFIG, 1, 1);
-        text = declared_render(&w.d);
+        begin(&w, RECORD_CONFIG, 1, 1);
+        text = record_render(&w.d);
         assert_non_null(at = strstr(text, old));
         assert_true(asprintf(&changed, "%.*s%s%s", (int)(at - text), text, new, at + strlen(old)) > 0);
-        declared_done(&w.d);
-        r = declared_parse(changed, strlen(changed), &w.d);
+        record_done(&w.d);
+        r = record_parse(changed, strlen(changed), &w.d);
         end(&w);
         return r;
 }

@@ -389,7 +389,7 @@ static void test_move_by_the_operator(void **state) {
 /* One end has proven the session; what it tells comes before the other has. */
 static void prove(struct world *w, size_t at, size_t of) {
         w->m[at].unproven[of] = false;
-        health_node_proven(&w->m[at].node, of + 1, world_when(&w->m[at]));
+        health_node_verified(&w->m[at].node, of + 1, world_when(&w->m[at]));
         world_run(w, w->now_us + MS(1));
 }
 

@@ -72,8 +72,7 @@ static void test_one_flaw_is_enough(void **state) {
                 assert_int_equal(evidence_step(&e, &h, &x, SEC(10), &succ), EVIDENCE_ASK);
                 assert_int_equal(e.asked, api);
                 e.nonce = 7;
-                x.peer[0] =
-                        (struct exchange_peer){ .id = 2, .heard = true, .last_us = SEC(10), .answers = 7 };
+                x.peer[0] = (struct exchange_peer){ .id = 2, .seen = true, .last_us = SEC(10), .answers = 7 };
                 x.peer[0].answer.check[HEALTH_API_SERVER] = good;
                 flaws[i](&x.peer[0]);
                 if (evidence_step(&e, &h, &x, SEC(10) + 1, &succ) !=
@@ -94,7 +93,7 @@ static void test_the_best_of_those_who_answer_soon(void **state) {
 
         (void)state;
         for (size_t i = 0; i < 2; i++) {
-                x.peer[i] = (struct exchange_peer){ .id = 2 + i, .heard = true, .last_us = SEC(10) };
+                x.peer[i] = (struct exchange_peer){ .id = 2 + i, .seen = true, .last_us = SEC(10) };
                 x.peer[i].report.priority = (uint8_t)(100 + 100 * i);
                 x.peer[i].answer.check[HEALTH_ETCD] = good;
         }

@@ -44,7 +44,7 @@ static size_t full_messages(struct exchange_message out[9]) {
         out[5] = (struct exchange_message){ .type = EXCHANGE_MOVED,
                                             .nonce = 3,
                                             .moved = EXCHANGE_MOVED_UNFIT };
-        out[6] = (struct exchange_message){ .type = EXCHANGE_UPKEEP };
+        out[6] = (struct exchange_message){ .type = EXCHANGE_MAINTENANCE };
         out[7] = (struct exchange_message){ .type = EXCHANGE_SPACE, .space = { 5, 3, ETCD_SPACE_MAX } };
         out[8] = (struct exchange_message){ .type = EXCHANGE_IDLE };
         return 9;
@@ -328,14 +328,14 @@ static void test_end_of_a_step_is_announced_once(void **state) {
 
         (void)state;
         net_init(&net);
-        net.node[0].own.upkeep = true;
+        net.node[0].own.maintenance = true;
         report(&net.node[0]);
         net_run(&net);
-        assert_int_not_equal(peer(&net, 1, 0)->upkeep_us, 0);
-        net.node[0].own.upkeep = false;
+        assert_int_not_equal(peer(&net, 1, 0)->maintenance_us, 0);
+        net.node[0].own.maintenance = false;
         report(&net.node[0]);
         net_run(&net);
-        assert_int_equal(peer(&net, 1, 0)->upkeep_us, 0);
+        assert_int_equal(peer(&net, 1, 0)->maintenance_us, 0);
         report(&net.node[0]);
         assert_int_equal(net.n, NODES - 1);
 }

@@ -269,7 +269,7 @@ int main(void) {
                 cmocka_unit_test(test_clock_probe_without_chronyd),
         };
 
-        if (lacks_namespace())
+        if (missing_namespace())
                 return SKIP;
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -200,7 +200,7 @@ int main(void) {
                 cmocka_unit_test(test_a_connection_is_reused_for_a_minute),
         };
 
-        if (lacks_namespace())
+        if (missing_namespace())
                 return SKIP;
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

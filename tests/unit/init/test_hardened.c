@@ -71,14 +71,14 @@ static bool files_pass(void *root, const struct cis_check *c) {
 }
 
 static char *render(void *root, const char *name) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(config_freep) struct config *c = NULL;
         char path[PATH_MAX], *text = NULL;
         size_t size;
 
         assert_int_equal(config_load(tmp_path(root, TRIARCH_CONFIG_FILE, path), NULL, &c, NULL), 0);
-        assert_int_equal(phase_values_new(&(struct phase_ctx){ .config = c, .root = root }, &v, NULL), 0);
-        assert_int_equal(phase_render(v, name, &text, &size, NULL), 0);
+        assert_int_equal(render_values_new(&(struct phase_ctx){ .config = c, .root = root }, &v, NULL), 0);
+        assert_int_equal(render_template(v, name, &text, &size, NULL), 0);
         return text;
 }
 

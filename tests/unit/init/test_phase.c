@@ -99,13 +99,13 @@ static void test_skips_are_checked(void **state) {
 }
 
 static int put(struct fixture *f, const char *text, bool yaml, struct error *e) {
-        const struct phase_file file = { .path = "/etc/kubernetes/manifests/x.yaml",
-                                         .mode = 0600,
-                                         .text = text,
-                                         .size = strlen(text),
-                                         .yaml = yaml };
+        const struct output_file file = { .path = "/etc/kubernetes/manifests/x.yaml",
+                                          .mode = 0600,
+                                          .text = text,
+                                          .size = strlen(text),
+                                          .yaml = yaml };
 
-        return phase_put_file(&f->ctx, "test", &file, e);
+        return output_put_file(&f->ctx, "test", &file, e);
 }
 
 static void test_a_file_is_made_then_kept(void **state) {

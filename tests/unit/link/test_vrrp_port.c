@@ -217,7 +217,7 @@ static void listening(void **state) {
         (void)state;
         assert_true(host_enter(1));
         assert_int_equal(vrrp_port_listen("eth0", AF_INET6, 77, &fd), 0);
-        assert_int_equal(vrrp_port_heard(fd, 50, &who), 0);
+        assert_int_equal(vrrp_port_wait_advert(fd, 50, &who), 0);
         child = fork();
         if (child == 0) {
                 for (int i = 0; i < 20; i++) {
@@ -227,11 +227,11 @@ static void listening(void **state) {
                 }
                 _exit(0);
         }
-        assert_int_equal(vrrp_port_heard(fd, PATIENCE_MS, &who), 1);
+        assert_int_equal(vrrp_port_wait_advert(fd, PATIENCE_MS, &who), 1);
         assert_string_equal(vrrp_ip_text(&who).v, "fe80::1");
         waitpid(child, NULL, 0); /* what it sent is queued now */
         memset(&who, 0, sizeof who);
-        assert_int_equal(vrrp_port_heard(fd, 0, &who), 1);
+        assert_int_equal(vrrp_port_wait_advert(fd, 0, &who), 1);
         assert_string_equal(vrrp_ip_text(&who).v, "fe80::1");
         close(fd);
         assert_int_equal(vrrp_port_listen("none", AF_INET, 77, &fd), -ENODEV);

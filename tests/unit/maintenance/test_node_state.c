@@ -103,7 +103,7 @@ static void test_restarts(void **state) {
 
 static void assert_progress(const struct lock_state *t, const struct lock_facts *f, const char *want) {
         struct node_state s = { .request = request_step_of(&t->journal, f->step.effect),
-                                .verified_s = request_verified_at(t, f) };
+                                .verified_s = request_step_verified_at(t, f) };
         CLEANUP(freep) char *stored = node_state_render(&s);
         struct step_progress p;
         char text[STEP_TEXT];

@@ -33,7 +33,7 @@ static void host_init(struct host *h, enum lock_step step) {
         snprintf(h->facts.boot, sizeof h->facts.boot, "%s", "first");
         for (unsigned n = 0; n < 3; n++) {
                 h->facts.masters[n] = (struct lock_master){
-                        .self = n == 0, .voter = true, .in_sync = true, .answers = true, .heard = true
+                        .self = n == 0, .voter = true, .in_sync = true, .answers = true, .reachable = true
                 };
                 snprintf(h->facts.masters[n].name, NODE_NAME_SIZE, "master-%u", n);
         }
@@ -245,7 +245,7 @@ static void test_a_dead_machine_keeps_its_turn_until_a_person_takes_it(void **st
         h.facts.record =
                 (struct lock_record){ .number = 1, .node = "master-2", .id = 9, .stops = LOCK_STOPS_MACHINE };
         h.facts.revision = 5;
-        h.facts.masters[2].heard = h.facts.masters[2].answers = h.facts.masters[2].in_sync = false;
+        h.facts.masters[2].reachable = h.facts.masters[2].answers = h.facts.masters[2].in_sync = false;
         run(&h, LOCK_WHY_DEAD);
         lock_next(&h.lock_state, &h.facts, &a);
         assert_true(lock_why_needs_operator(a.why));

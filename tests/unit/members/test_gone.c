@@ -26,50 +26,50 @@ static struct vrrp_list hosts(unsigned first, size_t n) {
 static void test_the_survivor_stays_who_it_is(void **state) {
         struct vrrp_list last = hosts(1, 3), list;
         struct vrrp_list_member self = host(2, 99);
-        struct gone g = { 0 };
+        struct lost g = { 0 };
 
         (void)state;
         last.v[1].witness = true;
-        assert_int_equal(gone_plan(&g, &last, &self, 0, &list), 0);
+        assert_int_equal(lost_plan(&g, &last, &self, 0, &list), 0);
         assert_true(list.n == 1 && list.v[0].id == 2 && list.v[0].witness);
         assert_int_equal(list.gen, 1003); /* with a clock at 1970 */
         assert_int_equal(g.since, list.gen);
-        assert_int_equal(gone_find(&g, "host1"), 0);
-        assert_int_equal(gone_find(&g, "Host1"), 0);
-        assert_int_equal(gone_find(&g, "fd00:0::3"), 1);
-        assert_int_equal(gone_find(&g, "host2"), -1);
+        assert_int_equal(lost_find(&g, "host1"), 0);
+        assert_int_equal(lost_find(&g, "Host1"), 0);
+        assert_int_equal(lost_find(&g, "fd00:0::3"), 1);
+        assert_int_equal(lost_find(&g, "host2"), -1);
 }
 
 /* Killed before its list was written, and after. */
 static void test_a_repeated_recovery_forgets_nobody(void **state) {
         struct vrrp_list last = hosts(1, 3), list, next;
-        struct gone g = { 0 };
+        struct lost g = { 0 };
 
         (void)state;
-        assert_int_equal(gone_plan(&g, &last, &last.v[0], 50000, &list), 0);
+        assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
         assert_int_equal(list.gen, 50000);
-        assert_int_equal(gone_plan(&g, &last, &last.v[0], 50000, &list), 0);
-        assert_int_equal(gone_plan(&g, &list, &last.v[0], 0, &next), 0);
+        assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
+        assert_int_equal(lost_plan(&g, &list, &last.v[0], 0, &next), 0);
         assert_true(next.gen > list.gen && list.gen > 50000);
         assert_int_equal(g.n, 2);
         assert_int_equal(g.v[1].knows.n, 3);
 }
 
 static void test_the_longest_list(void **state) {
-        struct vrrp_list last = hosts(1, GONE_MAX), more = hosts(50, 1), list;
+        struct vrrp_list last = hosts(1, LOST_MAX), more = hosts(50, 1), list;
         struct vrrp_list_member self = host(99, 99);
         CLEANUP(freep) char *text = NULL;
-        struct gone g = { 0 }, read;
+        struct lost g = { 0 }, read;
 
         (void)state;
-        assert_int_equal(gone_plan(&g, &last, &self, 0, &list), 0);
-        assert_non_null(text = gone_render(&g));
-        assert_int_equal(gone_parse(text, strlen(text), &read), 0);
-        assert_true(read.n == GONE_MAX && read.since == g.since && read.old_key == GONE_KEY_DUE);
-        assert_string_equal(read.v[GONE_MAX - 1].member.name, "host16");
+        assert_int_equal(lost_plan(&g, &last, &self, 0, &list), 0);
+        assert_non_null(text = lost_render(&g));
+        assert_int_equal(lost_parse(text, strlen(text), &read), 0);
+        assert_true(read.n == LOST_MAX && read.since == g.since && read.old_key == LOST_KEY_DUE);
+        assert_string_equal(read.v[LOST_MAX - 1].member.name, "host16");
         *strstr(text, "0000000000000001") = 'f'; /* a machine that is not in its own list */
-        assert_int_equal(gone_parse(text, strlen(text), &read), -EBADMSG);
-        assert_int_equal(gone_plan(&g, &more, &self, 0, &list), -E2BIG);
+        assert_int_equal(lost_parse(text, strlen(text), &read), -EBADMSG);
+        assert_int_equal(lost_plan(&g, &more, &self, 0, &list), -E2BIG);
 }
 
 int main(void) {

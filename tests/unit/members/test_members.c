@@ -172,15 +172,15 @@ static void test_gone(void **state) {
 
         (void)state;
         vip_record_first(&list, &m, &r);
-        assert_int_equal(vip_record_gone(&r, &m), -1);
+        assert_int_equal(vip_record_removed(&r, &m), -1);
         m.v[0].learner = true;
-        assert_int_equal(vip_record_gone(&r, &m), 0);
+        assert_int_equal(vip_record_removed(&r, &m), 0);
         m.v[0] = voter(70, "host1", "https://172.18.0.154:2380");
-        assert_int_equal(vip_record_gone(&r, &m), 0);
+        assert_int_equal(vip_record_removed(&r, &m), 0);
         assert_int_equal(vip_record_without(&r, 0, &next), 0);
         assert_int_equal(next.list.n, 1);
         assert_true(next.list.v[0].id == UINT64_MAX - 1 && next.etcd[0] == 8);
-        assert_int_equal(vip_record_gone(&next, &m), -1);
+        assert_int_equal(vip_record_removed(&next, &m), -1);
         assert_int_equal(vip_record_without(&next, 0, &r), -EINVAL); /* the last one stays */
 }
 
@@ -199,17 +199,17 @@ static void test_made_anew(void **state) {
         assert_true(vip_record_identify(&r, &m));
         assert_true(r.etcd[0] == 70 && r.etcd[1] == 80);
         assert_true(vrrp_list_equal(&r.list, &list));
-        assert_int_equal(vip_record_gone(&r, &m), -1);
+        assert_int_equal(vip_record_removed(&r, &m), -1);
 
         /* Again, and the second one is not there yet: it may still come. */
         m.v[0].id = 700;
         m.n = 1;
         assert_true(vip_record_identify(&r, &m));
         assert_true(r.etcd[0] == 700 && r.etcd[1] == 0);
-        assert_int_equal(vip_record_gone(&r, &m), -1);
+        assert_int_equal(vip_record_removed(&r, &m), -1);
         m.v[m.n++] = voter(800, "another", "https://[fd00::2]:2380");
         assert_false(vip_record_identify(&r, &m));
-        assert_int_equal(vip_record_gone(&r, &m), 1);
+        assert_int_equal(vip_record_removed(&r, &m), 1);
 }
 
 /* A list that is a minority of etcd's voters already loses nobody else unasked. */

@@ -586,17 +586,17 @@ static void test_nothing_changes_unasked(void **state) {
 }
 
 static void test_goal_and_options(void **state) {
-        CLEANUP(declared_done)
-        struct declared d = { .current_gen = json_pack("{s:i}", "number", 3),
-                              .route = json_pack("[{s:i}, {s:i}]", "number", 4, "number", 5) };
+        CLEANUP(record_done)
+        struct record d = { .current_gen = json_pack("{s:i}", "number", 3),
+                            .route = json_pack("[{s:i}, {s:i}]", "number", 4, "number", 5) };
         struct workers_options o = { .skip_from = 3, .skip_to = 3 };
         struct error e;
 
         (void)state;
         assert_int_equal(workers_goal_of(&d, &o).number, 5);
         assert_false(workers_goal_of(&d, &o).applies || workers_goal_of(&d, &o).skipped);
-        d.kind = DECLARED_DOWNGRADE;
-        d.stage = DECLARED_PUBLISH;
+        d.kind = RECORD_DOWNGRADE;
+        d.stage = RECORD_PUBLISH;
         assert_true(workers_goal_of(&d, &o).applies);
         d.back = true;
         assert_true(!workers_goal_of(&d, &o).applies && workers_goal_of(&d, &o).skipped);

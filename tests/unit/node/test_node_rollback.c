@@ -265,7 +265,7 @@ static void test_master_on_a_full_disk(void **state) {
         assert_int_equal(mount("tmpfs", "/etc", "tmpfs", 0, NULL), 0);
         assert_int_equal(disk_reserve_make("", &e), 0);
         fill_disk();
-        assert_int_equal(upkeep_journal_store(&(struct lock_journal){ 0 }, &e), 0);
+        assert_int_equal(state_journal_store(&(struct lock_journal){ 0 }, &e), 0);
         fill_disk();
         assert_int_equal(plan_put_files(plan, PLAN_KUBELET, PLAN_OLD, &e), 0);
         fill_disk();

@@ -30,7 +30,7 @@ static void test_kubeadm_keeps_the_settings(void **state) {
         size_t size;
 
         (void)state;
-        assert_int_equal(phase_render_cluster(c, &text, &size, NULL), 0);
+        assert_int_equal(render_cluster(c, &text, &size, NULL), 0);
         assert_contains(text, "kubelet-certificate-authority");
         assert_contains(text, "mountPath: " PROFILE_DIR);
         live = parse(text);
@@ -73,13 +73,13 @@ static void test_adopt_leaves_the_kubelet_settings_to_the_profile(void **state) 
 /* Describes each generation: d or h for the profile, and u, s or v for the kubelets. */
 static void expect_route(const char *from, const char *to, const char *expected) {
         CLEANUP(config_freep) struct config *own = parse(from);
-        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(record_done) struct record d = { 0 };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(jread_decref) json_t *route = NULL;
         char found[64] = "";
         struct error e;
 
-        assert_int_equal(declared_assume(&d, own, &e), 0);
+        assert_int_equal(record_assume(&d, own, &e), 0);
         assert_int_equal(proposal_config_parse(to, "F", d.current_gen, own, &pc, NULL, &e), 0);
         assert_int_equal(route_to_config(&d, own, &pc, &route, NULL, &e), 0);
         for (size_t i = 0; i < json_array_size(route); i++) {
@@ -122,15 +122,15 @@ static void test_workers_go_before_the_verification(void **state) {
         CLEANUP(config_freep)
         struct config *own = parse(AGENT "kubeletServingCertificates: signed\n"),
                       *goal = parse(AGENT "profile: hardened\n");
-        CLEANUP(declared_done) struct declared d = { .route = json_array() };
+        CLEANUP(record_done) struct record d = { .route = json_array() };
         const struct workers_options options = WORKERS_DEFAULTS;
 
         (void)state;
-        assert_int_equal(declared_assume(&d, own, NULL), 0);
+        assert_int_equal(record_assume(&d, own, NULL), 0);
         assert_int_equal(route_add(&d, d.route, goal, NULL, NULL), 0);
         assert_true(workers_goal_of(&d, &options).applies);
         assert_int_equal(workers_goal_of(&d, &options).number, 1);
-        d.stage = DECLARED_MASTERS;
+        d.stage = RECORD_MASTERS;
         assert_false(workers_goal_of(&d, &options).applies);
         assert_int_equal(workers_goal_of(&d, &options).number, 2);
 }

@@ -14,7 +14,7 @@ static void refused_parameters(void **state) {
         assert_int_equal(vrrp_lease_init(&l, &good), 0);
 #define REFUSED(change) (p = good, (change), assert_int_equal(vrrp_lease_init(&l, &p), -EINVAL))
         REFUSED(p.self = 0);
-        REFUSED(p.self = VRRP_LEASE_NOBODY);
+        REFUSED(p.self = VRRP_LEASE_NO_SUCC);
         REFUSED(p.priority = 0);
         REFUSED(p.class = 3);
         REFUSED(p.list.gen = 0);

@@ -273,7 +273,7 @@ static void names_a_successor(void **state) {
                 { 1, { VRRP_FAILED, 250, 1 }, { VRRP_DEGRADED, 128, 3 }, 1 },
                 { 9, { VRRP_HEALTHY, 128, 1 }, { VRRP_DEGRADED, 128, 3 }, 1 },
                 { 2, { VRRP_HEALTHY, 128, 1 }, { VRRP_DEGRADED, 128, 3 }, 1 },
-                { VRRP_LEASE_NOBODY, { VRRP_HEALTHY, 128, 1 }, { VRRP_HEALTHY, 128, 3 }, 0 },
+                { VRRP_LEASE_NO_SUCC, { VRRP_HEALTHY, 128, 1 }, { VRRP_HEALTHY, 128, 3 }, 0 },
         };
 
         (void)state;
@@ -312,7 +312,7 @@ static void waits_after_giving_up(void **state) {
         struct vrrp_lease l = active();
 
         (void)state;
-        step(&l, &EV(GIVE_UP, VACANT + 2000, .succ = VRRP_LEASE_NOBODY));
+        step(&l, &EV(GIVE_UP, VACANT + 2000, .succ = VRRP_LEASE_NO_SUCC));
         expect(&l, EV(REMOVED, VACANT + 3000), "backup: RESIGN b1/2 (the VIP was removed)");
         assert_uint_in_range(l.deadline_us, VACANT + 3000 + A, VACANT + 3000 + D);
         l = active();

@@ -283,7 +283,7 @@ static void a_new_list_while_promised(void **state) {
         (void)state;
         two.n = 2, two.v[0] = two.v[1], two.v[1] = two.v[2]; /* without the Active */
         expect(&l, EV(LIST, VACANT + 10000, .list = &two), "backup: NACK list 2");
-        assert_int_equal(l.peers[0].heard, false);
+        assert_int_equal(l.peers[0].seen, false);
         expect(&l, MSG(VACANT + 11000, CLAIM, 3, .gen = 2, .ballot = BALLOT(10, 3), .k = 1), "backup:");
         expect(&l, MSG(VACANT + 11000, CLAIM, 1, .gen = 2, .ballot = BALLOT(9, 1), .k = 4), "backup:");
         expect(&l, MSG(VACANT + 12000, RESIGN, 1, .ballot = BALLOT(9, 1)), "backup:");

@@ -55,7 +55,7 @@ static void assert_arrives_as_said(const struct vrrp_lease_msg *said, const stru
         struct vrrp_lease_msg m;
         struct vrrp_list list;
 
-        if (!vrrp_lease_decode(said->type, said->src, f->body, f->size, &list, &m))
+        if (!vrrp_lease_wire_decode(said->type, said->src, f->body, f->size, &list, &m))
                 fail_msg("%s is refused", vrrp_lease_type_name(said->type));
         assert_true(m.gen == said->gen && m.k == said->k && m.succ == said->succ);
         assert_true(m.rank.class == said->rank.class && m.rank.priority == said->rank.priority);
@@ -71,7 +71,7 @@ static void send_to(struct world *w, size_t to, const struct vrrp_lease_msg *m) 
 
         f->type = m->type;
         f->src = m->src;
-        f->size = vrrp_lease_encode(m, f->body, sizeof f->body);
+        f->size = vrrp_lease_wire_encode(m, f->body, sizeof f->body);
         if (f->size == 0)
                 fail_msg("%s cannot be said", vrrp_lease_type_name(m->type));
         assert_arrives_as_said(m, f);
@@ -121,7 +121,7 @@ static void land(struct world *w, size_t at) {
 
         w->v[at] = w->v[--w->n];
         if (f.what == VRRP_LEASE_EV_MESSAGE) {
-                assert_true(vrrp_lease_decode(f.type, f.src, f.body, f.size, &list, &m));
+                assert_true(vrrp_lease_wire_decode(f.type, f.src, f.body, f.size, &list, &m));
                 ev.msg = &m;
         }
         feed(w, f.to, &ev);
@@ -187,7 +187,7 @@ static void disturb(struct world *w) {
         switch (draw(w, 5)) {
         case 0:
                 ev.type = VRRP_LEASE_EV_GIVE_UP;
-                ev.succ = draw(w, 2) ? VRRP_LEASE_NOBODY : 0;
+                ev.succ = draw(w, 2) ? VRRP_LEASE_NO_SUCC : 0;
                 break;
         case 1:
                 ev.type = VRRP_LEASE_EV_STANDBY;

@@ -123,8 +123,8 @@ static enum vrrp_seal_verdict unseal(const struct fixture *f, const uint8_t *d, 
         enum vrrp_seal_verdict v;
 
         memcpy(copy, d, size);
-        v = vrrp_unseal(f->ring, &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_DST }, copy,
-                        size, ret);
+        v = vrrp_seal_open(f->ring, &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_DST }, copy,
+                           size, ret);
         if (ret->body)
                 ret->body = d + (ret->body - copy);
         return v;
@@ -192,10 +192,11 @@ static void vectors_are_the_messages(void **state) {
 
                 m.list = m.type == VRRP_LEASE_NACK ? &list : NULL;
                 assert_int_equal(seal_vectors[first + i].type, VRRP_SEAL_LEASE + m.type);
-                assert_int_equal(vrrp_lease_encode(&m, body, sizeof body), n);
+                assert_int_equal(vrrp_lease_wire_encode(&m, body, sizeof body), n);
                 assert_memory_equal(body, d + VRRP_SEAL_HEADER, n);
-                assert_int_equal(vrrp_lease_encode(&m, body, n - 1), 0);
-                assert_true(vrrp_lease_decode(m.type, VECTOR_SRC, d + VRRP_SEAL_HEADER, n, &got_list, &got));
+                assert_int_equal(vrrp_lease_wire_encode(&m, body, n - 1), 0);
+                assert_true(
+                        vrrp_lease_wire_decode(m.type, VECTOR_SRC, d + VRRP_SEAL_HEADER, n, &got_list, &got));
                 assert_same_message(&got, &m);
         }
 }
@@ -285,21 +286,21 @@ static void for_nobody_else(void **state) {
         size_t n = unhex(seal_vectors[3].hex, d);
         static const uint8_t cluster[VRRP_SEAL_CLUSTER] = { 1 };
 
-        assert_int_equal(vrrp_unseal(f->ring,
-                                     &(struct vrrp_seal_direction){ f->cluster, VECTOR_DST, VECTOR_SRC }, d,
-                                     n, &got),
+        assert_int_equal(vrrp_seal_open(f->ring,
+                                        &(struct vrrp_seal_direction){ f->cluster, VECTOR_DST, VECTOR_SRC },
+                                        d, n, &got),
                          VRRP_SEAL_BAD_MEMBER);
-        assert_int_equal(vrrp_unseal(f->ring,
-                                     &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_THIRD }, d,
-                                     n, &got),
+        assert_int_equal(vrrp_seal_open(f->ring,
+                                        &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_THIRD },
+                                        d, n, &got),
                          VRRP_SEAL_BAD_MEMBER);
-        assert_int_equal(vrrp_unseal(f->ring,
-                                     &(struct vrrp_seal_direction){ f->cluster, VECTOR_THIRD, VECTOR_DST }, d,
-                                     n, &got),
+        assert_int_equal(vrrp_seal_open(f->ring,
+                                        &(struct vrrp_seal_direction){ f->cluster, VECTOR_THIRD, VECTOR_DST },
+                                        d, n, &got),
                          VRRP_SEAL_BAD_MEMBER);
-        assert_int_equal(vrrp_unseal(f->ring,
-                                     &(struct vrrp_seal_direction){ cluster, VECTOR_SRC, VECTOR_DST }, d, n,
-                                     &got),
+        assert_int_equal(vrrp_seal_open(f->ring,
+                                        &(struct vrrp_seal_direction){ cluster, VECTOR_SRC, VECTOR_DST }, d,
+                                        n, &got),
                          VRRP_SEAL_BAD_CLUSTER);
 }
 
@@ -309,7 +310,7 @@ static bool decodes(enum vrrp_lease_type type, const uint8_t *body, size_t size)
         struct vrrp_list list;
 
         memcpy(copy, body, size);
-        return vrrp_lease_decode(type, VECTOR_SRC, copy, size, &list, &m);
+        return vrrp_lease_wire_decode(type, VECTOR_SRC, copy, size, &list, &m);
 }
 
 static void bodies_have_one_length(void **state) {
@@ -389,19 +390,19 @@ static void nothing_is_sent_that_would_be_refused(void **state) {
 
         (void)state;
         m.rank.priority = 0;
-        assert_int_equal(vrrp_lease_encode(&m, body, sizeof body), 0);
+        assert_int_equal(vrrp_lease_wire_encode(&m, body, sizeof body), 0);
         m = messages[6];
-        assert_int_equal(vrrp_lease_encode(&m, body, sizeof body), 0); /* no list */
+        assert_int_equal(vrrp_lease_wire_encode(&m, body, sizeof body), 0); /* no list */
         m.list = &list;
-        assert_int_not_equal(vrrp_lease_encode(&m, body, sizeof body), 0);
+        assert_int_not_equal(vrrp_lease_wire_encode(&m, body, sizeof body), 0);
         m.gen++;
-        assert_int_equal(vrrp_lease_encode(&m, body, sizeof body), 0);
+        assert_int_equal(vrrp_lease_wire_encode(&m, body, sizeof body), 0);
         m.gen--;
         list.v[1].name[2] = '\033';
-        assert_int_equal(vrrp_lease_encode(&m, body, sizeof body), 0);
+        assert_int_equal(vrrp_lease_wire_encode(&m, body, sizeof body), 0);
         m = messages[0];
         m.type = VRRP_LEASE_N_TYPES;
-        assert_int_equal(vrrp_lease_encode(&m, body, sizeof body), 0);
+        assert_int_equal(vrrp_lease_wire_encode(&m, body, sizeof body), 0);
 }
 
 static void the_longest_list_fits(void **state) {
@@ -420,10 +421,10 @@ static void the_longest_list_fits(void **state) {
         }
         m.gen = 9;
         m.list = &list;
-        n = vrrp_lease_encode(&m, body, sizeof body);
+        n = vrrp_lease_wire_encode(&m, body, sizeof body);
         assert_int_equal(n, 56 + 16 * (28 + 63));
         assert_int_not_equal(vrrp_seal(f->ring, &h, body, n, d, sizeof d), 0);
-        assert_true(vrrp_lease_decode(m.type, VECTOR_SRC, body, n, &got_list, &got));
+        assert_true(vrrp_lease_wire_decode(m.type, VECTOR_SRC, body, n, &got_list, &got));
         assert_same_message(&got, &m);
 }
 
@@ -446,9 +447,9 @@ static void prints_what_a_datagram_costs(void **state) {
 
         for (unsigned i = 0; i < N; i++)
                 assert_int_equal(
-                        vrrp_unseal(f->ring,
-                                    &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_DST }, d, n,
-                                    &got),
+                        vrrp_seal_open(f->ring,
+                                       &(struct vrrp_seal_direction){ f->cluster, VECTOR_SRC, VECTOR_DST }, d,
+                                       n, &got),
                         VRRP_SEAL_OK);
         opened = (now_ns() - t) / N;
         t = now_ns();

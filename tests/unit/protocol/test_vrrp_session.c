@@ -37,7 +37,7 @@ static struct vrrp_session proven(uint64_t now_us) {
         struct vrrp_session s = { 0 };
 
         vrrp_session_open(&s, now_us, 77);
-        assert_int_equal(answer(&s, BOOT, 10, 77, now_us + 100), VRRP_SESSION_PROVEN);
+        assert_int_equal(answer(&s, BOOT, 10, 77, now_us + 100), VRRP_SESSION_VERIFIED);
         return s;
 }
 
@@ -65,7 +65,7 @@ static void a_restarted_peer_is_asked_before_it_counts(void **state) {
         nonce = s.nonce;
         assert_int_not_equal(nonce, 0);
         assert_int_equal(data(&s, BOOT, 11, SEC(2)), VRRP_SESSION_ACCEPT); /* until the other is proven */
-        assert_int_equal(answer(&s, 0xb002, 2, nonce, SEC(2) + 300), VRRP_SESSION_PROVEN);
+        assert_int_equal(answer(&s, 0xb002, 2, nonce, SEC(2) + 300), VRRP_SESSION_VERIFIED);
         assert_int_equal(data(&s, BOOT, 12, SEC(3)), VRRP_SESSION_CHALLENGE_IT);
         assert_int_equal(data(&s, 0xb002, 3, SEC(3)), VRRP_SESSION_ACCEPT);
 }
@@ -89,7 +89,7 @@ static void a_receiver_that_has_just_started_believes_nothing_old(void **state) 
                                      VRRP_SESSION_ACCEPT);
         }
         assert_false(s.known);
-        assert_int_equal(answer(&s, BOOT, 3, 0xfeed, SEC(1) + 200), VRRP_SESSION_PROVEN);
+        assert_int_equal(answer(&s, BOOT, 3, 0xfeed, SEC(1) + 200), VRRP_SESSION_VERIFIED);
         assert_int_equal(s.peer_boot, BOOT);
 }
 
@@ -138,7 +138,8 @@ static void a_slow_answer_still_counts(void **state) {
         nonce = s.nonce;
         assert_int_equal(data(&s, BOOT, 2, t + GAP), VRRP_SESSION_CHALLENGE_IT); /* asked again */
         assert_int_equal(s.nonce, nonce);
-        assert_int_equal(answer(&s, BOOT, 3, nonce, t + (VRRP_SESSION_LIFE - 1) * GAP), VRRP_SESSION_PROVEN);
+        assert_int_equal(answer(&s, BOOT, 3, nonce, t + (VRRP_SESSION_LIFE - 1) * GAP),
+                         VRRP_SESSION_VERIFIED);
 }
 
 /* Whatever old lives are repeated meanwhile: the peer, which answers each challenge after `delay`, is known
@@ -161,7 +162,7 @@ static void replays_do_not_keep_a_peer_from_being_known(void **state) {
                         if (v == VRRP_SESSION_CHALLENGE_IT || v == VRRP_SESSION_RESPOND_AND_CHALLENGE)
                                 nonces[i] = s.nonce;
                         if (i >= delay && nonces[i - delay] &&
-                            answer(&s, BOOT, i, nonces[i - delay], t) == VRRP_SESSION_PROVEN)
+                            answer(&s, BOOT, i, nonces[i - delay], t) == VRRP_SESSION_VERIFIED)
                                 known = i;
                 }
                 assert_int_equal(known, delay);
@@ -181,7 +182,7 @@ static void a_challenge_grows_old(void **state) {
         assert_int_equal(data(&s, BOOT, 4, SEC(1) + VRRP_SESSION_LIFE * GAP), VRRP_SESSION_CHALLENGE_IT);
         assert_int_not_equal(s.nonce, nonce);
         assert_int_equal(answer(&s, BOOT, 5, s.nonce, SEC(1) + (VRRP_SESSION_LIFE + 1) * GAP),
-                         VRRP_SESSION_PROVEN);
+                         VRRP_SESSION_VERIFIED);
 }
 
 static void challenges_of_the_proven_boot_are_answered_once_each(void **state) {
@@ -246,8 +247,8 @@ static void two_that_start_know_each_other_after_one_exchange(void **state) {
                          VRRP_SESSION_RESPOND_AND_CHALLENGE);
         assert_int_equal(feed(&b, VRRP_SESSION_CHALLENGE, 0xa, vrrp_session_next_seq(&a), a.nonce, SEC(1)),
                          VRRP_SESSION_RESPOND_AND_CHALLENGE);
-        assert_int_equal(answer(&b, 0xa, vrrp_session_next_seq(&a), 102, SEC(1)), VRRP_SESSION_PROVEN);
-        assert_int_equal(answer(&a, 0xb, vrrp_session_next_seq(&b), 101, SEC(1)), VRRP_SESSION_PROVEN);
+        assert_int_equal(answer(&b, 0xa, vrrp_session_next_seq(&a), 102, SEC(1)), VRRP_SESSION_VERIFIED);
+        assert_int_equal(answer(&a, 0xb, vrrp_session_next_seq(&b), 101, SEC(1)), VRRP_SESSION_VERIFIED);
         assert_int_equal(data(&a, 0xb, vrrp_session_next_seq(&b), SEC(1)), VRRP_SESSION_ACCEPT);
         assert_int_equal(data(&b, 0xa, vrrp_session_next_seq(&a), SEC(1)), VRRP_SESSION_ACCEPT);
 }
@@ -262,7 +263,7 @@ static void who_comes_a_little_later_is_known_too(void **state) {
         assert_int_equal(feed(&s, VRRP_SESSION_CHALLENGE, 0xb, 1, 102, SEC(1) + GAP / 10),
                          VRRP_SESSION_RESPOND_AND_CHALLENGE);
         assert_int_equal(data(&s, 0xb, 2, SEC(1) + GAP / 5), VRRP_SESSION_DROP);
-        assert_int_equal(answer(&s, 0xb, 3, 101, SEC(1) + GAP / 4), VRRP_SESSION_PROVEN);
+        assert_int_equal(answer(&s, 0xb, 3, 101, SEC(1) + GAP / 4), VRRP_SESSION_VERIFIED);
 }
 
 /* One peer that restarts now and then; the network loses, repeats (late, too) and reorders all it ever sent.

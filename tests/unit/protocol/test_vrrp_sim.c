@@ -75,7 +75,7 @@ static void feed(struct sim *s, unsigned i, struct vrrp_event ev) {
         if (from == s->node[i].state)
                 return;
         s->changed_us[i] = s->now_us;
-        record(s, "%u %s -> %s: %s\n", i, vrrp_state_name(from), vrrp_state_name(s->node[i].state),
+        record(s, "%u %s -> %s: %s\n", i, vrrp_fsm_state_name(from), vrrp_fsm_state_name(s->node[i].state),
                out.reason);
 }
 

@@ -97,14 +97,14 @@ static void assert_recovered(void *root) {
         struct vrrp_list list;
         char path[PATH_MAX];
         struct error e;
-        struct gone g;
+        struct lost g;
 
         assert_int_equal(revision_of(root, KUBE_ETCD_DIR "/member.*/snap/db"), OLD_REVISION);
         assert_true(revision_of(root, KUBE_ETCD_DIR "/member/snap/db") > 1000000000);
         assert_int_equal(count(root, KUBE_ETCD_DIR "/member/*/*", path), 3);
         assert_int_equal(count(root, KUBE_MANIFESTS_DIR "/*", path), 4);
         assert_int_equal(count(root, TRIARCH_TOKEN_DIR, path) + count(root, RECOVER_DIR "/*", path), 0);
-        assert_true(gone_load(root, &g, &e) == 0 && g.n == 2);
+        assert_true(lost_load(root, &g, &e) == 0 && g.n == 2);
         assert_true(members_load(tmp_path(root, TRIARCH_MEMBERS_FILE, path), &list, &e) == 0 && list.n == 1 &&
                     list.gen == g.since);
 }

@@ -5,23 +5,23 @@
 #include <errno.h>
 
 /* A letter a master: up, down, learner, witness, api server down, silent agent. */
-static struct roster roster_of(const char *letters) {
-        struct roster r = { .n = strlen(letters) };
-        struct roster_count n;
+static struct membership roster_of(const char *letters) {
+        struct membership r = { .n = strlen(letters) };
+        struct membership_count n;
 
         for (size_t i = 0; i < r.n; i++) {
                 char c = letters[i];
 
-                r.v[i] = (struct roster_master){ .who = { .id = 0xab0 + i, .witness = c == 'w' },
-                                                 .learner = c == 'l',
-                                                 .up = !strchr("dl", c),
-                                                 .answers = c != 'd',
-                                                 .serves = strchr("us", c),
-                                                 .unheard = strchr("ds", c) };
+                r.v[i] = (struct membership_master){ .who = { .id = 0xab0 + i, .witness = c == 'w' },
+                                                     .learner = c == 'l',
+                                                     .up = !strchr("dl", c),
+                                                     .answers = c != 'd',
+                                                     .serves = strchr("us", c),
+                                                     .unreachable = strchr("ds", c) };
                 snprintf(r.v[i].who.name, sizeof r.v[i].who.name, "n%zu", i + 1);
                 snprintf(r.v[i].who.address, sizeof r.v[i].who.address, "fd00::%zu", i + 1);
         }
-        n = roster_count(&r, NULL);
+        n = membership_count(&r, NULL);
         r.agreed = n.up >= n.needed;
         return r;
 }
@@ -56,11 +56,11 @@ static void test_the_first_of_these(void **state) {
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-                struct roster r = roster_of(cases[i].letters);
+                struct membership r = roster_of(cases[i].letters);
                 struct error e;
 
-                expect(cases[i].letters, roster_may_remove(&r, r.v, &e), &e, cases[i].remove);
-                expect(cases[i].letters, roster_may_replace(&r, r.v, false, &e), &e, cases[i].replace);
+                expect(cases[i].letters, membership_may_remove(&r, r.v, &e), &e, cases[i].remove);
+                expect(cases[i].letters, membership_may_replace(&r, r.v, false, &e), &e, cases[i].replace);
         }
 }
 
@@ -70,24 +70,24 @@ static void test_no_removal_loses_the_quorum(void **state) {
                 for (unsigned up = 0; up < 1u << n; up++) {
                         bool safe = 2 * __builtin_popcount(up) > n && 2 * __builtin_popcount(up >> 1) > n - 1;
                         char letters[8] = "";
-                        struct roster r;
+                        struct membership r;
 
                         for (int i = 0; i < n; i++)
                                 letters[i] = up >> i & 1 ? 'u' : 'd';
                         r = roster_of(letters);
-                        assert_int_equal(roster_may_remove(&r, r.v, NULL) == 0, safe);
+                        assert_int_equal(membership_may_remove(&r, r.v, NULL) == 0, safe);
                 }
 }
 
 static void test_spellings(void **state) {
         static const char *const words[] = { "n2", "N2", "fd00::2", "FD00:0::02", "ab1", "0000000000000AB1" };
-        struct roster r = roster_of("uuu");
+        struct membership r = roster_of("uuu");
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-                assert_ptr_equal(roster_find(&r, words[i]), &r.v[1]);
-        assert_null(roster_find(&r, ""));
-        assert_null(roster_find(&r, "n"));
+                assert_ptr_equal(membership_find(&r, words[i]), &r.v[1]);
+        assert_null(membership_find(&r, ""));
+        assert_null(membership_find(&r, "n"));
 }
 
 int main(void) {

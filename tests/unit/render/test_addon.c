@@ -9,7 +9,7 @@
 
 struct fixture {
         struct config *c;
-        struct phase_values *v;
+        struct render_values *v;
         char root[PATH_MAX];
 };
 
@@ -30,7 +30,7 @@ static struct fixture begin(void *state, const char *pod_subnet) {
 }
 
 static void done(struct fixture *f) {
-        phase_values_free(f->v);
+        render_values_free(f->v);
         config_free(f->c);
 }
 
@@ -45,9 +45,9 @@ static char *render_here(struct fixture *f, const char *addon, const char *name,
         char *text = NULL;
         size_t size, i = 0;
 
-        phase_values_free(f->v);
+        render_values_free(f->v);
         f->v = NULL;
-        assert_int_equal(phase_values_new(&ctx, &f->v, &e), 0);
+        assert_int_equal(render_values_new(&ctx, &f->v, &e), 0);
         while ((part = addon_part(addon, i)) && strcmp(part->name, name) != 0)
                 i++;
         assert_non_null(part);
@@ -287,16 +287,16 @@ static void test_image_list_follows(void **state) {
         char image[256];
 
         free(render(&f, "flannel", "flannel"));
-        assert_int_equal(tmpl_image_named(phase_values_get(f.v), "flannel-cni-plugin", image, sizeof image),
+        assert_int_equal(tmpl_image_named(render_values_get(f.v), "flannel-cni-plugin", image, sizeof image),
                          0);
         assert_string_equal(image, "ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3");
-        assert_int_equal(tmpl_image(phase_values_get(f.v), 8, image, sizeof image), 0);
-        assert_int_equal(tmpl_image(phase_values_get(f.v), 9, image, sizeof image), -ENOENT);
+        assert_int_equal(tmpl_image(render_values_get(f.v), 8, image, sizeof image), 0);
+        assert_int_equal(tmpl_image(render_values_get(f.v), 9, image, sizeof image), -ENOENT);
         f.c->cni = CNI_NONE;
         free(render(&f, "coredns", "coredns"));
-        assert_int_equal(tmpl_image_named(phase_values_get(f.v), "flannel", image, sizeof image), -ENOENT);
-        assert_int_equal(tmpl_image(phase_values_get(f.v), 7, image, sizeof image), -ENOENT);
-        assert_int_equal(tmpl_image_named(phase_values_get(f.v), "weave", image, sizeof image), -ENOENT);
+        assert_int_equal(tmpl_image_named(render_values_get(f.v), "flannel", image, sizeof image), -ENOENT);
+        assert_int_equal(tmpl_image(render_values_get(f.v), 7, image, sizeof image), -ENOENT);
+        assert_int_equal(tmpl_image_named(render_values_get(f.v), "weave", image, sizeof image), -ENOENT);
         done(&f);
 }
 

@@ -23,14 +23,14 @@
 
 struct cluster {
         struct config *own;
-        struct declared d;
+        struct record d;
         json_t *route, *findings;
         struct error e;
 };
 
 static void cluster_done(struct cluster *c) {
         config_free(c->own);
-        declared_done(&c->d);
+        record_done(&c->d);
         json_decref(c->route);
         json_decref(c->findings);
 }
@@ -46,7 +46,7 @@ static struct cluster cluster_with(const char *agent, const char *endpoint, cons
                        "192.0.2.1\n%s---\n" CLUSTER "%s",
                  agent, endpoint, more);
         assert_int_equal(config_parse(text, strlen(text), "own", NULL, &c.own, &c.e), 0);
-        assert_int_equal(declared_assume(&c.d, c.own, &c.e), 0);
+        assert_int_equal(record_assume(&c.d, c.own, &c.e), 0);
         return c;
 }
 
@@ -351,25 +351,25 @@ static void test_kubelet_package(void **state) {
         char text[KUBELET_TEXT];
 
         (void)state;
-        assert_true(kubelet_will_do("v1.34.1", "v1.33.4", "v1.34.3"));
-        assert_false(kubelet_will_do("v1.33.13", "v1.33.4", "v1.34.3"));
-        assert_false(kubelet_will_do("v1.35.0", "v1.33.4", "v1.34.3"));
-        assert_false(kubelet_will_do("v1.34.1", "v1.34.1", "v1.34.3"));
-        assert_false(kubelet_will_do("v1.34.3", "v1.34.3", "v1.33.4"));
-        assert_true(kubelet_will_do("v1.34.3", "v1.34.3", "v1.34.1"));
-        assert_false(kubelet_will_do("", "v1.34.3", "v1.33.4"));
+        assert_true(package_suffices("v1.34.1", "v1.33.4", "v1.34.3"));
+        assert_false(package_suffices("v1.33.13", "v1.33.4", "v1.34.3"));
+        assert_false(package_suffices("v1.35.0", "v1.33.4", "v1.34.3"));
+        assert_false(package_suffices("v1.34.1", "v1.34.1", "v1.34.3"));
+        assert_false(package_suffices("v1.34.3", "v1.34.3", "v1.33.4"));
+        assert_true(package_suffices("v1.34.3", "v1.34.3", "v1.34.1"));
+        assert_false(package_suffices("", "v1.34.3", "v1.33.4"));
 
-        assert_string_equal(kubelet_command(root, "v1.34.3", false, text), "dnf install 'kubelet-1.34.3-*'");
+        assert_string_equal(package_command(root, "v1.34.3", false, text), "dnf install 'kubelet-1.34.3-*'");
         put(root, "/etc/yum.repos.d", "kubernetes.repo", "[kubernetes]\nexclude=kubelet kubeadm\n");
-        assert_has(kubelet_command(root, "v1.34.3", false, text), "--disableexcludes");
+        assert_has(package_command(root, "v1.34.3", false, text), "--disableexcludes");
         put(root, "/etc/yum.repos.d", "kubernetes.repo", "");
         put(root, "/var/lib/dpkg", "status",
             "Package: kubeadm\nStatus: hold ok installed\n\nPackage: kubelet\nStatus: install ok "
             "installed\n");
-        assert_string_equal(kubelet_command(root, "v1.34.3", true, text),
+        assert_string_equal(package_command(root, "v1.34.3", true, text),
                             "apt-get install --allow-downgrades 'kubelet=1.34.3-*'");
         put(root, "/var/lib/dpkg", "status", "Package: kubelet\nStatus: hold ok installed\n");
-        assert_true(kubelet_is_held(root));
+        assert_true(package_is_held(root));
 }
 
 int main(void) {

@@ -14,13 +14,13 @@
 struct cluster {
         char a[PATH_MAX], b[PATH_MAX];
         struct config *own;
-        struct declared d;
+        struct record d;
         struct error e;
 };
 
 static void cluster_done(struct cluster *c) {
         config_free(c->own);
-        declared_done(&c->d);
+        record_done(&c->d);
 }
 
 static void make_key(struct cluster *c, const char *root) {
@@ -28,7 +28,7 @@ static void make_key(struct cluster *c, const char *root) {
         struct pki_params p;
 
         assert_int_equal(file_mkdir_p(root, 0755), 0);
-        assert_int_equal(phase_pki_params(&(struct phase_ctx){ .config = c->own, .root = root }, &p, &c->e),
+        assert_int_equal(render_pki_params(&(struct phase_ctx){ .config = c->own, .root = root }, &p, &c->e),
                          0);
         assert_int_equal(pki_certs_ensure(&p, "sa", NULL, NULL, &why), 0);
 }
@@ -40,7 +40,7 @@ static void cluster_begin(void *dir, struct cluster *c) {
         CLEANUP(freep) char *key = NULL;
 
         assert_int_equal(config_load(NULL, &flags, &c->own, &c->e), 0);
-        assert_int_equal(declared_assume(&c->d, c->own, &c->e), 0);
+        assert_int_equal(record_assume(&c->d, c->own, &c->e), 0);
         make_key(c, tmp_path(dir, "/a", c->a));
         key = tree_get(c->a, KUBE_PKI_DIR "/sa.key");
         tree_put(tmp_path(dir, "/b", c->b), KUBE_PKI_DIR "/sa.key", key);
@@ -99,7 +99,7 @@ static void test_both_generations_reach_another_master(void **state) {
         tree_put(*state, "/in/audit.yaml", POLICY "Request\n");
         tree_put(*state, "/in/tokens.csv", "third-secret,admin,1\n");
         assert_true(apply_directory(*state, &c, "in"));
-        record = declared_render(&c.d);
+        record = record_render(&c.d);
         assert_null(strstr(record, "-secret"));
         t = last_transition(&c);
         f = open_memstream(&diff, &size);

@@ -37,7 +37,7 @@ static json_t *json(const char *text) {
 
 /* An upgrade of three masters through an intermediate etcd version. */
 static struct preview preview(void) {
-        struct preview p = { .request.kind = DECLARED_UPGRADE,
+        struct preview p = { .request.kind = RECORD_UPGRADE,
                              .generations = { { .number = 1, .kubernetes = "v1.33.4", .etcd = "3.5.21-0" },
                                               { .number = 2, .kubernetes = "v1.33.4", .etcd = "3.5.32-0" },
                                               { .number = 3, .kubernetes = "v1.34.2", .etcd = "3.6.5-0" } },
@@ -60,20 +60,20 @@ static struct preview preview(void) {
 /* ---- the steps ---- */
 
 struct world {
-        struct declared d;
+        struct record d;
         struct forecast_input input;
         json_t *listed;
 };
 
 static void world_done(struct world *w) {
-        declared_done(&w->d);
+        record_done(&w->d);
         forecast_input_done(&w->input);
         json_decref(w->listed);
 }
 
 static struct world world(void) {
         CLEANUP(preview_done) struct preview shown = preview();
-        struct world w = { .d = { .kind = DECLARED_UPGRADE,
+        struct world w = { .d = { .kind = RECORD_UPGRADE,
                                   .current_gen = json("{'number': 1, 'config': 'x'}"),
                                   .route = json(
                                           "[{'number': 2, 'config': 'x'}, {'number': 3, 'config': 'x'}]"),
@@ -129,7 +129,7 @@ static void advance(struct world *w) {
         const char *node = progress_next_master(&w->d, w->listed);
 
         assert_non_null(node);
-        if (w->d.stage == DECLARED_MASTERS && !w->d.back)
+        if (w->d.stage == RECORD_MASTERS && !w->d.back)
                 progress_touch(&w->d, node);
         progress_done(&w->d, w->listed, node);
 }
@@ -165,7 +165,7 @@ static void test_every_step_is_reached_and_the_time_decreases(void **state) {
         struct step_progress last = { .left_s = INT64_MAX };
 
         (void)state;
-        for (w.input.steps = 12; declared_wanted(&w.d); advance(&w)) {
+        for (w.input.steps = 12; record_desired(&w.d); advance(&w)) {
                 struct step_progress p = progress_of(&w, &(struct node_state){ 0 }, 0);
 
                 assert_int_equal(p.steps, 12);

@@ -88,13 +88,13 @@ static void test_invalid_records(void **state) {
 /* ---- manifests ---- */
 
 static char *manifest(void *state, const char *text, const char *pod) {
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(config_freep) struct config *c = parse(text);
         char *out;
         size_t size;
 
-        assert_int_equal(phase_values_new(&(struct phase_ctx){ .config = c, .root = state }, &v, &e), 0);
-        assert_int_equal(phase_render(v, pod, &out, &size, &e), 0);
+        assert_int_equal(render_values_new(&(struct phase_ctx){ .config = c, .root = state }, &v, &e), 0);
+        assert_int_equal(render_template(v, pod, &out, &size, &e), 0);
         return out;
 }
 
@@ -145,7 +145,7 @@ static void test_signing_files_and_kubeadm(void **state) {
 
         assert_non_null(strstr(open, "--cluster-signing-key-file=" CERT_DIR "/ring/signer-" B ".key"));
         assert_null(strstr(open, "--cluster-signing-key-file=" CERT_DIR "/ca.key"));
-        assert_int_equal(phase_render_cluster(c, &cluster, &size, &e), 0);
+        assert_int_equal(render_cluster(c, &cluster, &size, &e), 0);
         assert_non_null(strstr(cluster, "/ring/signer-" B ".pem"));
         assert_null(strstr(kubeadms, "annotations"));
         assert_int_equal(
@@ -160,13 +160,13 @@ static void open_session(void *state, const char *text, struct session *s) {
         p.now = time(NULL); /* as in the routes */
         assert_int_equal(pki_certs_ensure(&p, "all", NULL, NULL, NULL), 0);
         s->own = parse(text);
-        assert_int_equal(declared_assume(&s->declared, s->own, &e), 0);
+        assert_int_equal(record_assume(&s->record, s->own, &e), 0);
 }
 
 /* Completes the route, and returns its description or the error. */
 static const char *command(void *state, struct session *s, struct rotation_request q) {
         CLEANUP(proposal_done) struct proposal p = { .route = json_array() };
-        struct declared *d = &s->declared;
+        struct record *d = &s->record;
         char *end;
         static char text[500];
         json_t *g;
@@ -246,7 +246,7 @@ static void test_old_file_keeps_the_state(void **state) {
         CLEANUP(session_done) struct session s = { 0 };
 
         open_session(*state, AT("finished", "1"), &s);
-        assert_int_equal(FEATURE_TRY(keep, pc.config, s.declared.current_gen, s.own, &e), 0);
+        assert_int_equal(FEATURE_TRY(keep, pc.config, s.record.current_gen, s.own, &e), 0);
         assert_int_equal(rotations_of(pc.config).v[PKI_KIND_ETCD].stage, ROTATION_FINISHED);
 }
 
@@ -259,15 +259,14 @@ static void test_master_from_an_old_image(void **state) {
 
         open_session(*state, AT("finished", "1"), &now);
         next.own = parse(AT("reopened", "2"));
-        assert_int_equal(declared_assume(&next.declared, next.own, &e), 0);
-        rotation_feature.check_plan(&(struct transition){ .own = now.own,
-                                                          .from = now.declared.current_gen,
-                                                          .findings = findings },
-                                    next.declared.current_gen, NULL);
+        assert_int_equal(record_assume(&next.record, next.own, &e), 0);
+        rotation_feature.check_plan(
+                &(struct transition){ .own = now.own, .from = now.record.current_gen, .findings = findings },
+                next.record.current_gen, NULL);
         assert_null(finding_first_error(findings));
         rotation_feature.check_plan(
-                &(struct transition){ .own = image, .from = now.declared.current_gen, .findings = findings },
-                next.declared.current_gen, NULL);
+                &(struct transition){ .own = image, .from = now.record.current_gen, .findings = findings },
+                next.record.current_gen, NULL);
         assert_non_null(strstr(finding_first_error(findings), "Run `triarch reset` on it"));
 }
 
@@ -366,7 +365,7 @@ static void test_etcd_restarts_before_its_old_ca_expires(void **state) {
         open_session(*state, CONFIG("", ""), &s);
         assert_string_equal(command(*state, &s, REQUEST(START, PKI_KIND_ETCD, )),
                             "etcd CA (accept) -> etcd CA (issue)");
-        assert_int_equal(generation_rotations(s.declared.current_gen, s.own, &now, &e), 0);
+        assert_int_equal(generation_rotations(s.record.current_gen, s.own, &now, &e), 0);
         assert_int_equal(rotation_etcd_restarts(&now.v[PKI_KIND_ETCD]), 1);
 }
 
@@ -415,7 +414,7 @@ static void test_older_release_is_named(void **state) {
         CLEANUP(session_done) struct session s = { 0 };
 
         open_session(*state, AT("accept", "0"), &s);
-        route = json_pack("[O]", s.declared.current_gen);
+        route = json_pack("[O]", s.record.current_gen);
         preview_check_releases(
                 &(struct preview){ .request.route = route, .answers = answers, .findings = findings });
         assert_non_null(

@@ -88,7 +88,7 @@ static void forged_datagrams_are_counted_and_noise_is_not_even_read(void **state
         forge(raw, 2, 1, d, n);
         settle(w);
         assert_int_equal(w->m[1].looked, looked);
-        assert_int_equal(vrrp_sealed_counters(w->m[1].s)->strangers, 5); /* by the kernel */
+        assert_int_equal(vrrp_sealed_counters(w->m[1].s)->unknown, 5); /* by the kernel */
         assert_int_equal(w->m[1].heard[2] + w->m[1].heard[3], 0);
         assert_int_equal(vrrp_sealed_counters(w->m[1].s)->challenges,
                          challenges); /* none was worth a challenge */

@@ -80,7 +80,7 @@ static void test_room(void **state) {
                 assert_int_equal(snapshot_store_name(&s, T0 + (int64_t)day * DAY, path), 0);
                 assert_int_equal(truncate(path, gib), 0);
         }
-        assert_int_equal(snapshot_room(*state, 1, &room), 0);
+        assert_int_equal(snapshot_out_room(*state, 1, &room), 0);
         if (room < gib)
                 skip();
         assert_int_equal(snapshot_store_make_room(&s, (uint64_t)(room - slack), &e), 0);

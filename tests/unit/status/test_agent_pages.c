@@ -92,7 +92,7 @@ static void test_pages_list_the_enumerations(void **state) {
                 for (enum vrrp_class c = VRRP_HEALTHY; c <= VRRP_FAILED; c++)
                         expect_word(page, health_class_name(c));
                 for (enum vrrp_state s = VRRP_INIT; s <= VRRP_ACTIVE; s++)
-                        expect_word(page, vrrp_state_name(s));
+                        expect_word(page, vrrp_fsm_state_name(s));
                 for (enum vrrp_seal_verdict v = VRRP_SEAL_OK + 1; v < VRRP_SEAL_N_VERDICTS; v++)
                         expect_word(page, report_seal_verdict(v));
         }

@@ -13,7 +13,7 @@ enum { SCAN_MS = 5000 };
 
 int encryption_route(const struct session *s, enum key_request request, bool hold, struct proposal *p,
                      struct error *e) {
-        const json_t *base = route_goal(p->route) ? route_goal(p->route) : s->declared.current_gen;
+        const json_t *base = route_goal(p->route) ? route_goal(p->route) : s->record.current_gen;
         CLEANUP(config_freep) struct config *c = NULL;
         struct key_state now, stages[KEY_STAGES];
         struct key_id goal;
@@ -32,7 +32,7 @@ int encryption_route(const struct session *s, enum key_request request, bool hol
         for (int i = 0; i < n && (!hold || stages[i].has_next); now = stages[i++]) {
                 if (key_state_put(&stages[i], c) < 0)
                         return error_memory(e);
-                if ((r = route_add(&s->declared, p->route, c, generation_patches(base), e)) < 0)
+                if ((r = route_add(&s->record, p->route, c, generation_patches(base), e)) < 0)
                         return r;
                 if (key_drops(&now, &stages[i]) && generation_set_rewrites(route_goal(p->route)) < 0)
                         return error_memory(e);
@@ -79,19 +79,19 @@ static void describe(const struct transition *t, struct preview_generation *ret)
 }
 
 bool encryption_is_in_progress(const struct session *s, enum key_request request, bool hold) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct key_state now, last;
         struct error unused;
 
-        return route_changes(d->current_gen, d->route, ENCRYPTION_FIELD) &&
-               generation_keys(d->current_gen, s->own, &now, &unused) == 0 &&
-               generation_keys(route_goal(d->route), s->own, &last, &unused) == 0 &&
+        return route_changes(rec->current_gen, rec->route, ENCRYPTION_FIELD) &&
+               generation_keys(rec->current_gen, s->own, &now, &unused) == 0 &&
+               generation_keys(route_goal(rec->route), s->own, &last, &unused) == 0 &&
                (hold || !last.has_next) &&
                key_continues(&now, last.v[last.has_next ? last.n - 1 : 0], request);
 }
 
 int encryption_hold(struct session *s, const void *userdata, struct error *e) {
-        json_t *route = s->declared.route;
+        json_t *route = s->record.route;
 
         (void)userdata;
         for (size_t n = json_array_size(route); n > 0; n--) {
@@ -229,7 +229,7 @@ static int prepare(const struct feature_context *c, struct error *e) {
 static int rewrite(const struct feature_context *c, struct error *e) {
         static struct purge progress;
 
-        return purge_step(c->own, c->etcd, c->declared, &progress, e);
+        return purge_step(c->own, c->etcd, c->record, &progress, e);
 }
 
 static bool needs_mark(const struct preview *p) {

@@ -39,7 +39,7 @@ int purge_scan(const struct config *own, const struct etcd_client *etcd, secrets
         return secrets_check_empty(&store, k, e) == -ENODATA ? -ENODATA : 0;
 }
 
-static enum purge_result rewrite(const struct config *own, struct etcd_client etcd, const struct declared *d,
+static enum purge_result rewrite(const struct config *own, struct etcd_client etcd, const struct record *rec,
                                  struct purge *p, struct error *e) {
         const struct waiting slice = wait_begin(SLICE_MS * UINT64_C(1000), 0);
         struct secrets_rewrite *w = &p->rewrite;
@@ -49,19 +49,19 @@ static enum purge_result rewrite(const struct config *own, struct etcd_client et
 
         etcd.timeout_ms = SCAN_MS;
         purge_prefix(own, prefix);
-        if (generation_keys(declared_wanted(d), own, &keys, e) < 0 || rendered_kube(own, &k, e) < 0)
+        if (generation_keys(record_desired(rec), own, &keys, e) < 0 || rendered_kube(own, &k, e) < 0)
                 return PURGE_WAITING;
         while (!w->clean && !wait_is_over(&slice))
                 if (secrets_rewrite_page(&(struct secrets_store){ &etcd, prefix }, k, keys.v[0], w, e) < 0)
                         return PURGE_WAITING;
-        p->clean_us = upkeep_now_us();
+        p->clean_us = facts_now_us();
         error_set(e, EXIT_FAILED, "Secrets rewritten: %" PRIu64 ", left to check: %" PRIu64, w->rewritten,
                   w->scan.left);
         return PURGE_WORKING;
 }
 
 /* The administrator of an external etcd may have reserved compaction. */
-static int compact(const struct config *own, struct etcd_client etcd, struct declared *d,
+static int compact(const struct config *own, struct etcd_client etcd, struct record *rec,
                    const struct purge *p, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value now = { 0 };
         int r;
@@ -71,31 +71,32 @@ static int compact(const struct config *own, struct etcd_client etcd, struct dec
         if (r < 0 && (r == -EAGAIN || !own->etcd_external.endpoints.n))
                 return r;
         if (own->etcd_external.endpoints.n)
-                progress_note(d, r < 0 ? "the external etcd still has the old values of the Secrets. Ask its "
-                                         "administrator to compact it and to run `etcdctl defrag`"
-                                       : "the database files of the external etcd still contain old values "
-                                         "of the Secrets. Ask its administrator to run `etcdctl defrag`");
-        if ((r = etcd_get(&etcd, DECLARED_KEY, &now, e)) == 0)
-                d->compacted = (int64_t)now.at;
+                progress_note(rec,
+                              r < 0 ? "the external etcd still has the old values of the Secrets. Ask its "
+                                      "administrator to compact it and to run `etcdctl defrag`"
+                                    : "the database files of the external etcd still contain old values "
+                                      "of the Secrets. Ask its administrator to run `etcdctl defrag`");
+        if ((r = etcd_get(&etcd, RECORD_KEY, &now, e)) == 0)
+                rec->compacted = (int64_t)now.at;
         return r;
 }
 
-enum purge_result purge_step(const struct config *own, const struct etcd_client *etcd, struct declared *d,
+enum purge_result purge_step(const struct config *own, const struct etcd_client *etcd, struct record *rec,
                              struct purge *p, struct error *e) {
-        const int64_t generation = generation_number(declared_wanted(d));
-        const uint64_t grace_us = lock_settle_us(LOCK_SETTLE_HALF, (uint64_t)d->options.settle_us);
+        const int64_t generation = generation_number(record_desired(rec));
+        const uint64_t grace_us = lock_settle_us(LOCK_SETTLE_HALF, (uint64_t)rec->options.settle_us);
         bool compacted = false;
 
-        if (p->id != d->id || p->round != d->round || p->generation != generation)
-                *p = (struct purge){ .id = d->id, .round = d->round, .generation = generation };
+        if (p->id != rec->id || p->round != rec->round || p->generation != generation)
+                *p = (struct purge){ .id = rec->id, .round = rec->round, .generation = generation };
         for (;; compacted = true) {
                 switch (key_purge_next(p->rewrite.clean, compacted)) {
                 case KEY_PURGE_REWRITE:
-                        return rewrite(own, *etcd, d, p, e);
+                        return rewrite(own, *etcd, rec, p, e);
                 case KEY_PURGE_COMPACT:
                         /* A paginated list fails if the revision at which it began is compacted. */
                         error_set(e, EXIT_FAILED, "letting running requests finish before etcd is compacted");
-                        if (upkeep_now_us() < p->clean_us + grace_us || compact(own, *etcd, d, p, e) < 0)
+                        if (facts_now_us() < p->clean_us + grace_us || compact(own, *etcd, rec, p, e) < 0)
                                 return PURGE_WAITING;
                         break;
                 case KEY_PURGE_DONE:
@@ -104,16 +105,17 @@ enum purge_result purge_step(const struct config *own, const struct etcd_client 
         }
 }
 
-bool purge_needs_defragment(const struct config *own, struct declared *d) {
+bool purge_needs_defragment(const struct config *own, struct record *rec) {
         struct defrag_attempt last;
         struct key_state keys;
         struct error unused;
-        char note[DECLARED_WHY];
+        char note[RECORD_WHY];
 
-        if (d->compacted == 0 || d->back || d->stage != DECLARED_MASTERS || own->etcd_external.endpoints.n ||
-            (generation_keys(declared_wanted(d), own, &keys, &unused) == 0 && key_state_is_off(&keys)))
+        if (rec->compacted == 0 || rec->back || rec->stage != RECORD_MASTERS ||
+            own->etcd_external.endpoints.n ||
+            (generation_keys(record_desired(rec), own, &keys, &unused) == 0 && key_state_is_off(&keys)))
                 return false;
-        if ((last = defrag_last()).revision <= (uint64_t)d->compacted)
+        if ((last = defrag_last()).revision <= (uint64_t)rec->compacted)
                 return true;
         snprintf(note, sizeof note,
                  "the etcd database of %s still contains old values of the Secrets (%s). Run `triarch "
@@ -121,6 +123,6 @@ bool purge_needs_defragment(const struct config *own, struct declared *d) {
                  "defragment` there",
                  own->node_name, last.problem);
         if (*last.problem)
-                progress_note(d, note);
+                progress_note(rec, note);
         return false;
 }

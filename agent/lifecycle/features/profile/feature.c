@@ -20,14 +20,14 @@
 enum { HANDSHAKE_MS = 3000, UNIT_S = 30, NODES_NAMED = 10 };
 
 /* Adds the goal with signed kubelet certificates that no API server verifies. */
-static int route_before(const struct declared *d, const struct config *now, const struct proposal_config *pc,
+static int route_before(const struct record *rec, const struct config *now, const struct proposal_config *pc,
                         json_t *route, struct error *e) {
         struct config between = *pc->config; /* a shallow copy */
         bool needed = (profile_verifies_kubelets(pc->config) && !profile_signs_kubelets(now)) ||
                       (profile_verifies_kubelets(now) && !profile_signs_kubelets(pc->config));
 
         between.kubelet_certs = KUBELET_CERTS_SIGNED;
-        return needed ? route_add(d, route, &between, pc->patches, e) : 0;
+        return needed ? route_add(rec, route, &between, pc->patches, e) : 0;
 }
 
 static void describe(const struct transition *t, struct preview_generation *ret) {
@@ -179,7 +179,7 @@ static int check_kubelets(const struct config *own, struct error *e) {
 /* The workers' rollout knows best why a worker has no certificate yet. */
 static int wait_for_kubelets(const struct feature_context *c, struct error *e) {
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
-        int r = workers_state_load(c->etcd, c->declared, &w, e);
+        int r = workers_state_load(c->etcd, c->record, &w, e);
 
         if (r < 0)
                 return r;
@@ -206,9 +206,9 @@ static bool verifies(const json_t *generation) {
 }
 
 /* Tells whether the rollout is about to make the API servers verify kubelets. */
-static bool waits_for_workers(const struct declared *d) {
-        return declared_wanted(d) && !d->back && d->stage == DECLARED_PREPARE &&
-               verifies(declared_wanted(d)) && !verifies(d->current_gen);
+static bool waits_for_workers(const struct record *rec) {
+        return record_desired(rec) && !rec->back && rec->stage == RECORD_PREPARE &&
+               verifies(record_desired(rec)) && !verifies(rec->current_gen);
 }
 
 static int prepare(const struct feature_context *c, struct error *e) {
@@ -217,10 +217,10 @@ static int prepare(const struct feature_context *c, struct error *e) {
 
         if (c->own->witness)
                 return 0;
-        if ((r = generation_config(declared_wanted(c->declared), c->own, &to, e)) < 0 ||
+        if ((r = generation_config(record_desired(c->record), c->own, &to, e)) < 0 ||
             (r = profile_files_prepare("", to, e)) < 0)
                 return r;
-        return waits_for_workers(c->declared) ? wait_for_kubelets(c, e) : 0;
+        return waits_for_workers(c->record) ? wait_for_kubelets(c, e) : 0;
 }
 
 /* ---- after this master's files have changed ---- */

@@ -250,7 +250,7 @@ static int put_for_pods(struct plan *plan, enum plan_direction w, struct error *
 }
 
 static int finish(const struct feature_context *c, struct error *e) {
-        if (c->declared->back)
+        if (c->record->back)
                 return rotation_note_rollback(c->etcd, c->plan, e);
         return rotation_verified(c->plan, e) ? 0 : -EAGAIN;
 }

@@ -97,7 +97,7 @@ int rotation_put_objects(const struct config *c, struct error *e) {
 }
 
 int rotation_publish(const struct feature_context *c, const char **snapshot, struct error *e) {
-        const enum plan_direction w = c->declared->back ? PLAN_OLD : PLAN_NEW;
+        const enum plan_direction w = c->record->back ? PLAN_OLD : PLAN_NEW;
         CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
         int r = rotation_change_of(c->plan, w, &change, &goal, e);

@@ -25,14 +25,14 @@ static bool is_requested(const struct routing *x, enum pki_kind kind) {
 }
 
 static int add_generation(struct routing *x, struct error *e) {
-        const struct declared *d = &x->s->declared;
+        const struct record *rec = &x->s->record;
         const struct rotations before = rotations_of(x->config);
 
         if (rotations_same(&before, &x->state))
                 return 0;
         if (rotations_put(&x->state, x->config) < 0)
                 return error_memory(e);
-        return route_add(d, x->p->route, x->config, generation_patches(d->current_gen), e);
+        return route_add(rec, x->p->route, x->config, generation_patches(rec->current_gen), e);
 }
 
 static int add_stage(struct routing *x, bool (*next)(const struct rotation *, struct rotation *),
@@ -157,7 +157,7 @@ static int undo(struct routing *x, struct error *e) {
 int rotation_route(const char *root, const struct session *s, const struct rotation_request *q,
                    struct proposal *p, struct error *e) {
         CLEANUP(routing_done) struct routing x = { .root = root, .s = s, .q = q, .p = p };
-        int r = generation_config(s->declared.current_gen, s->own, &x.config, e);
+        int r = generation_config(s->record.current_gen, s->own, &x.config, e);
 
         if (r < 0)
                 return r;
@@ -177,12 +177,12 @@ static enum rotation_verb verb_of(enum rotation_stage stage) {
 
 enum rotation_progress rotation_progress_of(const struct session *s, const struct rotation_request *q) {
         enum rotation_progress progress = ROTATION_OF_OTHER_KEYS;
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct rotations from, to;
         struct error unused;
 
-        if (!declared_wanted(d) || generation_rotations(d->current_gen, s->own, &from, &unused) < 0 ||
-            generation_rotations(declared_wanted(d), s->own, &to, &unused) < 0)
+        if (!record_desired(rec) || generation_rotations(rec->current_gen, s->own, &from, &unused) < 0 ||
+            generation_rotations(record_desired(rec), s->own, &to, &unused) < 0)
                 return progress;
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
                 const enum rotation_stage stage = to.v[k].stage;

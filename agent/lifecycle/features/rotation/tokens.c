@@ -72,7 +72,7 @@ bool rotation_secret_has_token(const json_t *secret, struct pki_id signer, time_
 
                 if (!json_is_string(value) || pki_base64_decode(json_string_value(value), &text) < 0)
                         continue;
-                for (const char *at = text; token_next_signer(&at, now, &found);)
+                for (const char *at = text; token_files_next_signer(&at, now, &found);)
                         if (pki_id_same(found, signer))
                                 return true;
         }

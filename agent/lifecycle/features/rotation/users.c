@@ -279,7 +279,7 @@ int rotation_users_of(const struct session *s, const struct rotations *next, str
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r;
 
-        if ((r = generation_rotations(s->declared.current_gen, s->own, &q.now, e)) < 0 ||
+        if ((r = generation_rotations(s->record.current_gen, s->own, &q.now, e)) < 0 ||
             (r = rotation_times_load(&s->etcd.client, &q.times, e)) < 0 ||
             (r = rendered_kube(s->own, &k, e)) < 0)
                 return r;

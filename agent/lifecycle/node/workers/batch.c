@@ -206,7 +206,7 @@ static bool has_batch(const struct workers_record *r) {
 /* The attempt is at least the time, so that it differs from those of a record that a recovery has lost. The
  * workers are chosen round-robin, so that one which keeps asking for the change cannot starve the others. */
 static void begin_batch(struct workers_record *r, const struct workers_facts *f) {
-        unsigned minor = kubelet_minor(f->desired->spec.config->kubernetes_version);
+        unsigned minor = package_minor(f->desired->spec.config->kubernetes_version);
         size_t left = r->verified ? workers_batch_size(&f->goal->options, (size_t)r->total) : 1;
         size_t first = 0;
 
@@ -218,7 +218,7 @@ static void begin_batch(struct workers_record *r, const struct workers_facts *f)
         for (size_t i = 0; i < f->n_nodes && left > 0 && r->n_members < WORKERS_MEMBERS_MAX; i++) {
                 const struct node_view *n = &f->nodes[(first + i) % f->n_nodes];
                 struct workers_member m = { .since_s = f->now_s,
-                                            .drains = kubelet_minor(n->kubelet) != minor };
+                                            .drains = package_minor(n->kubelet) != minor };
 
                 if (!n->syncs || workers_status_of(r, n) != WORKER_CANDIDATE)
                         continue;
@@ -234,7 +234,7 @@ static void begin_batch(struct workers_record *r, const struct workers_facts *f)
 /* A worker that has restored its files keeps a kubelet package, so its report does not prove its version. */
 static bool blocks_downgrade(const struct workers_facts *f, const struct node_view *n) {
         return f->goal->soon && f->goal->applies &&
-               kubelet_minor(n->kubelet) > kubelet_minor(f->desired->spec.config->kubernetes_version);
+               package_minor(n->kubelet) > package_minor(f->desired->spec.config->kubernetes_version);
 }
 
 static struct workers_census count_workers(struct workers_record *r, const struct workers_facts *f) {

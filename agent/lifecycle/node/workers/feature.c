@@ -11,7 +11,7 @@ void workers_state_done(struct workers_state *w) {
         workers_record_done(&w->record);
 }
 
-int workers_state_load(const struct etcd_client *c, const struct declared *d, struct workers_state *ret,
+int workers_state_load(const struct etcd_client *c, const struct record *rec, struct workers_state *ret,
                        struct error *e) {
         struct workers_options options;
         int r;
@@ -19,7 +19,7 @@ int workers_state_load(const struct etcd_client *c, const struct declared *d, st
         if ((r = workers_options_load(c, &options, e)) < 0 ||
             (r = workers_record_load(c, &ret->record, e)) < 0)
                 return r;
-        ret->goal = workers_goal_of(d, &options);
+        ret->goal = workers_goal_of(rec, &options);
         return 0;
 }
 
@@ -113,7 +113,7 @@ static void wake_if_due(const struct session *s) {
         struct error unused;
         bool due;
 
-        if (s->own->witness || workers_state_load(&s->etcd.client, &s->declared, &w, &unused) < 0)
+        if (s->own->witness || workers_state_load(&s->etcd.client, &s->record, &w, &unused) < 0)
                 return;
         due = is_used(&w) && (w.record.active || !is_seen(&w));
         if (!due && wait_is_over(&next)) {
@@ -129,25 +129,25 @@ static void wake_if_due(const struct session *s) {
 
 /* ---- the masters' rollout ---- */
 
-static bool concerns_workers(const struct config *own, const struct declared *d) {
+static bool concerns_workers(const struct config *own, const struct record *rec) {
         CLEANUP(node_spec_done) struct node_spec old = { 0 }, new = { 0 };
         struct error unused;
 
-        return workers_spec_of(d->current_gen, own, &old, &unused) < 0 ||
-               workers_spec_of(declared_wanted(d), own, &new, &unused) < 0 || strcmp(old.id, new.id) != 0;
+        return workers_spec_of(rec->current_gen, own, &old, &unused) < 0 ||
+               workers_spec_of(record_desired(rec), own, &new, &unused) < 0 || strcmp(old.id, new.id) != 0;
 }
 
 /* Waits until the workers have their images or, in a downgrade, their older kubelets. */
 static int before_publish(const struct feature_context *c, struct error *e) {
-        const struct declared *d = c->declared;
+        const struct record *rec = c->record;
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
         const struct workers_record *r = &w.record;
 
-        if (d->back || json_array_size(d->route) > 1)
+        if (rec->back || json_array_size(rec->route) > 1)
                 return 0;
-        if (workers_state_load(c->etcd, d, &w, e) < 0)
+        if (workers_state_load(c->etcd, rec, &w, e) < 0)
                 return -EAGAIN;
-        if (!is_used(&w) || w.goal.skipped || !concerns_workers(c->own, d) ||
+        if (!is_used(&w) || w.goal.skipped || !concerns_workers(c->own, rec) ||
             (is_seen(&w) && (w.goal.applies ? r->phase == WORKERS_DONE && !r->stuck : r->prepared)))
                 return 0;
         if (!is_seen(&w)) {
@@ -164,8 +164,8 @@ static int before_publish(const struct feature_context *c, struct error *e) {
 /* ---- the operator's options ---- */
 
 /* The skipped generations stay one range, so that a change that fails does not release an earlier one. */
-static void skip(struct workers_options *o, const struct declared *d, const json_t *route) {
-        int64_t current = generation_number(d->current_gen);
+static void skip(struct workers_options *o, const struct record *rec, const json_t *route) {
+        int64_t current = generation_number(rec->current_gen);
 
         if (current < o->skip_from || current > o->skip_to)
                 o->skip_from = json_array_size(route) ? generation_number(json_array_get(route, 0)) : current;
@@ -177,7 +177,7 @@ static int store_request(const struct session *s, struct workers_options *o, con
         int r = q->max_unavailable ? workers_parse_max_unavailable(q->max_unavailable, o, e) : 0;
 
         if (q->skip)
-                skip(o, &s->declared, route);
+                skip(o, &s->record, route);
         o->no_eviction |= q->no_eviction;
         return r < 0 ? r : workers_options_store(&s->etcd.client, o, e);
 }
@@ -193,8 +193,8 @@ int workers_begin(const struct session *s, const json_t *route, const struct wor
         o.max_unavailable = defaults.max_unavailable;
         o.percent = defaults.percent;
         o.no_eviction = false;
-        if (!declared_wanted(&s->declared)) /* a change that failed to start may have stored its range */
-                o.skip_to = MIN(o.skip_to, generation_number(s->declared.current_gen));
+        if (!record_desired(&s->record)) /* a change that failed to start may have stored its range */
+                o.skip_to = MIN(o.skip_to, generation_number(s->record.current_gen));
         o.round += q->again;
         return store_request(s, &o, route, q, e);
 }
@@ -202,16 +202,15 @@ int workers_begin(const struct session *s, const json_t *route, const struct wor
 int workers_leave(const struct session *s, const json_t *route, struct error *e) {
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
         struct workers_options *o = &w.goal.options;
-        int r = workers_state_load(&s->etcd.client, &s->declared, &w, e);
+        int r = workers_state_load(&s->etcd.client, &s->record, &w, e);
         /* A new rollout forgets that an add-on has failed. */
-        const bool paused =
-                s->declared.addons_failed && o->resumed != w.goal.number && workers_are_behind(&w);
+        const bool paused = s->record.addons_failed && o->resumed != w.goal.number && workers_are_behind(&w);
 
         if (r < 0 || !(w.goal.skipped || paused))
                 return r;
         if (!w.goal.skipped)
                 o->skip_from = o->skip_to = w.goal.number;
-        skip(o, &s->declared, route);
+        skip(o, &s->record, route);
         return workers_options_store(&s->etcd.client, o, e);
 }
 
@@ -222,13 +221,13 @@ int workers_amend(const struct session *s, const struct workers_request *q, stru
         if (r < 0 || !(o.revision || q->skip || q->max_unavailable))
                 return r;
         o.round += q->again || q->skip;
-        return store_request(s, &o, s->declared.route, q, e);
+        return store_request(s, &o, s->record.route, q, e);
 }
 
 int workers_continue(const struct session *s, const struct workers_request *q, struct error *e) {
         CLEANUP(workers_state_done) struct workers_state w = { 0 };
         struct workers_options *o = &w.goal.options;
-        int r = workers_state_load(&s->etcd.client, &s->declared, &w, e);
+        int r = workers_state_load(&s->etcd.client, &s->record, &w, e);
 
         if (r < 0)
                 return r;
@@ -240,7 +239,7 @@ int workers_continue(const struct session *s, const struct workers_request *q, s
                     (q->no_eviction && w.record.ended);
         o->skip_from = o->skip_to = 0;
         o->resumed = w.goal.number;
-        if ((r = store_request(s, o, s->declared.route, q, e)) == 0)
+        if ((r = store_request(s, o, s->record.route, q, e)) == 0)
                 workers_wake();
         return r;
 }
@@ -254,7 +253,7 @@ static void status(const struct session *s, json_t *o) {
 
 /* An older release would downgrade its API server before the workers' kubelets. */
 static bool needs_mark(const struct preview *p) {
-        return p->request.kind == DECLARED_DOWNGRADE && p->workers.changed > 0;
+        return p->request.kind == RECORD_DOWNGRADE && p->workers.changed > 0;
 }
 
 const struct feature workers_feature = {

@@ -12,7 +12,7 @@ struct workers_state { /* must be zero-initialized */
         struct workers_record record;
 };
 void workers_state_done(struct workers_state *w);
-int workers_state_load(const struct etcd_client *c, const struct declared *d, struct workers_state *ret,
+int workers_state_load(const struct etcd_client *c, const struct record *rec, struct workers_state *ret,
                        struct error *e);
 /* Tests whether the workers should have, and have not got, the current generation. Pure. */
 bool workers_are_behind(const struct workers_state *w);

@@ -1,17 +1,17 @@
 #include "agent/lifecycle/node/workers/goal.h"
 #include "agent/lifecycle/rollout/core/feature.h"
 
-struct workers_goal workers_goal_of(const struct declared *d, const struct workers_options *o) {
-        const json_t *last = json_array_get(d->route, json_array_size(d->route) - 1);
-        struct workers_goal g = { .soon = last && !d->back && d->stage != DECLARED_HALTED, .options = *o };
+struct workers_goal workers_goal_of(const struct record *rec, const struct workers_options *o) {
+        const json_t *last = json_array_get(rec->route, json_array_size(rec->route) - 1);
+        struct workers_goal g = { .soon = last && !rec->back && rec->stage != RECORD_HALTED, .options = *o };
 
-        if (g.soon && FEATURE_TRY(waits_for_workers, d)) {
+        if (g.soon && FEATURE_TRY(waits_for_workers, rec)) {
                 last = NULL;
                 g.soon = false;
         }
-        g.generation = g.soon ? last : d->current_gen;
+        g.generation = g.soon ? last : rec->current_gen;
         g.number = g.generation ? generation_number(g.generation) : 1;
-        g.applies = !last || (g.soon && d->kind == DECLARED_DOWNGRADE && d->stage > DECLARED_SNAPSHOT);
+        g.applies = !last || (g.soon && rec->kind == RECORD_DOWNGRADE && rec->stage > RECORD_SNAPSHOT);
         g.skipped = g.number >= o->skip_from && g.number <= o->skip_to;
         return g;
 }

@@ -18,7 +18,7 @@ struct workers_goal {
         struct workers_options options;
 };
 /* Pure. */
-struct workers_goal workers_goal_of(const struct declared *d, const struct workers_options *o);
+struct workers_goal workers_goal_of(const struct record *rec, const struct workers_options *o);
 /* Tests whether the coordinator wrote the record for this goal. Pure. */
 bool workers_goal_is_seen(const struct workers_goal *g, const struct workers_record *r);
 

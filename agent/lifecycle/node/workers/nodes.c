@@ -21,8 +21,8 @@ int node_list_load(const struct session *s, struct node_list *ret, struct error 
         int r;
 
         ret->session = s;
-        if ((r = workers_spec_of(s->declared.current_gen, s->own, &spec, e)) < 0 ||
-            (r = workers_state_load(&s->etcd.client, &s->declared, &ret->workers, e)) < 0 ||
+        if ((r = workers_spec_of(s->record.current_gen, s->own, &spec, e)) < 0 ||
+            (r = workers_state_load(&s->etcd.client, &s->record, &ret->workers, e)) < 0 ||
             (r = rendered_kube(s->own, &k, e)) < 0)
                 return r;
         memcpy(ret->current, spec.id, sizeof ret->current);
@@ -31,21 +31,21 @@ int node_list_load(const struct session *s, struct node_list *ret, struct error 
 }
 
 static struct node_row master_row(const struct session *s, const struct node_view *n) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct node_row row = { .role = n->role == NODE_WITNESS ? "witness" : "master",
                                 .release = strcmp(n->name, s->own->node_name) ? "" : TRIARCH_VERSION,
                                 .state = sync_state_word(SYNC_DONE),
                                 .why = "",
-                                .generation = generation_number(d->current_gen) };
+                                .generation = generation_number(rec->current_gen) };
 
         if (!names_have(s->listed, n->name)) { /* kubeadm's, or removed */
                 row.state = "manual";
                 row.generation = 0;
-        } else if (declared_wanted(d) && !strcmp(n->name, d->failed_on)) {
+        } else if (record_desired(rec) && !strcmp(n->name, rec->failed_on)) {
                 row.state = sync_state_word(SYNC_FAILED);
-                row.why = d->why;
-        } else if (declared_wanted(d))
-                row.state = names_have(d->touched, n->name) ? sync_state_word(SYNC_APPLYING) : "behind";
+                row.why = rec->why;
+        } else if (record_desired(rec))
+                row.state = names_have(rec->touched, n->name) ? sync_state_word(SYNC_APPLYING) : "behind";
         return row;
 }
 
@@ -63,7 +63,7 @@ struct node_row node_row_of(const struct node_list *l, const struct node_view *n
         if (!n->syncs)
                 return (struct node_row){ "worker", "", "manual", "", 0 };
         if (updated || !strcmp(report->applied, l->current))
-                row.generation = generation_number(l->session->declared.current_gen);
+                row.generation = generation_number(l->session->record.current_gen);
         if (m && (m->step == WORKERS_DRAIN || m->step == WORKERS_DEFERRED)) {
                 row.state = m->step == WORKERS_DRAIN ? "draining" : workers_step_word(m->step);
                 row.why = m->why;

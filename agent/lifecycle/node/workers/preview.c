@@ -93,7 +93,7 @@ static bool write_changes(FILE *f, const struct node_view *n, const struct synce
         if (!updated && is_behind(n, c))
                 fprintf(f, "%searlier changes", *text ? ", " : "");
         return !updated && (changes & NODE_CHANGE_VERSION || is_behind(n, c)) &&
-               kubelet_minor(n->kubelet) != kubelet_minor(version);
+               package_minor(n->kubelet) != package_minor(version);
 }
 
 /* ---- all nodes ---- */
@@ -103,13 +103,13 @@ static bool write_changes(FILE *f, const struct node_view *n, const struct synce
 static void check_skew(const struct node_view *n, const struct config *from, const struct config *to,
                        const char *goal_id, json_t *findings) {
         const char *version = to->kubernetes_version, *skew;
-        bool older = kubelet_minor(n->kubelet) < kubelet_minor(version);
+        bool older = package_minor(n->kubelet) < package_minor(version);
         bool follows = n->syncs && n->ready && strcmp(n->report.applied, goal_id) != 0;
 
         if (!*n->kubelet || !strcmp(from->kubernetes_version, version) ||
             (!older && (n->role != NODE_WORKER || follows)))
                 return;
-        if ((skew = preflight_kubelet_skew(kubelet_minor(n->kubelet), version)))
+        if ((skew = preflight_kubelet_skew(package_minor(n->kubelet), version)))
                 finding_add(findings, FINDING_ERROR,
                             "with Kubernetes %s, kubelet %s on node %s %s. Install kubelet %s there "
                             "first, or delete the node",
@@ -182,11 +182,11 @@ bool workers_preview_due(const struct session *s, struct preview_workers *ret) {
         CLEANUP(config_freep) struct config *from = NULL, *to = NULL;
         CLEANUP(jread_decref) json_t *nodes = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct error e;
 
-        if (generation_config(d->previous, s->own, &from, &e) == 0 &&
-            generation_config(d->current_gen, s->own, &to, &e) == 0 && rendered_kube(s->own, &k, &e) == 0 &&
+        if (generation_config(rec->previous, s->own, &from, &e) == 0 &&
+            generation_config(rec->current_gen, s->own, &to, &e) == 0 && rendered_kube(s->own, &k, &e) == 0 &&
             kube_list(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, &nodes, &e) == 0) {
                 *ret = workers_preview_list(nodes, from, to, NULL);
                 return true;
@@ -218,14 +218,14 @@ void workers_preview_warn(const struct preview_check *c) {
 
         if (p->workers.n == 0)
                 return;
-        if (q->kind == DECLARED_UPGRADE)
+        if (q->kind == RECORD_UPGRADE)
                 workers_preview_cgroups(c->kube, c->nodes, c->to.config, p->findings);
         if (manual && fields_differ_in(c->from.text, c->to.text, of_join))
                 finding_add(
                         p->findings, FINDING_WARNING,
                         "workers that do not follow the cluster keep their registries and time servers. Run "
                         "`triarch node enable` on each of them");
-        if (q->kind == DECLARED_UPGRADE && (manual || !rollout_bundle_is_reference(q->archive)) &&
+        if (q->kind == RECORD_UPGRADE && (manual || !rollout_bundle_is_reference(q->archive)) &&
             (*q->archive || c->to.config->image_pull_policy == IMAGE_PULL_NEVER))
                 warn_worker_images(c->to.config, p->findings);
 }

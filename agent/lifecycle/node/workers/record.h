@@ -12,7 +12,7 @@
 #include "agent/lifecycle/node/report.h"
 #include "agent/state/generation/record.h"
 
-#define WORKERS_OPTIONS_KEY DECLARED_PREFIX "workers"
+#define WORKERS_OPTIONS_KEY RECORD_PREFIX "workers"
 #define WORKERS_RECORD_KEY  "/triarch/workers/state"
 
 enum { WORKERS_BATCH_MAX = 500, WORKERS_MEMBERS_MAX = 600, WORKERS_MEMBER_WHY = 256, WORKERS_TEXT = 900 };

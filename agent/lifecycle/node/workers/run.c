@@ -51,16 +51,17 @@ static void say(struct coordinator *c, const char *prefix, const char *text) {
 
 static int load(struct coordinator *c, struct error *e) {
         const struct etcd_client *etcd = &c->s->etcd.client;
-        struct declared *d = &c->s->declared;
+        struct record *rec = &c->s->record;
         struct workers_options options;
         int r;
 
-        if ((r = declared_load(etcd, d, e)) < 0 || (r = declared_assume(d, c->s->own, e)) < 0 ||
+        if ((r = record_load(etcd, rec, e)) < 0 || (r = record_assume(rec, c->s->own, e)) < 0 ||
             (r = workers_options_load(etcd, &options, e)) < 0 ||
-            (r = workers_record_load(etcd, &c->record, e)) < 0 || (r = etcd_any(etcd, UPKEEP_PAUSED, e)) < 0)
+            (r = workers_record_load(etcd, &c->record, e)) < 0 ||
+            (r = etcd_any(etcd, FACTS_PAUSED_KEY, e)) < 0)
                 return r;
         c->suspended = r > 0;
-        c->goal = workers_goal_of(d, &options);
+        c->goal = workers_goal_of(rec, &options);
         return 0;
 }
 
@@ -70,7 +71,7 @@ static int load(struct coordinator *c, struct error *e) {
 static int check_drift(struct coordinator *c, const struct config *generation, struct error *e) {
         CLEANUP(config_freep) struct config *live = NULL;
         CLEANUP(node_spec_done) struct node_spec spec = { 0 };
-        int r = declared_wanted(&c->s->declared) ? 0 : live_config_by(generation, "", c->api.kube, &live, e);
+        int r = record_desired(&c->s->record) ? 0 : live_config_by(generation, "", c->api.kube, &live, e);
 
         if (r < 0 || (live && (r = node_spec_make(live, &spec, e)) < 0))
                 return r;
@@ -99,7 +100,7 @@ static int read_ca(const struct config *own, const struct rotation *record, stru
 }
 
 static int make_desired(struct coordinator *c, struct error *e) {
-        const struct declared *d = &c->s->declared;
+        const struct record *rec = &c->s->record;
         CLEANUP(config_freep) struct config *config = NULL;
         int r;
 
@@ -108,7 +109,8 @@ static int make_desired(struct coordinator *c, struct error *e) {
         if ((r = generation_config(c->goal.generation, c->s->own, &config, e)) < 0 ||
             (r = node_spec_make(config, &c->desired.spec, e)) < 0 ||
             (r = read_ca(c->s->own, &c->desired.spec.ca, &c->desired.ca, e)) < 0 ||
-            (c->goal.soon && (r = workers_spec_of(d->current_gen, c->s->own, &c->desired.previous, e)) < 0) ||
+            (c->goal.soon &&
+             (r = workers_spec_of(rec->current_gen, c->s->own, &c->desired.previous, e)) < 0) ||
             (r = check_drift(c, config, e)) < 0)
                 return r;
         c->desired.timeout_s = MAX(config->timeouts.kubelet_us / 1000000, 1);
@@ -119,13 +121,13 @@ static int make_desired(struct coordinator *c, struct error *e) {
 
 /* Drained pods would lose their DNS or their Services if an add-on is broken. */
 static const char *pause_reason(const struct coordinator *c) {
-        const struct declared *d = &c->s->declared;
+        const struct record *rec = &c->s->record;
 
         if (c->suspended)
                 return "automatic maintenance is paused. Run `triarch maintenance resume` to resume it";
         if (c->drifts)
                 return "the cluster was changed outside triarch. Run `triarch config diff` to see how";
-        if (d->addons_failed && !declared_wanted(d) && c->goal.options.resumed != c->goal.number)
+        if (rec->addons_failed && !record_desired(rec) && c->goal.options.resumed != c->goal.number)
                 return "an add-on did not become ready. Fix it, then run `triarch node rollout`";
         return NULL;
 }
@@ -167,7 +169,7 @@ static bool other_coordinates(struct coordinator *c) {
 }
 
 static void decide(struct coordinator *c) {
-        int64_t settle_s = c->s->declared.options.settle_us / 1000000;
+        int64_t settle_s = c->s->record.options.settle_us / 1000000;
         const struct workers_facts f = {
                 .goal = &c->goal,
                 .desired = &c->desired,
@@ -246,7 +248,7 @@ static int run_round(struct coordinator *c, struct error *e) {
 int workers_run(struct session *s, struct error *e) {
         CLEANUP(coordinator_done) struct coordinator c = { .s = s };
         struct waiting patience = SECONDS(GIVE_UP_S);
-        int r = upkeep_etcd_init(&s->etcd, s->own, e);
+        int r = facts_etcd_init(&s->etcd, s->own, e);
 
         if (r < 0 || s->own->witness)
                 return r;

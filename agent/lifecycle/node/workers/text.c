@@ -60,9 +60,9 @@ static void describe_package(struct workers_record *r, const struct workers_fact
         append(r->package,
                ": waiting for kubelet package %s (installed: %s). Enable the package repository for 1.%u on "
                "that worker, then run: %s",
-               version, n->kubelet, kubelet_minor(version),
-               kubelet_command_for(n->report.packaging, version,
-                                   kubelet_minor(n->kubelet) > kubelet_minor(version), command));
+               version, n->kubelet, package_minor(version),
+               package_command_for(n->report.packaging, version,
+                                   package_minor(n->kubelet) > package_minor(version), command));
 }
 
 static void describe_off(struct workers_record *r, const struct workers_facts *f, size_t count) {

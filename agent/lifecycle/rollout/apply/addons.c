@@ -239,8 +239,8 @@ static bool coredns_stays(const struct run *x) {
 
         if (strcmp(x->addon, "coredns") != 0)
                 return false;
-        (void)tmpl_image_named(phase_values_get(x->from.values), "coredns", old, sizeof old);
-        (void)tmpl_image_named(phase_values_get(x->to.values), "coredns", new, sizeof new);
+        (void)tmpl_image_named(render_values_get(x->from.values), "coredns", old, sizeof old);
+        (void)tmpl_image_named(render_values_get(x->to.values), "coredns", new, sizeof new);
         if (x->own_files && strcmp(old, new) != 0) {
                 finding_add(x->findings, FINDING_WARNING,
                             "CoreDNS keeps its image, because the Corefile was customized. Check that the "
@@ -293,11 +293,11 @@ int addons_change(struct kube *k, const struct config *from, const struct config
                   json_t *findings, struct error *e) {
         static const char *const addons[ADDONS] = { "coredns", "kube-proxy", "flannel" };
         const struct phase_ctx old = { .config = from, .root = "" }, new = { .config = to, .root = "" };
-        CLEANUP(phase_values_freep) struct phase_values *a = NULL, *b = NULL;
+        CLEANUP(render_values_freep) struct render_values *a = NULL, *b = NULL;
         char cni[PATH_MAX];
         int r, changed = 0;
 
-        if ((r = phase_values_new(&old, &a, e)) < 0 || (r = phase_values_new(&new, &b, e)) < 0)
+        if ((r = render_values_new(&old, &a, e)) < 0 || (r = render_values_new(&new, &b, e)) < 0)
                 return r;
         runtime_cni_bin_dir(&new, cni);
         for (enum addon i = 0; i < ADDONS && r >= 0; i++) {

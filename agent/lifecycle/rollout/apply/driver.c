@@ -50,8 +50,8 @@ static json_t *listed_of(const struct lock_facts *f) {
         return names;
 }
 
-static bool is_of_this_round(const struct step *s, const struct lock_journal *j, const struct declared *d) {
-        return s->lock_id == j->id && s->id == d->id && s->round == d->round;
+static bool is_of_this_round(const struct step *s, const struct lock_journal *j, const struct record *rec) {
+        return s->lock_id == j->id && s->id == rec->id && s->round == rec->round;
 }
 
 /* Reports a failed step in the record, and returns true if the record changed. A failure is not reported
@@ -61,24 +61,25 @@ static bool report_failure(struct stage *x, const struct lock_journal *j) {
 
         step_load(&s);
         if (j->due.step != LOCK_STEP_ROLLOUT || j->outcome != LOCK_FAILED_HERE ||
-            !is_of_this_round(&s, j, x->declared) ||
-            !progress_concerns(x->declared, x->listed, x->config->node_name))
+            !is_of_this_round(&s, j, x->record) ||
+            !progress_concerns(x->record, x->listed, x->config->node_name))
                 return false;
         if (step_part(j) == PLAN_ETCD && !s.all_upgraded)
-                x->declared->passed = false;
-        progress_fail(x->declared, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
+                x->record->passed = false;
+        progress_fail(x->record, x->listed, x->config->node_name, *s.why ? s.why : j->due.change);
         return true;
 }
 
 /* Returns true if the operator has reversed the direction. There is then no point in waiting 15 minutes to
  * verify the previous direction. A late failure on another master also ends a step that is going well. */
-static bool is_unwanted(const struct declared *d, const struct lock_journal *j,
+static bool is_unwanted(const struct record *rec, const struct lock_journal *j,
                         const struct lock_step_state *state) {
         struct step s;
 
         step_load(&s);
-        return is_ours(j) && j->phase == LOCK_VERIFYING && (state->check == LOCK_CHECK_PENDING || d->alone) &&
-               s.lock_id == j->id && s.id == d->id && s.round != d->round && d->back != (s.way == PLAN_OLD);
+        return is_ours(j) && j->phase == LOCK_VERIFYING &&
+               (state->check == LOCK_CHECK_PENDING || rec->alone) && s.lock_id == j->id && s.id == rec->id &&
+               s.round != rec->round && rec->back != (s.way == PLAN_OLD);
 }
 
 /* Continues this master's watch for a late failure, and returns true if the record changed. */
@@ -88,33 +89,33 @@ static bool observe(struct driver *dr, struct stage *x, const struct lock_journa
         struct observation o;
 
         dr->observed_until_us = 0;
-        if (!declared_wanted(x->declared) || !names_have(x->declared->observed, name))
+        if (!record_desired(x->record) || !names_have(x->record->observed, name))
                 return false;
         observe_check(dr->config, j, f->boot, &o);
         if (o.result == OBSERVE_OVER) {
-                progress_observe(x->declared, name, false);
+                progress_observe(x->record, name, false);
                 return true;
         }
-        if (o.result == OBSERVE_FAILED && progress_fail_late(x->declared, x->listed, name, o.why))
+        if (o.result == OBSERVE_FAILED && progress_fail_late(x->record, x->listed, name, o.why))
                 return true;
-        dr->observed_until_us = o.result == OBSERVE_RUNNING ? upkeep_now_us() + o.left_us : UINT64_MAX;
+        dr->observed_until_us = o.result == OBSERVE_RUNNING ? facts_now_us() + o.left_us : UINT64_MAX;
         return false;
 }
 
 /* Returns false after an error. If another master wrote first, the caller loads the record again. */
-static bool store(struct driver *dr, const struct upkeep_etcd *etcd, struct stage *x) {
-        int r = declared_store(&etcd->client, x->declared, &x->why);
+static bool store(struct driver *dr, const struct facts_etcd *etcd, struct stage *x) {
+        int r = record_store(&etcd->client, x->record, &x->why);
 
         if (r <= 0) /* the work's result is not in the record */
                 dr->memory = (struct stage_memory){ 0 };
         return r >= 0;
 }
 
-static void follow(struct driver *dr, const struct upkeep_etcd *etcd, const struct lock_journal *j,
+static void follow(struct driver *dr, const struct facts_etcd *etcd, const struct lock_journal *j,
                    const struct lock_facts *f, struct lock_step_state *state, struct lock_due *due) {
-        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(record_done) struct record rec = { 0 };
         CLEANUP(jread_decref) json_t *listed = listed_of(f);
-        struct stage x = { .config = dr->config, .declared = &d, .listed = listed, .plan = &dr->plan };
+        struct stage x = { .config = dr->config, .record = &rec, .listed = listed, .plan = &dr->plan };
         enum stage_result result = STAGE_RECORD;
         struct etcd_client client = etcd->client;
 
@@ -123,14 +124,14 @@ static void follow(struct driver *dr, const struct upkeep_etcd *etcd, const stru
         x.memory = &dr->memory;
         x.paused = f->paused;
         for (unsigned i = 0; i < MOVES && result == STAGE_RECORD; i++) {
-                if (declared_load(&client, &d, &x.why) < 0)
+                if (record_load(&client, &rec, &x.why) < 0)
                         return;
-                dr->base.active = progress_concerns(&d, listed, dr->config->node_name);
-                if (is_unwanted(&d, j, state))
+                dr->base.active = progress_concerns(&rec, listed, dr->config->node_name);
+                if (is_unwanted(&rec, j, state))
                         state->check = LOCK_CHECK_FAILED;
                 if (state->drift && f->ended &&
-                    d.options.overwrite) /* --overwrite applied only to earlier edits */
-                        d.options.overwrite = false;
+                    rec.options.overwrite) /* --overwrite applied only to earlier edits */
+                        rec.options.overwrite = false;
                 else if (!report_failure(&x, j) && !observe(dr, &x, j, f))
                         result = dr->base.active && due->step == LOCK_STEP_NONE && is_open(j, state)
                                          ? stage_next(&x)
@@ -138,14 +139,14 @@ static void follow(struct driver *dr, const struct upkeep_etcd *etcd, const stru
                 if (result == STAGE_RECORD && !store(dr, etcd, &x))
                         result = STAGE_WAIT;
         }
-        if (!declared_wanted(&d) && result == STAGE_NOTHING && !is_ours(j))
+        if (!record_desired(&rec) && result == STAGE_NOTHING && !is_ours(j))
                 checkpoint_discard_all("");
         if (is_our_defragmentation(j)) { /* etcd runs unchanged, so it cannot fail late */
                 state->settle = LOCK_SETTLE_BRIEF;
-                state->settle_us = (uint64_t)d.options.settle_us;
+                state->settle_us = (uint64_t)rec.options.settle_us;
         }
         if (x.works)
-                dr->base.rests_until_us = upkeep_now_us();
+                dr->base.rests_until_us = facts_now_us();
         if (x.rests || (dr->observed_until_us != 0 && !dr->base.active))
                 dr->base.rests_until_us = dr->observed_until_us ? dr->observed_until_us : UINT64_MAX;
         dr->base.active |= dr->observed_until_us != 0;
@@ -155,16 +156,16 @@ static void follow(struct driver *dr, const struct upkeep_etcd *etcd, const stru
         if (result != STAGE_STEP)
                 return;
         *due = x.due;
-        dr->next = (struct step){ .id = d.id,
-                                  .round = d.round,
-                                  .settle_us = d.options.settle_us,
+        dr->next = (struct step){ .id = rec.id,
+                                  .round = rec.round,
+                                  .settle_us = rec.options.settle_us,
                                   .parts = x.pace.parts,
                                   .settle = x.pace.settle,
                                   .observed = x.pace.observed,
-                                  .way = d.back ? PLAN_OLD : PLAN_NEW };
+                                  .way = rec.back ? PLAN_OLD : PLAN_NEW };
 }
 
-static struct lock_step_state probe(struct step_ops *base, const struct upkeep_etcd *etcd,
+static struct lock_step_state probe(struct step_ops *base, const struct facts_etcd *etcd,
                                     const struct lock_journal *j, const struct lock_facts *f,
                                     struct lock_due *due) {
         struct lock_step_state state = f->step;
@@ -180,7 +181,7 @@ static struct lock_step_state probe(struct step_ops *base, const struct upkeep_e
                 plan_free(dr->plan);
                 dr->plan = plan_load();
                 step_verify(dr->config, &client, dr->plan, j, &dr->watch, f, &state);
-                snprintf(base->why, sizeof base->why, "%.500s", dr->watch.lacks.message);
+                snprintf(base->why, sizeof base->why, "%.500s", dr->watch.missing.message);
         }
         if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
                 follow(dr, etcd, j, f, &state, due);
@@ -204,7 +205,7 @@ struct step_ops *driver_new(const struct config *c) {
 
         if (!dr)
                 return NULL;
-        dr->base = (struct step_ops){ .probe = probe, .act = act, .free = driver_free, .key = DECLARED_KEY };
+        dr->base = (struct step_ops){ .probe = probe, .act = act, .free = driver_free, .key = RECORD_KEY };
         dr->config = c;
         return &dr->base;
 }

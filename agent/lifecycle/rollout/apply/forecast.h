@@ -43,7 +43,7 @@ void forecast_input_load(const struct etcd_client *c, int64_t id, struct forecas
 void forecast_input_store(const struct etcd_client *c, int64_t id, const struct forecast_input *in);
 
 struct forecast_step {
-        enum declared_stage stage;
+        enum record_stage stage;
         const char *node; /* borrowed from `listed`; NULL: all masters at once */
         char task[STEP_TASK];
         int64_t seconds; /* without image pulls and waits for the operator */
@@ -58,12 +58,12 @@ void forecast_done(struct forecast *f);
 
 /* Makes the forecast. It is empty if no rollout is in progress, or if the rollout is halted. Returns 0 or
  * -ENOMEM. */
-int forecast_make(const struct declared *d, const json_t *listed, const struct forecast_input *in,
+int forecast_make(const struct record *rec, const json_t *listed, const struct forecast_input *in,
                   struct forecast *ret);
 /* Returns the current and the later steps as a list of step_list_add(). */
 json_t *forecast_list(const struct forecast *f);
 /* Describes the current step. `node` is the master that the rollout waits for, and `state` its status. */
-void forecast_progress(const struct forecast *f, const struct declared *d, const char *node,
+void forecast_progress(const struct forecast *f, const struct record *rec, const char *node,
                        const struct node_state *state, int64_t now_s, struct step_progress *ret);
 
 #endif

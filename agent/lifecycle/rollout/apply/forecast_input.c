@@ -1,7 +1,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/lifecycle/rollout/apply/forecast.h"
 
-#define INPUT_KEY DECLARED_PREFIX "outline"
+#define INPUT_KEY RECORD_PREFIX "outline"
 
 enum { KEY = 24 };
 

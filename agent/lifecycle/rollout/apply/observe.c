@@ -4,7 +4,7 @@
 #include "agent/machine/runtime/log_tail.h"
 
 static bool has_pod_failed(const struct config *c, struct cri *cri, const struct step *s, enum plan_part p,
-                           char why[DECLARED_WHY]) {
+                           char why[RECORD_WHY]) {
         const char *name = plan_part_name(p);
         char log_tail[LOG_TAIL_SIZE];
         struct cri_exited ended;
@@ -14,12 +14,12 @@ static bool has_pod_failed(const struct config *c, struct cri *cri, const struct
             ended.created_us < s->began_us || ended.finished_us < s->healthy_us)
                 return false;
         log_tail_of_pod("", name, (time_t)(s->began_us / 1000000), log_tail);
-        snprintf(why, DECLARED_WHY, "%s exited with status %d%s%.900s", name, ended.status,
+        snprintf(why, RECORD_WHY, "%s exited with status %d%s%.900s", name, ended.status,
                  *log_tail ? ": " : "", log_tail);
         return true;
 }
 
-static bool have_pods_failed(const struct config *c, const struct step *s, char why[DECLARED_WHY]) {
+static bool have_pods_failed(const struct config *c, const struct step *s, char why[RECORD_WHY]) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct error unused;
 
@@ -31,7 +31,7 @@ static bool have_pods_failed(const struct config *c, const struct step *s, char 
         return false;
 }
 
-static bool has_kubelet_failed(const struct step *s, char why[DECLARED_WHY]) {
+static bool has_kubelet_failed(const struct step *s, char why[RECORD_WHY]) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char log_tail[LOG_TAIL_SIZE];
         struct step now = *s;
@@ -40,7 +40,7 @@ static bool has_kubelet_failed(const struct step *s, char why[DECLARED_WHY]) {
             now.failures <= s->failures)
                 return false;
         log_tail_of_kubelet((time_t)(s->began_us / 1000000), log_tail);
-        snprintf(why, DECLARED_WHY, "%s has failed (see `journalctl -u %s`)%s%.900s", UNIT_KUBELET,
+        snprintf(why, RECORD_WHY, "%s has failed (see `journalctl -u %s`)%s%.900s", UNIT_KUBELET,
                  UNIT_KUBELET, *log_tail ? ": " : "", log_tail);
         return true;
 }

@@ -13,8 +13,8 @@ enum observe_result {
 };
 struct observation {
         enum observe_result result;
-        uint64_t left_us;       /* OBSERVE_RUNNING */
-        char why[DECLARED_WHY]; /* OBSERVE_FAILED */
+        uint64_t left_us;     /* OBSERVE_RUNNING */
+        char why[RECORD_WHY]; /* OBSERVE_FAILED */
 };
 /* Checks the components of the last step. The observation is over early if anything else may have restarted
  * them: a reboot, or another step under the maintenance lock. */

@@ -16,25 +16,25 @@ static enum plan_part last_of(unsigned parts) {
 }
 
 /* A new kubelet version needs no canary of its own: its crash stops no pod, and each master observes it. */
-struct pace_work pace_work_of(const struct declared *d, unsigned parts, unsigned all) {
+struct pace_work pace_work_of(const struct record *rec, unsigned parts, unsigned all) {
         struct pace_work w = { .parts = parts,
                                .all = all,
-                               .upgrade = d->kind >= DECLARED_UPGRADE,
-                               .back = d->back,
-                               .descends = progress_descends(d) };
+                               .upgrade = rec->kind >= RECORD_UPGRADE,
+                               .back = rec->back,
+                               .descends = progress_descends(rec) };
 
-        for (enum plan_part p = 0; p < PLAN_PARTS && d->stage == DECLARED_MASTERS; p++)
-                w.canary |= all & PACE_PART(p) && !names_have(d->settled, plan_part_name(p)) &&
+        for (enum plan_part p = 0; p < PLAN_PARTS && rec->stage == RECORD_MASTERS; p++)
+                w.canary |= all & PACE_PART(p) && !names_have(rec->settled, plan_part_name(p)) &&
                             !(p == PLAN_KUBELET && w.upgrade);
         return w;
 }
 
-void pace_record(struct declared *d, const char *node, const struct pace_work *w, bool observed) {
+void pace_record(struct record *rec, const char *node, const struct pace_work *w, bool observed) {
         for (enum plan_part p = 0; p < PLAN_PARTS && w->canary; p++)
                 if (w->all & PACE_PART(p))
-                        progress_settle(d, plan_part_name(p));
+                        progress_settle(rec, plan_part_name(p));
         if (observed)
-                progress_observe(d, node, true);
+                progress_observe(rec, node, true);
 }
 
 static unsigned next_parts(const struct pace_work *w) {

@@ -32,9 +32,9 @@ struct pace_step {
         bool observed; /* after the step, the master watches for a late failure (observe.h) */
 };
 /* Describes the work in the record's current stage, without `etcd_minor`. */
-struct pace_work pace_work_of(const struct declared *d, unsigned parts, unsigned all);
+struct pace_work pace_work_of(const struct record *rec, unsigned parts, unsigned all);
 /* Notes in the record that a master has completed its work, whose last step may be `observed`. */
-void pace_record(struct declared *d, const char *node, const struct pace_work *w, bool observed);
+void pace_record(struct record *rec, const char *node, const struct pace_work *w, bool observed);
 /* Returns the next step. */
 struct pace_step pace_next(const struct pace_work *w);
 /* Returns the wait after old files were restored. */

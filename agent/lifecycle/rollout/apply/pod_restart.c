@@ -129,7 +129,7 @@ static int stop(struct restarting *x, unsigned pods, struct error *e) {
                         return r;
         if (pods & PACE_PART(PLAN_APISERVER))
                 stop_api_server(x);
-        if (pods & PACE_PART(PLAN_ETCD) && upkeep_now_us() >= x->until_us) /* a slow runtime; rule 6 */
+        if (pods & PACE_PART(PLAN_ETCD) && facts_now_us() >= x->until_us) /* a slow runtime; rule 6 */
                 return error_set(e, EXIT_FAILED, "the health probe expired before etcd could be stopped"),
                        -EAGAIN;
         if (pods & PACE_PART(PLAN_ETCD) && (r = hide(x, PLAN_ETCD, e)) < 0)

@@ -19,13 +19,13 @@ static void published_done(struct published *p) {
 }
 
 /* Identifies one attempt at one generation. */
-static json_t *attempt_of(const struct declared *d) {
-        return json_pack("[I, I, I]", (json_int_t)d->id, (json_int_t)generation_number(declared_wanted(d)),
-                         (json_int_t)d->round);
+static json_t *attempt_of(const struct record *rec) {
+        return json_pack("[I, I, I]", (json_int_t)rec->id, (json_int_t)generation_number(record_desired(rec)),
+                         (json_int_t)rec->round);
 }
 
-static bool load(const struct declared *d, int64_t now_s, struct published *ret) {
-        CLEANUP(jread_decref) json_t *o = state_file_load("", WAIT_FILE), *attempt = attempt_of(d);
+static bool load(const struct record *rec, int64_t now_s, struct published *ret) {
+        CLEANUP(jread_decref) json_t *o = state_file_load("", WAIT_FILE), *attempt = attempt_of(rec);
         json_int_t progress, pods, ready;
         json_t *findings;
         int addons;
@@ -44,10 +44,10 @@ static bool load(const struct declared *d, int64_t now_s, struct published *ret)
         return true;
 }
 
-static int store(const struct declared *d, const struct published *p, struct error *e) {
+static int store(const struct record *rec, const struct published *p, struct error *e) {
         const struct addons_wait *w = &p->wait;
         CLEANUP(jread_decref)
-        json_t *o = json_pack("{s:o, s:i, s:I, s:I, s:I, s:O}", "attempt", attempt_of(d), "addons",
+        json_t *o = json_pack("{s:o, s:i, s:I, s:I, s:I, s:O}", "attempt", attempt_of(rec), "addons",
                               (int)w->addons, "progressS", (json_int_t)w->progress_s, "pods",
                               (json_int_t)w->pods, "readyS", (json_int_t)w->ready_s, "findings", p->findings);
         CLEANUP(jread_decref) json_t *stored = state_file_load("", WAIT_FILE);
@@ -68,15 +68,15 @@ static int put_objects(struct kube *k, const struct config *from, const struct c
         return r < 0 ? r : addons_change(k, from, to, NULL, findings, e);
 }
 
-static int begin(struct kube *k, const struct plan *plan, const struct declared *d, const struct config *goal,
+static int begin(struct kube *k, const struct plan *plan, const struct record *rec, const struct config *goal,
                  struct published *ret, struct error *e) {
         CLEANUP(rendered_done) struct rendered other = { 0 };
         CLEANUP(jread_decref) json_t *unchecked = json_array();
         int in_service = 0, changed;
 
-        if ((changed = plan_rendered(plan, d->back ? PLAN_NEW : PLAN_OLD, &other, e)) < 0)
+        if ((changed = plan_rendered(plan, rec->back ? PLAN_NEW : PLAN_OLD, &other, e)) < 0)
                 return changed;
-        if (!d->back && (in_service = addons_in_service(k, unchecked, e)) < 0)
+        if (!rec->back && (in_service = addons_in_service(k, unchecked, e)) < 0)
                 return in_service;
         if ((changed = put_objects(k, other.config, goal, ret->findings, e)) < 0)
                 return changed;
@@ -89,34 +89,34 @@ static int begin(struct kube *k, const struct plan *plan, const struct declared 
 }
 
 static int64_t now_seconds(void) {
-        return (int64_t)(upkeep_now_us() / 1000000);
+        return (int64_t)(facts_now_us() / 1000000);
 }
 
-bool publish_step(const struct plan *plan, struct declared *d, int64_t stall_s, struct error *e) {
+bool publish_step(const struct plan *plan, struct record *rec, int64_t stall_s, struct error *e) {
         CLEANUP(published_done) struct published p = { .findings = json_array() };
         CLEANUP(rendered_done) struct rendered goal = { 0 };
         CLEANUP(kube_freep) struct kube *k = NULL;
-        int64_t settle_s = d->options.settle_us / 1000000;
+        int64_t settle_s = rec->options.settle_us / 1000000;
         enum addons_verdict verdict;
 
         p.wait = (struct addons_wait){ .stall_s = stall_s,
                                        .steady_s = settle_s > 0 && settle_s < STEADY_S ? settle_s : STEADY_S,
                                        .progress_s = now_seconds() };
-        if (plan_rendered(plan, d->back ? PLAN_OLD : PLAN_NEW, &goal, e) < 0 ||
+        if (plan_rendered(plan, rec->back ? PLAN_OLD : PLAN_NEW, &goal, e) < 0 ||
             rendered_kube(goal.config, &k, e) < 0)
                 return false;
-        if (!load(d, now_seconds(), &p)) {
-                if (begin(k, plan, d, goal.config, &p, e) < 0)
+        if (!load(rec, now_seconds(), &p)) {
+                if (begin(k, plan, rec, goal.config, &p, e) < 0)
                         return false;
                 p.wait.progress_s = now_seconds();
         }
         verdict = addons_check(k, &p.wait, now_seconds(), p.findings, e);
         if (verdict == ADDONS_WAITING) {
-                (void)store(d, &p, e);
+                (void)store(rec, &p, e);
                 return false;
         }
         for (size_t i = 0; i < json_array_size(p.findings); i++)
-                progress_note(d, json_text(json_array_get(p.findings, i), "text"));
-        d->addons_failed = verdict == ADDONS_STALLED;
+                progress_note(rec, json_text(json_array_get(p.findings, i), "text"));
+        rec->addons_failed = verdict == ADDONS_STALLED;
         return true;
 }

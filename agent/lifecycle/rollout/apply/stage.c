@@ -22,26 +22,26 @@ bool stage_owns_change(const char *change) {
         return !strncmp(change, STAGE_CHANGE, strlen(STAGE_CHANGE));
 }
 
-bool stage_is_held(const struct declared *d, const char *why) {
-        return d->options.hold && !strncmp(why, STAGE_HOLDS, strlen(STAGE_HOLDS));
+bool stage_is_held(const struct record *rec, const char *why) {
+        return rec->options.hold && !strncmp(why, STAGE_HOLDS, strlen(STAGE_HOLDS));
 }
 
 static enum stage_result done(const struct stage *x) {
-        progress_done(x->declared, x->listed, x->config->node_name);
+        progress_done(x->record, x->listed, x->config->node_name);
         return STAGE_RECORD;
 }
 
 static enum stage_result fail(const struct stage *x, const char *why) {
-        progress_fail(x->declared, x->listed, x->config->node_name, why);
+        progress_fail(x->record, x->listed, x->config->node_name, why);
         return STAGE_RECORD;
 }
 
 static enum plan_direction direction_of(const struct stage *x) {
-        return x->declared->back ? PLAN_OLD : PLAN_NEW;
+        return x->record->back ? PLAN_OLD : PLAN_NEW;
 }
 
 static struct feature_context context_of(const struct stage *x) {
-        return (struct feature_context){ x->config, x->etcd, x->declared, *x->plan };
+        return (struct feature_context){ x->config, x->etcd, x->record, *x->plan };
 }
 
 /* ---- before anything changes ---- */
@@ -49,24 +49,24 @@ static struct feature_context context_of(const struct stage *x) {
 static bool has_plan(const struct stage *x) {
         plan_free(*x->plan);
         *x->plan = plan_load();
-        return plan_is_of(*x->plan, x->declared);
+        return plan_is_of(*x->plan, x->record);
 }
 
 /* Returns true if the plan must be made again. Before `--again` the operator has fixed something, possibly
  * a file that the plan is based on. */
 static bool is_stale(const struct stage *x) {
-        const struct declared *d = x->declared;
+        const struct record *rec = x->record;
         bool open =
                 plan_is_at(*x->plan, PLAN_AGENT, PLAN_OLD) || !plan_is_at(*x->plan, PLAN_KUBELET, PLAN_NEW);
 
-        return !d->back && d->stage == DECLARED_PREPARE && open && (*x->plan)->round != d->round;
+        return !rec->back && rec->stage == RECORD_PREPARE && open && (*x->plan)->round != rec->round;
 }
 
 /* Prepares this master. The plan is stored last, so its presence on disk means that everything is ready.
  * Blocking problems go to t->findings. */
 static int get_ready(struct stage *x, const struct transition *t, const struct plan *stale) {
         CLEANUP(plan_freep) struct plan *plan = NULL;
-        const struct declared *d = x->declared;
+        const struct record *rec = x->record;
         int r;
 
         if (plan_make(t, &plan, &x->why) < 0)
@@ -75,15 +75,15 @@ static int get_ready(struct stage *x, const struct transition *t, const struct p
                 FEATURE_CALL(check_plan, t, t->to, plan);
         if (finding_first_error(t->findings))
                 return 0;
-        if ((r = change_images(t, d->route, d->options.archive, true, &x->why)) < 0 ||
+        if ((r = change_images(t, rec->route, rec->options.archive, true, &x->why)) < 0 ||
             finding_first_error(t->findings) || (r = rendered_remember_patches(t->own, &x->why)) < 0 ||
             (r = change_files_prepare("", t, &x->why)) < 0 ||
-            (r = FEATURE_TRY(prepare, &(struct feature_context){ t->own, x->etcd, x->declared, plan },
+            (r = FEATURE_TRY(prepare, &(struct feature_context){ t->own, x->etcd, x->record, plan },
                              &x->why)) < 0 ||
             (r = no_return_prepare(plan, x->etcd, &x->why)) < 0 || (r = disk_reserve_make("", &x->why)) < 0)
                 return r;
-        plan->id = d->id;
-        plan->round = d->round;
+        plan->id = rec->id;
+        plan->round = rec->round;
         return plan_keep_begun(plan, stale) < 0 ? error_memory(&x->why) : plan_store(plan, &x->why);
 }
 
@@ -91,18 +91,18 @@ static int get_ready(struct stage *x, const struct transition *t, const struct p
 static enum stage_result prepare(struct stage *x) {
         CLEANUP(jread_decref) json_t *findings = json_array();
         CLEANUP(config_freep) struct config *own = NULL;
-        const struct declared *d = x->declared;
+        const struct record *rec = x->record;
         bool had = has_plan(x);
 
         if (had && !is_stale(x))
                 return STAGE_NOTHING;
-        if (d->back) /* its disk was reverted to a state before the change began */
+        if (rec->back) /* its disk was reverted to a state before the change began */
                 return done(x);
         if (session_check_adoption(x->etcd, &x->why) < 0 ||
             config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
             get_ready(x,
-                      &(struct transition){ own, d->current_gen, declared_wanted(d), d->kind,
-                                            d->options.overwrite, findings },
+                      &(struct transition){ own, rec->current_gen, record_desired(rec), rec->kind,
+                                            rec->options.overwrite, findings },
                       had ? *x->plan : NULL) < 0)
                 return STAGE_WAIT;
         if (finding_first_error(findings))
@@ -125,10 +125,10 @@ static bool snapshot(struct stage *x, const char *of) {
                 return true;
         if (config_load(TRIARCH_CONFIG_FILE, NULL, &stored, &x->why) == 0)
                 c.rotation = stored->rotation;
-        if (snapshot_extra("", &c, on_left_out, &day, &x->why) < 0)
+        if (snapshot_daily_extra("", &c, on_left_out, &day, &x->why) < 0)
                 return false;
         snprintf(text, sizeof text, "the snapshot taken %s is %s on %s", of, day.file, x->config->node_name);
-        progress_note(x->declared, text);
+        progress_note(x->record, text);
         return true;
 }
 
@@ -142,19 +142,19 @@ static enum stage_result rewrite(struct stage *x) {
 
 /* ---- this master's parts ---- */
 
-bool stage_has_part(const struct declared *d, const char *node, enum plan_part p) {
-        bool late = p == PLAN_KUBELET && d->kind >= DECLARED_UPGRADE && names_have(d->late, node);
+bool stage_has_part(const struct record *rec, const char *node, enum plan_part p) {
+        bool late = p == PLAN_KUBELET && rec->kind >= RECORD_UPGRADE && names_have(rec->late, node);
 
-        return late == (d->stage == DECLARED_KUBELETS);
+        return late == (rec->stage == RECORD_KUBELETS);
 }
 
 static bool is_pending(const struct stage *x, enum plan_part p) {
-        const struct declared *d = x->declared;
+        const struct record *rec = x->record;
 
-        if (!stage_has_part(d, x->config->node_name, p) || plan_is_at(*x->plan, p, direction_of(x)))
+        if (!stage_has_part(rec, x->config->node_name, p) || plan_is_at(*x->plan, p, direction_of(x)))
                 return false;
         /* A rollback is never blocked: files that have drifted since the rollout are left as they are. */
-        return !d->back || (!plan_drift(*x->plan, p) && !(p == PLAN_ETCD && d->passed));
+        return !rec->back || (!plan_drift(*x->plan, p) && !(p == PLAN_ETCD && rec->passed));
 }
 
 static struct pace_work work_of(const struct stage *x) {
@@ -167,7 +167,7 @@ static struct pace_work work_of(const struct stage *x) {
                         all |= PACE_PART(p);
                         parts |= is_pending(x, p) ? PACE_PART(p) : 0;
                 }
-        w = pace_work_of(x->declared, parts, all);
+        w = pace_work_of(x->record, parts, all);
         w.etcd_minor = plan->etcd_minor;
         return w;
 }
@@ -175,7 +175,7 @@ static struct pace_work work_of(const struct stage *x) {
 /* Returns PLAN_PARTS if no part is left. */
 static enum plan_part next_part(const struct stage *x) {
         for (unsigned i = 0; i < PLAN_PARTS; i++) {
-                enum plan_part p = (enum plan_part)(progress_descends(x->declared) ? PLAN_PARTS - 1 - i : i);
+                enum plan_part p = (enum plan_part)(progress_descends(x->record) ? PLAN_PARTS - 1 - i : i);
 
                 if (is_pending(x, p))
                         return p;
@@ -184,16 +184,16 @@ static enum plan_part next_part(const struct stage *x) {
 }
 
 static bool is_point_of_no_return(const struct stage *x) {
-        const struct declared *d = x->declared;
+        const struct record *rec = x->record;
 
-        return !d->back && !d->passed && (*x->plan)->etcd_minor && is_pending(x, PLAN_ETCD) &&
-               progress_is_last(d, x->listed, x->config->node_name);
+        return !rec->back && !rec->passed && (*x->plan)->etcd_minor && is_pending(x, PLAN_ETCD) &&
+               progress_is_last(rec, x->listed, x->config->node_name);
 }
 
 static bool is_drained(struct stage *x) {
         const struct drain drain = { .node = x->config->node_name,
                                      .reason = "upgrade",
-                                     .no_eviction = x->declared->options.no_eviction,
+                                     .no_eviction = x->record->options.no_eviction,
                                      .moves_dns = !x->config->dns_disabled,
                                      .stays_up = true };
         CLEANUP(kube_freep) struct kube *k = NULL;
@@ -214,20 +214,21 @@ static bool is_drained(struct stage *x) {
 /* During a downgrade, the API server must not become older than the kubelet that would start here next. */
 static bool has_package(struct stage *x, unsigned parts) {
         bool needs = parts & PACE_PART(PLAN_KUBELET) ||
-                     (parts & PACE_PART(PLAN_APISERVER) && progress_descends(x->declared));
+                     (parts & PACE_PART(PLAN_APISERVER) && progress_descends(x->record));
 
         return !needs || rollout_bundle_has_kubelet(*x->plan, direction_of(x), &x->why);
 }
 
 /* Tells the other masters what this master's steps have shown, and what it is still observing. */
 static void record_steps(struct stage *x) {
-        struct declared *d = x->declared;
+        struct record *rec = x->record;
         struct pace_work w = work_of(x);
         struct step s;
 
         step_load(&s);
-        if (!d->back && s.id == d->id && s.round == d->round && names_have(d->touched, x->config->node_name))
-                pace_record(d, x->config->node_name, &w, s.observed);
+        if (!rec->back && s.id == rec->id && s.round == rec->round &&
+            names_have(rec->touched, x->config->node_name))
+                pace_record(rec, x->config->node_name, &w, s.observed);
 }
 
 static enum stage_result finish(struct stage *x) {
@@ -240,24 +241,23 @@ static enum stage_result finish(struct stage *x) {
         if ((*x->plan)->drains &&
             (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
                 return STAGE_WAIT;
-        if (x->declared->back && x->declared->passed)
-                progress_note(x->declared,
-                              "etcd keeps its new version. Run `triarch config accept` to record "
-                              "that version in the configuration");
+        if (x->record->back && x->record->passed)
+                progress_note(x->record, "etcd keeps its new version. Run `triarch config accept` to record "
+                                         "that version in the configuration");
         record_steps(x);
         return done(x);
 }
 
 /* Each round has its own change names, because the lock does not let a failed change begin again under the
  * same name. */
-size_t stage_change_prefix(const struct declared *d, char out[LOCK_CHANGE]) {
+size_t stage_change_prefix(const struct record *rec, char out[LOCK_CHANGE]) {
         char round[32] = "";
 
-        if (d->round > d->back)
-                snprintf(round, sizeof round, " (round %d)", (int)d->round + 1);
+        if (rec->round > rec->back)
+                snprintf(round, sizeof round, " (round %d)", (int)rec->round + 1);
         return (size_t)snprintf(out, LOCK_CHANGE,
-                                STAGE_CHANGE "%d%s%s: ", (int)generation_number(declared_wanted(d)),
-                                d->back ? ", back" : "", round);
+                                STAGE_CHANGE "%d%s%s: ", (int)generation_number(record_desired(rec)),
+                                rec->back ? ", back" : "", round);
 }
 
 /* Asks for the lock: for a step of that type, or for a defragmentation if `type` is NULL. */
@@ -268,7 +268,7 @@ static enum stage_result step(struct stage *x, const struct lock_step_type *type
                                     .type = type,
                                     .can_roll_back = type != NULL,
                                     .by_command = true };
-        n = stage_change_prefix(x->declared, x->due.change);
+        n = stage_change_prefix(x->record, x->due.change);
         snprintf(x->due.change + n, sizeof x->due.change - n, "%s", name);
         return STAGE_STEP;
 }
@@ -296,34 +296,34 @@ static const char *drift_in(const struct plan *plan, unsigned parts) {
 }
 
 static enum stage_result move(struct stage *x) {
-        struct declared *d = x->declared;
-        int passed = d->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
+        struct record *rec = x->record;
+        int passed = rec->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
         enum plan_part p;
 
         if (passed != 0) {
-                d->passed = passed > 0;
-                return d->passed ? STAGE_RECORD : STAGE_WAIT;
+                rec->passed = passed > 0;
+                return rec->passed ? STAGE_RECORD : STAGE_WAIT;
         }
         while ((p = next_part(x)) != PLAN_PARTS) {
                 x->pace = pace_of(x, p);
-                if (is_point_of_no_return(x) && d->options.hold && json_array_size(d->route) == 1)
+                if (is_point_of_no_return(x) && rec->options.hold && json_array_size(rec->route) == 1)
                         return wait_for(x, NULL,
                                         STAGE_HOLDS
                                         "this master has the last etcd member to upgrade, and no rollback is "
                                         "possible after that. Run the same command without --hold to "
                                         "continue, or `triarch upgrade undo` to roll back");
-                if (!d->options.overwrite && drift_in(*x->plan, x->pace.parts))
+                if (!rec->options.overwrite && drift_in(*x->plan, x->pace.parts))
                         return wait_for(x, drift_in(*x->plan, x->pace.parts),
                                         "the file was changed externally after the rollout began. Restore "
                                         "it, run `triarch rollout retry --overwrite`, or undo the change");
-                if (!d->back && progress_touch(d, x->config->node_name))
+                if (!rec->back && progress_touch(rec, x->config->node_name))
                         return STAGE_RECORD;
                 if (!is_drained(x) || !has_package(x, x->pace.parts))
                         return STAGE_WAIT;
                 if (p == PLAN_ETCD && is_point_of_no_return(x)) {
                         /* The first snapshot may be days old by now. */
-                        d->passed = snapshot(x, "before the point of no return");
-                        return d->passed ? STAGE_RECORD : STAGE_WAIT;
+                        rec->passed = snapshot(x, "before the point of no return");
+                        return rec->passed ? STAGE_RECORD : STAGE_WAIT;
                 }
                 if (p != PLAN_AGENT || (*x->plan)->parts[p].restarts)
                         return step(x, &step_types[x->pace.lead], pace_name(&x->pace));
@@ -337,7 +337,7 @@ static enum stage_result move(struct stage *x) {
 
 /* Ends the rollout once no master can report a late failure any more. */
 static enum stage_result conclude(struct stage *x) {
-        const char *observer = progress_observer(x->declared, x->listed);
+        const char *observer = progress_observer(x->record, x->listed);
 
         if (!observer)
                 return done(x);
@@ -355,25 +355,25 @@ static bool publish_features(struct stage *x, const struct feature_context *c) {
                 return false;
         if (wanted && !snapshot(x, wanted)) {
                 snprintf(text, sizeof text, "failed to take a snapshot %.32s: %s", wanted, x->why.message);
-                progress_note(x->declared, text);
+                progress_note(x->record, text);
         }
         return true;
 }
 
 static enum stage_result publish(struct stage *x) {
-        struct declared *d = x->declared;
+        struct record *rec = x->record;
         const struct feature_context c = context_of(x);
-        const struct stage_memory attempt = { d->id, d->round, generation_number(declared_wanted(d)) };
+        const struct stage_memory attempt = { rec->id, rec->round, generation_number(record_desired(rec)) };
 
-        if (!d->published && FEATURE_TRY(before_publish, &c, &x->why) < 0)
+        if (!rec->published && FEATURE_TRY(before_publish, &c, &x->why) < 0)
                 return STAGE_WAIT;
-        if (!d->back && progress_touch(d, x->config->node_name))
+        if (!rec->back && progress_touch(rec, x->config->node_name))
                 return STAGE_RECORD;
         if (!memcmp(x->memory, &attempt, sizeof attempt))
                 return conclude(x);
-        if (!publish_step(*x->plan, d, ADDONS_STALL_S, &x->why) || !publish_features(x, &c))
+        if (!publish_step(*x->plan, rec, ADDONS_STALL_S, &x->why) || !publish_features(x, &c))
                 return STAGE_WAIT;
-        if (!progress_observer(d, x->listed))
+        if (!progress_observer(rec, x->listed))
                 return done(x);
         *x->memory = attempt;
         return STAGE_RECORD; /* with the notes */
@@ -382,28 +382,28 @@ static enum stage_result publish(struct stage *x) {
 enum stage_result stage_next(struct stage *x) {
         enum stage_result r;
 
-        if (!progress_next_master(x->declared, x->listed)) { /* the master it was waiting for was removed */
-                progress_advance(x->declared, x->listed);
+        if (!progress_next_master(x->record, x->listed)) { /* the master it was waiting for was removed */
+                progress_advance(x->record, x->listed);
                 return STAGE_RECORD;
         }
-        if (x->paused && !x->declared->back)
+        if (x->paused && !x->record->back)
                 return wait_for(
                         x, NULL,
                         "automatic maintenance is paused. Run `triarch maintenance resume` to resume it");
         if ((r = prepare(x)) != STAGE_NOTHING)
                 return r;
-        switch (x->declared->stage) {
-        case DECLARED_SNAPSHOT:
+        switch (x->record->stage) {
+        case RECORD_SNAPSHOT:
                 return snapshot(x, "before the version change") ? done(x) : STAGE_WAIT;
-        case DECLARED_REWRITE:
+        case RECORD_REWRITE:
                 return rewrite(x);
-        case DECLARED_MASTERS:
-        case DECLARED_KUBELETS:
+        case RECORD_MASTERS:
+        case RECORD_KUBELETS:
                 /* After the steps, a defragmentation would end their watch for a late failure. */
-                if (FEATURE_TRY(needs_defragment, x->config, x->declared))
+                if (FEATURE_TRY(needs_defragment, x->config, x->record))
                         return step(x, NULL, "defragmentation");
                 return move(x);
-        case DECLARED_PUBLISH:
+        case RECORD_PUBLISH:
                 return publish(x);
         default:
                 return done(x);

@@ -20,7 +20,7 @@ struct stage_memory {
 struct stage {
         const struct config *config;
         const struct etcd_client *etcd;
-        struct declared *declared;
+        struct record *record;
         const json_t *listed;
         struct plan **plan; /* owned by the caller; set to the desired generation's plan */
         struct stage_memory *memory;
@@ -37,13 +37,13 @@ struct stage {
 enum stage_result stage_next(struct stage *x);
 
 /* Returns true if the master changes that part in the current stage, rather than in its other one. */
-bool stage_has_part(const struct declared *d, const char *node, enum plan_part p);
+bool stage_has_part(const struct record *rec, const char *node, enum plan_part p);
 /* Formats what the change names of this round begin with; the rest says what the step restarts. Returns the
  * length. */
-size_t stage_change_prefix(const struct declared *d, char out[LOCK_CHANGE]);
+size_t stage_change_prefix(const struct record *rec, char out[LOCK_CHANGE]);
 /* Returns true if a change name (struct lock_due) belongs to a step of a rollout. */
 bool stage_owns_change(const char *change);
 /* Returns true if the reason that a master has published means that --hold has stopped the rollout. */
-bool stage_is_held(const struct declared *d, const char *why);
+bool stage_is_held(const struct record *rec, const char *why);
 
 #endif

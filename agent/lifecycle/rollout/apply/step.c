@@ -238,7 +238,7 @@ static bool in_time(enum plan_part p, uint64_t until_us, struct error *e) {
         uint64_t lead_us = p == PLAN_ETCD ? (RESTART_API_DRAIN_S + 1) * UINT64_C(1000000) : 0;
 
         error_set(e, EXIT_FAILED, "the health probe expired before the step could start");
-        return upkeep_now_us() + lead_us < until_us;
+        return facts_now_us() + lead_us < until_us;
 }
 
 /* New RSA keys can take longer than the probe is valid. The next attempt then finds them in place. */

@@ -29,7 +29,7 @@ struct step {
         int64_t unit_us;        /* when its unit became active after the last restart */
         int failures;           /* the unit's failure count at that time */
         bool all_upgraded;      /* all etcd members run the new minor version: the old one would not start */
-        char why[DECLARED_WHY]; /* why the step failed, or "" */
+        char why[RECORD_WHY];   /* why the step failed, or "" */
         unsigned baseline;      /* the pods' probes that failed before the step (readiness.h) */
 };
 void step_load(struct step *ret);
@@ -49,8 +49,8 @@ struct step_watch {
                 uint64_t failing_us; /* since when a probe of that container is misconfigured; 0: none is */
                 int64_t base_us;     /* wall clock: when the step's earlier pods first passed; 0: not yet */
         } pods[PLAN_PARTS];
-        bool passed;        /* the last probe passed */
-        struct error lacks; /* what the verification is waiting for; its message may be "" */
+        bool passed;          /* the last probe passed */
+        struct error missing; /* what the verification is waiting for; its message may be "" */
 };
 /* Evaluates the step, and updates *state, which starts as f->step. A part that the operator has
  * fixed manually counts as not done from then on. */

@@ -64,7 +64,7 @@ static enum lock_check pending(const struct verifying *x, const char *what, cons
         int64_t since_us = plan_part_is_pod(x->part) ? written_us(x) : x->step.began_us;
         bool explain = *detail && step_wall_us() - OVERDUE_US > since_us;
 
-        error_set(&x->watch->lacks, EXIT_FAILED, "waiting for %s to %s%s%s", plan_part_name(x->part), what,
+        error_set(&x->watch->missing, EXIT_FAILED, "waiting for %s to %s%s%s", plan_part_name(x->part), what,
                   explain ? ": " : "", explain ? detail : "");
         return LOCK_CHECK_PENDING;
 }
@@ -82,7 +82,7 @@ static bool had_its_base(const struct verifying *x, const struct cri_exited *end
  * container may start once more before the kubelet has read the old file. Nor does it while etcd is
  * unavailable, because the other components then exit. */
 static bool exit_counts(const struct verifying *x, const struct cri_exited *ended) {
-        int64_t boot_us = step_wall_us() - (int64_t)upkeep_now_us();
+        int64_t boot_us = step_wall_us() - (int64_t)facts_now_us();
 
         return !x->back && ended->created_us >= written_us(x) && had_its_base(x, ended) &&
                (x->part == PLAN_ETCD || x->facts->read != LOCK_RECORD_UNREAD) &&
@@ -99,7 +99,7 @@ static bool fail_if_exited(struct verifying *x, struct cri *cri) {
         char log_tail[LOG_TAIL_SIZE];
         struct cri_exited ended;
 
-        if (cri_container_exited(cri, name, x->config->node_name, &ended, &x->watch->lacks) <= 0 ||
+        if (cri_container_exited(cri, name, x->config->node_name, &ended, &x->watch->missing) <= 0 ||
             !exit_counts(x, &ended))
                 return false;
         log_tail_of_pod("", name, written_s(x), log_tail);
@@ -136,7 +136,7 @@ static bool is_misconfigured(const struct verifying *x, enum kubelet_probe_outco
 static enum lock_check verify_probes(struct verifying *x, struct cri *cri) {
         const char *name = plan_part_name(x->part);
         struct pod_watch *w = &x->watch->pods[x->part];
-        uint64_t now_us = upkeep_now_us();
+        uint64_t now_us = facts_now_us();
         struct readiness r;
 
         if (x->back || x->step.way == PLAN_OLD)
@@ -158,7 +158,7 @@ static enum lock_check verify_pod(struct verifying *x, struct cri *cri) {
         struct cri_container runs;
         bool same;
         int r = cri_container_find(cri, plan_part_name(x->part), x->config->node_name, &runs,
-                                   &x->watch->lacks);
+                                   &x->watch->missing);
 
         if (r < 0)
                 return LOCK_CHECK_PENDING;
@@ -180,7 +180,7 @@ static enum lock_check verify_pods(struct verifying *x) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         enum lock_check check = LOCK_CHECK_PASSED;
 
-        if (cri_new(x->config->cri_socket, &cri, &x->watch->lacks) < 0)
+        if (cri_new(x->config->cri_socket, &cri, &x->watch->missing) < 0)
                 return LOCK_CHECK_PENDING;
         for (enum plan_part p = x->lead; plan_part_is_pod(p) && check == LOCK_CHECK_PASSED; p++) {
                 if (!(x->step.parts & PACE_PART(p)))
@@ -196,14 +196,14 @@ static enum lock_check verify_pods(struct verifying *x) {
 /* The old flags may be too old for the kubelet that was installed in the meantime. */
 static enum lock_check verify_stopped(const struct verifying *x, const char *state) {
         if (x->back && x->part == PLAN_KUBELET &&
-            !rollout_bundle_has_kubelet(x->plan, step_rollback_direction(&x->step), &x->watch->lacks))
+            !rollout_bundle_has_kubelet(x->plan, step_rollback_direction(&x->step), &x->watch->missing))
                 return LOCK_CHECK_PENDING;
         return pending(x, "start", state);
 }
 
 static enum lock_check verify_unit(struct verifying *x, const char *unit) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        struct error *e = &x->watch->lacks;
+        struct error *e = &x->watch->missing;
         char state[32], log_tail[LOG_TAIL_SIZE] = "";
         struct step now = x->step;
 
@@ -242,7 +242,7 @@ static enum lock_check verify_agent(struct verifying *x) {
 
         if (check != LOCK_CHECK_PASSED)
                 return check;
-        if (agent_status(x->config->socket_path, &report, &x->watch->lacks) < 0)
+        if (agent_status(x->config->socket_path, &report, &x->watch->missing) < 0)
                 return LOCK_CHECK_PENDING;
         if (x->back || x->step.way == PLAN_OLD || !strcmp(json_text(report, "class"), "healthy"))
                 return LOCK_CHECK_PASSED;
@@ -254,10 +254,11 @@ static enum lock_check verify_part(struct verifying *x, enum plan_direction way)
                 return LOCK_CHECK_FAILED;
         switch (x->part) {
         case PLAN_HOST:
-                return host_verified(x->plan, way, &x->watch->lacks) ? LOCK_CHECK_PASSED : LOCK_CHECK_PENDING;
+                return host_verified(x->plan, way, &x->watch->missing) ? LOCK_CHECK_PASSED
+                                                                       : LOCK_CHECK_PENDING;
         case PLAN_CREDENTIALS:
-                return credentials_verified(x->plan, way, &x->watch->lacks) ? LOCK_CHECK_PASSED
-                                                                            : LOCK_CHECK_PENDING;
+                return credentials_verified(x->plan, way, &x->watch->missing) ? LOCK_CHECK_PASSED
+                                                                              : LOCK_CHECK_PENDING;
         case PLAN_KUBELET:
                 return verify_kubelet(x);
         case PLAN_AGENT:
@@ -364,7 +365,7 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, struct 
         x.booted = strcmp(j->boot, f->boot) != 0;
         state->may_break_etcd = j->phase >= LOCK_VERIFYING;
         step_load(&x.step);
-        *w->lacks.message = '\0';
+        *w->missing.message = '\0';
         if (x.step.lock_id != j->id ||
             !plan_part(plan, x.part)) { /* not begun, or else the whole master's health counts */
                 state->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
@@ -388,7 +389,7 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, struct 
         state->check = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
                                                                                : LOCK_CHECK_PENDING;
         if (state->check == LOCK_CHECK_PASSED) {
-                *w->lacks.message = '\0';
+                *w->missing.message = '\0';
                 if (!f->healthy)
                         state->check = LOCK_CHECK_PENDING;
         }

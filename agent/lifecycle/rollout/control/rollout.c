@@ -8,15 +8,15 @@
 enum { TRIES = 5 };
 
 int rollout_check_idle(const struct session *s, struct error *e) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
 
-        if (declared_wanted(d))
+        if (record_desired(rec))
                 error_set(e, EXIT_FAILED,
                           "the rollout of generation %lld is still in progress, and only one change can run "
                           "at a time. Run `triarch rollout status` to see the progress, or `triarch rollout "
                           "undo` to roll "
                           "it back",
-                          (long long)generation_number(declared_wanted(d)));
+                          (long long)generation_number(record_desired(rec)));
         else if (s->joining)
                 error_set(e, EXIT_FAILED,
                           "a master is joining. Wait until `triarch master list` shows it as a voter");
@@ -47,7 +47,7 @@ static void clear_old_failures(struct session *s) {
                 (void)etcd_put_if(&s->etcd.client, LOCK_KEY, revision, text, (size_t)n, &unused);
 }
 
-int rollout_start(struct session *s, const struct proposal *p, const struct declared_options *options,
+int rollout_start(struct session *s, const struct proposal *p, const struct record_options *options,
                   const struct preview *shown, struct error *e) {
         CLEANUP(forecast_input_done) struct forecast_input input = { 0 };
         int64_t id;
@@ -58,24 +58,24 @@ int rollout_start(struct session *s, const struct proposal *p, const struct decl
         /* The other masters fetch a new key from this one, so it must survive a power loss. */
         if ((r = ring_store("", s->own->cert_dir, &p->ring, e)) < 0)
                 return r;
-        preview_begin(shown, options, (id & INT64_MAX) | 1, &s->declared);
-        s->declared.options.undoes = p->undoes;
+        preview_begin(shown, options, (id & INT64_MAX) | 1, &s->record);
+        s->record.options.undoes = p->undoes;
         clear_old_failures(s);
         if ((r = session_store(s, e)) < 0)
                 return r;
         preview_forecast_input(shown, &input);
-        forecast_input_store(&s->etcd.client, s->declared.id, &input);
+        forecast_input_store(&s->etcd.client, s->record.id, &input);
         return 0;
 }
 
 int rollout_update(struct session *s, rollout_update_fn update, const void *userdata, struct error *e) {
-        const int64_t id = s->declared.id;
+        const int64_t id = s->record.id;
         int r = -EAGAIN;
 
         for (unsigned i = 0; i < TRIES && r == -EAGAIN; i++) {
                 if ((r = session_refresh(s, e)) < 0)
                         return r;
-                if (s->declared.id != id || !declared_wanted(&s->declared))
+                if (s->record.id != id || !record_desired(&s->record))
                         return error_set(e, EXIT_FAILED,
                                          "the rollout has just finished. Run `triarch rollout status` to see "
                                          "the result");
@@ -86,17 +86,17 @@ int rollout_update(struct session *s, rollout_update_fn update, const void *user
 }
 
 int rollout_retry(struct session *s, bool again, struct error *e) {
-        struct declared *d = &s->declared;
+        struct record *rec = &s->record;
         struct progress_failure failure;
 
         if (again)
-                progress_again(d);
-        else if (progress_failure(d, &failure))
+                progress_again(rec);
+        else if (progress_failure(rec, &failure))
                 return error_set(
                         e, EXIT_FAILED,
                         "rollout failed on %s: %.700s. Fix the cause, then run `triarch rollout retry`",
                         failure.node, failure.why);
-        else if (d->back)
+        else if (rec->back)
                 return error_set(e, EXIT_FAILED,
                                  "this change is being rolled back. Use --again to roll it out again");
         return 0;
@@ -104,31 +104,31 @@ int rollout_retry(struct session *s, bool again, struct error *e) {
 
 int rollout_roll_back(struct session *s, struct error *e) {
         CLEANUP(plan_freep) struct plan *plan = plan_load();
-        struct declared *d = &s->declared;
+        struct record *rec = &s->record;
 
         /* Check for the point of no return here, because no master checks it while the rollout is halted. */
-        if (!d->back || d->stage == DECLARED_HALTED)
-                d->passed |= plan_is_of(plan, d) && no_return_is_passed(plan, &s->etcd.client, e) > 0;
-        if (d->passed && json_array_size(d->route) == 1)
+        if (!rec->back || rec->stage == RECORD_HALTED)
+                rec->passed |= plan_is_of(plan, rec) && no_return_is_passed(plan, &s->etcd.client, e) > 0;
+        if (rec->passed && json_array_size(rec->route) == 1)
                 return error_set(
                         e, EXIT_FAILED,
                         "cannot roll back: the last etcd member already has the new minor version, and etcd "
                         "cannot be downgraded. Run `triarch upgrade apply` to continue the upgrade");
-        if (!d->passed) {
-                if (!d->back || d->alone || d->stage == DECLARED_HALTED)
-                        progress_undo(d, s->listed);
+        if (!rec->passed) {
+                if (!rec->back || rec->alone || rec->stage == RECORD_HALTED)
+                        progress_undo(rec, s->listed);
                 return 0;
         }
-        while (json_array_size(d->route) > 1)
-                json_array_remove(d->route, 1);
-        if (d->stage == DECLARED_HALTED)
-                progress_again(d);
-        progress_note(d, "etcd stays at the intermediate version; the rest of the upgrade was not started");
+        while (json_array_size(rec->route) > 1)
+                json_array_remove(rec->route, 1);
+        if (rec->stage == RECORD_HALTED)
+                progress_again(rec);
+        progress_note(rec, "etcd stays at the intermediate version; the rest of the upgrade was not started");
         return 0;
 }
 
-bool rollout_undo_continues(const struct declared *d, bool again) {
-        bool undoes = d->options.undoes || d->kind == DECLARED_DOWNGRADE;
+bool rollout_undo_continues(const struct record *rec, bool again) {
+        bool undoes = rec->options.undoes || rec->kind == RECORD_DOWNGRADE;
 
-        return undoes && (again || (!d->back && d->stage != DECLARED_HALTED));
+        return undoes && (again || (!rec->back && rec->stage != RECORD_HALTED));
 }

@@ -10,27 +10,27 @@ enum { STATUS_MS = 3000 };
 static void make_forecast(const struct session *s, struct forecast *ret) {
         CLEANUP(forecast_input_done) struct forecast_input input;
 
-        forecast_input_load(&s->etcd.client, s->declared.id, &input);
-        if (forecast_make(&s->declared, s->listed, &input, ret) < 0)
+        forecast_input_load(&s->etcd.client, s->record.id, &input);
+        if (forecast_make(&s->record, s->listed, &input, ret) < 0)
                 ret->n = 0;
 }
 
 void rollout_status_read(const struct session *s, struct rollout_status *ret) {
         CLEANUP(forecast_done) struct forecast forecast = { 0 };
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct error unused;
 
-        *ret = (struct rollout_status){ .phase = !declared_wanted(d)           ? ROLLOUT_OVER
-                                                 : d->stage == DECLARED_HALTED ? ROLLOUT_HALTED
+        *ret = (struct rollout_status){ .phase = !record_desired(rec)          ? ROLLOUT_OVER
+                                                 : rec->stage == RECORD_HALTED ? ROLLOUT_HALTED
                                                                                : ROLLOUT_RUNNING,
-                                        .master = progress_next_master(d, s->listed) };
+                                        .master = progress_next_master(rec, s->listed) };
         if (!ret->master)
                 return;
         (void)node_state_load(&s->etcd.client, ret->master, &ret->state, &unused);
-        if (stage_is_held(d, ret->state.why))
+        if (stage_is_held(rec, ret->state.why))
                 ret->phase = ROLLOUT_HELD;
         make_forecast(s, &forecast);
-        forecast_progress(&forecast, d, ret->master, &ret->state, time(NULL), &ret->progress);
+        forecast_progress(&forecast, rec, ret->master, &ret->state, time(NULL), &ret->progress);
 }
 
 json_t *rollout_steps_left(const struct session *s) {
@@ -41,20 +41,21 @@ json_t *rollout_steps_left(const struct session *s) {
 }
 
 json_t *rollout_status_json(const struct session *s, const struct rollout_status *status) {
-        const struct declared *d = &s->declared;
-        const json_t *wanted = declared_wanted(d);
+        const struct record *rec = &s->record;
+        const json_t *wanted = record_desired(rec);
         struct progress_failure failure;
-        bool failed = progress_failure(d, &failure);
+        bool failed = progress_failure(rec, &failure);
         json_t *o = json_pack(
                 "{s:I, s:o, s:s, s:s?, s:b, s:b, s:s?, s:s, s:s, s:o, s:s, s:o, s:b, s:o}", "proven",
-                (json_int_t)generation_number(d->current_gen), "wanted",
+                (json_int_t)generation_number(rec->current_gen), "wanted",
                 wanted ? json_integer(generation_number(wanted)) : json_null(), "kind",
-                declared_kind_word(d->kind), "stage", wanted ? declared_stage_word(d->stage) : NULL, "back",
-                wanted && d->back, "passed", d->passed, "master", status->master, "step",
+                record_kind_word(rec->kind), "stage", wanted ? record_stage_word(rec->stage) : NULL, "back",
+                wanted && rec->back, "passed", rec->passed, "master", status->master, "step",
                 status->state.change, "why", status->state.why, "progress",
-                step_progress_json(&status->progress), "result", declared_result_word(d->result), "refuted",
+                step_progress_json(&status->progress), "result", record_result_word(rec->result), "refuted",
                 failed ? json_pack("{s:s, s:s}", "node", failure.node, "why", failure.why) : json_null(),
-                "addonsFailed", d->addons_failed, "notes", d->notes ? json_incref(d->notes) : json_array());
+                "addonsFailed", rec->addons_failed, "notes",
+                rec->notes ? json_incref(rec->notes) : json_array());
 
         FEATURE_CALL(status, s, o);
         return o;
@@ -66,8 +67,8 @@ static json_t *read_json(struct session *s) {
 
         if (!s->own->cluster ||
             etcd_own_client(s->own, "", STATUS_MS, &s->etcd.files, &s->etcd.client, &e) < 0 ||
-            declared_load(&s->etcd.client, &s->declared, &e) < 0 || !s->declared.current_gen ||
-            (declared_wanted(&s->declared) && session_list(s, &e) < 0))
+            record_load(&s->etcd.client, &s->record, &e) < 0 || !s->record.current_gen ||
+            (record_desired(&s->record) && session_list(s, &e) < 0))
                 return json_null();
         rollout_status_read(s, &status);
         return rollout_status_json(s, &status);
@@ -89,23 +90,23 @@ const char *rollout_halt_advice(bool passed) {
         return passed ? HALTED : HALTED ", or roll back with `triarch rollout undo`";
 }
 
-int rollout_verdict(const struct declared *d, bool rollback, struct error *e) {
-        long long current = generation_number(d->current_gen);
+int rollout_verdict(const struct record *rec, bool rollback, struct error *e) {
+        long long current = generation_number(rec->current_gen);
         struct progress_failure failure;
-        bool failed = progress_failure(d, &failure);
+        bool failed = progress_failure(rec, &failure);
 
         if (failed && failure.state == FAILURE_HALTED)
                 return error_set(e, EXIT_FAILED,
                                  "the change failed on %s and will not start on any other master; %s",
-                                 failure.node, rollout_halt_advice(d->passed));
-        if (d->result == DECLARED_UNDONE)
+                                 failure.node, rollout_halt_advice(rec->passed));
+        if (rec->result == RECORD_UNDONE)
                 return rollback ? 0
                                 : error_set(e, EXIT_FAILED, "the change was rolled back by another command");
-        if (d->result != DECLARED_VERIFIED)
+        if (rec->result != RECORD_VERIFIED)
                 return error_set(e, EXIT_FAILED,
                                  "rollout failed on %s: %.700s. All masters are at generation %lld",
                                  failure.node, failure.why, current);
-        if (d->addons_failed)
+        if (rec->addons_failed)
                 return error_set(
                         e, EXIT_FAILED,
                         "all masters are at generation %lld, but an add-on did not become ready. Fix the "

@@ -18,20 +18,20 @@ struct rollout_status {
         struct step_progress progress;
 };
 
-/* Reads the status of s->declared. Details that etcd does not provide now are left out. */
+/* Reads the status of s->record. Details that etcd does not provide now are left out. */
 void rollout_status_read(const struct session *s, struct rollout_status *ret);
 /* Returns the object that docs/reference/json.md describes under "Rollout status". */
 json_t *rollout_status_json(const struct session *s, const struct rollout_status *status);
 /* Returns that object for a master's configuration, or JSON null if the record is missing or unreadable. */
 json_t *rollout_status_of(const struct config *own);
-/* Returns the remaining steps of s->declared as a list of step_list_add(). */
+/* Returns the remaining steps of s->record as a list of step_list_add(). */
 json_t *rollout_steps_left(const struct session *s);
 
 /* Returns what the operator can do about a halted rollout. */
 const char *rollout_halt_advice(bool passed);
 /* Judges a rollout that is over or halted. Returns 0 if it has reached what the operator asked for, which was
  * a rollback if `rollback` is set. Otherwise returns a negative value with *e. Pure. */
-int rollout_verdict(const struct declared *d, bool rollback, struct error *e);
+int rollout_verdict(const struct record *rec, bool rollback, struct error *e);
 
 enum { ROLLOUT_REVERTS = 1024 };
 /* Formats what a rollback from one generation to another reverts: the versions, or else the names of the

@@ -63,7 +63,7 @@ static int rest(const struct session *s, unsigned rest_ms, struct probing *p, st
         struct resting x = { .session = s, .probing = p };
 
         begin_period(&x);
-        return etcd_watch_idle(&s->etcd.client, DECLARED_PREFIX, s->declared.at, rest_ms,
+        return etcd_watch_idle(&s->etcd.client, RECORD_PREFIX, s->record.at, rest_ms,
                                &(struct etcd_idle){ on_idle, &x }, e);
 }
 
@@ -73,35 +73,35 @@ static int rest(const struct session *s, unsigned rest_ms, struct probing *p, st
 static int restore(struct session *s, struct error *e) {
         int r;
 
-        if (s->declared.revision > 0 ||
+        if (s->record.revision > 0 ||
             (!generation_owns_dir(s->own->patches_dir) && !file_set_is_stored(s->own->files_dir) &&
              !s->own->encryption_keys.active && !s->own->rotation.cluster_id) ||
-            declared_assume(&s->declared, s->own, e) < 0)
+            record_assume(&s->record, s->own, e) < 0)
                 return 0;
-        r = declared_store(&s->etcd.client, &s->declared, e);
+        r = record_store(&s->etcd.client, &s->record, e);
         return r < 0 ? r : 0;
 }
 
 /* Handles the current state, then waits until something may have changed. Returns 1 after an event, and 0
  * after a wait without one; `quiet` says that the previous call returned 0. */
 static int watch_once(struct session *s, struct probing *probing, bool quiet, struct error *e) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         unsigned rest_ms = IDLE_MS;
         int r;
 
-        if ((r = upkeep_etcd_init(&s->etcd, s->own, e)) < 0)
+        if ((r = facts_etcd_init(&s->etcd, s->own, e)) < 0)
                 return r;
         s->etcd.client.kept = &probing->prober.connection; /* it outlives the session */
-        if ((r = declared_load(&s->etcd.client, &s->declared, e)) < 0 ||
+        if ((r = record_load(&s->etcd.client, &s->record, e)) < 0 ||
             (r = preview_answer_all(&s->etcd.client, s->own, e)) < 0 || (r = restore(s, e)) < 0)
                 return r;
-        if (declared_wanted(d)) {
-                if ((r = generation_keys_answer(&s->etcd.client, s->own, d, e)) < 0 ||
+        if (record_desired(rec)) {
+                if ((r = generation_keys_answer(&s->etcd.client, s->own, rec, e)) < 0 ||
                     (r = session_list(s, e)) < 0)
                         return r;
                 rest_ms = ROLLOUT_MS;
-                if (progress_concerns(d, s->listed, s->own->node_name) ||
-                    names_have(d->observed, s->own->node_name)) {
+                if (progress_concerns(rec, s->listed, s->own->node_name) ||
+                    names_have(rec->observed, s->own->node_name)) {
                         session_wake(UNIT_UPKEEP, START_S);
                         rest_ms = quiet ? ROLLOUT_MS : SOON_MS;
                 }

@@ -49,27 +49,27 @@ static bool read_lock(const struct etcd_client *client, struct summary *ret) {
 }
 
 static void read_rollout(const struct session *s, const struct etcd_client *client, struct summary *ret) {
-        const struct declared *d = &s->declared;
-        const json_t *desired = declared_wanted(d);
-        const char *master = desired ? progress_next_master(d, s->listed) : NULL;
+        const struct record *rec = &s->record;
+        const json_t *desired = record_desired(rec);
+        const char *master = desired ? progress_next_master(rec, s->listed) : NULL;
         struct node_state state = { 0 };
         struct error unused;
 
         if (master)
                 (void)node_state_load(client, master, &state, &unused);
-        ret->current = d->current_gen ? generation_number(d->current_gen) : 1;
+        ret->current = rec->current_gen ? generation_number(rec->current_gen) : 1;
         ret->desired = desired ? generation_number(desired) : 0;
-        ret->back = desired && d->back;
-        ret->irreversible = desired && d->passed;
-        ret->masters_done = (int64_t)json_array_size(d->done);
+        ret->back = desired && rec->back;
+        ret->irreversible = desired && rec->passed;
+        ret->masters_done = (int64_t)json_array_size(rec->done);
         ret->masters = (int64_t)json_array_size(s->listed);
-        COPY(ret->kind, declared_kind_word(d->kind));
-        COPY(ret->stage, declared_stage_word(d->stage));
+        COPY(ret->kind, record_kind_word(rec->kind));
+        COPY(ret->stage, record_stage_word(rec->stage));
         COPY(ret->waits_for, master ? master : "");
         COPY(ret->step, state.change);
         COPY(ret->why, state.why);
-        COPY(ret->failed_on, d->failed_on);
-        COPY(ret->failure, d->why);
+        COPY(ret->failed_on, rec->failed_on);
+        COPY(ret->failure, rec->why);
 }
 
 void watch_summary_publish(const struct session *s, bool loaded, struct summary *summary) {

@@ -5,7 +5,7 @@
 #include "agent/failover/health/summary.h"
 #include "agent/lifecycle/rollout/core/session.h"
 
-/* Updates *summary, which starts zeroed, and writes it. `loaded` says that s->declared and, during a rollout,
+/* Updates *summary, which starts zeroed, and writes it. `loaded` says that s->record and, during a rollout,
  * s->listed are up to date. Failures are ignored: the agent shows how old its facts are. */
 void watch_summary_publish(const struct session *s, bool loaded, struct summary *summary);
 

@@ -108,7 +108,7 @@ int change_images(const struct transition *t, const json_t *route, const char *a
         char file[PATH_MAX];
         int r;
 
-        if (t->kind == DECLARED_ADOPT && !t->own->witness) /* the images are already running */
+        if (t->kind == RECORD_ADOPT && !t->own->witness) /* the images are already running */
                 return 0;
         if (!rollout_bundle_prepare(t, route, archive, fetch, file))
                 return 0;

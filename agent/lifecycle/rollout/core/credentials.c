@@ -93,7 +93,7 @@ static int put_certificates(const struct plan_work *part, const struct config *c
 bool credentials_kubelet_is_local(const struct config *c) {
         char url[CONFIG_URL_SIZE];
 
-        return !c->witness && kubeconfig_has_server(KUBE_KUBELET_CONF, config_api_url(c, url));
+        return !c->witness && kubeconfig_server_is(KUBE_KUBELET_CONF, config_api_url(c, url));
 }
 
 /* ---- both ---- */
@@ -110,7 +110,7 @@ int credentials_plan(const struct transition *t, const struct rendered *before, 
                         enum plan_part p =
                                 strcmp(kubeconfigs[i], KUBE_KUBELET_CONF) ? PLAN_CREDENTIALS : PLAN_KUBELET;
 
-                        if (kubeconfig_has_server(kubeconfigs[i], old))
+                        if (kubeconfig_server_is(kubeconfigs[i], old))
                                 plan_names_add(&plan_part_add(plan, p)->kubeconfigs, kubeconfigs[i]);
                 }
         }
@@ -142,7 +142,7 @@ int credentials_put(const struct plan *plan, enum plan_part p, enum plan_directi
         r = put_certificates(part, goal.config, other.config, e);
         for (size_t i = 0; i < ARRAY_SIZE(kubeconfigs) && r == 0 && plan->endpoint[w]; i++)
                 if (plan_names_have(&part->kubeconfigs, kubeconfigs[i]))
-                        r = kubeconfig_replace_server(kubeconfigs[i], plan->endpoint[plan_other_direction(w)],
+                        r = kubeconfig_server_replace(kubeconfigs[i], plan->endpoint[plan_other_direction(w)],
                                                       plan->endpoint[w], e);
         return r;
 }

@@ -19,7 +19,7 @@ struct preview_generation;
 struct feature_context {
         const struct config *own;
         const struct etcd_client *etcd;
-        struct declared *declared;
+        struct record *record;
         const struct plan *plan;
 };
 
@@ -30,7 +30,7 @@ struct feature {
         /* Gives `c` the value that this field has in `generation`. */
         int (*keep)(struct config *c, const json_t *generation, const struct config *own, struct error *e);
         /* Append the generations that must come before, and after, the proposed configuration. */
-        int (*route_before)(const struct declared *d, const struct config *now,
+        int (*route_before)(const struct record *rec, const struct config *now,
                             const struct proposal_config *pc, json_t *route, struct error *e);
         int (*route_after)(const struct session *s, const struct proposal_config *pc, struct proposal *p,
                            struct error *e);
@@ -56,7 +56,7 @@ struct feature {
         /* Puts everything on disk that the steps and their rollback need. An error makes the stage wait. */
         int (*prepare)(const struct feature_context *c, struct error *e);
         /* Returns true while `prepare` needs the workers at the current generation. Pure. */
-        bool (*waits_for_workers)(const struct declared *d);
+        bool (*waits_for_workers)(const struct record *rec);
 
         /* ---- a step or its rollback; etcd may be down ---- */
         /* Makes the feature's files match direction `w`, before any part's files are written. */
@@ -68,11 +68,11 @@ struct feature {
         int (*activate)(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e);
 
         /* ---- the later stages, also of a rollback. An error makes the stage wait ---- */
-        /* Works on DECLARED_REWRITE for a few seconds. Returns 1, with the progress in *e, if work is left.
+        /* Works on RECORD_REWRITE for a few seconds. Returns 1, with the progress in *e, if work is left.
          */
         int (*rewrite)(const struct feature_context *c, struct error *e);
         /* Returns true if this master's etcd member must be defragmented before its steps. */
-        bool (*needs_defragment)(const struct config *own, struct declared *d);
+        bool (*needs_defragment)(const struct config *own, struct record *rec);
         /* Verifies this master after its last step. */
         int (*finish)(const struct feature_context *c, struct error *e);
         /* Run on one master, before and after it updates the ConfigMaps and add-ons. To request a snapshot,

@@ -21,8 +21,8 @@ static bool is_skipped(const struct config *c, const char *phase, const char *pa
 static bool sandbox_differs(const struct config *a, const struct config *b) {
         struct static_pod_image x = { 0 }, y = { 0 };
 
-        (void)phase_image_named(&(struct phase_ctx){ .config = a, .root = "" }, "pause", &x);
-        (void)phase_image_named(&(struct phase_ctx){ .config = b, .root = "" }, "pause", &y);
+        (void)render_image_named(&(struct phase_ctx){ .config = a, .root = "" }, "pause", &x);
+        (void)render_image_named(&(struct phase_ctx){ .config = b, .root = "" }, "pause", &y);
         return strcmp(x.repository, y.repository) != 0 || strcmp(x.tag, y.tag) != 0;
 }
 
@@ -57,7 +57,7 @@ void host_plan(const struct transition *t, const struct rendered *before, const 
         const struct config *c = after->config;
         /* The operator manages the runtime of an adopted master, until a registry is configured in
          * triarch. */
-        bool sandbox = t->kind != DECLARED_ADOPT && sandbox_differs(before->config, c) &&
+        bool sandbox = t->kind != RECORD_ADOPT && sandbox_differs(before->config, c) &&
                        managed_noted("", "file", RUNTIME_CONFIG);
         bool mirrors = fields_differ_in(before->text, after->text, registries);
 

@@ -77,8 +77,8 @@ int plan_keep_begun(struct plan *plan, const struct plan *before) {
         return 0;
 }
 
-bool plan_is_of(const struct plan *plan, const struct declared *d) {
-        return plan && plan->id == d->id && plan->generation == generation_number(declared_wanted(d));
+bool plan_is_of(const struct plan *plan, const struct record *rec) {
+        return plan && plan->id == rec->id && plan->generation == generation_number(record_desired(rec));
 }
 
 int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error *e) {

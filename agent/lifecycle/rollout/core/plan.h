@@ -106,7 +106,7 @@ char *plan_render(const struct plan *plan);
 /* Loads the plan. Returns NULL if it is missing or not recognized. */
 struct plan *plan_load(void);
 /* Returns true if the plan belongs to the desired generation. `plan` may be NULL. */
-bool plan_is_of(const struct plan *plan, const struct declared *d);
+bool plan_is_of(const struct plan *plan, const struct record *rec);
 int plan_store(const struct plan *plan, struct error *e);
 
 /* Returns true if the part is completely in state `w`. For pods the files decide; for other parts `at`

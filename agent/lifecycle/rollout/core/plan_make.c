@@ -125,7 +125,7 @@ static int plan_template(const struct making *m, enum plan_part p, const char *n
                 return 0;
         changes = !is_same(&x, x.before, x.after);
         ours = is_alike(&x, x.after, lines);
-        if (ours && (!changes || m->transition->kind == DECLARED_ADOPT))
+        if (ours && (!changes || m->transition->kind == RECORD_ADOPT))
                 return 0;
         ours = ours || is_alike(&x, x.before, lines);
         return ours || report_drift(m, &x, changes, lines) ? add_file(m, p, &x, !ours, e) : 0;
@@ -178,7 +178,7 @@ static int plan_versions(const struct making *m, struct error *e) {
         struct plan *plan = m->plan;
         char tag[RENDERED_TAG];
 
-        if (m->transition->kind < DECLARED_UPGRADE)
+        if (m->transition->kind < RECORD_UPGRADE)
                 return 0;
         plan->upgrade = true;
         plan->etcd_to = rendered_minor(rendered_etcd_tag(m->after->config, tag));
@@ -208,7 +208,7 @@ static void check_fixed(const struct making *m, const struct rendered *before) {
 
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
                 restarts |= plan_part(m->plan, p) != NULL;
-        if (restarts && m->transition->kind < DECLARED_UPGRADE &&
+        if (restarts && m->transition->kind < RECORD_UPGRADE &&
             fields_fixed_differ(before->text, m->after->text, refusal))
                 finding_add(m->transition->findings, FINDING_ERROR,
                             "%s. The new value can be adopted only if every master already runs with it",
@@ -236,11 +236,11 @@ int plan_make(const struct transition *t, struct plan **ret, struct error *e) {
 
         if ((r = rendered_before(t, &before, e)) < 0 || (r = rendered_after(t, &after, e)) < 0 ||
             (r = generation_files(t->to, "", t->own, &files, e)) < 0 ||
-            (r = phase_validate(&(struct phase_ctx){ .config = after.config, .files = &files, .root = "" },
-                                e)) < 0)
+            (r = render_validate(&(struct phase_ctx){ .config = after.config, .files = &files, .root = "" },
+                                 e)) < 0)
                 return r;
         m.before = *before.config;
-        if (t->kind == DECLARED_ADOPT &&
+        if (t->kind == RECORD_ADOPT &&
             !t->own->witness) { /* kubeadm has already applied these on every master */
                 m.before.kubernetes_version = after.config->kubernetes_version;
                 m.before.etcd_image_tag = after.config->etcd_image_tag;

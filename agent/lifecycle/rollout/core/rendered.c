@@ -166,25 +166,25 @@ int rendered_open(const char *text, const json_t *patches, struct rendered *ret,
 int rendered_file(const struct config *c, const struct config *before, const char *name, char **ret,
                   struct error *e) {
         CLEANUP(static_pod_done) struct static_pod etcd = { 0 }, api = { 0 };
-        CLEANUP(phase_values_freep) struct phase_values *v = NULL;
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
         struct tmpl_pair proxies[PROXIES];
         struct tmpl_error why = { 0 };
         struct tmpl_values values;
         struct error unused;
         const char *state;
         size_t size;
-        int r = phase_values_new(&(struct phase_ctx){ .config = c, .root = "" }, &v, e);
+        int r = render_values_new(&(struct phase_ctx){ .config = c, .root = "" }, &v, e);
 
         *ret = NULL;
-        if (r < 0 || !phase_wanted(v, name))
+        if (r < 0 || !render_wanted(v, name))
                 return r;
-        values = *phase_values_get(v);
+        values = *render_values_get(v);
         if (static_pod_load("", "etcd", &etcd, &unused) == 0 &&
             (state = static_pod_flag(&etcd, "initial-cluster-state")) && !strcmp(state, "existing"))
                 values.initial_cluster = static_pod_flag(&etcd, "initial-cluster");
         (void)static_pod_load("", "kube-apiserver", &api, &unused);
         values.proxy_envs = proxies;
-        values.n_proxy_envs = phase_pod_proxies(&api, before, proxies, PROXIES);
+        values.n_proxy_envs = render_pod_proxies(&api, before, proxies, PROXIES);
         if ((r = tmpl_render(name, &values, ret, &size, &why)) < 0)
                 error_set(e, EXIT_INPUT, "failed to render %s: %s", name,
                           *why.what ? why.what : strerror(-r));
@@ -193,7 +193,7 @@ int rendered_file(const struct config *c, const struct config *before, const cha
 
 const char *rendered_etcd_tag(const struct config *c, char out[RENDERED_TAG]) {
         struct static_pod_image image;
-        bool own = phase_image_named(&(struct phase_ctx){ .config = c, .root = "" }, "etcd", &image) == 0;
+        bool own = render_image_named(&(struct phase_ctx){ .config = c, .root = "" }, "etcd", &image) == 0;
 
         snprintf(out, RENDERED_TAG, "%s", own ? image.tag : "");
         return out;

@@ -14,7 +14,7 @@
 struct transition {
         const struct config *own; /* as currently in its configuration file */
         const json_t *from, *to;
-        enum declared_kind kind;
+        enum record_kind kind;
         bool overwrite;
         json_t *findings; /* may be NULL */
 };

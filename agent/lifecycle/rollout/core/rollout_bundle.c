@@ -79,9 +79,9 @@ static void check_kubelet(const struct transition *t, const json_t *route) {
         char installed[KUBELET_VERSION];
         struct error unused;
 
-        if (t->kind < DECLARED_UPGRADE || !goal || !bundle_owns("", BUNDLE_KUBELET) ||
+        if (t->kind < RECORD_UPGRADE || !goal || !bundle_owns("", BUNDLE_KUBELET) ||
             generation_config(goal, t->own, &c, &unused) < 0 || has_bundle(c->kubernetes_version) ||
-            kubelet_will_do(kubelet_installed(installed), t->own->kubernetes_version, c->kubernetes_version))
+            package_suffices(package_installed(installed), t->own->kubernetes_version, c->kubernetes_version))
                 return;
         finding_add(
                 t->findings, FINDING_ERROR,
@@ -121,13 +121,13 @@ bool rollout_bundle_has_kubelet(const struct plan *plan, enum plan_direction w, 
         char installed[KUBELET_VERSION], command[KUBELET_TEXT];
 
         if (!goal || (bundle_owns("", BUNDLE_KUBELET) && has_bundle(goal)) ||
-            kubelet_will_do(kubelet_installed(installed), other, goal))
+            package_suffices(package_installed(installed), other, goal))
                 return true;
         error_set(e, EXIT_FAILED,
                   "waiting for kubelet package %s (installed: %s). Enable the package repository for 1.%u on "
                   "that master, then run: %s",
                   goal, *installed ? installed : "none", rendered_minor(goal),
-                  kubelet_command("", goal, live_config_compare(goal, other) < 0, command));
+                  package_command("", goal, live_config_compare(goal, other) < 0, command));
         return false;
 }
 

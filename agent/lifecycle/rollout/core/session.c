@@ -6,7 +6,7 @@
 #include <errno.h>
 
 void session_done(struct session *s) {
-        declared_done(&s->declared);
+        record_done(&s->record);
         json_decref(s->listed);
         config_free(s->own);
         kept_connection_done(&s->connection);
@@ -38,20 +38,20 @@ int session_refresh(struct session *s, struct error *e) {
         int r;
 
         etcd_own_pick(s->own, &s->etcd.client);
-        if ((r = declared_load(&s->etcd.client, &s->declared, e)) < 0 || (r = session_list(s, e)) < 0)
+        if ((r = record_load(&s->etcd.client, &s->record, e)) < 0 || (r = session_list(s, e)) < 0)
                 return r;
-        return declared_assume(&s->declared, s->own, e);
+        return record_assume(&s->record, s->own, e);
 }
 
 int session_open(struct session *s, struct error *e) {
-        int r = upkeep_etcd_init(&s->etcd, s->own, e);
+        int r = facts_etcd_init(&s->etcd, s->own, e);
 
         s->etcd.client.kept = &s->connection;
         return r < 0 ? r : session_refresh(s, e);
 }
 
 int session_store(struct session *s, struct error *e) {
-        int r = declared_store(&s->etcd.client, &s->declared, e);
+        int r = record_store(&s->etcd.client, &s->record, e);
 
         if (r != 0)
                 return r < 0 ? r : 0;

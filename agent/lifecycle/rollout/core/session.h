@@ -8,9 +8,9 @@
 
 struct session { /* must be zero-initialized, and must not be moved */
         struct config *own;
-        struct upkeep_etcd etcd;
+        struct facts_etcd etcd;
         struct kept_connection connection; /* of `etcd` */
-        struct declared declared;
+        struct record record;
         json_t *listed; /* names of the voters */
         bool joining;   /* there is also a learner */
 };
@@ -25,7 +25,7 @@ int session_list(struct session *s, struct error *e);
 /* Stores the record, unless it was modified since it was read. */
 int session_store(struct session *s, struct error *e);
 
-#define SESSION_ADOPTION_KEY DECLARED_PREFIX "adoption" /* agent/lifecycle/adopt/finish_record.h */
+#define SESSION_ADOPTION_KEY RECORD_PREFIX "adoption" /* agent/lifecycle/adopt/finish_record.h */
 /* Returns -EBUSY while `adopt --finish` rewrites the masters' configuration, or an error of etcd. */
 int session_check_adoption(const struct etcd_client *c, struct error *e);
 /* Starts a service that acts on the record. A failure is ignored, because the watcher tries again. */

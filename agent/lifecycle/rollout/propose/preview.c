@@ -103,7 +103,7 @@ void preview_check_releases(const struct preview *p) {
 static void add_generations(struct preview *p, const struct config *own) {
         struct transition t = { .own = own, .from = p->request.from, .kind = p->request.kind };
 
-        assert(json_array_size(p->request.route) <= DECLARED_ROUTE);
+        assert(json_array_size(p->request.route) <= RECORD_ROUTE);
         p->generations[0] = preview_versions(t.from);
         for (; (t.to = json_array_get(p->request.route, p->n_route)); t.from = t.to) {
                 p->generations[++p->n_route] = preview_versions(t.to);
@@ -119,11 +119,11 @@ static const char *rollback_hint(const struct preview *p, const struct preview_g
                 if (route_changes(q->from, q->route, f->field))
                         return f->rollback;
         }
-        if (q->kind == DECLARED_ADOPT)
+        if (q->kind == RECORD_ADOPT)
                 return "run `triarch config undo`, unless this change adopts a new version";
-        if (q->kind == DECLARED_CONFIG)
+        if (q->kind == RECORD_CONFIG)
                 return "run `triarch config undo`, during or after the rollout";
-        if (q->kind == DECLARED_DOWNGRADE)
+        if (q->kind == RECORD_DOWNGRADE)
                 return "run `triarch upgrade apply` with the current version, during or after the rollout";
         if (rendered_minor(goal->etcd) != rendered_minor(goal[-1].etcd))
                 return NULL;
@@ -153,22 +153,22 @@ static void replace(json_t **list, json_t *new) {
         *list = new;
 }
 
-void preview_begin(const struct preview *p, const struct declared_options *options, int64_t id,
-                   struct declared *d) {
-        d->kind = p->request.kind;
-        d->options = *options;
-        replace(&d->route, json_copy(p->request.route));
-        replace(&d->order, json_array());
-        replace(&d->witnesses, json_array());
-        replace(&d->late, json_array());
+void preview_begin(const struct preview *p, const struct record_options *options, int64_t id,
+                   struct record *rec) {
+        rec->kind = p->request.kind;
+        rec->options = *options;
+        replace(&rec->route, json_copy(p->request.route));
+        replace(&rec->order, json_array());
+        replace(&rec->witnesses, json_array());
+        replace(&rec->late, json_array());
         for (const struct preview_master *m = p->masters; m < p->masters + p->n_masters; m++) {
-                json_array_append_new(d->order, json_string(m->node));
+                json_array_append_new(rec->order, json_string(m->node));
                 if (m->witness)
-                        json_array_append_new(d->witnesses, json_string(m->node));
+                        json_array_append_new(rec->witnesses, json_string(m->node));
                 if (m->late)
-                        json_array_append_new(d->late, json_string(m->node));
+                        json_array_append_new(rec->late, json_string(m->node));
         }
-        progress_begin(d, id);
+        progress_begin(rec, id);
 }
 
 void preview_forecast_input(const struct preview *p, struct forecast_input *ret) {
@@ -185,16 +185,17 @@ void preview_forecast_input(const struct preview *p, struct forecast_input *ret)
 }
 
 static json_t *steps_of(const struct session *s, const struct preview *p,
-                        const struct declared_options *options) {
+                        const struct record_options *options) {
         CLEANUP(forecast_done) struct forecast forecast = { 0 };
-        CLEANUP(declared_done) struct declared d = { 0 };
+        CLEANUP(record_done) struct record rec = { 0 };
         CLEANUP(forecast_input_done) struct forecast_input input = { 0 };
 
-        if (p->n_route == 0 || declared_copy(&s->declared, &d) < 0)
+        if (p->n_route == 0 || record_copy(&s->record, &rec) < 0)
                 return json_array();
-        preview_begin(p, options, 1, &d);
+        preview_begin(p, options, 1, &rec);
         preview_forecast_input(p, &input);
-        return forecast_make(&d, s->listed, &input, &forecast) < 0 ? json_array() : forecast_list(&forecast);
+        return forecast_make(&rec, s->listed, &input, &forecast) < 0 ? json_array()
+                                                                     : forecast_list(&forecast);
 }
 
 /* ---- the whole ---- */
@@ -214,15 +215,15 @@ void preview_done(struct preview *p) {
 }
 
 int preview_make(const struct session *s, const struct proposal *proposal,
-                 const struct declared_options *options, bool fetch, struct preview *ret, struct error *e) {
-        const struct preview_request q = { proposal->kind,   options->overwrite,      fetch,
-                                           options->archive, s->declared.current_gen, proposal->route };
+                 const struct record_options *options, bool fetch, struct preview *ret, struct error *e) {
+        const struct preview_request q = { proposal->kind,   options->overwrite,    fetch,
+                                           options->archive, s->record.current_gen, proposal->route };
         int r;
 
         *ret = (struct preview){ .request = q, .findings = proposal->findings };
         for (size_t i = 0; i < json_array_size(q.route); i++)
-                if ((r = generation_files_attach(json_array_get(q.route, i), proposal->files, &s->declared,
-                                                 "", s->own, e)) < 0)
+                if ((r = generation_files_attach(json_array_get(q.route, i), proposal->files, &s->record, "",
+                                                 s->own, e)) < 0)
                         return r;
         session_wake(UNIT_WATCH, START_S);
         if ((r = preview_ask(&s->etcd.client, &q, s->listed, &ret->answers, e)) < 0)
@@ -281,7 +282,7 @@ json_t *preview_json(const struct preview *p) {
                 json_array_append(masters, p->masters[i].answer);
         return json_pack("{s:I, s:s, s:s, s:s, s:o, s:o, s:s, s:o, s:O, s:s, s:I, s:O}", "generation",
                          (json_int_t)now->number, "kubernetesVersion", now->kubernetes, "etcd", now->etcd,
-                         "kind", declared_kind_word(p->request.kind), "route", route, "masters", masters,
+                         "kind", record_kind_word(p->request.kind), "route", route, "masters", masters,
                          "addons", p->addons ? p->addons : "", "workers", preview_workers_json(&p->workers),
                          "findings", p->findings, "wayBack", p->rollback, "workerBatch",
                          (json_int_t)p->workers.batch, "steps", p->steps);

@@ -43,8 +43,8 @@ json_t *preview_workers_json(const struct preview_workers *all);
 
 struct preview {
         struct preview_request request;
-        struct preview_generation generations[1 + DECLARED_ROUTE]; /* the current one, then the route */
-        struct preview_master masters[ETCD_MAX_MEMBERS];           /* in rollout order */
+        struct preview_generation generations[1 + RECORD_ROUTE]; /* the current one, then the route */
+        struct preview_master masters[ETCD_MAX_MEMBERS];         /* in rollout order */
         size_t n_route, n_masters;
         struct preview_workers workers;
         char *addons;       /* their diff, or NULL */
@@ -58,13 +58,13 @@ void preview_done(struct preview *p);
 /* Asks the masters and checks the cluster. With `fetch`, the masters pull their images. *ret borrows from
  * the arguments, and needs preview_done() in every case. */
 int preview_make(const struct session *s, const struct proposal *proposal,
-                 const struct declared_options *options, bool fetch, struct preview *ret, struct error *e);
+                 const struct record_options *options, bool fetch, struct preview *ret, struct error *e);
 size_t preview_errors(const struct preview *p);
 /* Returns the object that docs/reference/json.md describes under "Preview". */
 json_t *preview_json(const struct preview *p);
-/* Begins the previewed change in *d, in memory. */
-void preview_begin(const struct preview *p, const struct declared_options *options, int64_t id,
-                   struct declared *d);
+/* Begins the previewed change in *rec, in memory. */
+void preview_begin(const struct preview *p, const struct record_options *options, int64_t id,
+                   struct record *rec);
 void preview_forecast_input(const struct preview *p, struct forecast_input *ret);
 
 #endif

@@ -50,7 +50,7 @@ static void run_checks(const struct transition *t, const struct preview_request 
         struct error e;
 
         FEATURE_CALL(check_machine, t);
-        if (q->kind == DECLARED_UPGRADE)
+        if (q->kind == RECORD_UPGRADE)
                 preview_check_upgrade(t);
         if (finding_first_error(t->findings)) /* the plan would only repeat the first error */
                 return;

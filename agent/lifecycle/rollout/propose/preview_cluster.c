@@ -210,9 +210,9 @@ static int ask_cluster(struct preview_check *c, struct error *e) {
             (r = kube_list(c->kube, &(struct kube_ref){ "v1", "Node", NULL, NULL }, &c->nodes, e)) < 0)
                 return r;
         FEATURE_CALL(check_nodes, c);
-        if (p->request.kind != DECLARED_ADOPT)
+        if (p->request.kind != RECORD_ADOPT)
                 check_drift(c->session, &p->request, c->kube, p->findings);
-        if (p->request.kind == DECLARED_UPGRADE) {
+        if (p->request.kind == RECORD_UPGRADE) {
                 check_webhooks(c->kube, p->findings);
                 check_proxy(c->kube, c->to.config, p->findings);
         }
@@ -230,7 +230,7 @@ static int render_new(const struct transition *t, struct rendered *ret, struct e
         const struct preview_generation goal = preview_versions(t->to);
         int r = rendered_after(t, ret, e);
 
-        if (r == 0 || t->kind != DECLARED_UPGRADE)
+        if (r == 0 || t->kind != RECORD_UPGRADE)
                 return r;
         rendered_done(ret);
         if ((r = rendered_before(t, ret, e)) < 0)
@@ -240,20 +240,20 @@ static int render_new(const struct transition *t, struct rendered *ret, struct e
 
 static void check_rendered(struct preview_check *c) {
         const struct config *from = c->from.config, *to = c->to.config;
-        const enum declared_kind kind = c->preview->request.kind;
+        const enum record_kind kind = c->preview->request.kind;
         json_t *findings = c->preview->findings;
         struct error e;
 
         check_addresses(from, to, findings);
-        if (kind == DECLARED_CONFIG || kind == DECLARED_ADOPT)
+        if (kind == RECORD_CONFIG || kind == RECORD_ADOPT)
                 check_warnings(from, to, findings);
         FEATURE_CALL(check_config, c);
         check_storage(from, to, findings);
-        if (kind == DECLARED_UPGRADE)
+        if (kind == RECORD_UPGRADE)
                 check_external_etcd(c->session, to, findings);
         /* A configuration change may be exactly what fixes a broken API server. */
         if (ask_cluster(c, &e) < 0)
-                finding_add(findings, kind == DECLARED_CONFIG ? FINDING_WARNING : FINDING_ERROR,
+                finding_add(findings, kind == RECORD_CONFIG ? FINDING_WARNING : FINDING_ERROR,
                             "failed to check the cluster's objects: %s", e.message);
 }
 

@@ -35,7 +35,7 @@ json_t *preview_check_versions(const struct config *own) {
         if (ask_runtime(own, &v, &unused) == 0)
                 snprintf(runtime, sizeof runtime, "%s %s", v.name, v.version);
         return json_pack("{s:o, s:o, s:o, s:o}", "apiServer", tag_of("kube-apiserver"), "etcd",
-                         tag_of("etcd"), "kubelet", finding_string(kubelet_installed(kubelet)), "runtime",
+                         tag_of("etcd"), "kubelet", finding_string(package_installed(kubelet)), "runtime",
                          finding_string(runtime));
 }
 
@@ -170,15 +170,15 @@ static void check_machine(const struct config *now, const struct config *next, j
                             "containerd %s is too old: Kubernetes 1.35 is the last release that supports "
                             "1.x. Install containerd 2 using `triarch maintenance run`",
                             runtime.version);
-        if (rendered_minor(kubelet_installed(installed)) > rendered_minor(now->kubernetes_version))
+        if (rendered_minor(package_installed(installed)) > rendered_minor(now->kubernetes_version))
                 finding_add(findings, FINDING_WARNING,
                             "kubelet %s is already installed, and must not start before the API server has "
                             "that version. Do not reboot until then",
                             installed);
-        if (kubelet_is_held(""))
+        if (package_is_held(""))
                 finding_add(findings, FINDING_WARNING,
                             "the kubelet package is held. When the upgrade asks for it, run: %s",
-                            kubelet_command("", version, false, command));
+                            package_command("", version, false, command));
 }
 
 /* The new configuration may not even be valid, so the checks use the old one with the new versions. */

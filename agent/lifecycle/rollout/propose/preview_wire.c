@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <sys/random.h>
 
-#define QUESTIONS DECLARED_PREFIX "question/"
-#define ANSWERS   DECLARED_PREFIX "answer/"
+#define QUESTIONS RECORD_PREFIX "question/"
+#define ANSWERS   RECORD_PREFIX "answer/"
 
 enum { ID_BYTES = 8, KEY = 512, PAUSE_MS = 100, ACK_S = 20, ANSWER_S = 120, FETCH_S = 1800 };
 
@@ -98,7 +98,7 @@ int preview_ask(const struct etcd_client *c, const struct preview_request *q, co
         hex_encode(bytes, sizeof bytes, id);
         snprintf(key, sizeof key, QUESTIONS "%s", id);
         o = json_pack("{s:i, s:s, s:s, s:b, s:b, s:s, s:O, s:O}", "format", 1, "id", id, "kind",
-                      declared_kind_word(q->kind), "overwrite", q->overwrite, "fetch", q->fetch, "archive",
+                      record_kind_word(q->kind), "overwrite", q->overwrite, "fetch", q->fetch, "archive",
                       q->archive, "from", q->from, "route", q->route);
         if ((r = etcd_lease_grant(c, limit_s, &lease, e)) < 0 || (r = put_json(c, key, lease, o, e)) < 0)
                 return r;
@@ -125,7 +125,7 @@ int preview_request_read(const json_t *o, struct preview_request *ret) {
                 { .name = "fetch", .type = JREAD_BOOL, .target = &ret->fetch },
                 { .name = "archive", .type = JREAD_TEXT, .target = &ret->archive, .size = PATH_MAX - 1 },
                 { .name = "from", .type = JREAD_OBJECT, .target = &ret->from },
-                { .name = "route", .type = JREAD_ARRAY, .target = &ret->route, .size = DECLARED_ROUTE },
+                { .name = "route", .type = JREAD_ARRAY, .target = &ret->route, .size = RECORD_ROUTE },
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -135,8 +135,8 @@ int preview_request_read(const json_t *o, struct preview_request *ret) {
         for (size_t i = 0; i < json_array_size(ret->route); i++)
                 if (!generation_is_valid(json_array_get(ret->route, i)))
                         return -EBADMSG;
-        for (ret->kind = 0; ret->kind < DECLARED_KINDS; ret->kind++)
-                if (!strcmp(kind, declared_kind_word(ret->kind)))
+        for (ret->kind = 0; ret->kind < RECORD_KINDS; ret->kind++)
+                if (!strcmp(kind, record_kind_word(ret->kind)))
                         return 0;
         return -EPROTO;
 }

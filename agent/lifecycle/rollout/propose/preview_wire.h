@@ -19,7 +19,7 @@
 #include "agent/lifecycle/rollout/core/rendered.h"
 
 struct preview_request { /* all fields are borrowed */
-        enum declared_kind kind;
+        enum record_kind kind;
         bool overwrite;
         bool fetch; /* pull missing images now */
         const char *archive;

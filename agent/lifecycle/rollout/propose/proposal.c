@@ -33,20 +33,20 @@ int proposal_read_generation(const struct session *s, const json_t *generation, 
 
 int proposal_route(const struct session *s, bool overwrite, struct proposal_config *pc, struct proposal *p,
                    struct error *e) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         int r;
 
         p->files = &pc->files;
-        if ((r = FEATURE_TRY(keep, pc->config, d->current_gen, s->own, e)) < 0 ||
-            (r = route_to_config(d, s->own, pc, &p->route, p->findings, e)) < 0 ||
+        if ((r = FEATURE_TRY(keep, pc->config, rec->current_gen, s->own, e)) < 0 ||
+            (r = route_to_config(rec, s->own, pc, &p->route, p->findings, e)) < 0 ||
             (r = FEATURE_TRY(route_after, s, pc, p, e)) < 0 || json_array_size(p->route) > 0 || !overwrite)
                 return r;
-        return route_add(d, p->route, pc->config, pc->patches, e);
+        return route_add(rec, p->route, pc->config, pc->patches, e);
 }
 
 static bool leads_to(const struct session *s, json_t *base, const struct proposal_file *file,
                      const json_t *goal) {
-        struct declared before = s->declared; /* a shallow copy: owns nothing */
+        struct record before = s->record; /* a shallow copy: owns nothing */
         CLEANUP(jread_decref) json_t *route = NULL;
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         const json_t *last;
@@ -62,36 +62,36 @@ static bool leads_to(const struct session *s, json_t *base, const struct proposa
 }
 
 bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file) {
-        const struct declared *d = &s->declared;
-        const json_t *goal = route_goal(d->route);
+        const struct record *rec = &s->record;
+        const json_t *goal = route_goal(rec->route);
 
-        return goal && d->kind == DECLARED_CONFIG &&
-               leads_to(s, !d->first_hop && d->previous ? d->previous : d->current_gen, file, goal);
+        return goal && rec->kind == RECORD_CONFIG &&
+               leads_to(s, !rec->first_hop && rec->previous ? rec->previous : rec->current_gen, file, goal);
 }
 
 bool proposal_is_last_change(const struct session *s, const struct proposal_file *file) {
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
 
-        return !declared_wanted(d) && d->previous && leads_to(s, d->previous, file, d->current_gen);
+        return !record_desired(rec) && rec->previous && leads_to(s, rec->previous, file, rec->current_gen);
 }
 
 bool proposal_cancels_undo(const struct session *s, const struct proposal_file *file) {
         CLEANUP(jread_decref) json_t *route = NULL;
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
-        const struct declared *d = &s->declared;
+        const struct record *rec = &s->record;
         struct error unused;
 
-        return declared_wanted(d) && d->options.undoes &&
-               proposal_config_parse(file->text, file->name, d->current_gen, s->own, &pc, NULL, &unused) ==
+        return record_desired(rec) && rec->options.undoes &&
+               proposal_config_parse(file->text, file->name, rec->current_gen, s->own, &pc, NULL, &unused) ==
                        0 &&
-               FEATURE_TRY(keep, pc.config, d->current_gen, s->own, &unused) == 0 &&
-               route_to_config(d, s->own, &pc, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
+               FEATURE_TRY(keep, pc.config, rec->current_gen, s->own, &unused) == 0 &&
+               route_to_config(rec, s->own, &pc, &route, NULL, &unused) == 0 && json_array_size(route) == 0;
 }
 
 int proposal_check_undo(const struct session *s, const struct config *before, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL;
         char old[RENDERED_TAG], new[RENDERED_TAG];
-        int r = generation_config(s->declared.current_gen, s->own, &now, e);
+        int r = generation_config(s->record.current_gen, s->own, &now, e);
 
         if (r < 0 ||
             (!strcmp(now->kubernetes_version, before->kubernetes_version) &&

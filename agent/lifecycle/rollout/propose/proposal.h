@@ -31,14 +31,14 @@ int proposal_config_parse(const char *text, const char *name, const json_t *curr
 
 /* Builds the configuration from the running cluster: its ConfigMaps, this master's versions and
  * configuration file, and the arguments and volumes in its manifests. */
-int proposal_config_from_live(const struct declared *d, const struct config *own, struct proposal_config *ret,
+int proposal_config_from_live(const struct record *rec, const struct config *own, struct proposal_config *ret,
                               struct error *e);
 
 /* Replaces *text with a copy of `value`, which may be NULL. Returns 0 or -ENOMEM. */
 int proposal_set(char **text, const char *value);
 
 struct proposal {
-        enum declared_kind kind;
+        enum record_kind kind;
         json_t *route, *findings; /* owned */
         bool undoes;
         const struct file_set *files; /* new shared files; borrowed, may be NULL */

@@ -14,7 +14,7 @@ struct reading {
         const char *name;
         const struct config *own;
         struct config *current_gen;
-        char *proven_text; /* as this release renders it */
+        char *current_text; /* as this release renders it */
         struct ydocs given;
         char *text; /* the input, plus the documents that it omits */
         struct error *e;
@@ -22,7 +22,7 @@ struct reading {
 
 static void reading_done(struct reading *x) {
         config_free(x->current_gen);
-        free(x->proven_text);
+        free(x->current_text);
         ydocs_done(&x->given);
         secret_free(x->text); /* it may hold tokens */
 }
@@ -74,7 +74,7 @@ static int complete(struct reading *x, const char *text) {
         bool any = false;
         size_t size;
         FILE *f;
-        int r = ydocs_parse(x->proven_text, strlen(x->proven_text), "", &docs, x->e);
+        int r = ydocs_parse(x->current_text, strlen(x->current_text), "", &docs, x->e);
 
         for (size_t i = 0; i < x->given.n; i++)
                 any |= !ynode_is_null(x->given.items[i]);
@@ -267,7 +267,7 @@ static int keep_fixed(const struct reading *x, const struct config *c, const cha
         size_t size;
         int r;
 
-        if (merge_texts(&(struct merge){ .mode = MERGE_ALLOWED }, x->proven_text, x->proven_text, text,
+        if (merge_texts(&(struct merge){ .mode = MERGE_ALLOWED }, x->current_text, x->current_text, text,
                         &kept) < 0)
                 return error_memory(x->e);
         if ((r = config_parse(kept, strlen(kept), "the file merged with the current values", &flags, ret,
@@ -275,7 +275,7 @@ static int keep_fixed(const struct reading *x, const struct config *c, const cha
                 return r;
         if (config_render(*ret, true, &result, &size) < 0)
                 return error_memory(x->e);
-        if (fields_fixed_differ(x->proven_text, result,
+        if (fields_fixed_differ(x->current_text, result,
                                 refusal)) /* a default that depends on another field */
                 return error_at(x->e, x->name, 0, 0, "this file indirectly changes an immutable field: %s",
                                 refusal);
@@ -327,7 +327,7 @@ static int read_config(struct reading *x, struct config **ret) {
                 c->certificate_validity_s = x->current_gen->certificate_validity_s;
         if (config_render(c, true, &text, &size) < 0)
                 return error_memory(x->e);
-        if ((r = fields_differing(x->proven_text, text, check_field, x)) < 0 || (r = check_whole(x, c)) < 0)
+        if ((r = fields_differing(x->current_text, text, check_field, x)) < 0 || (r = check_whole(x, c)) < 0)
                 return r;
         return keep_fixed(x, c, text, ret);
 }
@@ -360,7 +360,7 @@ int proposal_config_parse(const char *text, const char *name, const json_t *curr
             (r = check_generation(text, name, current_gen, e)) < 0 ||
             (r = generation_config(current_gen, own, &x.current_gen, e)) < 0)
                 return r;
-        if (config_render(x.current_gen, true, &x.proven_text, &size) < 0)
+        if (config_render(x.current_gen, true, &x.current_text, &size) < 0)
                 return error_memory(e);
         if ((r = complete(&x, text)) < 0 || (r = read_config(&x, &ret->config)) < 0 ||
             (r = read_files(&x, ret, e)) < 0)
@@ -372,6 +372,6 @@ int proposal_config_parse(const char *text, const char *name, const json_t *curr
                 return 0;
         }
         /* Validate here, where messages can name the files as the operator knows them. */
-        r = phase_validate(&(struct phase_ctx){ .config = ret->config, .root = "", .guess = true }, e);
+        r = render_validate(&(struct phase_ctx){ .config = ret->config, .root = "", .guess = true }, e);
         return r < 0 ? r : generation_patches_read(ret->config->patches_dir, &ret->patches, e);
 }

@@ -156,7 +156,7 @@ static int gather(const json_t *current_gen, const struct config *own, struct co
         return config_parse(both, strlen(both), "the running configuration", &flags, ret, e);
 }
 
-int proposal_config_from_live(const struct declared *d, const struct config *own, struct proposal_config *ret,
+int proposal_config_from_live(const struct record *rec, const struct config *own, struct proposal_config *ret,
                               struct error *e) {
         static const char *const fields[][3] = {
                 { "etcd.local.extraArgs" },
@@ -164,7 +164,7 @@ int proposal_config_from_live(const struct declared *d, const struct config *own
                 { "controllerManager.extraArgs", "controllerManager.extraVolumes" },
                 { "scheduler.extraArgs", "scheduler.extraVolumes" },
         };
-        const json_t *current_gen = d->current_gen;
+        const json_t *current_gen = rec->current_gen;
         char unused[FIELD_REFUSAL];
         CLEANUP(freep) char *text = NULL;
         size_t size;
@@ -188,7 +188,7 @@ int proposal_config_from_live(const struct declared *d, const struct config *own
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r == 0; p++) {
                 bool changed = fields_differ_in(generation_text(current_gen), text, fields[p - PLAN_ETCD]);
 
-                if (!changed || d->revision == 0)
+                if (!changed || rec->revision == 0)
                         r = adopt_manifest(ret->config, p, changed, e);
         }
         return r;

@@ -5,16 +5,16 @@
 #include "agent/state/render/live_config.h"
 #include <errno.h>
 
-int route_add(const struct declared *d, json_t *route, const struct config *c, json_t *patches,
+int route_add(const struct record *rec, json_t *route, const struct config *c, json_t *patches,
               struct error *e) {
         json_t *g = NULL;
         int r;
 
-        if (json_array_size(route) == DECLARED_ROUTE)
+        if (json_array_size(route) == RECORD_ROUTE)
                 return error_set(e, EXIT_INPUT,
                                  "this change needs more than %d generations. Split it into smaller changes",
-                                 DECLARED_ROUTE);
-        r = generation_new(d->last + 1 + (int64_t)json_array_size(route), c, patches, &g, e);
+                                 RECORD_ROUTE);
+        r = generation_new(rec->last + 1 + (int64_t)json_array_size(route), c, patches, &g, e);
         return r < 0 ? r : json_array_append_new(route, g) < 0 ? error_memory(e) : 0;
 }
 
@@ -101,28 +101,28 @@ static bool differs(const struct config *a, json_t *patches_a, const struct conf
                generation_new(1, b, patches_b, &y, NULL) < 0 || !generation_same(x, y);
 }
 
-int route_to_config(const struct declared *d, const struct config *own, struct proposal_config *pc,
+int route_to_config(const struct record *rec, const struct config *own, struct proposal_config *pc,
                     json_t **ret, json_t *findings, struct error *e) {
         CLEANUP(config_freep) struct config *now = NULL, *between = NULL;
         CLEANUP(jread_decref) json_t *route = json_array();
-        json_t *patches = generation_patches(d->current_gen);
+        json_t *patches = generation_patches(rec->current_gen);
         int r;
 
-        if ((r = generation_config(d->current_gen, own, &now, e)) < 0 ||
-            (r = generation_config(d->current_gen, own, &between, e)) < 0)
+        if ((r = generation_config(rec->current_gen, own, &now, e)) < 0 ||
+            (r = generation_config(rec->current_gen, own, &between, e)) < 0)
                 return r;
         if (first_moves(now, pc->config) || strcmp(now->endpoint_host, pc->config->endpoint_host) != 0) {
                 if (overlap(between, pc->config) < 0)
                         return error_memory(e);
                 report_overlap(now, pc->config, findings);
                 if (differs(now, patches, between, patches) &&
-                    (r = route_add(d, route, between, patches, e)) < 0)
+                    (r = route_add(rec, route, between, patches, e)) < 0)
                         return r;
         }
-        if ((r = FEATURE_TRY(route_before, d, now, pc, route, e)) < 0)
+        if ((r = FEATURE_TRY(route_before, rec, now, pc, route, e)) < 0)
                 return r;
         if (differs(now, patches, pc->config, pc->patches) &&
-            (r = route_add(d, route, pc->config, pc->patches, e)) < 0)
+            (r = route_add(rec, route, pc->config, pc->patches, e)) < 0)
                 return r;
         *ret = TAKE_PTR(route);
         return 0;
@@ -164,41 +164,41 @@ static int check_step(const char *now, const char *goal, struct error *e) {
 
 /* Adds the intermediate etcd versions: each minor version can only be upgraded from a certain patch
  * release. */
-static int add_intermediate_versions(const struct declared *d, struct config *c, const char *goal,
+static int add_intermediate_versions(const struct record *rec, struct config *c, const char *goal,
                                      const char *given, json_t *route, struct error *e) {
         char now[RENDERED_TAG];
         int r = 0;
 
         rendered_etcd_tag(c, now);
         for (unsigned minor = rendered_minor(now); minor < rendered_minor(goal) && r == 0; minor++) {
-                const char *bridge = tmpl_etcd_intermediate(minor);
+                const char *intermediate = tmpl_etcd_intermediate(minor);
 
-                if (given && rendered_minor(given) == minor && bridge &&
-                    live_config_compare(given, bridge) < 0)
+                if (given && rendered_minor(given) == minor && intermediate &&
+                    live_config_compare(given, intermediate) < 0)
                         return error_set(e, EXIT_INPUT,
                                          "--etcd-bridge: %s is older than %s, the intermediate version that "
                                          "etcd requires",
-                                         given, bridge);
+                                         given, intermediate);
                 if (given && rendered_minor(given) == minor)
-                        bridge = given;
-                if (!bridge || live_config_compare(now, bridge) >= 0)
+                        intermediate = given;
+                if (!intermediate || live_config_compare(now, intermediate) >= 0)
                         continue;
-                r = proposal_set(&c->etcd_image_tag, bridge) < 0
+                r = proposal_set(&c->etcd_image_tag, intermediate) < 0
                             ? error_memory(e)
-                            : route_add(d, route, c, generation_patches(d->current_gen), e);
+                            : route_add(rec, route, c, generation_patches(rec->current_gen), e);
         }
         return r;
 }
 
-int route_to_version(const struct declared *d, const struct config *own, const char *version,
-                     const char *bridge, json_t **ret, json_t *findings, struct error *e) {
+int route_to_version(const struct record *rec, const struct config *own, const char *version,
+                     const char *intermediate, json_t **ret, json_t *findings, struct error *e) {
         CLEANUP(jread_decref) json_t *route = json_array();
         CLEANUP(config_freep) struct config *c = NULL;
         const char *usual = tmpl_version_find(version)->etcd, *tag = NULL;
         char now[RENDERED_TAG], untested[256];
         int r;
 
-        if ((r = generation_config(d->current_gen, own, &c, e)) < 0 ||
+        if ((r = generation_config(rec->current_gen, own, &c, e)) < 0 ||
             (r = check_step(c->kubernetes_version, version, e)) < 0)
                 return r;
         if (tmpl_version_untested(version, untested, sizeof untested))
@@ -223,11 +223,11 @@ int route_to_version(const struct declared *d, const struct config *own, const c
                             "etcd 3.6 does not start while its log has recent entries from 3.4, and is then "
                             "rolled back. If that happens, repeat the command after the intermediate version "
                             "has handled 10000 writes (its --snapshot-count)");
-        if (*now && !tag && (r = add_intermediate_versions(d, c, usual, bridge, route, e)) < 0)
+        if (*now && !tag && (r = add_intermediate_versions(rec, c, usual, intermediate, route, e)) < 0)
                 return r;
         if (proposal_set(&c->etcd_image_tag, tag) < 0 || proposal_set(&c->kubernetes_version, version) < 0)
                 return error_memory(e);
-        if ((r = route_add(d, route, c, generation_patches(d->current_gen), e)) < 0)
+        if ((r = route_add(rec, route, c, generation_patches(rec->current_gen), e)) < 0)
                 return r;
         *ret = TAKE_PTR(route);
         return 0;

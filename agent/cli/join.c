@@ -3,7 +3,7 @@
 #include "agent/base/config/fields.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/lifecycle/remove/forget.h"
+#include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/lifecycle/remove/replace.h"
 #include "agent/setup/join/run.h"
 #include "agent/setup/join/token.h"

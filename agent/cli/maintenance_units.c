@@ -6,7 +6,7 @@
 #include "agent/cli/tree.h"
 #include "agent/failover/dns/service.h"
 #include "agent/lifecycle/maintenance/loop.h"
-#include "agent/lifecycle/remove/forget.h"
+#include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/lifecycle/rollout/control/watch.h"
 #include "agent/setup/approver/service.h"
 #include <errno.h>

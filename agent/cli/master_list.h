@@ -3,7 +3,7 @@
 #define AGENT_CLI_MASTER_LIST_H
 
 #include "agent/lifecycle/remove/removal.h"
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 
 void master_list_text(const struct removal *r, const struct lost *lost);
 json_t *master_list_json(const struct removal *r, const struct lost *lost); /* NULL if out of memory */

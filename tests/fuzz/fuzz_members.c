@@ -1,6 +1,6 @@
 /* Lists of members: what is accepted is a valid list, and written again it is the same. */
-#include "agent/state/members/gone.h"
 #include "agent/state/members/list.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/members/vip_record.h"
 #include "tests/unit/lease_look.h"

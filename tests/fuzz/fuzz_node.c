@@ -1,7 +1,7 @@
 /* Reads any input as the workers' ConfigMap, as a kubelet's files, as a Node, and as a worker's report. What
  * a worker writes must never reach a terminal raw, or make the coordinator's record unreadable. */
 #include "agent/base/common/clean.h"
-#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/node/workers/batch.h"
 #include "tests/fuzz/exact.h"
 

@@ -1,12 +1,12 @@
-/* agent/base/clients/etcd_maintenance.h and agent/lifecycle/remove/forget.h from the command line, for a real
- * etcd without TLS.
+/* agent/base/clients/etcd_maintenance.h and agent/lifecycle/remove/peer_lock.h from the command line, for a
+ * real etcd without TLS.
  *
  * etcdcare ENDPOINT space | sending | compact | defragment | end-nospace | lead-by ENDPOINT | holder | forget
  * NODE */
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/clients/etcd_status.h"
-#include "agent/lifecycle/remove/forget.h"
+#include "agent/lifecycle/remove/peer_lock.h"
 #include <inttypes.h>
 
 static int space(const struct etcd_client *c, struct error *e) {

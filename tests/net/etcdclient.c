@@ -17,7 +17,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/setup/join/run.h"
 #include "agent/setup/reset/steps.h"
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/members/reconcile.h"
 #include <errno.h>
 #include <inttypes.h>

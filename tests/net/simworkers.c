@@ -12,7 +12,7 @@
 #include "agent/base/common/time_text.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/node/spec.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/state/render/values.h"

@@ -203,7 +203,7 @@
  *
  * 16. Gone. A recovery creates a list that contains only the survivor, with a generation higher than any
  *     that the lost machines can have. The operator confirms that they are switched off. They stay
- *     recorded in the list `lost` (agent/state/members/gone.h).
+ *     recorded in the list `lost` (agent/state/members/lost.h).
  *     - Every A/2, a member sends NACK to each lost machine, using the id that the lost machine knows for
  *       the member's address. It does not wait for a request, because a machine that starts is silent and
  *       must learn the list before its silent period is over.

@@ -21,7 +21,7 @@
 #define TRIARCH_FAILED_LOGS_DIR  TRIARCH_STATE_DIR "/failed-logs" /* agent/diagnostics/logs/keep.h */
 #define TRIARCH_MEMBER_ID        "/etc/triarch/member.id"    /* a joining node's ID in the next member list */
 #define TRIARCH_MEMBERS_FILE     "/etc/triarch/members.json" /* the VIP's member list: lease rule 12 */
-#define TRIARCH_LOST_FILE        "/etc/triarch/gone.json"    /* agent/state/members/gone.h */
+#define TRIARCH_LOST_FILE        "/etc/triarch/gone.json"    /* agent/state/members/lost.h */
 #define TRIARCH_SERVICES_FILE    "/etc/triarch/services.json" /* agent/failover/services/table.h */
 #define TRIARCH_MASTER_ID        "/etc/triarch/master.id"     /* this machine's ID as etcd last listed it */
 #define TRIARCH_RETIRED_FILE     "/etc/triarch/retired.json"  /* no longer a master; kept until `reset` */

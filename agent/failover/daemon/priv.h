@@ -252,7 +252,7 @@ void agent_members_text(const struct vrrp_list *list, char *out, size_t size);
 /* Logs a warning about the effect of node failures if the number of members is unsuitable. */
 void agent_members_warn(struct agent *a, const struct vip_config *v, const struct vrrp_list *list);
 
-/* gone.c: the machines that a recovery has removed, and whether this machine is retired */
+/* lost.c: the machines that a recovery has removed, and whether this machine is retired */
 void agent_lost_init(struct agent *a);        /* reads the files before the loop runs */
 void agent_lost_reload(struct agent *a);      /* reads them in the worker */
 void agent_lost_apply(struct agent_group *g); /* updates a running group and its transport */

@@ -1,6 +1,6 @@
 /* The virtual_ipaddress block: one address per line, followed by options in the syntax of ip(8). */
 #include "agent/base/common/decimal.h"
-#include "agent/lifecycle/adopt/keepalived_conf_priv.h"
+#include "agent/lifecycle/adopt/keepalived_priv.h"
 
 static int address_option(struct keepalived_parsing *p, const struct kstatement *s, size_t i,
                           size_t *ret_skip) {

@@ -1,7 +1,7 @@
 /* The configuration ID that keepalived matches its conditions against. */
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/adopt/keepalived_lines.h"
+#include "agent/lifecycle/adopt/klines.h"
 
 enum { FILE_MAX = 1 << 16 };
 

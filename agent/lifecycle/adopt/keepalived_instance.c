@@ -1,5 +1,5 @@
 /* The keywords of a vrrp_instance, and how triarch treats each of them. */
-#include "agent/lifecycle/adopt/keepalived_conf_priv.h"
+#include "agent/lifecycle/adopt/keepalived_priv.h"
 
 enum { V2_INTERVAL_MAX_S = 255, INTERVAL_MIN_US = 10000 };
 #define INTERVAL_MAX_US  UINT64_C(40950000)

@@ -2,7 +2,7 @@
  * each other and may appear in any order, so they are evaluated after the whole instance has been read.
  * The behavior was measured with keepalived 2.2.7. */
 #include "agent/base/common/decimal.h"
-#include "agent/lifecycle/adopt/keepalived_conf_priv.h"
+#include "agent/lifecycle/adopt/keepalived_priv.h"
 
 enum { WEIGHT_MAX = 253, PRIORITY_MAX = 254, PRIORITY_DEFAULT = 100 };
 #define PREEMPT_DELAY_MAX UINT64_C(1000)

@@ -7,7 +7,7 @@
 #include "agent/lifecycle/certs/clock.h"
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/certs/peer_status.h"
-#include "agent/lifecycle/certs/verify.h"
+#include "agent/lifecycle/certs/serving.h"
 #include "pki/install.h"
 #include "pki/renew.h"
 #include <errno.h>

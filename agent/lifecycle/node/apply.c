@@ -11,7 +11,7 @@
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/parts.h"
 #include "agent/state/render/kubeconfig_server.h"
-#include "agent/state/render/profile_files.h"
+#include "agent/state/render/profile.h"
 #include <errno.h>
 
 /* A worker keeps no bundle, so a hard link holds each old program until the new one is verified. */

@@ -3,9 +3,9 @@
 #define AGENT_NODE_SYNC_PRIV_H
 
 #include "agent/base/clients/kube.h"
-#include "agent/lifecycle/node/journal.h"
-#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/node/sync.h"
+#include "agent/lifecycle/node/sync_journal.h"
 
 /* This worker. All pointers but `root` are owned. */
 struct sync {

@@ -2,7 +2,7 @@
  * alone (docs/operations/backup-restore.md).
  *
  * recover_plan() changes nothing, and makes every check that can reject the recovery. recover_run() writes
- * the new data next to the old data, and then marks the lost machines as removed (members/gone.h). If it
+ * the new data next to the old data, and then marks the lost machines as removed (members/lost.h). If it
  * is killed before that point, the next run makes a new plan. If it is killed later, the next run
  * continues from the journal. With --root, only files are changed and no service is contacted. */
 #ifndef AGENT_RECOVER_JOB_H

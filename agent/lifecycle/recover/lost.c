@@ -1,12 +1,12 @@
 /* The checks that the other masters are really lost. Being unreachable does not prove that: they may still
  * be running on the other side of a network partition. So the operator must name each of them, and the
  * recovery is rejected if this machine can reach one. */
+#include "agent/state/members/lost.h"
 #include "agent/base/clients/agent.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/recover/priv.h"
-#include "agent/state/members/gone.h"
 #include "agent/state/members/list.h"
 #include <poll.h>
 

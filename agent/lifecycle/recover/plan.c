@@ -3,7 +3,7 @@
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/snapshot/files.h"
 #include "agent/state/keys/cluster_id.h"
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
 

@@ -5,7 +5,7 @@
 #include "agent/lifecycle/features/rotation/resume.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/snapshot/daily.h"
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/members/reconcile.h"
 #include <ftw.h>
 

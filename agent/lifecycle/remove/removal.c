@@ -7,9 +7,9 @@
 #include "agent/base/common/wait.h"
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/maintenance/standby.h"
-#include "agent/lifecycle/remove/forget.h"
-#include "agent/state/members/gone.h"
+#include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/state/members/keyfile.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/traces.h"
 #include <errno.h>

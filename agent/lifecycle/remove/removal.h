@@ -10,10 +10,10 @@
 #define AGENT_REMOVE_REMOVAL_H
 
 #include "agent/lifecycle/maintenance/lock_record.h"
-#include "agent/lifecycle/remove/roster.h"
+#include "agent/lifecycle/remove/membership.h"
 #include "agent/state/members/reconcile.h"
 
-#define REMOVAL_PREFIX "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/leaver.h */
+#define REMOVAL_PREFIX "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/master_ref.h */
 
 struct removal {
         struct reconcile x;

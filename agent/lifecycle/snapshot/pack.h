@@ -16,7 +16,7 @@
 #ifndef AGENT_SNAPSHOT_PACK_H
 #define AGENT_SNAPSHOT_PACK_H
 
-#include "agent/lifecycle/snapshot/output.h"
+#include "agent/lifecycle/snapshot/out.h"
 #include <jansson.h>
 
 #define SNAPSHOT_METADATA "snapshot.json"

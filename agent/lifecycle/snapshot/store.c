@@ -1,5 +1,5 @@
 #include "agent/lifecycle/snapshot/store.h"
-#include "agent/lifecycle/snapshot/output.h"
+#include "agent/lifecycle/snapshot/out.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -26,7 +26,7 @@
  *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
  *     "files": { NAME: TEXT }, "digests": { PATH: DIGEST }: both optional (agent/state/render/named_files.h),
  *     "keys": only if Secrets are encrypted or a key was rotated (agent/state/keys/ring.h),
- *     "replaces": only for a token from `master replace` (agent/state/members/leaver.h) }
+ *     "replaces": only for a token from `master replace` (agent/state/members/master_ref.h) }
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }
  *
@@ -42,7 +42,7 @@
 #include "agent/machine/host/identity.h"
 #include "agent/setup/enroll/role.h"
 #include "agent/state/keys/ring.h"
-#include "agent/state/members/leaver.h"
+#include "agent/state/members/master_ref.h"
 #include "agent/state/render/file_set.h"
 #include "pki/pki.h"
 #include "pki/proof.h"

@@ -6,7 +6,7 @@
 #include "agent/state/keys/ring.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/render/file_set.h"
-#include "agent/state/render/profile_files.h"
+#include "agent/state/render/profile.h"
 #include <errno.h>
 #include <sys/stat.h>
 

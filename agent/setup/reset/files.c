@@ -7,7 +7,7 @@
 #include "agent/setup/journal/join.h"
 #include "agent/setup/reset/steps.h"
 #include "agent/state/render/hidden_manifest.h"
-#include "agent/state/render/profile_files.h"
+#include "agent/state/render/profile.h"
 #include "agent/state/render/static_pod.h"
 #include "pki/authority.h"
 #include "pki/kubelet.h"

@@ -8,7 +8,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/runtime/cri_container.h"
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/members/traces.h"

@@ -4,7 +4,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include <errno.h>
 #include <sys/random.h>
 

@@ -72,7 +72,7 @@ int reconcile_ask_others(struct reconcile *x, struct error *e);
  * reconcile_rotate_keys() replaces the key in three steps (accept-new, send-new, drop-old). Each step
  * waits until every listed member's agent has loaded the previous one. The next call resumes an
  * interrupted rotation. Returns -ETIMEDOUT, naming the member that it waited for, or -EBUSY while lost
- * machines need the old key (gone.h). */
+ * machines need the old key (lost.h). */
 int reconcile_keys(struct reconcile *x, uint64_t *ret_revision, struct error *e);
 int reconcile_rotate_keys(struct reconcile *x, struct error *e);
 #endif

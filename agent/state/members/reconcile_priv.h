@@ -39,7 +39,7 @@ int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error
 /* Returns 1 if the operator has marked the master with this ID for removal. */
 int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error *e);
 
-/* reconcile_gone.c: synchronizes the list of lost machines between etcd and the disk, and rotates the VIP
+/* reconcile_lost.c: synchronizes the list of lost machines between etcd and the disk, and rotates the VIP
  * key once the list is empty. */
 int reconcile_lost(struct reconcile *x, const struct etcd_members *members, const struct vrrp_list *list,
                    struct error *e);

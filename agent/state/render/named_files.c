@@ -2,7 +2,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/key_state.h"
 #include "agent/base/util/file.h"
-#include "agent/state/render/profile_files.h"
+#include "agent/state/render/profile.h"
 #include "agent/state/render/references.h"
 #include "agent/state/render/rotation_pods.h"
 #include <sys/stat.h>

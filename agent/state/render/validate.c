@@ -2,7 +2,7 @@
  * consistent with everything else that is derived from the configuration. */
 #include "agent/base/config/effective.h"
 #include "agent/state/render/anonymous.h"
-#include "agent/state/render/profile_files.h"
+#include "agent/state/render/profile.h"
 #include "agent/state/render/startable.h"
 #include "agent/state/render/values.h"
 #include "templates/command.h"

@@ -1,7 +1,7 @@
 /* What a worker reads, writes and edits, and the rules of the rollout over the workers. */
 #include "agent/base/common/text_file.h"
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/lifecycle/node/workers/api.h"
 #include "agent/lifecycle/node/workers/preview.h"

@@ -2,7 +2,7 @@
 #include "agent/cli/command.h"
 #include "agent/lifecycle/recover/database_priv.h"
 #include "agent/lifecycle/recover/job.h"
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/render/static_pod.h"
 #include "tests/unit/faults.h"
 #include "tests/unit/tmpdir.h"

@@ -1,6 +1,6 @@
 /* The directory of the daily snapshots: which files are its own, which go and when, and that no part of one
  * ever has its name. */
-#include "agent/lifecycle/snapshot/output.h"
+#include "agent/lifecycle/snapshot/out.h"
 #include "agent/lifecycle/snapshot/store.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>

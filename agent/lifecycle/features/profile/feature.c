@@ -13,7 +13,7 @@
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/setup/approver/claims.h"
 #include "agent/setup/approver/service.h"
-#include "agent/state/render/profile_files.h"
+#include "agent/state/render/profile.h"
 #include "pki/kubelet.h"
 #include <errno.h>
 

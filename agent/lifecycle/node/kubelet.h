@@ -1,7 +1,7 @@
 /* Edits of a worker's kubelet files. They keep what only this worker has, such as the result of a kubeadm
  * patch, so they work whoever wrote the files. Pure. */
-#ifndef AGENT_NODE_KUBELET_FILES_H
-#define AGENT_NODE_KUBELET_FILES_H
+#ifndef AGENT_NODE_KUBELET_H
+#define AGENT_NODE_KUBELET_H
 
 #include "agent/base/common/error.h"
 

@@ -1,4 +1,4 @@
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/base/common/jread.h"
 #include "agent/state/members/list.h"
 #include <errno.h>

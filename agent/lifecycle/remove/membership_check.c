@@ -1,4 +1,4 @@
-#include "agent/lifecycle/remove/roster.h"
+#include "agent/lifecycle/remove/membership.h"
 #include <errno.h>
 
 #define refuse(e, ...) error_file(e, -EBUSY, NULL, __VA_ARGS__)

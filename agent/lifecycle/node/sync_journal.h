@@ -7,8 +7,8 @@
  * "undo" is written before the first file changes, and is removed when the change is verified or rolled
  * back. A run that finds it rolls the change back, and needs no API server for that. The old files are in
  * checkpoints (agent/machine/host/checkpoint.h). */
-#ifndef AGENT_NODE_JOURNAL_H
-#define AGENT_NODE_JOURNAL_H
+#ifndef AGENT_NODE_SYNC_JOURNAL_H
+#define AGENT_NODE_SYNC_JOURNAL_H
 
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/node/report.h"

@@ -1,7 +1,7 @@
-#include "agent/lifecycle/adopt/keepalived_tree.h"
+#include "agent/lifecycle/adopt/ktree.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/adopt/keepalived_lines.h"
+#include "agent/lifecycle/adopt/klines.h"
 #include <errno.h>
 #include <glob.h>
 

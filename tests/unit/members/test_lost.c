@@ -1,4 +1,4 @@
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

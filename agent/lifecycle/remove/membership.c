@@ -1,4 +1,4 @@
-#include "agent/lifecycle/remove/roster.h"
+#include "agent/lifecycle/remove/membership.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/state/members/masters.h"

@@ -1,6 +1,6 @@
 /* Reconciliation of the list of lost machines. Each pass performs one step, and its write to etcd triggers
  * the next pass. */
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/members/reconcile_priv.h"
 #include <errno.h>
 

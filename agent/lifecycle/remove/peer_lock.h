@@ -1,7 +1,7 @@
 /* Another master's maintenance state in etcd, for the code that removes that master. Blocking. Errors are
  * as in agent/base/clients/etcd.h, with *e; -EPROTO means that a newer release wrote the lock record. */
-#ifndef AGENT_REMOVE_FORGET_H
-#define AGENT_REMOVE_FORGET_H
+#ifndef AGENT_REMOVE_PEER_LOCK_H
+#define AGENT_REMOVE_PEER_LOCK_H
 
 #include "agent/base/clients/etcd.h"
 #include "agent/base/config/settings.h"

@@ -1,10 +1,10 @@
 /* Internal definitions shared by keepalived_conf.c (the whole file) and keepalived_instance.c (one
  * vrrp_instance). */
-#ifndef AGENT_ADOPT_KEEPALIVED_CONF_PRIV_H
-#define AGENT_ADOPT_KEEPALIVED_CONF_PRIV_H
+#ifndef AGENT_ADOPT_KEEPALIVED_PRIV_H
+#define AGENT_ADOPT_KEEPALIVED_PRIV_H
 
 #include "agent/lifecycle/adopt/keepalived_conf.h"
-#include "agent/lifecycle/adopt/keepalived_tree.h"
+#include "agent/lifecycle/adopt/ktree.h"
 
 enum { KEEPALIVED_OWNER = 255 };
 #define KEEPALIVED_SECOND_US         UINT64_C(1000000)

@@ -1,7 +1,7 @@
 /* Who may be removed or replaced. */
 #include "tests/unit/tmpdir.h"
 
-#include "agent/lifecycle/remove/roster.h"
+#include "agent/lifecycle/remove/membership.h"
 #include <errno.h>
 
 /* A letter a master: up, down, learner, witness, api server down, silent agent. */

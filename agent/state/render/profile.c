@@ -1,4 +1,4 @@
-#include "agent/state/render/profile_files.h"
+#include "agent/state/render/profile.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/profile.h"
 #include "agent/base/util/file.h"

@@ -1,5 +1,5 @@
 /* Delivery of the new member list to the machines that a recovery has removed (lease rule 16). */
-#include "agent/state/members/gone.h"
+#include "agent/state/members/lost.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/state/members/retired.h"
 

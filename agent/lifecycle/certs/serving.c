@@ -1,4 +1,4 @@
-#include "agent/lifecycle/certs/verify.h"
+#include "agent/lifecycle/certs/serving.h"
 #include "agent/base/common/state_file.h"
 #include "agent/base/common/time_text.h"
 #include "agent/base/common/wait.h"

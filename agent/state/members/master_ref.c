@@ -1,4 +1,4 @@
-#include "agent/state/members/leaver.h"
+#include "agent/state/members/master_ref.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/macros.h"
 #include "vrrp/protocol/ip.h"

@@ -1,4 +1,4 @@
-#include "agent/lifecycle/node/journal.h"
+#include "agent/lifecycle/node/sync_journal.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/disk_sync.h"
 #include "agent/base/common/rootpath.h"

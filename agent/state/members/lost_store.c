@@ -3,8 +3,8 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
-#include "agent/state/members/gone.h"
 #include "agent/state/members/list.h"
+#include "agent/state/members/lost.h"
 #include <errno.h>
 #include <glob.h>
 #include <sys/random.h>

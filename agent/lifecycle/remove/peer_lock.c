@@ -1,4 +1,4 @@
-#include "agent/lifecycle/remove/forget.h"
+#include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/lifecycle/certs/peer_status.h"
 #include "agent/lifecycle/maintenance/facts.h"

@@ -1,6 +1,6 @@
 /* The trial of a new certificate, with real files and a TLS server that the test starts: taken, refused, and
  * killed or out of disk at each write. */
-#include "agent/lifecycle/certs/verify.h"
+#include "agent/lifecycle/certs/serving.h"
 #include "agent/lifecycle/certs/verify_file.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include "pki/renew.h"

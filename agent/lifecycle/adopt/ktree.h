@@ -1,9 +1,9 @@
 /* The syntax parser for keepalived.conf(5). It handles words, quotes, comments and blocks, and returns a
  * tree of uninterpreted statements with their positions. No library exists for this format.
  *
- * Conditions (@ID) and parameters ($NAME) are resolved (keepalived_lines.h). */
-#ifndef AGENT_ADOPT_KEEPALIVED_TREE_H
-#define AGENT_ADOPT_KEEPALIVED_TREE_H
+ * Conditions (@ID) and parameters ($NAME) are resolved (klines.h). */
+#ifndef AGENT_ADOPT_KTREE_H
+#define AGENT_ADOPT_KTREE_H
 
 #include "agent/base/common/error.h"
 #include <stdbool.h>

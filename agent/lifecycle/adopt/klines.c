@@ -1,4 +1,4 @@
-#include "agent/lifecycle/adopt/keepalived_lines.h"
+#include "agent/lifecycle/adopt/klines.h"
 #include "agent/base/util/macros.h"
 #include <errno.h>
 

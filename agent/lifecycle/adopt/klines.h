@@ -2,8 +2,8 @@
  * conditions ("@ID ...", "@^ID ...") and parameters ("$NAME=VALUE", "$NAME", "${NAME}").
  *
  * Repetitions (~SEQ) and random numbers are rejected, with file and line. */
-#ifndef AGENT_ADOPT_KEEPALIVED_LINES_H
-#define AGENT_ADOPT_KEEPALIVED_LINES_H
+#ifndef AGENT_ADOPT_KLINES_H
+#define AGENT_ADOPT_KLINES_H
 
 #include "agent/base/common/error.h"
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "agent/lifecycle/node/kubelet_files.h"
+#include "agent/lifecycle/node/kubelet.h"
 #include "agent/base/common/duration.h"
 #include "agent/state/generation/fields.h"
 #include "templates/removed.h"

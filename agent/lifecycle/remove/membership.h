@@ -1,11 +1,11 @@
 /* The roster: the current state of all masters, for listing, removing or replacing one. It combines etcd's
  * member list, a probe of each master (agent/lifecycle/maintenance/probe.h), and the local agent's view. It
  * also works on a machine that is not a master yet. */
-#ifndef AGENT_REMOVE_ROSTER_H
-#define AGENT_REMOVE_ROSTER_H
+#ifndef AGENT_REMOVE_MEMBERSHIP_H
+#define AGENT_REMOVE_MEMBERSHIP_H
 
 #include "agent/lifecycle/maintenance/probe.h"
-#include "agent/state/members/leaver.h"
+#include "agent/state/members/master_ref.h"
 
 struct membership_master {
         struct master_ref who; /* named after its address if its etcd has never started */
@@ -29,7 +29,7 @@ struct membership {
 int membership_read(const struct config *c, const struct etcd_client *client, struct membership *ret,
                     struct error *e);
 
-/* ---- roster_check.c: pure ---- */
+/* ---- membership_check.c: pure ---- */
 
 const struct membership_master *membership_by_id(const struct membership *all, uint64_t id);
 /* Finds a master with master_ref_is(). */

@@ -1,4 +1,4 @@
-#include "agent/lifecycle/snapshot/output.h"
+#include "agent/lifecycle/snapshot/out.h"
 #include <errno.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>

@@ -1,7 +1,7 @@
 /* The identity of a master that other masters remove from the cluster, as stored in tokens, bundles,
  * journals and etcd: {"id": 16 hex digits, "name", "address", "witness", "destroyed"}. Pure. */
-#ifndef AGENT_MEMBERS_LEAVER_H
-#define AGENT_MEMBERS_LEAVER_H
+#ifndef AGENT_MEMBERS_MASTER_REF_H
+#define AGENT_MEMBERS_MASTER_REF_H
 
 #include <jansson.h>
 #include <stdbool.h>

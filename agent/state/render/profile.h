@@ -1,7 +1,7 @@
 /* The files and file modes that a profile needs on a node (agent/base/config/profile.h). `root` is "" or the
  * --root directory. */
-#ifndef AGENT_RENDER_PROFILE_FILES_H
-#define AGENT_RENDER_PROFILE_FILES_H
+#ifndef AGENT_RENDER_PROFILE_H
+#define AGENT_RENDER_PROFILE_H
 
 #include "agent/base/config/context.h"
 

@@ -9,8 +9,8 @@
  * the higher version over the lower one, in either direction:
  *
  *   {"version": N, "since": N, "oldKey": N, "machines": [{"id": 16 hex digits, "knows": as in list.h}]} */
-#ifndef AGENT_MEMBERS_GONE_H
-#define AGENT_MEMBERS_GONE_H
+#ifndef AGENT_MEMBERS_LOST_H
+#define AGENT_MEMBERS_LOST_H
 
 #include "agent/base/config/settings.h"
 #include "agent/state/members/vip_record.h"
@@ -34,7 +34,7 @@ struct lost {
         struct lost_machine v[LOST_MAX];
 };
 
-/* ---- gone_store.c: blocking ---- */
+/* ---- lost_store.c: blocking ---- */
 
 /* Gets the member list that a recovery on this machine starts from: the newest of root's list, the agent's
  * copies and `other` (from a snapshot; may be NULL). Generation 0 means that there is none. Changes
@@ -57,7 +57,7 @@ int lost_write(const struct etcd_client *client, const struct lost *l, uint64_t 
  * etcd's list, and 0 if it was not. */
 int lost_forget(const struct etcd_client *client, const char *machine, struct error *e);
 
-/* ---- gone.c: pure ---- */
+/* ---- lost.c: pure ---- */
 
 /* Returns 0, -EBADMSG or -EPROTO. */
 int lost_parse(const char *text, size_t size, struct lost *ret);

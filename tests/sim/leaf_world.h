@@ -1,10 +1,10 @@
 /* Masters with one served leaf each, for years on virtual time (agent/lifecycle/certs/leaf_rules.h). What is
- * decided is the product's: due.c and agent/lifecycle/certs/verify_state.c. The order of a run is that of
+ * decided is the product's: due.c and agent/lifecycle/certs/verify.c. The order of a run is that of
  * renewal.c, and a restart stands for a whole turn, which turn_sim simulates. */
 #ifndef TESTS_SIM_LEAF_WORLD_H
 #define TESTS_SIM_LEAF_WORLD_H
 
-#include "agent/lifecycle/certs/verify_state.h"
+#include "agent/lifecycle/certs/verify.h"
 
 #define LS_DAY   ((time_t)86400)
 #define LS_YEAR  (365 * LS_DAY)

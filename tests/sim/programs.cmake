@@ -38,7 +38,7 @@ target_compile_definitions(turn_mutants PRIVATE LOCK_SWITCHES)
 target_link_libraries(turn_mutants PRIVATE triarch-flags)
 
 # The renewal of leaves (agent/lifecycle/certs/leaf_rules.h): so small that one program does both.
-add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/lifecycle/certs/due.c ../agent/lifecycle/certs/verify_state.c)
+add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/lifecycle/certs/due.c ../agent/lifecycle/certs/verify.c)
 target_compile_definitions(leaf_sim PRIVATE LEAF_SWITCHES)
 target_link_libraries(leaf_sim PRIVATE triarch-flags)
 

@@ -20,7 +20,7 @@ add_purity_test(lock_purity triarch-agent-maintenance
 add_purity_test(renewal_purity triarch-agent-certs
   "fabs|due_[a-z_]*"
   clock:agent_status
-  due verify_state)
+  due verify)
 add_purity_test(health_purity triarch-agent-health
   "snprintf|__snprintf_chk|fabs|(health|exchange|evidence)_[a-z_]*|vrrp_list_find"
   probe_http:http_get

@@ -28,7 +28,7 @@
  *  2. Clocks (due.c). This clock must agree with a majority of the reachable masters. Any clock may sign a
  *     certificate that is in its last two weeks according to half of the clocks.
  *
- *  3. A certificate is verified when the port serves it (verify_state.c). The verification record is
+ *  3. A certificate is verified when the port serves it (verify.c). The verification record is
  *     written to disk before the certificate, so the next run finishes what a killed run began. A
  *     certificate that its server does not load is rolled back and retried in the next run, with three
  *     attempts in total. The other masters postpone their renewal of that certificate until it is

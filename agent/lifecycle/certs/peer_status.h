@@ -15,7 +15,7 @@
 
 #include "agent/base/clients/etcd.h"
 #include "agent/base/common/node_name.h"
-#include "agent/lifecycle/certs/verify_state.h"
+#include "agent/lifecycle/certs/verify.h"
 #include <jansson.h>
 
 #define PEER_STATUS_KEYS "/triarch/upkeep/leaves/"

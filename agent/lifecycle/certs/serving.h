@@ -1,10 +1,10 @@
 /* Verification that this machine's servers are serving their new certificates. It carries out the
- * decisions of verify_state.h: it probes the ports, stores the verification records on disk, and rolls
+ * decisions of verify.h: it probes the ports, stores the verification records on disk, and rolls
  * back. Blocking; the caller holds the lock of `certs renew`. */
 #ifndef AGENT_CERTS_SERVING_H
 #define AGENT_CERTS_SERVING_H
 
-#include "agent/lifecycle/certs/verify_state.h"
+#include "agent/lifecycle/certs/verify.h"
 
 enum { SERVING_MAX = 8, SERVING_TEXT = 512 };
 struct serving {

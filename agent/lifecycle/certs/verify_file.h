@@ -6,7 +6,7 @@
 #ifndef AGENT_CERTS_VERIFY_FILE_H
 #define AGENT_CERTS_VERIFY_FILE_H
 
-#include "agent/lifecycle/certs/verify_state.h"
+#include "agent/lifecycle/certs/verify.h"
 #include <jansson.h>
 
 /* Parses a record. An invalid record counts as none, so that it cannot block a renewal. Pure. */

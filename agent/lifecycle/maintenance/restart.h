@@ -6,7 +6,7 @@
  *   API server                      Its in-memory loopback certificate expires after a year. From
  *                                   Kubernetes 1.36 on, /livez then fails.
  *   API server, etcd                Their port still serves an older certificate than the one in the
- *                                   file (agent/lifecycle/certs/verify_state.h). */
+ *                                   file (agent/lifecycle/certs/verify.h). */
 #ifndef AGENT_MAINTENANCE_RESTART_H
 #define AGENT_MAINTENANCE_RESTART_H
 

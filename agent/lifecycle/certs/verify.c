@@ -1,4 +1,4 @@
-#include "agent/lifecycle/certs/verify_state.h"
+#include "agent/lifecycle/certs/verify.h"
 #include "agent/lifecycle/certs/leaf_rules.h"
 #include <assert.h>
 

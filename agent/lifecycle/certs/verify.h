@@ -1,8 +1,8 @@
 /* The state of a certificate's verification. A new certificate is unverified until its server's port
  * serves it (rule 3 of leaf_rules.h). The state is derived from the certificate that is in the file, so a
  * killed process cannot leave the two inconsistent. Pure. */
-#ifndef AGENT_CERTS_VERIFY_STATE_H
-#define AGENT_CERTS_VERIFY_STATE_H
+#ifndef AGENT_CERTS_VERIFY_H
+#define AGENT_CERTS_VERIFY_H
 
 #include "agent/base/clients/served.h"
 #include "agent/lifecycle/certs/due.h"

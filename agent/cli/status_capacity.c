@@ -1,14 +1,30 @@
 #include "agent/cli/status_capacity.h"
+#include "agent/base/common/jread.h"
 #include "agent/lifecycle/maintenance/capacity.h"
 
 #define MANUAL "/usr/share/doc/triarch/docs/operations/large-clusters.md"
+
+/* `status` must stay fast in an outage. */
+static bool may_respond(const json_t *report) {
+        const json_t *check;
+        size_t i;
+
+        json_array_foreach(json_object_get(report, "checks"), i, check) {
+                const char *name = json_text(check, "name");
+
+                if ((!strcmp(name, "apiServer") || !strcmp(name, "etcd")) &&
+                    strcmp(json_text(check, "last"), "ok") != 0)
+                        return false;
+        }
+        return !json_is_true(json_object_get(report, "quorumLost"));
+}
 
 json_t *status_capacity_json(const json_t *report, const struct config *c) {
         struct capacity x;
         struct error e;
         json_t *defaults;
 
-        if (json_is_true(json_object_get(report, "quorumLost")) || c->witness || capacity_read(c, &x, &e) < 0)
+        if (!may_respond(report) || c->witness || capacity_read(c, &x, &e) < 0)
                 return json_null();
         defaults = json_array();
         for (size_t i = 0; i < x.n_defaults; i++)

@@ -1,4 +1,5 @@
 /* What `triarch status` prints of an agent's report, and of one that is hostile or broken. */
+#include "agent/cli/status_capacity.h"
 #include "agent/cli/status_text.h"
 #include "tests/unit/report_world.h"
 
@@ -250,8 +251,18 @@ static void test_text_of_anything(void **state) {
         }
 }
 
+static void test_no_request_to_a_failing_api_server(void **state) {
+        json_t *report = json_pack("{s:[{s:s, s:s}]}", "checks", "name", "apiServer", "last", "timeout");
+
+        (void)state;
+        /* A request would need the configuration. */
+        assert_ptr_equal(status_capacity_json(report, NULL), json_null());
+        json_decref(report);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_no_request_to_a_failing_api_server),
                 cmocka_unit_test(test_text),
                 cmocka_unit_test(test_members_text),
                 cmocka_unit_test(test_lost_quorum),

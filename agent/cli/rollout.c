@@ -61,8 +61,8 @@ static int watch(struct session *s, const struct change_flags *f, struct error *
 int cmd_rollout_choose_retry(const struct record *rec, bool workers_left, struct error *e) {
         if (record_desired(rec) && rec->back && !rec->alone)
                 return RETRY_ROLLBACK;
-        if (record_desired(rec)) /* a downgrade may be waiting for a worker that failed */
-                return *rec->failed_on || rec->kind == RECORD_DOWNGRADE ? RETRY_MASTERS : RETRY_FOLLOW;
+        if (record_desired(rec))
+                return *rec->failed_on || workers_left ? RETRY_MASTERS : RETRY_FOLLOW;
         if (rec->result == RECORD_FAILED)
                 return error_set(e, EXIT_FAILED,
                                  "nothing to retry: the last rollout failed on %s and was rolled back. Fix "
@@ -75,8 +75,19 @@ int cmd_rollout_choose_retry(const struct record *rec, bool workers_left, struct
                             : error_set(e, EXIT_FAILED, "nothing to retry: no rollout is in progress");
 }
 
+/* The masters wait for the workers in a downgrade, and before the API servers verify kubelets. */
+static bool waits_for_failed_workers(const struct session *s) {
+        CLEANUP(workers_state_done) struct workers_state w = { 0 };
+        struct error unused;
+
+        return workers_state_load(&s->etcd.client, &s->record, &w, &unused) == 0 && w.goal.applies &&
+               workers_have_stopped(&w) && workers_verdict(&w.record, &unused) < 0;
+}
+
 static int retry(struct session *s, struct change_flags *f, struct error *e) {
-        const int action = cmd_rollout_choose_retry(&s->record, change_has_workers_left(s, f), e);
+        const bool workers_left =
+                record_desired(&s->record) ? waits_for_failed_workers(s) : change_has_workers_left(s, f);
+        const int action = cmd_rollout_choose_retry(&s->record, workers_left, e);
 
         if (action < 0)
                 return action;
@@ -91,8 +102,8 @@ static int retry(struct session *s, struct change_flags *f, struct error *e) {
 int cmd_rollout_choose_undo(const struct record *rec, struct error *e) {
         const int by_kind = rec->kind >= RECORD_UPGRADE ? UNDO_UPGRADE : UNDO_CONFIG;
 
-        if (record_desired(rec))
-                return changes(rec, rotation) ? UNDO_ROTATION : by_kind;
+        if (record_desired(rec)) /* `certs rotate-ca undo` cannot roll back a failed rollout of its own */
+                return changes(rec, rotation) && !*rec->failed_on ? UNDO_ROTATION : by_kind;
         if (rec->first_hop && (rec->result == RECORD_FAILED || rec->result == RECORD_UNDONE))
                 return error_set(e, EXIT_FAILED, "nothing to undo: the last rollout was already rolled back");
         if (!rec->previous)

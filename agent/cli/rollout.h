@@ -5,7 +5,8 @@
 #include "agent/state/generation/record.h"
 
 enum { RETRY_FOLLOW, RETRY_MASTERS, RETRY_ROLLBACK, RETRY_WORKERS };
-/* Returns what `retry` does, or a negative value with *e if there is nothing to retry. */
+/* Returns what `retry` does, or a negative value with *e if there is nothing to retry. During the masters'
+ * rollout, `workers_left` means that it waits for workers that have failed. */
 int cmd_rollout_choose_retry(const struct record *rec, bool workers_left, struct error *e);
 
 enum { UNDO_CONFIG, UNDO_UPGRADE, UNDO_ROTATION };

@@ -72,6 +72,7 @@ static void test_retry_keeps_the_requested_direction(void **state) {
 
         (void)state;
         assert_int_equal(cmd_rollout_choose_retry(&d, false, &e), RETRY_FOLLOW);
+        assert_int_equal(cmd_rollout_choose_retry(&d, true, &e), RETRY_MASTERS);
         snprintf(d.failed_on, sizeof d.failed_on, "cp2");
         d.stage = RECORD_HALTED;
         d.back = d.alone = true;
@@ -91,8 +92,18 @@ static void test_retry_after_the_masters(void **state) {
         expect_refusal(cmd_rollout_choose_retry(&d, true, &e), &e, "repeat the command");
 }
 
+static void test_undo_of_a_failed_rotation(void **state) {
+        CLEANUP(record_done) struct record d = running(rotated);
+        struct error e;
+
+        (void)state;
+        snprintf(d.failed_on, sizeof d.failed_on, "cp2");
+        assert_int_equal(cmd_rollout_choose_undo(&d, &e), UNDO_CONFIG);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_undo_of_a_failed_rotation),
                 cmocka_unit_test(test_undo_of_each_kind),
                 cmocka_unit_test(test_undo_spares_the_change_before_a_failed_one),
                 cmocka_unit_test(test_retry_keeps_the_requested_direction),

@@ -60,15 +60,11 @@ static void report_steps(struct reporter *r, json_t *steps) {
 
 static int make_preview(const struct session *s, const struct proposal *p, const struct change_flags *f,
                         const struct record_options *options, struct preview *ret, struct error *e) {
-        struct workers_options workers = WORKERS_DEFAULTS;
-        int r = f->max_unavailable ? workers_parse_max_unavailable(f->max_unavailable, &workers, e) : 0;
+        const struct preview_options how = { f->pull, f->masters_only, f->skip_workers, f->max_unavailable };
+        struct workers_options unused;
+        int r = f->max_unavailable ? workers_parse_max_unavailable(f->max_unavailable, &unused, e) : 0;
 
-        if (r < 0 || (r = preview_make(s, p, options, f->pull, ret, e)) < 0)
-                return r;
-        if (f->masters_only)
-                preview_workers_done(&ret->workers);
-        ret->workers.batch = f->skip_workers ? 0 : workers_batch_size(&workers, ret->workers.synced);
-        return 0;
+        return r < 0 ? r : preview_make(s, p, options, &how, ret, e);
 }
 
 static int check_preview(const struct preview *shown, struct error *e) {

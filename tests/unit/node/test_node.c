@@ -610,8 +610,22 @@ static void test_goal_and_options(void **state) {
                 assert_int_equal(workers_parse_max_unavailable(*bad, &o, &e), -EINVAL);
 }
 
+static void test_preview_of_the_batch(void **state) {
+        struct preview p = { .options.max_unavailable = "25%", .workers.synced = 20 };
+        const struct preview_check c = { .preview = &p };
+
+        (void)state;
+        workers_preview_finish(&c);
+        assert_int_equal(p.workers.batch, 5);
+        p.options = (struct preview_options){ .masters_only = true, .skip_workers = true };
+        workers_preview_finish(&c);
+        assert_int_equal(p.workers.batch, 0);
+        assert_int_equal(p.workers.synced, 0);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_preview_of_the_batch),
                 cmocka_unit_test(test_spec_has_only_what_concerns_workers),
                 cmocka_unit_test(test_spec_has_no_secret),
                 cmocka_unit_test(test_spec_is_validated_by_its_reader),

@@ -258,7 +258,7 @@ static bool needs_mark(const struct preview *p) {
 
 const struct feature workers_feature = {
         .check_nodes = workers_preview_nodes,
-        .check_last = workers_preview_warn,
+        .check_last = workers_preview_finish,
         .mark = "waitsForWorkers",
         .too_old = "runs a triarch release that does not downgrade the workers first. Upgrade the triarch "
                    "package on it, then run the command again",

@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/config/profile.h"
 #include "agent/lifecycle/node/report.h"
+#include "agent/lifecycle/node/workers/record.h"
 #include "agent/lifecycle/rollout/core/rollout_bundle.h"
 #include "agent/machine/runtime/images.h"
 #include "agent/setup/preflight/checks.h"
@@ -210,7 +211,7 @@ static void warn_worker_images(const struct config *to, json_t *findings) {
 }
 
 /* Workers that sync get their images from a bundle, but not from an image archive. */
-void workers_preview_warn(const struct preview_check *c) {
+static void warn(const struct preview_check *c) {
         static const char *const of_join[] = { "registryMirrors", "registries", "timeSync.servers", NULL };
         const struct preview *p = c->preview;
         const struct preview_request *q = &p->request;
@@ -228,4 +229,16 @@ void workers_preview_warn(const struct preview_check *c) {
         if (q->kind == RECORD_UPGRADE && (manual || !rollout_bundle_is_reference(q->archive)) &&
             (*q->archive || c->to.config->image_pull_policy == IMAGE_PULL_NEVER))
                 warn_worker_images(c->to.config, p->findings);
+}
+
+void workers_preview_finish(const struct preview_check *c) {
+        struct workers_options o = WORKERS_DEFAULTS;
+        struct preview *p = c->preview;
+
+        warn(c);
+        if (p->options.masters_only)
+                preview_workers_done(&p->workers);
+        if (p->options.max_unavailable)
+                (void)workers_parse_max_unavailable(p->options.max_unavailable, &o, NULL);
+        p->workers.batch = p->options.skip_workers ? 0 : workers_batch_size(&o, p->workers.synced);
 }

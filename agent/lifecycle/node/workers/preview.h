@@ -6,7 +6,7 @@
 
 /* The hooks check_nodes and check_last. */
 void workers_preview_nodes(const struct preview_check *c);
-void workers_preview_warn(const struct preview_check *c);
+void workers_preview_finish(const struct preview_check *c);
 /* Returns the nodes that are not masters, each with the action it needs once the cluster has moved from
  * one configuration to the other. A kubelet that would violate the version skew policy is an error. Pure. */
 struct preview_workers workers_preview_list(const json_t *nodes, const struct config *from,

@@ -215,12 +215,13 @@ void preview_done(struct preview *p) {
 }
 
 int preview_make(const struct session *s, const struct proposal *proposal,
-                 const struct record_options *options, bool fetch, struct preview *ret, struct error *e) {
-        const struct preview_request q = { proposal->kind,   options->overwrite,    fetch,
+                 const struct record_options *options, const struct preview_options *how, struct preview *ret,
+                 struct error *e) {
+        const struct preview_request q = { proposal->kind,   options->overwrite,    how->fetch,
                                            options->archive, s->record.current_gen, proposal->route };
         int r;
 
-        *ret = (struct preview){ .request = q, .findings = proposal->findings };
+        *ret = (struct preview){ .options = *how, .request = q, .findings = proposal->findings };
         for (size_t i = 0; i < json_array_size(q.route); i++)
                 if ((r = generation_files_attach(json_array_get(q.route, i), proposal->files, &s->record, "",
                                                  s->own, e)) < 0)

@@ -41,7 +41,15 @@ struct preview_workers {
 void preview_workers_done(struct preview_workers *all);
 json_t *preview_workers_json(const struct preview_workers *all);
 
+/* The operator's options that the rollout's record does not have. */
+struct preview_options {
+        bool fetch; /* the masters pull their images now */
+        bool masters_only, skip_workers;
+        const char *max_unavailable; /* valid, or NULL */
+};
+
 struct preview {
+        struct preview_options options;
         struct preview_request request;
         struct preview_generation generations[1 + RECORD_ROUTE]; /* the current one, then the route */
         struct preview_master masters[ETCD_MAX_MEMBERS];         /* in rollout order */
@@ -55,10 +63,11 @@ struct preview {
 };
 void preview_done(struct preview *p);
 
-/* Asks the masters and checks the cluster. With `fetch`, the masters pull their images. *ret borrows from
- * the arguments, and needs preview_done() in every case. */
+/* Asks the masters and checks the cluster. *ret borrows from the arguments, and needs preview_done() in every
+ * case. */
 int preview_make(const struct session *s, const struct proposal *proposal,
-                 const struct record_options *options, bool fetch, struct preview *ret, struct error *e);
+                 const struct record_options *options, const struct preview_options *how, struct preview *ret,
+                 struct error *e);
 size_t preview_errors(const struct preview *p);
 /* Returns the object that docs/reference/json.md describes under "Preview". */
 json_t *preview_json(const struct preview *p);

@@ -4,12 +4,6 @@
 
 enum { LOOK_BACK = 256 };
 
-static size_t skip(struct text t, size_t at, const char *set) {
-        while (at < t.n && scrub_in(set, t.v[at]))
-                at++;
-        return at;
-}
-
 static size_t skip_until(struct text t, size_t at, const char *set) {
         while (at < t.n && !scrub_in(set, t.v[at]))
                 at++;
@@ -43,7 +37,7 @@ static size_t block_end(struct text t, size_t at, bool table, size_t column) {
         size_t end = 0;
 
         while (at < t.n) {
-                size_t line = at + 1, first = skip(t, line, " \t\r");
+                size_t line = at + 1, first = scrub_skip(t, line, " \t\r");
 
                 at = skip_until(t, first, "\n");
                 if (first == at)
@@ -77,15 +71,15 @@ size_t scrub_headers(struct text t, struct text before, size_t *keep) {
         if (scrub_ends(before, "\"header")) /* of a response of etcd */
                 return 0;
         line = line_before(before);
-        column = skip(line, 0, " \t#-");
-        is_key = column < line.n && skip_until(line, skip(line, column, "[ "), " ") == line.n;
-        at = skip(t, 0, "\\\"' \t");
+        column = scrub_skip(line, 0, " \t#-");
+        is_key = column < line.n && skip_until(line, scrub_skip(line, column, "[ "), " ") == line.n;
+        at = scrub_skip(t, 0, "\\\"' \t");
         if (at < t.n && t.v[at] == '.' && is_key)
                 at = skip_until(t, at, "=\n");
         is_table = is_key && line.v[column] == '[' && at < t.n && t.v[at] == ']';
         if (at == t.n || !(is_table || scrub_in(":=", t.v[at])))
                 return 0;
-        *keep = at = skip(t, at + 1, " \t");
+        *keep = at = scrub_skip(t, at + 1, " \t");
         if (scrub_starts((struct text){ t.v + at, t.n - at }, "map["))
                 *keep = at += strlen("map");
         if (at < t.n && scrub_in(is_key ? "[{\"'" : "[{", t.v[at])) {
@@ -96,7 +90,7 @@ size_t scrub_headers(struct text t, struct text before, size_t *keep) {
         if (!is_key || at == t.n || !scrub_in("\r\n#&", t.v[at]))
                 return 0;
         at = skip_until(t, at, "\n");
-        *keep = skip(t, at, " \t\r\n");
+        *keep = scrub_skip(t, at, " \t\r\n");
         return block_end(t, at, is_table, column);
 }
 

@@ -47,5 +47,7 @@ size_t scrub_hex_key(struct text t, struct text before, size_t *keep);
 /* Finds a key whose beginning is cut off, as in the first lines of a journal excerpt. Returns its start
  * offset, or SIZE_MAX if there is none, and sets *ret_end. */
 size_t scrub_key_tail(struct text t, size_t *ret_end);
+/* Returns the first position from `at` whose character is not in `set`. */
+size_t scrub_skip(struct text t, size_t at, const char *set);
 
 #endif

@@ -188,12 +188,6 @@ static void take_text(struct text t, struct value *v, bool one_word) {
                                                      : line_length(rest, one_word);
 }
 
-static size_t skip(struct text t, size_t at, const char *what) {
-        while (at < t.n && scrub_in(what, t.v[at]))
-                at++;
-        return at;
-}
-
 /* ---- continuation lines ---- */
 
 static size_t indentation(struct text line) {
@@ -298,7 +292,7 @@ size_t scrub_named_value(struct text t, struct text before, size_t *keep) {
         key = name_before(before);
         if (!scrub_names_secret(name = scrub_name_of_value(before, key, t)))
                 return 0;
-        v.at = skip(t, v.at, " \t");
+        v.at = scrub_skip(t, v.at, " \t");
         take_quotes(t, &v);
         if (!v.quote)
                 take_outer_quotes(before, key, &v);
@@ -320,13 +314,13 @@ size_t scrub_named_value(struct text t, struct text before, size_t *keep) {
 /* Returns the distance from the end of an option's name to its value, or 0 if no value follows. The gap
  * may contain the name's closing quote, whitespace and, in a list, a comma or the next line's dash. */
 static size_t option_gap(struct text t) {
-        size_t n = skip(t, 0, "\\\"'"), at = skip(t, n, " \t");
+        size_t n = scrub_skip(t, 0, "\\\"'"), at = scrub_skip(t, n, " \t");
 
         if (at < t.n && t.v[at] == ',')
-                return skip(t, at + 1, " \t\r\n");
+                return scrub_skip(t, at + 1, " \t\r\n");
         if (at < t.n && scrub_in("\r\n", t.v[at])) {
-                at = skip(t, at, " \t\r\n#");
-                return at + 1 < t.n && t.v[at] == '-' && t.v[at + 1] == ' ' ? skip(t, at + 1, " ") : 0;
+                at = scrub_skip(t, at, " \t\r\n#");
+                return at + 1 < t.n && t.v[at] == '-' && t.v[at + 1] == ' ' ? scrub_skip(t, at + 1, " ") : 0;
         }
         return at > n ? at : 0;
 }
@@ -355,4 +349,10 @@ size_t scrub_option_value(struct text t, struct text before, size_t *keep) {
                 return 0;
         *keep = v.at;
         return v.at + v.text.n;
+}
+
+size_t scrub_skip(struct text t, size_t at, const char *set) {
+        while (at < t.n && scrub_in(set, t.v[at]))
+                at++;
+        return at;
 }

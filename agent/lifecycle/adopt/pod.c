@@ -15,18 +15,12 @@ static const struct ynode *list(const struct ynode *map, const char *key) {
         return v && v->kind == YNODE_LIST ? v : NULL;
 }
 
-static const char *text(const struct ynode *map, const char *key) {
-        const struct ynode *v = ynode_get(map, key);
-
-        return v && v->kind == YNODE_SCALAR ? v->value : "";
-}
-
 /* ---- identifying the container ---- */
 
 /* Looks for `name` in the last path component of an image such as
  * "registry/osixia/keepalived:2.0.17@sha256:...". */
 static bool is_image(const struct ynode *container, const char *name) {
-        const char *image = text(container, "image"), *slash = strrchr(image, '/');
+        const char *image = ynode_text(container, "image"), *slash = strrchr(image, '/');
         const char *last = slash ? slash + 1 : image;
         const char *at = strstr(last, name);
 
@@ -68,8 +62,8 @@ static const char *host_path(const struct ynode *spec, const char *volume) {
         const struct ynode *volumes = list(spec, "volumes");
 
         for (size_t i = 0; volumes && i < volumes->n; i++)
-                if (!strcmp(text(volumes->items[i], "name"), volume))
-                        return text(ynode_get(volumes->items[i], "hostPath"), "path");
+                if (!strcmp(ynode_text(volumes->items[i], "name"), volume))
+                        return ynode_text(ynode_get(volumes->items[i], "hostPath"), "path");
         return "";
 }
 
@@ -82,8 +76,8 @@ static void find_config(const char *root, const struct ynode *spec, const struct
 
         for (size_t i = 0; mounts && i < mounts->n; i++) {
                 const struct ynode *m = mounts->items[i];
-                const char *from = host_path(spec, text(m, "name")), *sub = text(m, "subPath");
-                const char *to = text(m, "mountPath");
+                const char *from = host_path(spec, ynode_text(m, "name")), *sub = ynode_text(m, "subPath");
+                const char *to = ynode_text(m, "mountPath");
 
                 if (!*from)
                         continue;

@@ -481,3 +481,10 @@ int image_archive_each(const struct image_archive *a, archive_take_fn take, void
         }
         return r < 0 ? r : check_all_read(a, e);
 }
+
+bool image_archive_has(const struct image_archive *a, const char *name) {
+        for (size_t i = 0; i < a->n_images; i++)
+                if (!strcmp(a->images[i]->name, name))
+                        return true;
+        return false;
+}

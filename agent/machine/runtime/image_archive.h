@@ -72,5 +72,7 @@ int archive_writer_document(struct archive_writer *w, const char *path, const ch
 int archive_writer_blob(struct archive_writer *w, const struct oci_blob *blob, struct error *e);
 int archive_writer_data(struct archive_writer *w, const void *data, size_t size, struct error *e);
 int archive_writer_end(struct archive_writer *w, struct error *e);
+/* Returns true if the archive has an image of exactly this name. */
+bool image_archive_has(const struct image_archive *a, const char *name);
 
 #endif

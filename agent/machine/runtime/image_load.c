@@ -26,16 +26,9 @@ static bool is_named(const struct str_list *names, const char *name) {
         return names->n == 0;
 }
 
-static bool has_image(const struct image_archive *a, const char *name) {
-        for (size_t i = 0; i < a->n_images; i++)
-                if (!strcmp(a->images[i]->name, name))
-                        return true;
-        return false;
-}
-
 static int select_images(const struct image_archive *a, const struct str_list *names, struct error *e) {
         for (size_t i = 0; i < names->n; i++)
-                if (!has_image(a, names->items[i]))
+                if (!image_archive_has(a, names->items[i]))
                         return error_set(e, EXIT_FAILED, "%s: the archive does not contain the image %s",
                                          a->file, names->items[i]),
                                -ENOENT;

@@ -40,13 +40,6 @@ static int wait_for_cri(struct containerd *c, const struct image_archive *a, str
         return r;
 }
 
-static bool in_archive(const struct image_archive *a, const char *name) {
-        for (size_t i = 0; i < a->n_images; i++)
-                if (!strcmp(a->images[i]->name, name))
-                        return true;
-        return false;
-}
-
 /* Tests whether both names have the same repository, and `name` has the older tag. */
 static bool is_older(const char *name, const char *than) {
         const char *tag = strrchr(than, ':');
@@ -80,7 +73,7 @@ static int unpin_superseded(struct containerd *c, const struct config *config, c
                 return 0;
         r = containerd_images_with_label(c, LABEL_OURS, &ours, e);
         for (size_t i = 0; r == 0 && i < ours.n; i++)
-                if (!in_archive(a, ours.items[i]) && is_superseded(c, &needed, ours.items[i]) &&
+                if (!image_archive_has(a, ours.items[i]) && is_superseded(c, &needed, ours.items[i]) &&
                     (r = containerd_label_image(c, ours.items[i], unpinned, e)) == 0)
                         clean_line(stdout, "[images] unpinned %s", ours.items[i]);
         return r;

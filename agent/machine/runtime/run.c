@@ -29,12 +29,6 @@ static const char *const masked[] = { "/proc/acpi",
 static const char *const read_only[] = { "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys",
                                          "/proc/sysrq-trigger" };
 
-static const char *text_at(const struct ynode *map, const char *key) {
-        const struct ynode *n = ynode_get(map, key);
-
-        return n && n->value ? n->value : "";
-}
-
 /* Returns item i of the list under `key`, or NULL past its end. */
 static const struct ynode *nth(const struct ynode *map, const char *key, size_t i) {
         const struct ynode *list = ynode_get(map, key);
@@ -86,7 +80,7 @@ static void put_environment(struct pb_out *config, const struct ynode *container
         const struct ynode *v;
 
         for (size_t i = 0; (v = nth(container, "env", i)); i++)
-                pb_entry(config, 6, text_at(v, "name"), text_at(v, "value"));
+                pb_entry(config, 6, ynode_text(v, "name"), ynode_text(v, "value"));
 }
 
 static void put_mounts(struct pb_out *config, const struct static_pod *pod) {
@@ -95,10 +89,10 @@ static void put_mounts(struct pb_out *config, const struct static_pod *pod) {
         for (size_t i = 0; (m = nth(pod->container, "volumeMounts", i)); i++) {
                 struct pb_out mount = { 0 };
 
-                pb_text(&mount, 1, text_at(m, "mountPath"));
+                pb_text(&mount, 1, ynode_text(m, "mountPath"));
                 for (size_t k = 0; (volume = nth(spec, "volumes", k)); k++)
-                        if (!strcmp(text_at(volume, "name"), text_at(m, "name")))
-                                pb_text(&mount, 2, text_at(ynode_get(volume, "hostPath"), "path"));
+                        if (!strcmp(ynode_text(volume, "name"), ynode_text(m, "name")))
+                                pb_text(&mount, 2, ynode_text(ynode_get(volume, "hostPath"), "path"));
                 pb_number(&mount, 3, ynode_get(m, "readOnly") != NULL);
                 pb_sub(config, 7, &mount);
         }
@@ -123,7 +117,7 @@ static void put_container(struct pb_out *q, const struct static_pod *pod) {
 
         pb_text(&metadata, 1, NAME);
         pb_sub(&config, 1, &metadata);
-        cri_put_image(&config, 2, text_at(pod->container, "image"));
+        cri_put_image(&config, 2, ynode_text(pod->container, "image"));
         put_words(&config, 3, pod->container, "command");
         put_words(&config, 4, pod->container, "args");
         put_environment(&config, pod->container);

@@ -20,7 +20,7 @@ static const struct verdict {
         { NULL, 404, -ENOENT, "" },
         { NULL, 409, -EBUSY, ". Run the command again" },
         { NULL, 410, -ESTALE, ". Run the command again" },
-        /* rollout/drain.c cuts the message about a disruption budget at this semicolon. */
+        /* node/drain.c cuts the message about a disruption budget at this semicolon. */
         { NULL, 429, -EAGAIN, "; the API server is overloaded. Run the command again later" },
         { NULL, 504, -EAGAIN, ". The API server timed out waiting for etcd. Check its logs" },
 };

@@ -9,7 +9,7 @@
  *  3. The backups leave standby only when every master has switched.
  *  4. Before the commit, any master may abort, and all masters return to VRRP. After it, none may.
  *  5. A rollout would write the VRRP configuration back. One that is open aborts the switch before a master
- *     changes its file, and no master plans one during the switch (rollout_check_adoption()). */
+ *     changes its file, and no master plans one during the switch (session_check_adoption()). */
 #ifndef AGENT_ADOPT_FINISH_RECORD_H
 #define AGENT_ADOPT_FINISH_RECORD_H
 

@@ -39,8 +39,8 @@ bool verify_begin(struct verification *v, const struct pki_leaf *leaf, const str
 
 enum verify_verdict {
         VERIFY_PASSED,    /* delete the record */
-        VERIFY_ROLL_BACK, /* store *t, then roll back */
-        VERIFY_UNCHANGED, /* store *t */
+        VERIFY_ROLL_BACK, /* store *v, then roll back */
+        VERIFY_UNCHANGED, /* store *v */
 };
 /* Decides an open verification after its server has had time to reload. */
 enum verify_verdict verify_judge(struct verification *v, const struct served *port, time_t now);

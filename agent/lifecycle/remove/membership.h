@@ -1,6 +1,6 @@
-/* The roster: the current state of all masters, for listing, removing or replacing one. It combines etcd's
- * member list, a probe of each master (agent/lifecycle/maintenance/probe.h), and the local agent's view. It
- * also works on a machine that is not a master yet. */
+/* The membership: the current state of all masters, for listing, removing or replacing one. It combines
+ * etcd's member list, a probe of each master (agent/lifecycle/maintenance/probe.h), and the local agent's
+ * view. It also works on a machine that is not a master yet. */
 #ifndef AGENT_REMOVE_MEMBERSHIP_H
 #define AGENT_REMOVE_MEMBERSHIP_H
 
@@ -25,7 +25,7 @@ struct membership {
         bool agreed; /* false: etcd has no quorum, and this is the queried member's own list */
 };
 
-/* Reads the roster, blocking for a few seconds. Errors are as in agent/base/clients/etcd.h. */
+/* Reads the membership, blocking for a few seconds. Errors are as in agent/base/clients/etcd.h. */
 int membership_read(const struct config *c, const struct etcd_client *client, struct membership *ret,
                     struct error *e);
 

@@ -25,15 +25,16 @@ struct removal {
 };
 
 /* Reads the state without changing anything. `endpoint` is as in reconcile_init(). Without a quorum, only
- * the roster is filled. */
+ * the membership is filled. */
 int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
 /* Prints the quorum as it is now, and as it would be without `old` (may be NULL). */
 void removal_print_quorum(const struct removal *r, const struct membership_master *old, FILE *to);
 /* Returns -EBUSY with *e if another master holds the lock. */
 int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e);
 
-/* Removes the master from the VIP's member list, then from etcd. The caller has checked the roster. -EBUSY
- * means that nothing was changed, because another master holds the lock or has held it since the probe. */
+/* Removes the master from the VIP's member list, then from etcd. The caller has checked the membership.
+ * -EBUSY means that nothing was changed, because another master holds the lock or has held it since the
+ * probe. */
 int removal_remove_member(struct removal *r, const struct master_ref *old, struct error *e);
 /* Deletes the master's Kubernetes objects, unless a successor has its name or node IP. */
 int removal_clean(struct removal *r, const struct master_ref *old, struct error *e);

@@ -10,7 +10,7 @@ bool target_find(const struct removal *r, const char *node, bool destroyed, stru
 /* Sets *e to an error that lists the masters, and returns a negative errno. */
 int target_not_found(const struct removal *r, const char *node, struct error *e);
 /* Fails with *e if the master to remove is this machine, or is declared destroyed but responds. `listed` is
- * its entry in the roster, or NULL. */
+ * its entry in the membership, or NULL. */
 int target_check(const struct membership_master *listed, const struct master_ref *old, struct error *e);
 
 #endif

@@ -1,4 +1,4 @@
-/* The record of the declared configuration: the *current* generation (`current_gen`), which is verified on
+/* The record of the cluster's generations: the *current* generation (`current_gen`), which is verified on
  * all masters, and at most one *desired* generation, with the progress of its rollout (rule 8 of
  * agent/lifecycle/maintenance/lock_rules.h). It is one key in etcd, written by compare-and-set. A cluster
  * that was never changed has no such key.
@@ -66,7 +66,7 @@ struct record {
         int64_t compacted; /* etcd's revision after RECORD_REWRITE; otherwise 0 */
         bool first_hop;    /* no generation of the route is current yet */
         bool back;         /* rolling back to the current generation */
-        bool alone;        /* only `refuter` rolls back */
+        bool alone;        /* only `failed_on` rolls back */
         bool published;    /* the cluster's objects may be those of the desired generation */
         bool passed;       /* the last etcd member may have its new minor version: no rollback */
 
@@ -97,7 +97,7 @@ char *record_render(const struct record *rec);
 /* Makes a deep copy, without the revisions. Returns 0 or a negative errno; *ret needs record_done(). */
 int record_copy(const struct record *rec, struct record *ret);
 
-/* Loads the record, and frees what *ret held before. Also returns 0 if the key does not exist; ret->proven
+/* Loads the record, and frees what *ret held before. Also returns 0 if the key does not exist; current_gen
  * is then NULL. Errors are as in agent/base/clients/etcd.h, plus -EPROTO. */
 int record_load(const struct etcd_client *c, struct record *ret, struct error *e);
 /* Stores the record. Returns 1 if it was written, or 0 if another writer was first. The record must be

@@ -14,7 +14,7 @@ struct purge { /* this process's progress; it starts zeroed */
         uint64_t clean_us; /* when the rewrite completed (CLOCK_BOOTTIME) */
 };
 enum purge_result {
-        PURGE_DONE,              /* d->compacted is set */
+        PURGE_DONE,              /* rec->compacted is set */
         PURGE_WORKING,           /* call again at once; *e has the progress */
         PURGE_WAITING = -EAGAIN, /* *e has the reason */
 };

@@ -6,16 +6,13 @@ usage: cri.py METHOD    with the request's message on standard input; the answer
 A container whose id is in /etc/triarch-lab/old was started 320 days earlier. Images are the lines of /etc/triarch-lab/images;
 each can be pulled, unless there is /etc/triarch-lab/no-registry.
 """
-import datetime
-import glob
-import os
-import socket
-import subprocess
+import os  # and little else, because each request starts this program
 import sys
 
 OLD = "/etc/triarch-lab/old"
 IMAGES, NO_REGISTRY = "/etc/triarch-lab/images", "/etc/triarch-lab/no-registry"
 ENDED = "/run/triarch-lab/ended"
+UNITS, PREFIX = "/run/systemd/units", "invocation:pod-"  # systemd links each running unit to its invocation ID
 OLD_NS = 320 * 86400 * 10**9
 NOT_FOUND, UNIMPLEMENTED = 5, 12
 RUNNING, EXITED = 1, 2
@@ -52,27 +49,27 @@ def containers():
     """{id: (name, start in ns)} of what runs now."""
     found = {}
     old = open(OLD).read().split() if os.path.exists(OLD) else []
-    shown = subprocess.run(["systemctl", "show", "-p", "Id,InvocationID,ActiveState,ActiveEnterTimestamp", "--timestamp=us+utc",
-                            "pod-*.service"], stdout=subprocess.PIPE, text=True, check=True).stdout
-    for unit in shown.split("\n\n"):
-        value = dict(line.split("=", 1) for line in unit.splitlines() if "=" in line)
-        if value.get("ActiveState") == "active":
-            at = datetime.datetime.strptime(value["ActiveEnterTimestamp"], "%a %Y-%m-%d %H:%M:%S.%f UTC")
-            since = (at - datetime.datetime(1970, 1, 1)) // datetime.timedelta(microseconds=1) * 1000
-            found[value["InvocationID"]] = (value["Id"][4:-8], since - (OLD_NS if value["InvocationID"] in old else 0))
+    for link in os.scandir(UNITS):
+        if not link.name.startswith(PREFIX):
+            continue
+        try:
+            invocation, since = os.readlink(link), os.lstat(link).st_mtime_ns
+        except FileNotFoundError:  # it has just stopped
+            continue
+        found[invocation] = (link.name.removeprefix(PREFIX).removesuffix(".service"), since - (OLD_NS if invocation in old else 0))
     return found
 
 
 def ended():
     """The same of each pod's container that has ended last, by itself."""
-    return {"ended-" + os.path.basename(path): (os.path.basename(path), int(open(path).read() or 0))
-            for path in glob.glob(ENDED + "/*")}
+    names = os.listdir(ENDED) if os.path.isdir(ENDED) else []
+    return {"ended-" + name: (name, int(open(f"{ENDED}/{name}").read() or 0)) for name in names}
 
 
 def listed(found, state):
     return b"".join(data(1, data(1, number_of) + number(6, state) + number(7, since) +
                          entry(8, "io.kubernetes.container.name", name) +
-                         entry(8, "io.kubernetes.pod.name", f"{name}-{socket.gethostname()}") +
+                         entry(8, "io.kubernetes.pod.name", f"{name}-{os.uname().nodename}") +
                          entry(8, "io.kubernetes.pod.namespace", "kube-system"))
                     for number_of, (name, since) in found.items())
 
@@ -83,7 +80,7 @@ def of_container(method, name):
     found = containers()
     if method == "StopContainer":
         if name in found:
-            subprocess.run(["systemctl", "stop", f"pod-{found[name][0]}.service"], check=True)
+            os.execvp("systemctl", ["systemctl", "stop", f"pod-{found[name][0]}.service"])
         return b""
     return data(1, number(5, found[name][1])) if name in found else sys.exit(NOT_FOUND)
 

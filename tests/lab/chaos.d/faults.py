@@ -1,0 +1,100 @@
+"""The faults. Each is a context manager that injects the fault, yields its fields for the history, and removes it.
+
+A fault that finds nothing to hit yields None. `fatal` says that the fault can end the command, and `isolates` that the nodes
+cannot take part in a quorum.
+"""
+import collections
+import contextlib
+import errno
+import os
+import shutil
+import signal
+import subprocess
+
+from lab import NODES, shell
+
+Fault = collections.namedtuple("Fault", "inject weight seconds variants")
+FAULTS = {}
+
+
+def fault(name, weight, seconds, variants=(None,)):
+    def register(function):
+        FAULTS[name] = Fault(contextlib.contextmanager(function), weight, seconds, variants)
+        return function
+    return register
+
+
+def power_off(machines):
+    names = [machine.name for machine in machines]
+    subprocess.run(["ip", "-batch", "-"], input="".join(f"link set vb-{name} down\n" for name in names), text=True, check=True)
+    shell("machines_kill", *names)
+    yield {"nodes": names, "fatal": True, "isolates": True}
+    shell("machine_boot", *names)
+
+
+@fault("power", 3, (1, 3, 20))
+def power(lab, machine, variant):
+    yield from power_off([machine])
+
+
+@fault("blackout", 1, (1,))
+def blackout(lab, machine, variant):
+    yield from power_off(lab.nodes.values())
+
+
+@fault("partition", 8, (2, 4, 6, 20), ("both", "inbound", "outbound", "one-peer"))
+def partition(lab, machine, variant):
+    """Drops frames between machines on the bridge. The clients still reach every machine."""
+    peers = [name for name in NODES if name != machine.name][:1 if variant == "one-peer" else None]
+    links = [(peer, machine.name) for peer in peers if variant != "outbound"] + [(machine.name, peer) for peer in peers if variant != "inbound"]
+    table = f"bridge chaos-{machine.name}"
+    rules = "".join(f'add rule {table} cut iifname "vb-{source}" oifname "vb-{to}" drop;' for source, to in links)
+    subprocess.run(["nft", f"add table {table}; add chain {table} cut {{ type filter hook forward priority 0; }}; {rules}"], check=True)
+    yield {"isolates": variant != "one-peer"}
+    subprocess.run(["nft", f"delete table {table}"], check=True)
+
+
+def send(machine, variant, number):
+    """Signals the machine's agent or its other triarch processes; all of them if it has only one sort. Returns the fields for the history."""
+    hit, processes = [], machine.processes("triarch")
+    for process in [p for p in processes if variant == ("agent" if p.words[1:2] == ["agent"] else "others")] or processes:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(process.pid, number)
+            hit.append(" ".join(process.words[1:3]).strip())
+    return {"processes": hit, "agent": "agent" in hit, "fatal": number == signal.SIGKILL} if hit else None
+
+
+@fault("kill", 6, (0,), ("agent", "others", "all"))
+def kill(lab, machine, variant):
+    yield send(machine, variant, signal.SIGKILL)
+
+
+@fault("freeze", 6, (2, 4, 8), ("agent", "others", "all"))
+def freeze(lab, machine, variant):
+    yield send(machine, variant, signal.SIGSTOP)
+    send(machine, "all", signal.SIGCONT)
+
+
+@fault("full-disk", 4, (3, 6, 10))
+def full_disk(lab, machine, variant):
+    """Shrinks the machine's file system, and fills the rest."""
+    usage, ballast = shutil.disk_usage(machine.disk), machine.disk / "ballast"
+    subprocess.run(["mount", "-o", f"remount,size={usage.used + (128 << 20)}", machine.disk], check=True)
+    try:
+        with open(ballast, "wb", buffering=0) as file:
+            while True:
+                file.write(bytes(1 << 20))
+    except OSError as error:
+        if error.errno != errno.ENOSPC:
+            raise
+    yield {}
+    subprocess.run(["mount", "-o", f"remount,size={usage.total}", machine.disk], check=True)
+    ballast.unlink()
+
+
+@fault("clock", 1, (8,), (-5, 5))
+def clock(lab, machine, variant):
+    """Makes chronyd find the clock wrong by some seconds. The machines share the kernel's clock, which stays right."""
+    shell("bend", machine.name, variant)
+    yield {}
+    shell("bend", machine.name)

@@ -1,0 +1,3 @@
+#!/bin/bash
+# The chaos test finds each defect that chaos.d/plants.py plants in the product.
+exec "$(dirname "$0")/chaos" --plant all

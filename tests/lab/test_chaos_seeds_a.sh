@@ -1,0 +1,3 @@
+#!/bin/bash
+# Five seeds of the chaos test, with an upgrade and the encryption of Secrets.
+exec "$(dirname "$0")/chaos" 7 1 2 3 4

@@ -1,0 +1,139 @@
+"""Tests of the pure modules in tests/lab/chaos.d; run by test_chaos.sh."""
+import re
+import unittest
+
+import checker
+import history
+import plants
+import schedule
+from faults import FAULTS
+from lab import HERE, MASTERS
+from operations import OPERATIONS
+
+
+def event(t, type_, **fields):
+    return {"t": t, "type": type_} | fields
+
+
+def request(type_, began, t, status=200, **fields):
+    return event(t, type_, object="secrets/chaos", server="vip", began=began, status=status, **fields)
+
+
+def fault(t, healed, kind, node, **fields):
+    return event(t, "fault", id=f"1.{t}", kind=kind, nodes=[node], began=t - 0.1, **fields), event(healed, "heal", id=f"1.{t}")
+
+
+def owners(t, until, *nodes, address="vip"):
+    return event(t, "owners", until=until, address=address, nodes=list(nodes), samples=1)
+
+
+def stop(t, node, cause="manifest", after=None):
+    return event(t, "stop", node=node, cause=cause, after=after or t - 0.1)
+
+
+def down(t, until, node):
+    return event(t, "etcd", node=node, running=False), event(until, "etcd", node=node, running=True)
+
+
+GOOD = [*(event(0, "etcd", node=name, running=True) for name in MASTERS), owners(0, 100, "host1"),
+        event(1, "step", number=1, operation="config", faults=1, stops=True), event(3, "command", node="host1", text="config apply"),
+        *fault(4, 5, "kill", "host2"), request("write", 10, 11, value=5), request("read", 12, 13, value=5), stop(80, "host1", "maintenance"),
+        event(90, "exit", status=0), event(91, "settled", problem=None), event(92, "claim", problems=[]),
+        event(100, "final"), request("read", 101, 102, value=5)]
+FROZEN = fault(20, 30, "freeze", "host1", agent=True)
+
+# The name of a case, the invariant that it violates, and the events that it adds to GOOD.
+CASES = [
+    ("nothing", None),
+    ("an older value", "no_lost_write", request("read", 20, 21, value=4)),
+    ("a deleted object", "no_lost_write", request("read", 20, 21, 404, value=None)),
+    ("a value that is written twice", "no_lost_write", request("write", 20, 21, value=5)),
+    ("a slow read that began before the acknowledgment", None, request("read", 10.5, 21, value=4)),
+    ("a write without a response may be lost", None, request("write", 20, 21, 0, value=6)),
+    ("a missing key", "secrets_readable", request("read", 20, 21, 500, error="no matching prefix found")),
+    ("an outage", None, request("read", 20, 21, 500, error="etcdserver: request timed out")),
+    ("a final read that fails", "secrets_readable", request("read", 103, 104, 0, error="timed out")),
+    ("two owners in one sample", "one_owner", owners(20, 20, "host1", "host2")),
+    ("a frozen owner", None, *FROZEN, owners(20.3, 22.5, "host1", "host2")),
+    ("a frozen owner for too long", "one_owner", *FROZEN, owners(20.3, 22.7, "host1", "host2")),
+    ("a frozen owner of several addresses", None, *FROZEN, owners(20.3, 23.5, "host1", "host2", address="pool")),
+    ("the same for too long", "one_owner", *FROZEN, owners(20.3, 23.7, "host1", "host2", address="pool")),
+    ("two owners before the freeze", "one_owner", *FROZEN, owners(19, 21, "host1", "host2")),
+    ("another master is frozen", "one_owner", *FROZEN, owners(20.3, 21, "host2", "host3")),
+    ("another process is frozen", "one_owner", *fault(20, 30, "freeze", "host1", agent=False), owners(20.3, 21, "host1", "host2")),
+    ("a stop during a long outage", "quorum_kept", *down(20, 50, "host3"), stop(40, "host1")),
+    ("a stop during a partition", "quorum_kept", *fault(20, 50, "partition", "host3", isolates=True), stop(40, "host1")),
+    ("an outage that began before the command", "quorum_kept", *down(2, 50, "host3"), stop(6, "host1", "maintenance")),
+    ("an outage after the probe", None, *down(30, 50, "host3"), stop(40, "host1")),
+    ("a stop that was observed late", None, *down(20, 50, "host3"), stop(40, "host1", after=30)),
+    ("a stop of the isolated master", None, *fault(20, 50, "partition", "host1", isolates=True), stop(40, "host1")),
+    ("two stops at once", "quorum_kept", stop(39, "host2"), *down(41, 50, "host2"), stop(40, "host1")),
+    ("two stops in turn", None, stop(30, "host2"), *down(31, 39, "host2"), stop(40, "host1")),
+    ("a manifest that was put back", None, stop(30, "host2"), stop(40, "host1")),
+    ("a false success", "commands_truthful", event(93, "claim", problems=["the file is old"])),
+    ("no recovery", "recovers", event(93, "settled", problem="halted")),
+    ("a refusal without faults", "recovers", event(93, "refused", problem="busy")),
+    ("a crashed observer", "no_test_error", event(20, "error", problem="Traceback")),
+]
+
+
+def violated(events):
+    return [violation.invariant for violation in checker.check(sorted(events, key=lambda event: event["t"]))]
+
+
+def schedules_of(pattern):
+    """Returns the schedules that the lab tests with such a name run."""
+    calls = [re.search(r'/chaos"(?: --existing --steps (\d+))? ([\d ]+)', path.read_text()) for path in HERE.parent.glob(pattern)]
+    return [schedule.generate(int(seed), int(call[1] or schedule.LENGTH)) for call in calls for seed in call[2].split()]
+
+
+class Checker(unittest.TestCase):
+    def test_cases(self):
+        for name, invariant, *events in CASES:
+            with self.subTest(name):
+                self.assertEqual(violated(GOOD + events), [invariant] if invariant else [])
+
+    def test_every_invariant_has_a_case(self):
+        self.assertEqual({case[1] for case in CASES} - {None}, {invariant.__name__ for invariant in checker.INVARIANTS})
+
+    def test_missing_evidence_fails(self):
+        self.assertEqual(violated([]), ["enough_evidence"])
+        for type_ in {event["type"] for event in GOOD} - {"heal", "exit"}:
+            with self.subTest(type_):
+                self.assertEqual(violated(event for event in GOOD if event["type"] != type_), ["enough_evidence"])
+
+    def test_a_fault_outside_the_command_has_not_landed(self):
+        self.assertEqual([hit["t"] for hit in checker.landed([*GOOD, *fault(1.5, 2, "power", "host1"), *fault(95, 96, "power", "host1")])], [4])
+
+    def test_the_timeline_shows_an_outage_once(self):
+        lines = history.timeline(GOOD + [request("read", t, t + 1, 0, error="refused") for t in (20, 22)])
+        self.assertEqual(sum("refused" in line for line in lines), 1)
+
+
+class Schedules(unittest.TestCase):
+    def test_a_seed_determines_its_file(self):
+        self.assertEqual(schedule.parse(schedule.dump(schedule.generate(1, 20))), schedule.generate(1, 20))
+        self.assertNotEqual(schedule.generate(1, 20), schedule.generate(2, 20))
+
+    # A change of the tables changes every schedule. If one of the next two tests then fails, choose other seeds.
+
+    def test_the_long_tests_have_every_operation_and_fault(self):
+        steps = sum(schedules_of("test_chaos_seeds*.sh"), [])
+        self.assertGreaterEqual(len(steps), 60)
+        self.assertEqual({step["operation"] for step in steps}, set(OPERATIONS))
+        self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, set(FAULTS))
+
+    def test_the_short_test_suits_the_shared_cluster(self):
+        steps, = schedules_of("test_chaos.sh")
+        self.assertEqual([(step["operation"], step["variant"]) for step in steps], [("config", "kube-scheduler"), ("snapshot", None)])
+        self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, {"partition", "kill", "freeze"})
+
+
+class Plants(unittest.TestCase):
+    def test_the_edits_apply(self):
+        for name in plants.PLANTS:
+            with self.subTest(name):
+                self.assertTrue(any(text != plants.sources()[path] for path, text in plants.edited(name).items()))
+
+
+unittest.main()

@@ -1,5 +1,5 @@
 /* The route: the generations that lead from the current one to a goal. There is more than one if all
- * masters must have something before any of them continues. *ret is a JSON array, numbered from d->last +
+ * masters must have something before any of them continues. *ret is a JSON array, numbered from rec->last +
  * 1. Pure. */
 #ifndef AGENT_ROLLOUT_ROUTE_H
 #define AGENT_ROLLOUT_ROUTE_H

@@ -33,7 +33,7 @@ reached() { in_ns 4 curl -sf -m 1 -o /dev/null --cacert "$dir/ca.crt" https://$v
 
 kill_service() { kill -KILL ${service[$owner]}; }
 term_agent() { kill -TERM ${agent[$owner]}; }
-kill_agent() { excuse $owner; kill -KILL ${agent[$owner]}; }
+kill_agent() { excuse $owner; kill -KILL $(</proc/${agent[$owner]}/task/${agent[$owner]}/children) ${agent[$owner]}; } # with its cleaner
 moves() { # LIMIT-MS COMMAND; sets lasted
 	local from
 	settle

@@ -84,7 +84,13 @@ case_power_loss() {
 case_killed() {
 	local from gone
 	old=$owner from=$(now)
+	dies $old
+	wait_for 5 taken && gone=$(between $from "$(passed "del $old" $from)") && below "$gone" "$(between $from "$(passed "add [^$old]" $from)")" &&
+		ok "kill -9 of the main process: the cleaner removes the VIP before the takeover" "$gone ms" || bad cleaner "$(tail -n 4 "$dir/observer")"
+	settle
+	old=$owner from=$(now)
 	excuse $old
+	pkill -KILL -P ${agent[$old]} # the cleaner
 	dies $old
 	wait_for 5 taken || { bad "kill -9" "owners: $(owners)"; return; }
 	gone=$(between $from "$(passed "del $old" $from)")

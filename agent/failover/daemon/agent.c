@@ -1,3 +1,4 @@
+#include "agent/failover/daemon/cleaner.h"
 #include "agent/failover/daemon/memory.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/daemon/realtime.h"
@@ -256,12 +257,15 @@ static void agent_done(struct agent *a) {
         sd_event_source_disable_unref(a->sighup);
         journal_close(&a->journal);
         sd_event_unref(a->loop);
+        cleaner_stop(a->cleaner);
 }
 
 static int start(struct agent *a, struct error *e) {
-        int r = prepare_loop(a);
+        int r;
 
-        if (r < 0 || (r = agent_overview_init(a)) < 0)
+        if ((a->cleaner = cleaner_start(a->config)) < 0)
+                return error_set(e, EXIT_FAILED, "failed to start the agent: %s", strerror(-a->cleaner));
+        if ((r = prepare_loop(a)) < 0 || (r = agent_overview_init(a)) < 0)
                 return error_set(e, EXIT_FAILED, "failed to start the event loop: %s", strerror(-r));
         a->started_us = agent_now_us(a);
         journal_open(&a->journal, a->config->node_name);
@@ -277,6 +281,7 @@ static int start(struct agent *a, struct error *e) {
         /* This detects another running agent, whose VIP must not be removed as stale. */
         if ((r = agent_pages_open(a, e)) < 0)
                 return r;
+        cleaner_arm(a->cleaner);
         if (!a->keep)
                 remove_stale_vips(a);
         if ((r = agent_members_init(a, e)) < 0)

@@ -78,6 +78,7 @@ struct agent {
         struct clock_probe *clock;
         bool probing;
         bool keep; /* see agent_run() */
+        pid_t cleaner;
         struct vrrp_host *host;
         struct agent_keys *keys;
         size_t n_keys;

@@ -46,7 +46,7 @@ static bool has_failed(const json_t *list) {
         size_t i;
 
         json_array_foreach(list, i, o) {
-                if (is(o, "failed") || json_is_true(json_object_get(o, "overdue")))
+                if (is(o, "failed") || json_flag(o, "overdue"))
                         return true;
         }
         return false;

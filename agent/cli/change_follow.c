@@ -6,17 +6,13 @@
 
 enum { PAUSE_MS = 500, RESTART_S = 90 };
 
-static long long number(const json_t *o, const char *key) {
-        return (long long)json_integer_value(json_object_get(o, key));
-}
-
 static void print_workers(FILE *f, const char *label, const json_t *workers) {
         const json_t *failure = json_object_get(workers, "failure");
 
         if (json_is_object(failure))
                 clean_line(f, "%sthe rollout failed on worker %s: %s", label, json_text(failure, "node"),
                            json_text(failure, "why"));
-        if (number(workers, "updated") < number(workers, "total"))
+        if (json_int(workers, "updated") < json_int(workers, "total"))
                 clean_line(f, "%sworkers (%s): %s. Run `triarch node list` for details", label,
                            json_text(workers, "phase"), json_text(workers, "text"));
 }
@@ -27,16 +23,16 @@ void change_status_text(FILE *f, const char *label, const json_t *status) {
 
         if (!json_is_object(status))
                 return;
-        if (number(status, "wanted"))
+        if (json_int(status, "wanted"))
                 fprintf(f, "%sgeneration %lld is current, generation %lld is %s%s\n", label,
-                        number(status, "proven"), number(status, "wanted"),
+                        json_int(status, "proven"), json_int(status, "wanted"),
                         json_flag(status, "back") ? "being rolled back" : "being rolled out",
                         json_flag(status, "passed") ? "; etcd can no longer be rolled back" : "");
         else
-                fprintf(f, "%sgeneration %lld is current\n", label, number(status, "proven"));
+                fprintf(f, "%sgeneration %lld is current\n", label, json_int(status, "proven"));
         if (json_is_object(failure))
                 clean_line(f, "%s%s failed on %s: %s", label,
-                           number(status, "wanted") ? "the rollout" : "the last change",
+                           json_int(status, "wanted") ? "the rollout" : "the last change",
                            json_text(failure, "node"), json_text(failure, "why"));
         if (json_is_object(progress))
                 clean_line(f, "%s%s", label, json_text(progress, "text"));

@@ -46,7 +46,7 @@ static json_t *failures_json(const struct lock_record *r) {
 }
 
 static json_t *timestamp_of(const json_t *o, const char *key) {
-        return timestamp(json_integer_value(json_object_get(o, key)));
+        return timestamp(json_int(o, key));
 }
 
 static json_t *certificates_json(const json_t *peer_status) {
@@ -62,9 +62,8 @@ static json_t *certificates_json(const json_t *peer_status) {
                                                       json_text(o, "by"), "until", timestamp_of(o, "until")));
         }
         return json_pack("{s:o, s:o, s:I, s:o, s:o}", "due", timestamp_of(peer_status, "due"), "renewed",
-                         timestamp_of(renewed, "at"), "count",
-                         json_integer_value(json_object_get(renewed, "count")), "refused", refused, "held",
-                         held);
+                         timestamp_of(renewed, "at"), "count", json_int(renewed, "count"), "refused", refused,
+                         "held", held);
 }
 
 static json_t *master_json(const char *name, const struct node_state *s, const json_t *peer_status) {
@@ -200,7 +199,7 @@ static const char *phase_word(const json_t *m) {
 
 static void print_master(FILE *f, const json_t *m) {
         const json_t *certs = json_object_get(m, "certificates"), *o;
-        long long renewed = json_integer_value(json_object_get(certs, "count"));
+        long long renewed = json_int(certs, "count");
         size_t i;
 
         if (json_is_object(json_object_get(m, "progress")))
@@ -230,7 +229,7 @@ static void print_text(FILE *f, const json_t *status) {
         size_t i;
 
         status_space_text(f, status, false);
-        if (json_is_true(json_object_get(status, "paused")))
+        if (json_flag(status, "paused"))
                 fputs("paused: automatic maintenance is paused; manual commands still run. Run `triarch "
                       "maintenance resume` to resume it\n",
                       f);
@@ -238,7 +237,7 @@ static void print_text(FILE *f, const json_t *status) {
                 clean_line(
                         f, "lock: %s has held the maintenance lock since %s, for %s%s",
                         json_text(lock, "node"), json_text(lock, "since"), json_text(lock, "step"),
-                        json_is_true(json_object_get(lock, "held"))
+                        json_flag(lock, "held")
                                 ? "; the step failed, and the master is halted until the operator intervenes"
                                 : "");
         else

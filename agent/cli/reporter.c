@@ -65,8 +65,7 @@ void reporter_steps(struct reporter *r, json_t *steps, const char *excluded) {
                         width = (int)strlen(node_of(step));
         }
         json_array_foreach(steps, i, step) {
-                clean_line(r->out, "%3lld. %-*s  %s",
-                           (long long)json_integer_value(json_object_get(step, "step")), width, node_of(step),
+                clean_line(r->out, "%3lld. %-*s  %s", (long long)json_int(step, "step"), width, node_of(step),
                            json_text(step, "task"));
         }
         fflush(r->out);

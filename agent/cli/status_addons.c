@@ -57,8 +57,7 @@ void status_addons_text(FILE *f, const json_t *addons, bool always) {
         json_array_foreach(addons, i, a) {
                 if (always || !has_state(a, ADDON_READY))
                         fprintf(f, "add-on   %s is %s (%d of %d pods ready)%s%s\n", json_text(a, "name"),
-                                json_text(a, "state"), (int)json_integer_value(json_object_get(a, "ready")),
-                                (int)json_integer_value(json_object_get(a, "desired")),
+                                json_text(a, "state"), (int)json_int(a, "ready"), (int)json_int(a, "desired"),
                                 *json_text(a, "cause") ? ": " : "", json_text(a, "cause"));
         }
 }

@@ -6,11 +6,11 @@
 enum { DAY_S = 86400, SOON_DAYS = 30, CA_SOON_DAYS = 365 };
 
 static json_int_t days_left(const json_t *cert) {
-        return json_integer_value(json_object_get(cert, "daysLeft"));
+        return json_int(cert, "daysLeft");
 }
 
 static bool is_authority(const json_t *cert) {
-        return json_is_true(json_object_get(cert, "authority"));
+        return json_flag(cert, "authority");
 }
 
 /* Inserts a certificate in order of expiration. Among those with the same number of days left, CAs come

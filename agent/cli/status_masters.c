@@ -99,7 +99,7 @@ static void read_etcd_member(const json_t *o, struct status_cluster *c) {
 }
 
 static void read_etcd(const json_t *report, struct status_cluster *c) {
-        const json_t *members = json_object_get(json_object_get(report, "etcdMembers"), "members"), *o;
+        const json_t *members = json_at(report, "etcdMembers", "members"), *o;
         const json_t *local = json_object_get(report, "etcd");
         size_t i;
 
@@ -145,7 +145,7 @@ static void read_certificates(const json_t *report, struct status_cluster *c) {
         size_t i;
 
         json_array_foreach(json_object_get(report, "certificates"), i, cert) {
-                bool expired = json_integer_value(json_object_get(cert, "daysLeft")) < 0;
+                bool expired = json_int(cert, "daysLeft") < 0;
 
                 c->ca_expired |= expired && json_flag(cert, "authority");
                 c->cert_expired |= expired;

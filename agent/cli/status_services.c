@@ -30,15 +30,14 @@ static void print_rows(FILE *f, const json_t *services, const char *indent, bool
                 TABLE_CELLS(&t, "ADDRESS", "SERVICE", "POLICY", "OWNER", "REASON");
         json_array_foreach(json_object_get(services, "addresses"), i, a) {
                 if (all || *json_text(a, "service"))
-                        add_address(&t, a, json_is_true(json_object_get(services, "servicesKnown")));
+                        add_address(&t, a, json_flag(services, "servicesKnown"));
         }
         table_flush(&t, f);
 }
 
 static void print_problems(FILE *f, const json_t *services, const char *indent) {
         const json_t *refusals = json_object_get(services, "refusals"), *r;
-        json_int_t more = json_integer_value(json_object_get(services, "refused")) -
-                          (json_int_t)json_array_size(refusals);
+        json_int_t more = json_int(services, "refused") - (json_int_t)json_array_size(refusals);
         size_t i;
 
         json_array_foreach(refusals, i, r) {
@@ -56,7 +55,7 @@ static void print_problems(FILE *f, const json_t *services, const char *indent) 
 
 void status_services_table(FILE *f, const json_t *services) {
         print_rows(f, services, "", true);
-        if (json_integer_value(json_object_get(services, "refused")) > 0 || *json_text(services, "problem"))
+        if (json_int(services, "refused") > 0 || *json_text(services, "problem"))
                 fputc('\n', f);
         print_problems(f, services, "");
 }
@@ -70,7 +69,7 @@ void status_services_text(FILE *f, const json_t *services, bool all) {
         json_array_foreach(addresses, i, a) {
                 assigned += *json_text(a, "service") != '\0';
         }
-        if (json_is_true(json_object_get(services, "servicesKnown")))
+        if (json_flag(services, "servicesKnown"))
                 fprintf(f, "services %zu of %zu addresses are assigned\n", assigned,
                         json_array_size(addresses));
         else

@@ -1,4 +1,5 @@
 #include "agent/cli/status_snapshot.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/cli/snapshot_text.h"
 #include "agent/failover/health/summary.h"
@@ -21,7 +22,7 @@ json_t *status_snapshot_json(const struct config *c) {
 }
 
 bool status_snapshot_is_overdue(const json_t *snapshot) {
-        return json_integer_value(json_object_get(snapshot, "ageSeconds")) > SUMMARY_SNAPSHOT_LATE_S;
+        return json_int(snapshot, "ageSeconds") > SUMMARY_SNAPSHOT_LATE_S;
 }
 
 void status_snapshot_text(FILE *f, const json_t *snapshot) {

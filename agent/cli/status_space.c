@@ -9,13 +9,6 @@
 
 enum { QUERY_TIMEOUT_MS = 1000 };
 
-static bool any(const json_t *list, const char *key, const char *value) {
-        for (size_t i = 0; i < json_array_size(list); i++)
-                if (!strcmp(json_text(json_array_get(list, i), key), value))
-                        return true;
-        return false;
-}
-
 static void query_other_members(const struct config *c, const json_t *members, json_t *list) {
         struct facts_etcd x;
         const json_t *m;
@@ -30,13 +23,14 @@ static void query_other_members(const struct config *c, const json_t *members, j
                 const char *name = json_text(m, "name");
                 struct etcd_space s;
 
-                if (*client.endpoint && !any(list, "name", name) && etcd_space_ask(&client, &s, &e) == 0)
+                if (*client.endpoint && !json_find(list, "name", name) &&
+                    etcd_space_ask(&client, &s, &e) == 0)
                         json_array_append_new(list, etcd_space_json(name, &s));
         }
 }
 
 void status_space_add(json_t *report, const struct config *c) {
-        const json_t *members = json_object_get(json_object_get(report, "etcdMembers"), "members");
+        const json_t *members = json_at(report, "etcdMembers", "members");
 
         json_object_set_new(report, "etcdFull", members ? nospace_alarm_json(c) : json_null());
         if (members && json_array_size(json_object_get(report, "members")) == 0)
@@ -44,7 +38,7 @@ void status_space_add(json_t *report, const struct config *c) {
 }
 
 static uint64_t bytes(const json_t *o, const char *key) {
-        return (uint64_t)json_integer_value(json_object_get(o, key));
+        return (uint64_t)json_int(o, key);
 }
 
 static void add_row(struct table *t, const json_t *m) {
@@ -62,7 +56,7 @@ static void add_row(struct table *t, const json_t *m) {
 bool status_space_is_low(const json_t *report) {
         const json_t *list = json_object_get(report, "etcdSpace");
 
-        return any(list, "warning", "data") || any(list, "warning", "file");
+        return json_find(list, "warning", "data") || json_find(list, "warning", "file");
 }
 
 void status_space_text(FILE *f, const json_t *report, bool always) {
@@ -81,11 +75,11 @@ void status_space_text(FILE *f, const json_t *report, bool always) {
                 clean_line(f, "alarm    NOSPACE, etcd rejects writes: %s",
                            *json_text(full, "why") ? json_text(full, "why")
                                                    : "triarch-upkeep.service will free space");
-        else if (any(list, "warning", "data"))
+        else if (json_find(list, "warning", "data"))
                 fputs("warning  etcd's data is close to the quota, at which etcd rejects writes. Delete "
                       "unneeded objects, or raise etcd's --quota-backend-bytes on each master\n",
                       f);
-        else if (any(list, "warning", "file"))
+        else if (json_find(list, "warning", "file"))
                 fputs("warning  etcd's database file is close to the quota, at which etcd rejects writes. To "
                       "shrink it now, run `triarch maintenance defragment` on each master\n",
                       f);

@@ -94,14 +94,13 @@ static void print_etcd(FILE *f, const json_t *etcd, const json_t *members) {
 
         if (json_is_object(etcd))
                 fprintf(f, "etcd     %s; this member is %s\n", leader_text(etcd),
-                        json_is_true(json_object_get(etcd, "isLearner"))   ? "a learner"
-                        : json_is_true(json_object_get(etcd, "isLeader"))  ? "the leader"
+                        json_flag(etcd, "isLearner")                       ? "a learner"
+                        : json_flag(etcd, "isLeader")                      ? "the leader"
                         : json_is_false(json_object_get(etcd, "isLeader")) ? "a follower"
                                                                            : "unknown");
-        json_array_foreach(json_object_get(members, "members"), i, m)
-                TABLE_CELLS(&t, json_text(m, "name"),
-                            json_is_true(json_object_get(m, "started")) ? json_text(m, "role") : "starting",
-                            json_text(m, "peerURL"));
+        json_array_foreach(json_object_get(members, "members"), i, m) TABLE_CELLS(
+                &t, json_text(m, "name"), json_flag(m, "started") ? json_text(m, "role") : "starting",
+                json_text(m, "peerURL"));
         table_flush(&t, f);
 }
 
@@ -112,7 +111,7 @@ static void print_balance(FILE *f, const json_t *o, bool verbose) {
 
         if (problem && *problem)
                 fprintf(f, "balance  connections are not load-balanced: %s\n", problem);
-        if (!verbose || !json_is_true(json_object_get(o, "spreads")))
+        if (!verbose || !json_flag(o, "spreads"))
                 return;
         fputs("balance  new connections are load-balanced across", f);
         json_array_foreach(json_object_get(o, "targets"), i, target)

@@ -4,10 +4,6 @@
 #include "agent/cli/table.h"
 #include <string.h>
 
-static json_int_t number(const json_t *o, const char *key) {
-        return json_integer_value(json_object_get(o, key));
-}
-
 /* Formats a duration: "83 ms", "4.2 s", "12m05s", "3h07m" or "2d04h". */
 static const char *span(json_int_t ms, char out[32]) {
         unsigned long long s = ms > 0 ? (unsigned long long)ms / 1000 : 0;
@@ -54,15 +50,15 @@ static void print_lease(FILE *f, const json_t *vip, size_t reachable) {
 
         if (strcmp(json_text(vip, "election"), "majority") != 0)
                 return;
-        if (!active && (json_int_t)reachable < number(vip, "majority"))
+        if (!active && (json_int_t)reachable < json_int(vip, "majority"))
                 fprintf(f, "lease    no majority: %zu of %lld members reachable, %lld needed", reachable,
-                        (long long)number(vip, "members"), (long long)number(vip, "majority"));
+                        (long long)json_int(vip, "members"), (long long)json_int(vip, "majority"));
         else
-                fprintf(f, "lease    a majority is %lld of %lld members", (long long)number(vip, "majority"),
-                        (long long)number(vip, "members"));
-        fprintf(f, ", list generation %lld", (long long)number(vip, "generation"));
+                fprintf(f, "lease    a majority is %lld of %lld members",
+                        (long long)json_int(vip, "majority"), (long long)json_int(vip, "members"));
+        fprintf(f, ", list generation %lld", (long long)json_int(vip, "generation"));
         if (active)
-                fprintf(f, ", %lld ms left", (long long)number(vip, "leaseMs"));
+                fprintf(f, ", %lld ms left", (long long)json_int(vip, "leaseMs"));
         else if (*json_text(vip, "promisedTo"))
                 fprintf(f, ", promised to %s", json_text(vip, "promisedTo"));
         fputc('\n', f);
@@ -75,13 +71,13 @@ static void print_router(FILE *f, const json_t *vip, size_t reachable) {
         fputs("vip      ", f);
         print_addresses(f, vip);
         fprintf(f, " on %s, router %lld: ", json_text(vip, "interface"),
-                (long long)number(vip, "virtualRouterID"));
+                (long long)json_int(vip, "virtualRouterID"));
         if (*json_text(vip, "problem")) {
                 fprintf(f, "waiting: %s\n", json_text(vip, "problem"));
                 return;
         }
-        fprintf(f, "%s for %s, priority %lld of %lld%s%s\n", state, span(number(vip, "stateMs"), age),
-                (long long)number(vip, "priority"), (long long)number(vip, "priorityConfigured"),
+        fprintf(f, "%s for %s, priority %lld of %lld%s%s\n", state, span(json_int(vip, "stateMs"), age),
+                (long long)json_int(vip, "priority"), (long long)json_int(vip, "priorityConfigured"),
                 json_flag(vip, "standby") ? ", in standby" : "",
                 json_is_false(json_object_get(vip, "linkUp")) ? ", link down" : "");
         fputs("owner    ", f);
@@ -102,9 +98,9 @@ static void print_peers(FILE *f, const json_t *peers) {
                 char age[32];
 
                 TABLE_CELLS(&t, json_text(p, "name"), json_text(p, "address"));
-                table_cell(&t, "priority %3lld", (long long)number(p, "priority"));
+                table_cell(&t, "priority %3lld", (long long)json_int(p, "priority"));
                 TABLE_CELLS(&t, json_text(p, "class"));
-                table_cell(&t, "%s ago", span(number(p, "ageMs"), age));
+                table_cell(&t, "%s ago", span(json_int(p, "ageMs"), age));
         }
         table_flush(&t, f);
 }
@@ -132,12 +128,12 @@ static void add_member(struct table *t, const json_t *m) {
 
         if (json_is_real(offset))
                 snprintf(clock, sizeof clock, ", clock %+.3f s", json_real_value(offset));
-        if (number(m, "keyID"))
-                snprintf(key, sizeof key, ", key %lld", (long long)number(m, "keyID"));
-        if (number(m, "generation"))
-                snprintf(list, sizeof list, ", list %lld", (long long)number(m, "generation"));
+        if (json_int(m, "keyID"))
+                snprintf(key, sizeof key, ", key %lld", (long long)json_int(m, "keyID"));
+        if (json_int(m, "generation"))
+                snprintf(list, sizeof list, ", list %lld", (long long)json_int(m, "generation"));
         TABLE_CELLS(t, json_text(m, "name"), json_text(m, "address"), json_text(m, "role"));
-        table_cell(t, "priority %3lld", (long long)number(m, "priority"));
+        table_cell(t, "priority %3lld", (long long)json_int(m, "priority"));
         TABLE_CELLS(t, class);
         table_cell(t, "%s%s%s%s%s%s%s", last_seen_text(m, last_seen),
                    json_flag(m, "standby") ? ", in standby" : "", clock, key, list, *reason ? ": " : "",
@@ -159,7 +155,7 @@ static void print_members(FILE *f, const json_t *members) {
 static bool is_recent(const json_t *transport, const char *key) {
         enum { RECENT_MS = 30000 };
 
-        return number(transport, key) < RECENT_MS;
+        return json_int(transport, key) < RECENT_MS;
 }
 
 void status_vip_keys_text(FILE *f, const json_t *report, bool rejected) {
@@ -168,16 +164,16 @@ void status_vip_keys_text(FILE *f, const json_t *report, bool rejected) {
 
         json_array_foreach(json_object_get(report, "transports"), i, t) {
                 const json_t *refused = json_object_get(t, "refused");
-                json_int_t n = number(refused, "key") + number(refused, "tag");
+                json_int_t n = json_int(refused, "key") + json_int(refused, "tag");
 
                 if (*json_text(t, "keysProblem"))
                         fprintf(f, "keys     %s (the previous keys remain in use)\n",
                                 json_text(t, "keysProblem"));
-                if (rejected && number(refused, "stranger") && is_recent(t, "unknownSenderAgeMs"))
+                if (rejected && json_int(refused, "stranger") && is_recent(t, "unknownSenderAgeMs"))
                         fprintf(f,
                                 "refused  %lld datagrams on %s from an unknown sender or for another "
                                 "destination\n",
-                                (long long)number(refused, "stranger"), json_text(t, "interface"));
+                                (long long)json_int(refused, "stranger"), json_text(t, "interface"));
                 if (rejected && n && is_recent(t, "unauthenticatedAgeMs"))
                         fprintf(f,
                                 "refused  %lld datagrams on %s that failed authentication: they are forged, "
@@ -208,5 +204,6 @@ void status_vip_node_text(FILE *f, const json_t *report) {
 
         fputs("node     ", f);
         print_node(f, json_text(report, "node"), json_text(json_object_get(report, "vip"), "self"));
-        fprintf(f, ", agent %s up %s\n", json_text(report, "version"), span(number(report, "uptimeMs"), age));
+        fprintf(f, ", agent %s up %s\n", json_text(report, "version"),
+                span(json_int(report, "uptimeMs"), age));
 }

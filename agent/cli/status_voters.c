@@ -1,4 +1,5 @@
 #include "agent/cli/status_voters.h"
+#include "agent/base/common/jread.h"
 #include "agent/state/members/vip_record.h"
 
 static bool is_listed(const json_t *listed, const struct vrrp_ip *address) {
@@ -65,8 +66,7 @@ void status_voters_text(FILE *f, const json_t *voters) {
 }
 
 static bool is_reachable(const json_t *member) {
-        return json_is_true(json_object_get(member, "self")) ||
-               json_is_true(json_object_get(member, "session"));
+        return json_flag(member, "self") || json_flag(member, "session");
 }
 
 size_t status_voters_reachable(const json_t *report) {
@@ -86,7 +86,7 @@ static bool missing_majority(const json_t *report) {
 
 /* If etcd has a leader, the other masters are running, and only their agents are unreachable. */
 bool status_quorum_lost(const json_t *report) {
-        const json_t *leader = json_object_get(json_object_get(report, "etcd"), "hasLeader");
+        const json_t *leader = json_at(report, "etcd", "hasLeader");
 
         return json_is_false(leader) || (!json_is_true(leader) && missing_majority(report));
 }

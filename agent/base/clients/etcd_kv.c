@@ -70,8 +70,8 @@ int etcd_kv_parse_range(const char *body, size_t size, struct etcd_value *ret, s
 
         if ((r = etcd_reply_open(range_call, body, size, &o, e)) < 0)
                 return r;
-        if (etcd_reply_u64(json_object_get(json_object_get(o, "header"), "revision"), &v.at) < 0 ||
-            etcd_reply_u64(json_object_get(json_object_get(o, "header"), "member_id"), &v.from) < 0)
+        if (etcd_reply_u64(json_at(o, "header", "revision"), &v.at) < 0 ||
+            etcd_reply_u64(json_at(o, "header", "member_id"), &v.from) < 0)
                 return malformed(range_call, e);
         kvs = json_object_get(o, "kvs");
         if (!kvs || (json_is_array(kvs) && json_array_size(kvs) == 0)) {

@@ -172,7 +172,7 @@ int etcd_reply_parse(const char *call, const char *body, size_t size, struct etc
                 return malformed(call, "\"member\" has no valid ID", e);
         if (read_members(json_object_get(o, "members"), &members) < 0)
                 return malformed(call, "\"members\" is not a valid member list, or is too large", e);
-        if (etcd_reply_u64(json_object_get(json_object_get(o, "header"), "member_id"), &members.from) < 0)
+        if (etcd_reply_u64(json_at(o, "header", "member_id"), &members.from) < 0)
                 return malformed(call, "the header has no valid member_id", e);
         if (ret)
                 *ret = members;

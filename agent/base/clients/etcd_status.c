@@ -31,14 +31,14 @@ int etcd_status_parse(const char *body, size_t size, struct etcd_status *ret, st
 
         if (r < 0)
                 return r;
-        if (etcd_reply_u64(json_object_get(json_object_get(o, "header"), "member_id"), &s.id) < 0 ||
+        if (etcd_reply_u64(json_at(o, "header", "member_id"), &s.id) < 0 ||
             etcd_reply_u64(json_object_get(o, "leader"), &s.leader) < 0 ||
             etcd_reply_u64(json_object_get(o, "raftIndex"), &s.committed) < 0 ||
             etcd_reply_u64(json_object_get(o, "raftAppliedIndex"), &s.applied) < 0 || !s.committed) {
                 error_set(e, EXIT_FAILED, "etcd %s: malformed response", call_name);
                 return -EBADMSG;
         }
-        s.learner = json_is_true(json_object_get(o, "isLearner"));
+        s.learner = json_flag(o, "isLearner");
         read_errors(json_object_get(o, "errors"), &s);
         *ret = s;
         return 0;

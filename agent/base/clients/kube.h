@@ -102,6 +102,8 @@ int kube_ref_of(const json_t *object, struct kube_ref *ret, struct error *e);
 /* Returns the borrowed string at a path of keys ("data", "kubeconfig", NULL), or NULL if there is no
  * string there. */
 const char *kube_string(const json_t *object, ...) __attribute__((sentinel));
+/* Returns the borrowed entry of status.conditions with this type, or NULL. */
+const json_t *kube_condition(const json_t *object, const char *type);
 
 enum { KUBE_SUBJECT_SIZE = 640 };
 /* Formats a reference for messages, such as "ConfigMap kube-system/kubeadm-config". */

@@ -54,7 +54,7 @@ static bool has_taint(const json_t *list, const struct taint *t) {
 /* Adds the complete taint list to the patch if a desired taint is missing: the desired taints, and the
  * node's other ones. */
 static int want_taints(const json_t *node, json_t *patch, const struct taints *want) {
-        const json_t *have = json_object_get(json_object_get(node, "spec"), "taints"), *taint;
+        const json_t *have = json_at(node, "spec", "taints"), *taint;
         CLEANUP(jread_decref) json_t *list = json_array();
         size_t missing = 0, i;
 

@@ -170,7 +170,7 @@ int kube_count(struct kube *k, const struct kube_ref *ref, size_t *ret, struct e
         CLEANUP(jread_decref) json_t *page = NULL;
         int r = read_page(k, &(struct listing){ ref, "", 1 }, "", &page, e);
         const json_t *metadata = json_object_get(page, "metadata");
-        json_int_t remaining = json_integer_value(json_object_get(metadata, "remainingItemCount"));
+        json_int_t remaining = json_int(metadata, "remainingItemCount");
 
         if (r < 0)
                 return r;
@@ -352,4 +352,8 @@ const char *kube_string(const json_t *object, ...) {
                 object = json_object_get(object, key);
         va_end(ap);
         return json_string_value(object);
+}
+
+const json_t *kube_condition(const json_t *object, const char *type) {
+        return json_find(json_at(object, "status", "conditions"), "type", type);
 }

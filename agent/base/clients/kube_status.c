@@ -91,7 +91,7 @@ static int conflict(const char *subject, const struct line *fields, struct error
 
 static int refused(const char *server, const char *subject, const json_t *status, long code,
                    struct error *e) {
-        const json_t *causes = json_object_get(json_object_get(status, "details"), "causes");
+        const json_t *causes = json_at(status, "details", "causes");
         const char *reason = json_text(status, "reason");
         const struct verdict *v = verdict_of(reason, code);
         struct line why = { .n = 0 };
@@ -151,7 +151,7 @@ static bool missing_namespace(const struct kube_reply *reply) {
 /* Tests whether a disruption budget blocked an eviction. That also returns 429, but may last for hours. */
 static bool violates_budget(const struct kube_reply *reply) {
         CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
-        const json_t *causes = json_object_get(json_object_get(status, "details"), "causes");
+        const json_t *causes = json_at(status, "details", "causes");
 
         return !strcmp(json_text(json_array_get(causes, 0), "reason"), "DisruptionBudget");
 }

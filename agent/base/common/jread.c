@@ -144,3 +144,22 @@ static void wiping_free(void *p) {
 void jread_wipe_on_free(void) {
         json_set_alloc_funcs(malloc, wiping_free);
 }
+
+bool json_flag(const json_t *o, const char *key) {
+        return json_is_true(json_object_get(o, key));
+}
+
+json_int_t json_int(const json_t *o, const char *key) {
+        return json_integer_value(json_object_get(o, key));
+}
+
+json_t *json_at(const json_t *o, const char *outer, const char *inner) {
+        return json_object_get(json_object_get(o, outer), inner);
+}
+
+const json_t *json_find(const json_t *array, const char *key, const char *value) {
+        for (size_t i = 0; i < json_array_size(array); i++)
+                if (!strcmp(json_text(json_array_get(array, i), key), value))
+                        return json_array_get(array, i);
+        return NULL;
+}

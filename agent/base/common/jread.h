@@ -29,6 +29,18 @@ struct jread_field { /* a table ends with a NULL name */
         int64_t min, max;
 };
 
+/* The rows of a table. `array` must be an array, because its size is the limit. `to` is a pointer. */
+/* clang-format off */
+#define JFIELD_STRING(name, array)     { (name), JREAD_STRING, (array), sizeof(array), 0, 0 }
+#define JFIELD_HEX(name, array)        { (name), JREAD_HEX, (array), sizeof(array), 0, 0 }
+#define JFIELD_TEXT(name, to, size)    { (name), JREAD_TEXT, (to), (size), 0, 0 }
+#define JFIELD_INT(name, to, min, max) { (name), JREAD_INT, (to), 0, (min), (max) }
+#define JFIELD_BOOL(name, to)          { (name), JREAD_BOOL, (to), 0, 0, 0 }
+#define JFIELD_ID(name, to)            { (name), JREAD_ID, (to), 0, 0, 0 }
+#define JFIELD_ARRAY(name, to, size)   { (name), JREAD_ARRAY, (to), (size), 0, 0 }
+#define JFIELD_OBJECT(name, to)        { (name), JREAD_OBJECT, (to), 0, 0, 0 }
+/* clang-format on */
+
 /* Reads the object into the targets. Returns 0; -EPROTO if the format needs a newer release; or -EBADMSG
  * with the name of the invalid field in *ret_bad (borrowed from the table; "" if `o` is not an object).
  * ret_bad may be NULL. After an error, the targets are undefined. */
@@ -56,15 +68,13 @@ static inline const char *json_text(const json_t *o, const char *key) {
         return s ? s : "";
 }
 
-/* Returns true if the value under `key` is true. */
-static inline bool json_flag(const json_t *o, const char *key) {
-        return json_is_true(json_object_get(o, key));
-}
-
-/* Returns the borrowed value of o.outer.inner, or NULL. */
-static inline const json_t *json_at(const json_t *o, const char *outer, const char *inner) {
-        return json_object_get(json_object_get(o, outer), inner);
-}
+/* Return the value under `key`, or false or 0 if it is missing or has another type. */
+bool json_flag(const json_t *o, const char *key);
+json_int_t json_int(const json_t *o, const char *key);
+/* Returns the borrowed value two levels below `o`, or NULL. */
+json_t *json_at(const json_t *o, const char *outer, const char *inner);
+/* Returns the first object of an array whose json_text() under `key` is `value`, or NULL. */
+const json_t *json_find(const json_t *array, const char *key, const char *value);
 
 static inline void jread_decref(json_t **o) { /* CLEANUP(jread_decref) json_t *o = ... */
         json_decref(*o);

@@ -1,5 +1,6 @@
 #include "agent/base/common/step_progress.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 
 const char *step_time_text(int64_t seconds, char out[STEP_TIME]) {
         if (seconds <= 90)
@@ -45,6 +46,6 @@ int64_t step_list_seconds(const json_t *list) {
         int64_t sum = 0;
 
         for (size_t i = 0; i < json_array_size(list); i++)
-                sum += json_integer_value(json_object_get(json_array_get(list, i), "seconds"));
+                sum += json_int(json_array_get(list, i), "seconds");
         return sum;
 }

@@ -115,11 +115,11 @@ static int get_query(const json_t *o, struct log_query *q, struct log_notes *not
         const char *grep;
         json_t *names;
         const struct jread_field fields[] = {
-                { "sinceNs", JREAD_INT, &q->since_ns, 0, 0, LOG_FOREVER },
-                { "untilNs", JREAD_INT, &q->until_ns, 0, 0, LOG_FOREVER },
-                { "components", JREAD_ARRAY, &names, COMPONENTS_MAX, 0, 0 },
-                { "grep", JREAD_TEXT, &grep, (size_t)2 * LOG_GREP_MAX, 0, 0 },
-                { "scan", JREAD_BOOL, &q->scan, 0, 0, 0 },
+                JFIELD_INT("sinceNs", &q->since_ns, 0, LOG_FOREVER),
+                JFIELD_INT("untilNs", &q->until_ns, 0, LOG_FOREVER),
+                JFIELD_ARRAY("components", &names, COMPONENTS_MAX),
+                JFIELD_TEXT("grep", &grep, (size_t)2 * LOG_GREP_MAX),
+                JFIELD_BOOL("scan", &q->scan),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -143,8 +143,7 @@ static int get_query(const json_t *o, struct log_query *q, struct log_notes *not
 int log_get_request(const struct log_frame *f, struct log_request *ret, struct log_notes *notes) {
         CLEANUP(jread_decref) json_t *o = f->type == LOG_FRAME_REQUEST ? jread_parse(f->data, f->size) : NULL;
         int64_t lines;
-        const struct jread_field report[] = { { "lines", JREAD_INT, &lines, 0, 1, LOG_REPORT_LINES_MAX },
-                                              { 0 } };
+        const struct jread_field report[] = { JFIELD_INT("lines", &lines, 1, LOG_REPORT_LINES_MAX), { 0 } };
         int r;
 
         *ret = (struct log_request){ 0 };

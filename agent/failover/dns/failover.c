@@ -11,11 +11,11 @@ enum { REACHABLE_MS = 1100 }; /* agents report to each other every second */
 
 /* Treats a missing condition as true, as the API specifies. */
 static bool is_ready(const json_t *endpoint) {
-        return !json_is_false(json_object_get(json_object_get(endpoint, "conditions"), "ready"));
+        return !json_is_false(json_at(endpoint, "conditions", "ready"));
 }
 
 static const char *service_of(const json_t *slice) {
-        return json_text(json_object_get(json_object_get(slice, "metadata"), "labels"), SERVICE_LABEL);
+        return json_text(json_at(slice, "metadata", "labels"), SERVICE_LABEL);
 }
 
 static bool is_main(const json_t *slice) {
@@ -78,7 +78,7 @@ bool dns_agent_vetoes(const json_t *report, const char *node) {
         json_array_foreach(members, i, m) {
                 const json_t *age = json_object_get(m, "ageMs");
 
-                if (!json_is_true(json_object_get(m, "self")) &&
+                if (!json_flag(m, "self") &&
                     !(json_is_integer(age) && json_integer_value(age) < REACHABLE_MS))
                         continue;
                 if (!strcmp(json_text(m, "name"), node))

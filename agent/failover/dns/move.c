@@ -46,7 +46,7 @@ static json_t *surge_name(const struct dns_pods *pods, const char *replica_set) 
 }
 
 json_t *dns_surge_pod(const struct dns_pods *pods, const struct dns_plan *plan, const json_t *replica_set) {
-        const json_t *template = json_object_get(json_object_get(replica_set, "spec"), "template");
+        const json_t *template = json_at(replica_set, "spec", "template");
         const char *hash = kube_string(template, "metadata", "labels", DNS_HASH, NULL);
         CLEANUP(jread_decref) json_t *pod = json_deep_copy(template);
         json_t *meta = json_object_get(pod, "metadata");
@@ -94,7 +94,7 @@ static bool has_surplus(const struct dns_pods *pods, const char *name, const jso
 
         for (size_t i = 0; i < pods->n; i++)
                 n += !pods->v[i].terminating && !strcmp(pods->v[i].replica_set, name);
-        return n > json_integer_value(json_object_get(json_object_get(replica_set, "spec"), "replicas"));
+        return n > json_int(json_object_get(replica_set, "spec"), "replicas");
 }
 
 static int surge(struct kube *k, const struct dns_pods *pods, const struct dns_plan *plan, struct error *e) {

@@ -1,4 +1,5 @@
 #include "agent/failover/dns/plan.h"
+#include "agent/base/common/jread.h"
 
 #define FOREACH_POD(p, pods) for (const struct dns_pod *(p) = (pods)->v; (p) < (pods)->v + (pods)->n; (p)++)
 
@@ -151,11 +152,9 @@ struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nod
 
 bool dns_is_rolling(const struct dns_pods *pods, const json_t *deployment) {
         const json_t *status = json_object_get(deployment, "status");
-        bool rolling = json_integer_value(json_object_get(status, "observedGeneration")) <
-                               json_integer_value(json_object_get(json_object_get(deployment, "metadata"),
-                                                                  "generation")) ||
-                       json_integer_value(json_object_get(status, "updatedReplicas")) <
-                               json_integer_value(json_object_get(status, "replicas"));
+        bool rolling = json_int(status, "observedGeneration") <
+                               json_int(json_object_get(deployment, "metadata"), "generation") ||
+                       json_int(status, "updatedReplicas") < json_int(status, "replicas");
 
         FOREACH_POD(p, pods) {
                 rolling |= p->terminating;

@@ -13,21 +13,6 @@ json_t *dns_timestamp(time_t t) {
         return json_sprintf("%.*sZ", (int)strcspn(text, "."), text);
 }
 
-static const json_t *find(const json_t *array, const char *key, const char *value) {
-        const json_t *item;
-        size_t i;
-
-        json_array_foreach(array, i, item) {
-                if (!strcmp(json_text(item, key), value))
-                        return item;
-        }
-        return NULL;
-}
-
-static const json_t *condition(const json_t *object, const char *type) {
-        return find(json_object_get(json_object_get(object, "status"), "conditions"), "type", type);
-}
-
 static struct vrrp_ip address(const json_t *status, const char *key) {
         struct vrrp_ip ip;
 
@@ -37,7 +22,7 @@ static struct vrrp_ip address(const json_t *status, const char *key) {
 bool dns_pod_parse(const json_t *object, struct dns_pod *ret) {
         const json_t *meta = json_object_get(object, "metadata"), *status = json_object_get(object, "status");
         const json_t *labels = json_object_get(meta, "labels"), *notes = json_object_get(meta, "annotations");
-        const json_t *owner = find(json_object_get(meta, "ownerReferences"), "kind", "ReplicaSet");
+        const json_t *owner = json_find(json_object_get(meta, "ownerReferences"), "kind", "ReplicaSet");
         const json_t *surge = json_object_get(labels, DNS_HASH) ? NULL : notes;
         const char *phase = json_text(status, "phase");
 
@@ -53,11 +38,13 @@ bool dns_pod_parse(const json_t *object, struct dns_pod *ret) {
                 .ip = address(status, "podIP"),
                 .node_ip = address(status, "hostIP"),
                 .terminating = *json_text(meta, "deletionTimestamp") != '\0',
-                .unschedulable = !strcmp(json_text(condition(object, "PodScheduled"), "status"), "False"),
+                .unschedulable =
+                        !strcmp(json_text(kube_condition(object, "PodScheduled"), "status"), "False"),
                 .created = time_text_seconds(json_text(meta, "creationTimestamp")),
                 .move_failed = time_text_seconds(json_text(notes, DNS_FAILED)),
         };
-        ret->ready = !ret->terminating && !strcmp(json_text(condition(object, "Ready"), "status"), "True");
+        ret->ready =
+                !ret->terminating && !strcmp(json_text(kube_condition(object, "Ready"), "status"), "True");
         return !strcmp(json_text(meta, "namespace"), DNS_NAMESPACE) &&
                !strcmp(json_text(labels, APP_LABEL), APP) && strcmp(phase, "Succeeded") != 0 &&
                strcmp(phase, "Failed") != 0;
@@ -98,12 +85,12 @@ int dns_pods_load(struct kube *k, struct dns_pods *p, struct error *e) {
 }
 
 struct dns_node dns_node_parse(const json_t *object) {
-        const json_t *ready = condition(object, "Ready");
+        const json_t *ready = kube_condition(object, "Ready");
 
         return (struct dns_node){
                 .name = json_text(json_object_get(object, "metadata"), "name"),
                 .ready = !strcmp(json_text(ready, "status"), "True"),
-                .cordoned = json_is_true(json_object_get(json_object_get(object, "spec"), "unschedulable")),
+                .cordoned = json_flag(json_object_get(object, "spec"), "unschedulable"),
                 .ready_since = time_text_seconds(json_text(ready, "lastTransitionTime")),
         };
 }
@@ -127,7 +114,7 @@ static bool tolerates(const struct dns_pod *pod, const json_t *taint) {
 }
 
 bool dns_node_accepts(const json_t *node, const struct dns_pod *pod) {
-        const json_t *labels = json_object_get(json_object_get(node, "metadata"), "labels");
+        const json_t *labels = json_at(node, "metadata", "labels");
         struct dns_node n = dns_node_parse(node);
         const char *key;
         json_t *value;
@@ -137,7 +124,7 @@ bool dns_node_accepts(const json_t *node, const struct dns_pod *pod) {
                 if (!json_equal(json_object_get(labels, key), value))
                         return false;
         }
-        json_array_foreach(json_object_get(json_object_get(node, "spec"), "taints"), i, value) {
+        json_array_foreach(json_at(node, "spec", "taints"), i, value) {
                 if (!tolerates(pod, value))
                         return false;
         }

@@ -40,8 +40,8 @@ int expiry_write(const struct pki_params *p, struct error *e) {
 static int read_one(const json_t *o, struct expiry_one *ret) {
         int64_t ends;
         const struct jread_field fields[] = {
-                { "name", JREAD_STRING, ret->name, sizeof ret->name, 0, 0 },
-                { "ends", JREAD_INT, &ends, 0, 0, INT64_MAX },
+                JFIELD_STRING("name", ret->name),
+                JFIELD_INT("ends", &ends, 0, INT64_MAX),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -55,8 +55,8 @@ static int read_all(const json_t *o, struct expiry *ret) {
         json_t *list;
         int64_t written;
         const struct jread_field fields[] = {
-                { "written", JREAD_INT, &written, 0, 0, INT64_MAX },
-                { "certificates", JREAD_ARRAY, &list, EXPIRY_MAX, 0, 0 },
+                JFIELD_INT("written", &written, 0, INT64_MAX),
+                JFIELD_ARRAY("certificates", &list, EXPIRY_MAX),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

@@ -9,37 +9,32 @@ struct table {
         struct jread_field v[FIELDS + 1];
 };
 
-#define NUMBER(field, member)                                                                                \
-        { .name = (field), .type = JREAD_INT, .target = &s->member, .max = NUMBER_MAX }
-#define FLAG(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_BOOL, .target = &s->member }
-#define TEXT(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_STRING, .target = s->member, .size = sizeof s->member }
+#define NUMBER(field, member) JFIELD_INT((field), &s->member, 0, NUMBER_MAX)
 
 static struct table table_of(struct summary *s) {
         return (struct table){ {
                 NUMBER("written", written_s),
-                TEXT("kubernetesVersion", kubernetes),
-                FLAG("takesSnapshots", takes_snapshots),
+                JFIELD_STRING("kubernetesVersion", s->kubernetes),
+                JFIELD_BOOL("takesSnapshots", &s->takes_snapshots),
                 NUMBER("snapshot", snapshot_s),
                 NUMBER("checked", checked_s),
                 NUMBER("current", current),
                 NUMBER("desired", desired),
-                TEXT("kind", kind),
-                TEXT("stage", stage),
-                FLAG("back", back),
-                FLAG("irreversible", irreversible),
+                JFIELD_STRING("kind", s->kind),
+                JFIELD_STRING("stage", s->stage),
+                JFIELD_BOOL("back", &s->back),
+                JFIELD_BOOL("irreversible", &s->irreversible),
                 NUMBER("mastersDone", masters_done),
                 NUMBER("masters", masters),
-                TEXT("waitsFor", waits_for),
-                TEXT("step", step),
-                TEXT("why", why),
-                TEXT("failedOn", failed_on),
-                TEXT("failure", failure),
-                TEXT("lockHolder", lock_holder),
-                TEXT("lockStep", lock_step),
+                JFIELD_STRING("waitsFor", s->waits_for),
+                JFIELD_STRING("step", s->step),
+                JFIELD_STRING("why", s->why),
+                JFIELD_STRING("failedOn", s->failed_on),
+                JFIELD_STRING("failure", s->failure),
+                JFIELD_STRING("lockHolder", s->lock_holder),
+                JFIELD_STRING("lockStep", s->lock_step),
                 NUMBER("lockSince", lock_since_s),
-                FLAG("lockHalted", lock_halted),
+                JFIELD_BOOL("lockHalted", &s->lock_halted),
         } };
 }
 

@@ -152,7 +152,7 @@ static bool missing_pod(const json_t *report, const struct service *s) {
         const json_t *address;
         size_t i;
 
-        json_array_foreach(json_object_get(json_object_get(report, "services"), "addresses"), i, address) {
+        json_array_foreach(json_at(report, "services", "addresses"), i, address) {
                 struct vrrp_ip ip;
 
                 if (vrrp_ip_parse(json_text(address, "address"), &ip) == 0 &&
@@ -191,8 +191,7 @@ static int on_service(void *userdata, const json_t *object, bool deleted) {
 }
 
 static int on_node(void *userdata, const json_t *object, bool deleted) {
-        bool cordoned =
-                !deleted && json_is_true(json_object_get(json_object_get(object, "spec"), "unschedulable"));
+        bool cordoned = !deleted && json_flag(json_object_get(object, "spec"), "unschedulable");
         struct allocator *a = userdata;
 
         a->dirty |= cordoned != a->cordoned;

@@ -195,7 +195,7 @@ static int check_node(void *userdata, const json_t *node, bool deleted) {
         size_t i;
 
         (void)deleted;
-        json_array_foreach(json_object_get(json_object_get(node, "status"), "addresses"), i, entry) {
+        json_array_foreach(json_at(node, "status", "addresses"), i, entry) {
                 if (is_added(c, json_text(entry, "address")))
                         report(c->findings, true,
                                "serviceAddresses: %s is an address of the node %.253s. Choose unused "
@@ -213,7 +213,7 @@ static int check_service(void *userdata, const json_t *object, bool deleted) {
         size_t i;
 
         (void)deleted;
-        json_array_foreach(json_object_get(json_object_get(object, "spec"), "externalIPs"), i, entry) {
+        json_array_foreach(json_at(object, "spec", "externalIPs"), i, entry) {
                 if (is_added(c, json_string_value(entry)))
                         report(c->findings, true,
                                "serviceAddresses: %s is in spec.externalIPs of the Service %.63s/%.63s. "

@@ -77,7 +77,7 @@ bool claims_block_sharing(const json_t *config_map, const char *node, const json
         json_array_foreach(members, i, member) {
                 const char *name = json_text(member, "name");
 
-                if (*name && strcmp(name, node) != 0 && !json_is_true(json_object_get(member, "witness")) &&
+                if (*name && strcmp(name, node) != 0 && !json_flag(member, "witness") &&
                     !json_object_get(data, sharing_key(name, key)))
                         return true;
         }

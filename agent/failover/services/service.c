@@ -46,7 +46,7 @@ static void read_requests(const json_t *annotations, const json_t *spec, struct 
 }
 
 static void read_spec(const json_t *spec, struct service *s) {
-        json_int_t port = json_integer_value(json_object_get(spec, "healthCheckNodePort"));
+        json_int_t port = json_int(spec, "healthCheckNodePort");
         const json_t *family;
         size_t i;
 
@@ -62,7 +62,7 @@ static void read_status(const json_t *status, struct service *s) {
         const json_t *entry;
         size_t i;
 
-        json_array_foreach(json_object_get(json_object_get(status, "loadBalancer"), "ingress"), i, entry) {
+        json_array_foreach(json_at(status, "loadBalancer", "ingress"), i, entry) {
                 struct vrrp_ip ip;
 
                 if (vrrp_ip_parse(json_text(entry, "ip"), &ip) == 0 &&

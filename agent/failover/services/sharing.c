@@ -33,7 +33,7 @@ static void read_ports(const json_t *ports, struct sharing *s) {
                                     : !strcmp(name, "SCTP") ? IPPROTO_SCTP
                                                             : IPPROTO_TCP;
 
-                s->ports[i] = protocol << 16 | (uint16_t)json_integer_value(json_object_get(port, "port"));
+                s->ports[i] = protocol << 16 | (uint16_t)json_int(port, "port");
         }
         qsort(s->ports, s->n_ports, sizeof *s->ports, ascending);
 }

@@ -53,11 +53,8 @@ char *table_render(const struct service_table *t) {
 static bool read_address(const json_t *o, struct table_address *ret) {
         int64_t port = 0;
         const struct jread_field fields[] = {
-                { .name = "service",
-                  .type = JREAD_STRING,
-                  .target = ret->service,
-                  .size = sizeof ret->service },
-                { .name = "healthPort", .type = JREAD_INT, .target = &port, .max = UINT16_MAX },
+                JFIELD_STRING("service", ret->service),
+                JFIELD_INT("healthPort", &port, 0, UINT16_MAX),
                 { 0 },
         };
 
@@ -81,10 +78,10 @@ int table_parse(const char *text, size_t size, struct service_table *ret) {
         struct service_table t = { 0 };
         int64_t refused = 0;
         const struct jread_field fields[] = {
-                { .name = "addresses", .type = JREAD_ARRAY, .target = &addresses, .size = POOL_MAX },
-                { .name = "refusals", .type = JREAD_ARRAY, .target = &refusals, .size = TABLE_REFUSALS },
-                { .name = "refused", .type = JREAD_INT, .target = &refused, .max = INT32_MAX },
-                { .name = "cordoned", .type = JREAD_BOOL, .target = &t.cordoned },
+                JFIELD_ARRAY("addresses", &addresses, POOL_MAX),
+                JFIELD_ARRAY("refusals", &refusals, TABLE_REFUSALS),
+                JFIELD_INT("refused", &refused, 0, INT32_MAX),
+                JFIELD_BOOL("cordoned", &t.cordoned),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

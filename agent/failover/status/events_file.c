@@ -5,11 +5,8 @@
 #include <errno.h>
 #include <limits.h>
 
-#define TIME_MAX_MS (INT64_C(1) << 46) /* in the year 4199 */
-#define TIME(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_INT, .target = &(member), .max = TIME_MAX_MS }
-#define TEXT(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_STRING, .target = (member), .size = sizeof(member) }
+#define TIME_MAX_MS         (INT64_C(1) << 46) /* in the year 4199 */
+#define TIME(field, member) JFIELD_INT((field), &(member), 0, TIME_MAX_MS)
 
 char *events_render(const struct history *h, const struct timeline *t, int64_t now_ms) {
         json_t *events = json_array(), *changes = json_array();
@@ -38,8 +35,8 @@ static void read_event(const json_t *o, struct history *h) {
         struct history_event e;
         int64_t ms;
         const struct jread_field fields[] = {
-                TIME("time", ms), TEXT("what", e.what),     TEXT("from", e.from),
-                TEXT("to", e.to), TEXT("reason", e.reason), { 0 },
+                TIME("time", ms),          JFIELD_STRING("what", e.what),     JFIELD_STRING("from", e.from),
+                JFIELD_STRING("to", e.to), JFIELD_STRING("reason", e.reason), { 0 },
         };
 
         if (jread_object(o, fields, NULL) == 0)
@@ -51,12 +48,12 @@ static void read_change(const json_t *o, struct timeline *t) {
         struct timeline_change c = { 0 };
         int64_t kind;
         const struct jread_field fields[] = {
-                { .name = "kind", .type = JREAD_INT, .target = &kind, .max = TIMELINE_KINDS - 1 },
+                JFIELD_INT("kind", &kind, 0, TIMELINE_KINDS - 1),
                 TIME("time", c.at_ms),
                 TIME("since", c.since_ms),
-                TEXT("subject", c.subject),
-                TEXT("value", c.value),
-                TEXT("reason", c.reason),
+                JFIELD_STRING("subject", c.subject),
+                JFIELD_STRING("value", c.value),
+                JFIELD_STRING("reason", c.reason),
                 { 0 },
         };
 
@@ -72,8 +69,8 @@ int events_parse(const char *text, size_t size, struct history *h, struct timeli
         json_t *events, *changes;
         const struct jread_field fields[] = {
                 TIME("written", gap.at_ms),
-                { .name = "events", .type = JREAD_ARRAY, .target = &events, .size = EVENTS_FILE_MAX },
-                { .name = "timeline", .type = JREAD_ARRAY, .target = &changes, .size = EVENTS_FILE_MAX },
+                JFIELD_ARRAY("events", &events, EVENTS_FILE_MAX),
+                JFIELD_ARRAY("timeline", &changes, EVENTS_FILE_MAX),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

@@ -34,7 +34,7 @@ static const json_t *find_group(const json_t *report, unsigned vrid, size_t *ret
 
         *ret_n = 0;
         json_array_foreach(json_object_get(report, "vips"), i, vip) {
-                if (vrid && json_integer_value(json_object_get(vip, "virtualRouterID")) != vrid)
+                if (vrid && json_int(vip, "virtualRouterID") != vrid)
                         continue;
                 found = vip;
                 ++*ret_n;
@@ -81,7 +81,7 @@ static void check_generations(const json_t *members, const char *interface, stru
         size_t i;
 
         json_array_foreach(members, i, m) {
-                json_int_t g = json_integer_value(json_object_get(m, "generation"));
+                json_int_t g = json_int(m, "generation");
 
                 if (strcmp(json_text(m, "interface"), interface) != 0)
                         continue;
@@ -146,7 +146,7 @@ int drill_plan(const json_t *report, const struct etcd_members *etcd, unsigned v
                                  n);
         snprintf(ret->address, sizeof ret->address, "%s", json_text(vip, "address"));
         snprintf(ret->owner, sizeof ret->owner, "%s", json_text(vip, "ownerName"));
-        ret->vrid = (unsigned)json_integer_value(json_object_get(vip, "virtualRouterID"));
+        ret->vrid = (unsigned)json_int(vip, "virtualRouterID");
         check_group(vip, &f);
         check_members(report, vip, ret, &f);
         check_etcd(etcd, &f);

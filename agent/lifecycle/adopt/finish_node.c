@@ -148,7 +148,7 @@ static int check_agent(const struct config *c, bool *ret_owner, struct error *e)
         if (!c->witness && !strcmp(json_text(report, "class"), "failed"))
                 return error_set(e, EXIT_FAILED, FINISH_UNHEALTHY "%s", json_text(report, "reason"));
         json_array_foreach(json_object_get(report, "vips"), i, vip) {
-                if (json_is_true(json_object_get(vip, "standby")))
+                if (json_flag(vip, "standby"))
                         return error_set(e, EXIT_FAILED,
                                          "it is in standby. Complete its maintenance, or run `triarch vip "
                                          "standby off` there");

@@ -64,8 +64,8 @@ static int parse_master(const json_t *o, struct finish_master *ret) {
         const char *problem = "";
         int64_t state = 0;
         const struct jread_field fields[] = {
-                { .name = "state", .type = JREAD_INT, .target = &state, .max = FINISH_DONE },
-                { .name = "problem", .type = JREAD_TEXT, .target = &problem, .size = FINISH_PROBLEM - 1 },
+                JFIELD_INT("state", &state, 0, FINISH_DONE),
+                JFIELD_TEXT("problem", &problem, FINISH_PROBLEM - 1),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -82,11 +82,11 @@ int finish_record_parse(const char *text, size_t size, struct finish_record *ret
         json_t *list = NULL, *masters = NULL;
         int64_t phase = 0, last = 0;
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_INT, .target = &ret->id, .max = INT64_MAX },
-                { .name = "phase", .type = JREAD_INT, .target = &phase, .max = FINISH_ABORT },
-                { .name = "last", .type = JREAD_INT, .target = &last, .max = VRRP_LIST_MEMBERS },
-                { .name = "list", .type = JREAD_OBJECT, .target = &list },
-                { .name = "masters", .type = JREAD_ARRAY, .target = &masters, .size = VRRP_LIST_MEMBERS },
+                JFIELD_INT("id", &ret->id, 0, INT64_MAX),
+                JFIELD_INT("phase", &phase, 0, FINISH_ABORT),
+                JFIELD_INT("last", &last, 0, VRRP_LIST_MEMBERS),
+                JFIELD_OBJECT("list", &list),
+                JFIELD_ARRAY("masters", &masters, VRRP_LIST_MEMBERS),
                 { 0 },
         };
         int r;

@@ -15,12 +15,12 @@ static int parse(const char *text, size_t size, struct adopt_state *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         int64_t version, step;
         const struct jread_field fields[] = {
-                { "version", JREAD_INT, &version, 0, VERSION, VERSION },
-                { "step", JREAD_INT, &step, 0, ADOPT_BEGUN, ADOPT_DONE },
-                { "unit", JREAD_STRING, ret->unit, sizeof ret->unit, 0, 0 },
-                { "wasEnabled", JREAD_BOOL, &ret->was_enabled, 0, 0, 0 },
-                { "wasActive", JREAD_BOOL, &ret->was_active, 0, 0, 0 },
-                { "madeConfig", JREAD_BOOL, &ret->made_config, 0, 0, 0 },
+                JFIELD_INT("version", &version, VERSION, VERSION),
+                JFIELD_INT("step", &step, ADOPT_BEGUN, ADOPT_DONE),
+                JFIELD_STRING("unit", ret->unit),
+                JFIELD_BOOL("wasEnabled", &ret->was_enabled),
+                JFIELD_BOOL("wasActive", &ret->was_active),
+                JFIELD_BOOL("madeConfig", &ret->made_config),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

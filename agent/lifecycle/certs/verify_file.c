@@ -5,13 +5,13 @@
 struct verification verify_file_from_json(const json_t *o) {
         struct verification v = { 0 };
         const struct jread_field fields[] = {
-                { .name = "old", .type = JREAD_HEX, .target = v.old, .size = sizeof v.old },
-                { .name = "new", .type = JREAD_HEX, .target = v.new, .size = sizeof v.new },
-                { .name = "lastWeeks", .type = JREAD_INT, .target = &v.last_weeks_s, .max = INT64_MAX },
-                { .name = "lastDays", .type = JREAD_INT, .target = &v.last_days_s, .max = INT64_MAX },
-                { .name = "refusals", .type = JREAD_INT, .target = &v.refusals, .max = INT64_MAX },
-                { .name = "stays", .type = JREAD_BOOL, .target = &v.stays },
-                { .name = "why", .type = JREAD_STRING, .target = v.why, .size = sizeof v.why },
+                JFIELD_HEX("old", v.old),
+                JFIELD_HEX("new", v.new),
+                JFIELD_INT("lastWeeks", &v.last_weeks_s, 0, INT64_MAX),
+                JFIELD_INT("lastDays", &v.last_days_s, 0, INT64_MAX),
+                JFIELD_INT("refusals", &v.refusals, 0, INT64_MAX),
+                JFIELD_BOOL("stays", &v.stays),
+                JFIELD_STRING("why", v.why),
                 { 0 },
         };
 

@@ -20,7 +20,7 @@ enum { REST_S = 15, REST_TIMES = 20 };
 /* ---- the last attempt ---- */
 
 static int64_t count_of(const json_t *o, const char *key, int64_t most) {
-        int64_t v = json_integer_value(json_object_get(o, key));
+        int64_t v = json_int(o, key);
 
         return v < 0 || v > most ? 0 : v;
 }
@@ -29,7 +29,7 @@ struct defrag_attempt defrag_last(void) {
         CLEANUP(jread_decref) json_t *o = state_file_load("", ATTEMPT_FILE);
         struct defrag_attempt a = { .lock_id = strtoull(json_text(o, "turn"), NULL, 16),
                                     .at_s = count_of(o, "at", INT64_MAX),
-                                    .room = json_is_true(json_object_get(o, "room")),
+                                    .room = json_flag(o, "room"),
                                     .took_s = count_of(o, "took", DAY_S),
                                     .revision = (uint64_t)count_of(o, "revision", INT64_MAX) };
 

@@ -2,6 +2,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/clients/shutdown.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/restart.h"
@@ -71,9 +72,8 @@ static void read_agent_state(const struct standby_state *standby_now, struct loc
         const json_t *entry = standby_member(standby_now, m->name);
         bool no_peers = json_array_size(json_object_get(standby_now->report, "members")) < 2;
 
-        m->reachable = m->self || json_is_true(json_object_get(entry, "session")) ||
-                       (no_peers && (m->answers || m->in_sync));
-        m->busy = !m->self && m->reachable && json_is_true(json_object_get(entry, "upkeep"));
+        m->reachable = m->self || json_flag(entry, "session") || (no_peers && (m->answers || m->in_sync));
+        m->busy = !m->self && m->reachable && json_flag(entry, "upkeep");
 }
 
 static void copy_masters(const struct cluster_probe *probe, const struct standby_state *standby_now,

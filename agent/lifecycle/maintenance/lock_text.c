@@ -71,19 +71,15 @@ int lock_record_parse(const char *text, size_t size, struct lock_record *ret) {
         json_t *failures = NULL;
         char stops[LOCK_WORD];
         const struct jread_field fields[] = {
-                { .name = "number", .type = JREAD_INT, .target = &number, .min = 1, .max = INT64_MAX / 2 },
-                { .name = "node", .type = JREAD_STRING, .target = ret->node, .size = sizeof ret->node },
-                { .name = "id", .type = JREAD_ID, .target = &ret->id },
-                { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
-                { .name = "step", .type = JREAD_STRING, .target = ret->step, .size = sizeof ret->step },
-                { .name = "stops", .type = JREAD_STRING, .target = stops, .size = sizeof stops },
-                { .name = "since",
-                  .type = JREAD_INT,
-                  .target = &ret->since_s,
-                  .min = INT64_MIN,
-                  .max = INT64_MAX },
-                { .name = "held", .type = JREAD_BOOL, .target = &ret->held },
-                { .name = "refuted", .type = JREAD_ARRAY, .target = &failures, .size = LOCK_FAILURES_MAX },
+                JFIELD_INT("number", &number, 1, INT64_MAX / 2),
+                JFIELD_STRING("node", ret->node),
+                JFIELD_ID("id", &ret->id),
+                JFIELD_STRING("boot", ret->boot),
+                JFIELD_STRING("step", ret->step),
+                JFIELD_STRING("stops", stops),
+                JFIELD_INT("since", &ret->since_s, INT64_MIN, INT64_MAX),
+                JFIELD_BOOL("held", &ret->held),
+                JFIELD_ARRAY("refuted", &failures, LOCK_FAILURES_MAX),
                 { 0 },
         };
         int r;
@@ -147,20 +143,20 @@ void lock_journal_parse(const char *text, size_t size, const struct lock_step_ty
         char phase[LOCK_WORD], step[LOCK_WORD], outcome[LOCK_WORD];
         int64_t tries, seen;
         const struct jread_field fields[] = {
-                { .name = "phase", .type = JREAD_STRING, .target = phase, .size = sizeof phase },
-                { .name = "step", .type = JREAD_STRING, .target = step, .size = sizeof step },
-                { .name = "change", .type = JREAD_STRING, .target = d->change, .size = sizeof d->change },
-                { .name = "can_take_back", .type = JREAD_BOOL, .target = &d->can_roll_back },
-                { .name = "by_command", .type = JREAD_BOOL, .target = &d->by_command },
-                { .name = "again", .type = JREAD_BOOL, .target = &d->again },
-                { .name = "reboots", .type = JREAD_BOOL, .target = &d->reboots },
-                { .name = "last_week", .type = JREAD_BOOL, .target = &d->last_week },
-                { .name = "id", .type = JREAD_ID, .target = &ret->id },
-                { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
-                { .name = "outcome", .type = JREAD_STRING, .target = outcome, .size = sizeof outcome },
-                { .name = "tries", .type = JREAD_INT, .target = &tries, .max = INT32_MAX },
-                { .name = "standby", .type = JREAD_BOOL, .target = &ret->standby },
-                { .name = "seen", .type = JREAD_INT, .target = &seen, .max = INT64_MAX / 2 },
+                JFIELD_STRING("phase", phase),
+                JFIELD_STRING("step", step),
+                JFIELD_STRING("change", d->change),
+                JFIELD_BOOL("can_take_back", &d->can_roll_back),
+                JFIELD_BOOL("by_command", &d->by_command),
+                JFIELD_BOOL("again", &d->again),
+                JFIELD_BOOL("reboots", &d->reboots),
+                JFIELD_BOOL("last_week", &d->last_week),
+                JFIELD_ID("id", &ret->id),
+                JFIELD_STRING("boot", ret->boot),
+                JFIELD_STRING("outcome", outcome),
+                JFIELD_INT("tries", &tries, 0, INT32_MAX),
+                JFIELD_BOOL("standby", &ret->standby),
+                JFIELD_INT("seen", &seen, 0, INT64_MAX / 2),
                 { 0 },
         };
 
@@ -171,7 +167,7 @@ void lock_journal_parse(const char *text, size_t size, const struct lock_step_ty
         }
         if (!journal_words(ret, rollout, phase, step, outcome))
                 return;
-        ret->rescue = json_is_true(json_object_get(o, "rescue"));
+        ret->rescue = json_flag(o, "rescue");
         ret->tries = (unsigned)tries;
         ret->seen = (uint64_t)seen;
 }

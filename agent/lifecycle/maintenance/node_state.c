@@ -3,18 +3,13 @@
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
-#define TEXT(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_STRING, .target = (member), .size = sizeof(member) }
-#define NUMBER(field, member)                                                                                \
-        { .name = (field), .type = JREAD_INT, .target = &(member), .min = INT64_MIN, .max = INT64_MAX }
-#define LIST(field, member, most)                                                                            \
-        { .name = (field), .type = JREAD_ARRAY, .target = &(member), .size = (most) }
+#define NUMBER(field, member) JFIELD_INT((field), &(member), INT64_MIN, INT64_MAX)
 
 static int read_due(const json_t *list, struct node_state *s) {
         int r = 0;
 
         for (s->n_due = 0; s->n_due < json_array_size(list) && r == 0; s->n_due++) {
-                const struct jread_field fields[] = { TEXT("what", s->due[s->n_due].what),
+                const struct jread_field fields[] = { JFIELD_STRING("what", s->due[s->n_due].what),
                                                       NUMBER("at", s->due[s->n_due].at_s),
                                                       { 0 } };
 
@@ -29,8 +24,9 @@ static int read_done(const json_t *list, struct node_state *s) {
         for (s->n_done = 0; s->n_done < json_array_size(list) && r == 0; s->n_done++) {
                 struct node_done *d = &s->done[s->n_done];
                 const struct jread_field fields[] = {
-                        TEXT("change", d->change),   TEXT("outcome", d->outcome), NUMBER("began", d->began_s),
-                        NUMBER("ended", d->ended_s), NUMBER("gapUs", d->gap_us),  { 0 }
+                        JFIELD_STRING("change", d->change), JFIELD_STRING("outcome", d->outcome),
+                        NUMBER("began", d->began_s),        NUMBER("ended", d->ended_s),
+                        NUMBER("gapUs", d->gap_us),         { 0 }
                 };
 
                 r = jread_object(json_array_get(list, s->n_done), fields, NULL);
@@ -43,21 +39,21 @@ int node_state_parse(const char *text, size_t size, struct node_state *ret) {
         struct node_state s = { 0 };
         json_t *due = NULL, *done = NULL;
         const struct jread_field fields[] = { NUMBER("at", s.at_s),
-                                              TEXT("phase", s.phase),
-                                              TEXT("change", s.change),
-                                              TEXT("why", s.why),
+                                              JFIELD_STRING("phase", s.phase),
+                                              JFIELD_STRING("change", s.change),
+                                              JFIELD_STRING("why", s.why),
                                               NUMBER("began", s.began_s),
                                               NUMBER("gapUs", s.gap_us),
-                                              LIST("due", due, NODE_STATE_DUE),
-                                              LIST("done", done, NODE_STATE_DONE),
+                                              JFIELD_ARRAY("due", &due, NODE_STATE_DUE),
+                                              JFIELD_ARRAY("done", &done, NODE_STATE_DONE),
                                               { 0 } };
-        json_int_t request = json_integer_value(json_object_get(o, "request"));
+        json_int_t request = json_int(o, "request");
         int r = jread_object(o, fields, NULL);
 
         if (r < 0 || (r = read_due(due, &s)) < 0 || (r = read_done(done, &s)) < 0)
                 return r;
         s.request = request > 0 && request <= REQUEST_STEPS ? (enum request_step)request : REQUEST_NONE;
-        s.verified_s = json_integer_value(json_object_get(o, "verifiedAt"));
+        s.verified_s = json_int(o, "verifiedAt");
         *ret = s;
         return 0;
 }

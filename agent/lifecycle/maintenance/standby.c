@@ -28,8 +28,7 @@ void standby_done(struct standby_state *a) {
 static bool is_here(const json_t *vip) {
         const char *owner = json_text(vip, "owner");
 
-        return json_is_true(json_object_get(vip, "addressPresent")) ||
-               (*owner && !strcmp(owner, json_text(vip, "self")));
+        return json_flag(vip, "addressPresent") || (*owner && !strcmp(owner, json_text(vip, "self")));
 }
 
 /* Returns true if another node holds each VIP that was here. With plain VRRP the new owner is unknown. */
@@ -55,7 +54,7 @@ void standby_read(const struct config *c, struct standby_state *ret) {
         if (agent_status(c->socket_path, &ret->report, &e) < 0)
                 ret->report = NULL;
         json_array_foreach(json_object_get(ret->report, "vips"), i, vip) {
-                ret->standby &= json_is_true(json_object_get(vip, "standby"));
+                ret->standby &= json_flag(vip, "standby");
                 ret->address |= is_here(vip);
         }
 }
@@ -67,7 +66,7 @@ const json_t *standby_member(const struct standby_state *a, const char *name) {
         json_array_foreach(json_object_get(a->report, "members"), i, m) {
                 if (name ? !strncmp(json_text(m, "name"), name,
                                     VRRP_LIST_NAME - 1) /* the agent truncates names */
-                         : json_is_true(json_object_get(m, "self")))
+                         : json_flag(m, "self"))
                         return m;
         }
         return NULL;
@@ -79,7 +78,7 @@ void standby_set_busy(const struct config *c, const struct standby_state *now, b
         /* An agent of an older release rejects the field, but never has a pool. */
         const char *on = stops_machine && c->pool.n ? "{\"on\": true, \"services\": true}" : "{\"on\": true}";
 
-        if (self && json_is_true(json_object_get(self, "upkeep")) != busy)
+        if (self && json_flag(self, "upkeep") != busy)
                 agent_post(c->socket_path, "/v1/upkeep", busy ? on : "{\"on\": false}", NULL, NULL);
 }
 
@@ -88,9 +87,7 @@ static bool other_is_degraded(const struct standby_state *a) {
         size_t i;
 
         json_array_foreach(json_object_get(a->report, "members"), i, m) {
-                if (json_is_true(json_object_get(m, "session")) &&
-                    !json_is_true(json_object_get(m, "standby")) &&
-                    !json_is_true(json_object_get(m, "witness")) &&
+                if (json_flag(m, "session") && !json_flag(m, "standby") && !json_flag(m, "witness") &&
                     !strcmp(json_text(m, "class"), "degraded"))
                         return true;
         }
@@ -138,8 +135,7 @@ void standby_move_vips_from(const struct config *c, const char *name) {
 
         standby_read(c, &now);
         json_array_foreach(json_object_get(now.report, "vips"), i, vip) {
-                snprintf(body, sizeof body, "{\"group\": %d}",
-                         (int)json_integer_value(json_object_get(vip, "virtualRouterID")));
+                snprintf(body, sizeof body, "{\"group\": %d}", (int)json_int(vip, "virtualRouterID"));
                 if (!strncmp(json_text(vip, "ownerName"), name, VRRP_LIST_NAME - 1))
                         agent_post(c->socket_path, "/v1/vip/move", body, NULL, NULL);
         }

@@ -71,12 +71,9 @@ int state_note_load(struct state_note *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         int64_t pid, started;
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_ID, .target = &ret->id },
-                { .name = "boot", .type = JREAD_STRING, .target = ret->boot, .size = sizeof ret->boot },
-                { .name = "pid", .type = JREAD_INT, .target = &pid, .max = INT32_MAX },
-                { .name = "started", .type = JREAD_INT, .target = &started, .max = INT64_MAX },
-                { .name = "ended", .type = JREAD_BOOL, .target = &ret->ended },
-                { 0 },
+                JFIELD_ID("id", &ret->id),          JFIELD_STRING("boot", ret->boot),
+                JFIELD_INT("pid", &pid, 0, INT32_MAX), JFIELD_INT("started", &started, 0, INT64_MAX),
+                JFIELD_BOOL("ended", &ret->ended),     { 0 },
         };
         size_t size;
         int r = load(STATE_NOTE, NOTE_MAX, &text, &size, e);

@@ -137,7 +137,7 @@ static int check_refused(const char *name, const json_t *csr, struct error *e) {
         const json_t *c;
         size_t i;
 
-        json_array_foreach(json_object_get(json_object_get(csr, "status"), "conditions"), i, c) {
+        json_array_foreach(json_at(csr, "status", "conditions"), i, c) {
                 if (!strcmp(json_text(c, "type"), "Denied") || !strcmp(json_text(c, "type"), "Failed"))
                         return error_file(e, -EKEYREJECTED, NULL, "the CSR %s was refused: %.200s", name,
                                           json_text(c, "message"));

@@ -35,7 +35,7 @@ static int cordon(struct kube *k, const struct drain *d, char since[TIME_TEXT_SI
         time_text(now, since);
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedulable"));
+        cordoned = json_flag(json_object_get(node, "spec"), "unschedulable");
         if (!cordoned || !mark_of(node, DRAIN_SINCE))
                 return write_marks(k, &ref, node, !cordoned || mark_of(node, DRAIN_MARK) ? d->reason : NULL,
                                    since, e);
@@ -54,8 +54,8 @@ static const char *controller_of(const json_t *pod) {
         const json_t *owner;
         size_t i;
 
-        json_array_foreach(json_object_get(json_object_get(pod, "metadata"), "ownerReferences"), i, owner) {
-                if (json_is_true(json_object_get(owner, "controller")))
+        json_array_foreach(json_at(pod, "metadata", "ownerReferences"), i, owner) {
+                if (json_flag(owner, "controller"))
                         return json_text(owner, "kind");
         }
         return "";

@@ -77,7 +77,7 @@ static unsigned find_word(const char *const *words, unsigned n, const char *text
 }
 
 static int64_t read_count(const json_t *o, const char *key) {
-        json_int_t n = json_integer_value(json_object_get(o, key));
+        json_int_t n = json_int(o, key);
 
         return n < 0 ? 0 : n;
 }
@@ -85,7 +85,7 @@ static int64_t read_count(const json_t *o, const char *key) {
 static void read_tokens(const json_t *o, struct token_files *ret) {
         const json_t *files = json_object_get(o, "files");
 
-        ret->complete = json_is_true(json_object_get(o, "complete"));
+        ret->complete = json_flag(o, "complete");
         for (ret->n = 0; ret->n < json_array_size(files) && ret->n < TOKEN_FILES_MAX; ret->n++) {
                 const json_t *file = json_array_get(files, ret->n);
                 struct token_file *f = &ret->v[ret->n];
@@ -121,18 +121,6 @@ static void read_signal(const char *text, struct node_view *ret) {
         ret->signal_attempt = (int64_t)attempt;
 }
 
-/* Returns the first item of a list in the status that has this type. */
-static const json_t *of_type(const json_t *node, const char *list, const char *type) {
-        const json_t *item;
-        size_t i;
-
-        json_array_foreach(json_object_get(json_object_get(node, "status"), list), i, item) {
-                if (!strcmp(json_text(item, "type"), type))
-                        return item;
-        }
-        return NULL;
-}
-
 static enum node_role role_of(const json_t *node) {
         if (kube_string(node, "metadata", "labels", CONFIG_WITNESS_ROLE, NULL))
                 return NODE_WITNESS;
@@ -146,12 +134,13 @@ void node_view_read(const json_t *node, struct node_view *ret) {
 
         *ret = (struct node_view){
                 .role = role_of(node),
-                .ready = !strcmp(json_text(of_type(node, "conditions", "Ready"), "status"), "True"),
-                .cordoned = json_is_true(json_object_get(json_object_get(node, "spec"), "unschedulable")),
+                .ready = !strcmp(json_text(kube_condition(node, "Ready"), "status"), "True"),
+                .cordoned = json_flag(json_object_get(node, "spec"), "unschedulable"),
         };
         copy_word(ret->name, sizeof ret->name, kube_string(node, "metadata", "name", NULL));
-        copy_word(ret->address, sizeof ret->address,
-                  json_text(of_type(node, "addresses", "InternalIP"), "address"));
+        copy_word(
+                ret->address, sizeof ret->address,
+                json_text(json_find(json_at(node, "status", "addresses"), "type", "InternalIP"), "address"));
         copy_word(ret->kubelet, sizeof ret->kubelet,
                   kube_string(node, "status", "nodeInfo", "kubeletVersion", NULL));
         copy_word(ret->runtime, sizeof ret->runtime,

@@ -234,11 +234,11 @@ int node_spec_read(const json_t *o, struct node_spec *ret, struct error *e) {
         const char *settings, *kubelet, *bad;
         json_t *images;
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_STRING, .target = ret->id, .size = sizeof ret->id },
-                { .name = "settings", .type = JREAD_TEXT, .target = &settings, .size = TEXT_MAX },
-                { .name = "kubelet", .type = JREAD_TEXT, .target = &kubelet, .size = TEXT_MAX },
-                { .name = "vip", .type = JREAD_STRING, .target = ret->vip, .size = sizeof ret->vip },
-                { .name = "images", .type = JREAD_ARRAY, .target = &images, .size = IMAGES_MAX },
+                JFIELD_STRING("id", ret->id),
+                JFIELD_TEXT("settings", &settings, TEXT_MAX),
+                JFIELD_TEXT("kubelet", &kubelet, TEXT_MAX),
+                JFIELD_STRING("vip", ret->vip),
+                JFIELD_ARRAY("images", &images, IMAGES_MAX),
                 { 0 },
         };
         int r;
@@ -278,7 +278,7 @@ static int read_ca(const json_t *o, struct node_ca *ret, struct error *e) {
                 return 0;
         if (!pki_probe_end(accepted) || (*cross && !pki_probe_end(cross)))
                 return invalid(-EBADMSG, "ca", e);
-        ret->signs = json_is_true(json_object_get(o, "signs"));
+        ret->signs = json_flag(o, "signs");
         return (ret->accepted = strdup(accepted)) && (!*cross || (ret->cross = strdup(cross)))
                        ? 0
                        : error_memory(e);
@@ -288,13 +288,13 @@ int node_desired_parse(const char *text, size_t size, struct node_desired *ret, 
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         json_t *masters, *spec;
         const struct jread_field fields[] = {
-                { .name = "generation", .type = JREAD_INT, .target = &ret->generation, .max = INT32_MAX },
-                { .name = "paused", .type = JREAD_BOOL, .target = &ret->paused },
-                { .name = "pollS", .type = JREAD_INT, .target = &ret->poll_s, .max = HOUR_S },
-                { .name = "settleS", .type = JREAD_INT, .target = &ret->settle_s, .max = HOUR_S },
-                { .name = "timeoutS", .type = JREAD_INT, .target = &ret->timeout_s, .min = 1, .max = HOUR_S },
-                { .name = "masters", .type = JREAD_ARRAY, .target = &masters, .size = NODE_MASTERS },
-                { .name = "spec", .type = JREAD_OBJECT, .target = &spec },
+                JFIELD_INT("generation", &ret->generation, 0, INT32_MAX),
+                JFIELD_BOOL("paused", &ret->paused),
+                JFIELD_INT("pollS", &ret->poll_s, 0, HOUR_S),
+                JFIELD_INT("settleS", &ret->settle_s, 0, HOUR_S),
+                JFIELD_INT("timeoutS", &ret->timeout_s, 1, HOUR_S),
+                JFIELD_ARRAY("masters", &masters, NODE_MASTERS),
+                JFIELD_OBJECT("spec", &spec),
                 { 0 },
         };
         const char *bad;

@@ -25,9 +25,9 @@ static bool read_journal(const json_t *o, struct sync_journal *j) {
         const json_t *failure = json_object_get(o, "failure"), *undo = json_object_get(o, "undo");
         json_t *applied;
         const struct jread_field fields[] = {
-                { .name = "applied", .type = JREAD_OBJECT, .target = &applied },
-                { .name = "generation", .type = JREAD_INT, .target = &j->generation, .max = INT32_MAX },
-                { .name = "kept", .type = JREAD_STRING, .target = j->kept, .size = sizeof j->kept },
+                JFIELD_OBJECT("applied", &applied),
+                JFIELD_INT("generation", &j->generation, 0, INT32_MAX),
+                JFIELD_STRING("kept", j->kept),
                 { 0 },
         };
         struct error unused;
@@ -36,9 +36,9 @@ static bool read_journal(const json_t *o, struct sync_journal *j) {
                 return false;
         snprintf(j->failure.spec, sizeof j->failure.spec, "%s", json_text(failure, "spec"));
         snprintf(j->failure.why, sizeof j->failure.why, "%s", json_text(failure, "why"));
-        j->failure.attempt = json_integer_value(json_object_get(failure, "attempt"));
-        j->unverified = (unsigned)json_integer_value(json_object_get(o, "unverified"));
-        j->undo.changes = (unsigned)json_integer_value(json_object_get(undo, "changes"));
+        j->failure.attempt = json_int(failure, "attempt");
+        j->unverified = (unsigned)json_int(o, "unverified");
+        j->undo.changes = (unsigned)json_int(undo, "changes");
         return !undo ||
                (node_spec_read(json_object_get(undo, "spec"), &j->undo.spec, &unused) == 0 &&
                 copy_text(undo, "config", &j->undo.config) && copy_text(undo, "flags", &j->undo.flags));

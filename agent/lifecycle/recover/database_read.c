@@ -84,7 +84,7 @@ static int on_member(void *userdata, struct span key, struct span value) {
                 return 0;
         memcpy(id, key.data, key.size);
         m->id = strtoull(id, NULL, 16);
-        m->learner = json_is_true(json_object_get(o, "isLearner"));
+        m->learner = json_flag(o, "isLearner");
         snprintf(m->name, sizeof m->name, "%s", json_text(o, "name"));
         snprintf(m->peer_url, sizeof m->peer_url, "%s", url);
         all->n++;

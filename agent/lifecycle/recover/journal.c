@@ -7,12 +7,12 @@ int recover_journal_parse(const char *text, size_t size, struct recover_journal 
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         json_t *masters = NULL;
         const struct jread_field fields[] = {
-                { .name = "next", .type = JREAD_STRING, .target = ret->next, .size = sizeof ret->next },
-                { .name = "from", .type = JREAD_STRING, .target = ret->from, .size = sizeof ret->from },
-                { .name = "cluster", .type = JREAD_INT, .target = &ret->cluster, .max = INT64_MAX },
-                { .name = "revision", .type = JREAD_INT, .target = &ret->revision, .max = INT64_MAX },
-                { .name = "goneBefore", .type = JREAD_INT, .target = &ret->lost_before, .max = INT64_MAX },
-                { .name = "masters", .type = JREAD_OBJECT, .target = &masters },
+                JFIELD_STRING("next", ret->next),
+                JFIELD_STRING("from", ret->from),
+                JFIELD_INT("cluster", &ret->cluster, 0, INT64_MAX),
+                JFIELD_INT("revision", &ret->revision, 0, INT64_MAX),
+                JFIELD_INT("goneBefore", &ret->lost_before, 0, INT64_MAX),
+                JFIELD_OBJECT("masters", &masters),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

@@ -1,5 +1,6 @@
 #include "agent/lifecycle/remove/membership.h"
 #include "agent/base/clients/etcd_kv.h"
+#include "agent/base/common/jread.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/vip_record.h"
@@ -34,20 +35,17 @@ static int find_witnesses(const struct etcd_client *client, struct membership *r
 
 static void fill(const struct etcd_member *m, const struct master_probe *seen, const json_t *entry,
                  bool external, struct membership_master *ret) {
-        bool reachable = json_is_true(json_object_get(entry, "self")) ||
-                         json_is_true(json_object_get(entry, "session"));
+        bool reachable = json_flag(entry, "self") || json_flag(entry, "session");
 
-        *ret = (struct membership_master){
-                .who = { .id = m->id, .witness = json_is_true(json_object_get(entry, "witness")) },
-                .self = seen->self,
-                .learner = m->learner,
-                .leads = seen->leads,
-                .up = external ? seen->serves || reachable : seen->in_sync,
-                .answers = seen->runs || seen->serves,
-                .serves = seen->serves,
-                .unreachable = entry && !reachable,
-                .owner = json_array_size(json_object_get(entry, "owns")) > 0
-        };
+        *ret = (struct membership_master){ .who = { .id = m->id, .witness = json_flag(entry, "witness") },
+                                           .self = seen->self,
+                                           .learner = m->learner,
+                                           .leads = seen->leads,
+                                           .up = external ? seen->serves || reachable : seen->in_sync,
+                                           .answers = seen->runs || seen->serves,
+                                           .serves = seen->serves,
+                                           .unreachable = entry && !reachable,
+                                           .owner = json_array_size(json_object_get(entry, "owns")) > 0 };
         snprintf(ret->who.name, sizeof ret->who.name, "%s", *m->name ? m->name : seen->address);
         snprintf(ret->who.address, sizeof ret->who.address, "%.45s", seen->address);
         memcpy(ret->client_url, m->client_url, sizeof ret->client_url);

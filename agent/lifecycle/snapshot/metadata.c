@@ -27,28 +27,25 @@ static int read_time(const char *text, int64_t *ret) {
         return 0;
 }
 
-#define TEXT(key, member)                                                                                    \
-        { .name = (key), .type = JREAD_STRING, .target = ret->member, .size = sizeof ret->member }
-#define NUMBER(key, member)                                                                                  \
-        { .name = (key), .type = JREAD_INT, .target = &ret->member, .max = INT64_MAX }
+#define NUMBER(key, member) JFIELD_INT((key), &ret->member, 0, INT64_MAX)
 
 int snapshot_metadata_read(const char *text, size_t size, struct snapshot_metadata *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         char when[32];
         const struct jread_field fields[] = {
-                { .name = "time", .type = JREAD_STRING, .target = when, .size = sizeof when },
-                TEXT("node", node),
-                TEXT("cluster", cluster),
-                TEXT("triarch", triarch),
-                TEXT("kubernetes", kubernetes),
-                TEXT("etcd", etcd),
-                TEXT("etcdCluster", etcd_cluster),
-                TEXT("etcdMember", etcd_member),
+                JFIELD_STRING("time", when),
+                JFIELD_STRING("node", ret->node),
+                JFIELD_STRING("cluster", ret->cluster),
+                JFIELD_STRING("triarch", ret->triarch),
+                JFIELD_STRING("kubernetes", ret->kubernetes),
+                JFIELD_STRING("etcd", ret->etcd),
+                JFIELD_STRING("etcdCluster", ret->etcd_cluster),
+                JFIELD_STRING("etcdMember", ret->etcd_member),
                 NUMBER("revision", revision),
                 NUMBER("keys", keys),
-                TEXT("certificatesDir", cert_dir),
-                TEXT("encryptionConfig", encryption),
-                { .name = "externalEtcd", .type = JREAD_BOOL, .target = &ret->external_etcd },
+                JFIELD_STRING("certificatesDir", ret->cert_dir),
+                JFIELD_STRING("encryptionConfig", ret->encryption),
+                JFIELD_BOOL("externalEtcd", &ret->external_etcd),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

@@ -113,10 +113,7 @@ static int inspect(const struct installed *x, const char *path, const char *real
 
         if (fd < 0 && errno == ENOENT)
                 return -ENOENT;
-        return fd >= 0 && copy_hashed(fd, -1, ret) == 0 &&
-                               json_object_get(json_object_get(files_of(x), path), ret)
-                       ? 0
-                       : -ESTALE;
+        return fd >= 0 && copy_hashed(fd, -1, ret) == 0 && json_at(files_of(x), path, ret) ? 0 : -ESTALE;
 }
 
 /* The copy is verified, because the store's file may have been on the disk for a year. */

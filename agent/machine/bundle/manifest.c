@@ -62,7 +62,7 @@ static int read_file(const json_t *o, const char *what, struct bundle *b, struct
                 { .name = "component", .type = JREAD_STRING, .target = f->component, .size = BUNDLE_NAME },
                 { .name = "name", .type = JREAD_STRING, .target = f->name, .size = BUNDLE_NAME },
                 { .name = "digest", .type = JREAD_STRING, .target = f->digest, .size = OCI_DIGEST },
-                { .name = "size", .type = JREAD_INT, .target = &size, .min = 1, .max = BUNDLE_MAX_FILE_SIZE },
+                JFIELD_INT("size", &size, 1, BUNDLE_MAX_FILE_SIZE),
                 { 0 },
         };
         const char *bad = "";
@@ -112,16 +112,10 @@ int bundle_parse(const char *text, size_t size, const char *what, struct bundle 
         CLEANUP(jread_decref) json_t *o = size <= BUNDLE_MAX_MANIFEST ? jread_parse(text, size) : NULL;
         json_t *files = NULL, *images = NULL;
         const struct jread_field fields[] = {
-                { .name = "kubernetesVersion",
-                  .type = JREAD_STRING,
-                  .target = ret->version,
-                  .size = sizeof ret->version },
-                { .name = "architecture",
-                  .type = JREAD_STRING,
-                  .target = ret->arch,
-                  .size = sizeof ret->arch },
-                { .name = "files", .type = JREAD_ARRAY, .target = &files, .size = BUNDLE_MAX_FILES },
-                { .name = "images", .type = JREAD_ARRAY, .target = &images, .size = OCI_MAX_ENTRIES },
+                JFIELD_STRING("kubernetesVersion", ret->version),
+                JFIELD_STRING("architecture", ret->arch),
+                JFIELD_ARRAY("files", &files, BUNDLE_MAX_FILES),
+                JFIELD_ARRAY("images", &images, OCI_MAX_ENTRIES),
                 { 0 },
         };
         const char *bad = "";

@@ -26,8 +26,8 @@ static int recv_message(struct tls_conn *c, char text[WIRE_MESSAGE_MAX], size_t 
 int wire_request_parse(const char *text, size_t size, struct wire_request *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         const struct jread_field fields[] = {
-                { .name = "file", .type = JREAD_STRING, .target = ret->file, .size = sizeof ret->file },
-                { .name = "offset", .type = JREAD_INT, .target = &ret->offset, .max = BUNDLE_MAX_FILE_SIZE },
+                JFIELD_STRING("file", ret->file),
+                JFIELD_INT("offset", &ret->offset, 0, BUNDLE_MAX_FILE_SIZE),
                 { 0 },
         };
 
@@ -55,7 +55,7 @@ int wire_size_send(struct tls_conn *c, int64_t size, struct error *e) {
 
 int wire_size_recv(struct tls_conn *c, int64_t *ret, struct error *e) {
         const struct jread_field fields[] = {
-                { .name = "size", .type = JREAD_INT, .target = ret, .min = -1, .max = BUNDLE_MAX_FILE_SIZE },
+                JFIELD_INT("size", ret, -1, BUNDLE_MAX_FILE_SIZE),
                 { 0 },
         };
         CLEANUP(jread_decref) json_t *o = NULL;

@@ -65,16 +65,11 @@ void managed_journal_remove(struct managed_journal *j, struct managed_entry *x) 
 static int entry_read(const json_t *o, struct managed_entry *x) {
         int64_t mode, uid, gid;
         const struct jread_field fields[] = {
-                { "kind", JREAD_STRING, x->kind, sizeof x->kind, 0, 0 },
-                { "key", JREAD_STRING, x->key, sizeof x->key, 0, 0 },
-                { "before", JREAD_STRING, x->before, sizeof x->before, 0, 0 },
-                { "mode", JREAD_INT, &mode, 0, 0, 07777 },
-                { "uid", JREAD_INT, &uid, 0, 0, UINT32_MAX },
-                { "gid", JREAD_INT, &gid, 0, 0, UINT32_MAX },
-                { "was", JREAD_STRING, x->was, sizeof x->was, 0, 0 },
-                { "wrote", JREAD_STRING, x->wrote, sizeof x->wrote, 0, 0 },
-                { "replaced", JREAD_STRING, x->replaced, sizeof x->replaced, 0, 0 },
-                { 0 },
+                JFIELD_STRING("kind", x->kind),         JFIELD_STRING("key", x->key),
+                JFIELD_STRING("before", x->before),     JFIELD_INT("mode", &mode, 0, 07777),
+                JFIELD_INT("uid", &uid, 0, UINT32_MAX), JFIELD_INT("gid", &gid, 0, UINT32_MAX),
+                JFIELD_STRING("was", x->was),           JFIELD_STRING("wrote", x->wrote),
+                JFIELD_STRING("replaced", x->replaced), { 0 },
         };
         int r = jread_object(o, fields, NULL);
 
@@ -102,7 +97,7 @@ int managed_journal_read(const char *root, const char *file, struct managed_jour
         CLEANUP(freep) char *text = NULL;
         CLEANUP(managed_journal_done) struct managed_journal j = { 0 };
         json_t *list = NULL;
-        const struct jread_field fields[] = { { "changes", JREAD_ARRAY, &list, MANAGED_MAX, 0, 0 }, { 0 } };
+        const struct jread_field fields[] = { JFIELD_ARRAY("changes", &list, MANAGED_MAX), { 0 } };
         char path[PATH_MAX];
         size_t size;
         int r = root_path(path, root, file);

@@ -1,3 +1,4 @@
+#include "agent/base/common/jread.h"
 #include "agent/machine/runtime/cri_priv.h"
 #include <errno.h>
 #include <jansson.h>
@@ -165,15 +166,11 @@ static void read_config(struct cri_status *s, const char *config) {
         copy_string(json_object_get(o, "registry"), "configPath", s->registry_dirs, sizeof s->registry_dirs);
         read_cni_dirs(json_object_get(o, "cni"), s->cni_bin_dirs, sizeof s->cni_bin_dirs);
         copy_string(containerd, "defaultRuntimeName", s->default_runtime, sizeof s->default_runtime);
-        systemd = json_object_get(
-                json_object_get(json_object_get(json_object_get(containerd, "runtimes"), s->default_runtime),
-                                "options"),
-                "SystemdCgroup");
+        systemd = json_at(json_object_get(json_object_get(containerd, "runtimes"), s->default_runtime),
+                          "options", "SystemdCgroup");
         if (*s->default_runtime)
                 snprintf(s->cgroup_driver, sizeof s->cgroup_driver, "%s",
-                         json_is_true(systemd) || json_is_true(json_object_get(o, "systemdCgroup"))
-                                 ? "systemd"
-                                 : "cgroupfs");
+                         json_is_true(systemd) || json_flag(o, "systemdCgroup") ? "systemd" : "cgroupfs");
 }
 
 static int read_info(struct cri_status *s, const struct pb_value *v) {

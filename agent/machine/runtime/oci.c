@@ -124,7 +124,7 @@ int oci_manifest_parse(const char *text, size_t size, const char *what, struct o
 int oci_diff_ids_parse(const char *text, size_t size, const char *what, size_t n, char ret[][OCI_DIGEST],
                        struct error *e) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
-        const json_t *ids = json_object_get(json_object_get(o, "rootfs"), "diff_ids");
+        const json_t *ids = json_at(o, "rootfs", "diff_ids");
 
         if (json_array_size(ids) != n)
                 return bad(e, what, "the configuration and the manifest differ in the number of layers");

@@ -30,7 +30,7 @@ static const char *name_of(const json_t *node) {
 /* Returns a node's i-th address, or NULL past the end or past the limit of a request. `out` is "" if the
  * address is not valid. */
 static const json_t *address_at(const json_t *node, size_t i, char out[PKI_SERVING_NAME_SIZE]) {
-        const json_t *one = json_array_get(json_object_get(json_object_get(node, "status"), "addresses"), i);
+        const json_t *one = json_array_get(json_at(node, "status", "addresses"), i);
 
         if (!pki_serving_name(json_text(one, "address"), out))
                 *out = '\0';
@@ -65,10 +65,7 @@ static const char *other_reporter(const struct search *s, const struct node_clai
 /* An address in the record may go to another node once its owner no longer reports it. */
 static const char *other_owner(const struct search *s, const struct node_claim *c) {
         const char *recorded = addresses_owner(s->record, c->address);
-        const char *const owners[] = { c->address,
-                                       json_object_get(json_object_get(s->reports, c->address), recorded)
-                                               ? recorded
-                                               : "",
+        const char *const owners[] = { c->address, json_at(s->reports, c->address, recorded) ? recorded : "",
                                        json_text(s->masters, c->address) };
 
         for (size_t i = 0; i < ARRAY_SIZE(owners); i++)

@@ -61,7 +61,7 @@ static bool host_changes(void *userdata, struct error *e) {
 }
 
 static bool is_ready(const json_t *node) {
-        const json_t *list = json_object_get(json_object_get(node, "status"), "conditions"), *one;
+        const json_t *list = json_at(node, "status", "conditions"), *one;
         size_t i;
 
         json_array_foreach(list, i, one) {

@@ -120,10 +120,8 @@ static int entries_from_json(const json_t *o, struct enroll_payload *b) {
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++)
                 if (enroll_entry_of(b->role, external, i) &&
                     (places[i].etcd != ENROLL_EXTERNAL_ETCD || json_object_get(o, places[i].name)))
-                        fields[n++] = (struct jread_field){ .name = places[i].name,
-                                                            .type = JREAD_TEXT,
-                                                            .target = &text[i],
-                                                            .size = ENROLL_TEXT_MAX };
+                        fields[n++] =
+                                (struct jread_field)JFIELD_TEXT(places[i].name, &text[i], ENROLL_TEXT_MAX);
         if ((r = jread_object(o, fields, NULL)) < 0)
                 return r;
         for (size_t i = 0; i < ENROLL_ENTRIES; i++)
@@ -139,16 +137,10 @@ static int members_from_json(const json_t *list, struct etcd_members *members) {
                 struct etcd_member *m = &members->v[members->n];
                 const json_t *one = json_array_get(list, members->n);
                 const struct jread_field fields[] = {
-                        { .name = "name", .type = JREAD_STRING, .target = m->name, .size = sizeof m->name },
-                        { .name = "peer_url",
-                          .type = JREAD_STRING,
-                          .target = m->peer_url,
-                          .size = sizeof m->peer_url },
-                        { .name = "client_url",
-                          .type = JREAD_STRING,
-                          .target = m->client_url,
-                          .size = sizeof m->client_url },
-                        { .name = "learner", .type = JREAD_BOOL, .target = &m->learner },
+                        JFIELD_STRING("name", m->name),
+                        JFIELD_STRING("peer_url", m->peer_url),
+                        JFIELD_STRING("client_url", m->client_url),
+                        JFIELD_BOOL("learner", &m->learner),
                         { 0 },
                 };
 
@@ -164,12 +156,8 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         int64_t position;
         int r;
 
-        fields[n++] = (struct jread_field){
-                .name = "position", .type = JREAD_INT, .target = &position, .max = ETCD_MAX_MEMBERS
-        };
-        fields[n] = (struct jread_field){
-                .name = "members", .type = JREAD_ARRAY, .target = &members, .size = ETCD_MAX_MEMBERS
-        };
+        fields[n++] = (struct jread_field)JFIELD_INT("position", &position, 0, ETCD_MAX_MEMBERS);
+        fields[n] = (struct jread_field)JFIELD_ARRAY("members", &members, ETCD_MAX_MEMBERS);
         if ((r = jread_object(o, fields, NULL)) < 0 ||
             (r = master_ref_from_json(json_object_get(o, "replaces"), &b->replaces)) < 0)
                 return r;
@@ -187,9 +175,7 @@ static int worker_from_json(const json_t *o, struct jread_field *fields, size_t 
         const char *certificate = NULL;
         int r;
 
-        fields[n] = (struct jread_field){
-                .name = "certificate", .type = JREAD_TEXT, .target = &certificate, .size = ENROLL_TEXT_MAX
-        };
+        fields[n] = (struct jread_field)JFIELD_TEXT("certificate", &certificate, ENROLL_TEXT_MAX);
         if ((r = jread_object(o, fields, NULL)) < 0)
                 return r;
         return (b->certificate = strdup(certificate)) ? 0 : -ENOMEM;
@@ -203,14 +189,10 @@ static int payload_from_json(const json_t *o, struct enroll_payload *b) {
         json_t *entries = NULL;
         int64_t version;
         struct jread_field fields[8] = {
-                { .name = "version",
-                  .type = JREAD_INT,
-                  .target = &version,
-                  .min = ENROLL_VERSION,
-                  .max = ENROLL_VERSION },
-                { .name = "role", .type = JREAD_STRING, .target = role_text, .size = sizeof role_text },
-                { .name = "entries", .type = JREAD_OBJECT, .target = &entries },
-                { .name = "config", .type = JREAD_TEXT, .target = &config, .size = ENROLL_TEXT_MAX },
+                JFIELD_INT("version", &version, ENROLL_VERSION, ENROLL_VERSION),
+                JFIELD_STRING("role", role_text),
+                JFIELD_OBJECT("entries", &entries),
+                JFIELD_TEXT("config", &config, ENROLL_TEXT_MAX),
         };
         int r;
 

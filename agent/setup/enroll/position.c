@@ -112,16 +112,10 @@ static int positions_from_text(const char *text, size_t size, struct enroll_posi
                 struct enroll_position *v = &p->v[p->n];
                 int64_t position;
                 const struct jread_field fields[] = {
-                        { .name = "name", .type = JREAD_STRING, .target = v->name, .size = sizeof v->name },
-                        { .name = "address",
-                          .type = JREAD_STRING,
-                          .target = v->address,
-                          .size = sizeof v->address },
-                        { .name = "position",
-                          .type = JREAD_INT,
-                          .target = &position,
-                          .max = ETCD_MAX_MEMBERS },
-                        { .name = "given", .type = JREAD_INT, .target = &v->given_s, .max = INT64_MAX },
+                        JFIELD_STRING("name", v->name),
+                        JFIELD_STRING("address", v->address),
+                        JFIELD_INT("position", &position, 0, ETCD_MAX_MEMBERS),
+                        JFIELD_INT("given", &v->given_s, 0, INT64_MAX),
                         { 0 },
                 };
 

@@ -106,11 +106,8 @@ int enroll_encode(const struct enroll_message *m, char **ret, size_t *ret_size) 
 
 static int hello_from_json(const json_t *o, struct enroll_hello *h) {
         const struct jread_field fields[] = {
-                { .name = "cluster",
-                  .type = JREAD_STRING,
-                  .target = h->cluster_id,
-                  .size = sizeof h->cluster_id },
-                { .name = "clock_ns", .type = JREAD_INT, .target = &h->clock_ns, .max = INT64_MAX },
+                JFIELD_STRING("cluster", h->cluster_id),
+                JFIELD_INT("clock_ns", &h->clock_ns, 0, INT64_MAX),
                 { 0 },
         };
 
@@ -155,20 +152,14 @@ static int request_from_json(const json_t *o, struct enroll_request *q) {
         char role[ENROLL_ROLE_SIZE];
         const char *csr = NULL;
         const struct jread_field fields[] = {
-                { .name = "token", .type = JREAD_STRING, .target = q->token_id, .size = sizeof q->token_id },
-                { .name = "role", .type = JREAD_STRING, .target = role, .size = sizeof role },
-                { .name = "csr", .type = JREAD_TEXT, .target = &csr, .size = sizeof q->csr - 1 },
-                { .name = "name", .type = JREAD_STRING, .target = q->node_name, .size = sizeof q->node_name },
-                { .name = "address",
-                  .type = JREAD_STRING,
-                  .target = q->node_address,
-                  .size = sizeof q->node_address },
-                { .name = "clock_ns", .type = JREAD_INT, .target = &q->clock_ns, .max = INT64_MAX },
-                { .name = "joiner_key",
-                  .type = JREAD_HEX,
-                  .target = q->joiner_pub,
-                  .size = sizeof q->joiner_pub },
-                { .name = "proof", .type = JREAD_HEX, .target = q->proof, .size = sizeof q->proof },
+                JFIELD_STRING("token", q->token_id),
+                JFIELD_STRING("role", role),
+                JFIELD_TEXT("csr", &csr, sizeof q->csr - 1),
+                JFIELD_STRING("name", q->node_name),
+                JFIELD_STRING("address", q->node_address),
+                JFIELD_INT("clock_ns", &q->clock_ns, 0, INT64_MAX),
+                JFIELD_HEX("joiner_key", q->joiner_pub),
+                JFIELD_HEX("proof", q->proof),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -185,10 +176,7 @@ static int request_from_json(const json_t *o, struct enroll_request *q) {
 static int grant_from_json(const json_t *o, struct enroll_grant *g) {
         const char *hex = NULL;
         const struct jread_field fields[] = {
-                { .name = "bundle",
-                  .type = JREAD_TEXT,
-                  .target = &hex,
-                  .size = (size_t)2 * ENROLL_SEALED_MAX },
+                JFIELD_TEXT("bundle", &hex, (size_t)2 * ENROLL_SEALED_MAX),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -206,9 +194,9 @@ static int refusal_from_json(const json_t *o, struct enroll_refusal *f) {
         char code[32];
         int64_t retry;
         const struct jread_field fields[] = {
-                { .name = "code", .type = JREAD_STRING, .target = code, .size = sizeof code },
-                { .name = "message", .type = JREAD_STRING, .target = f->message, .size = sizeof f->message },
-                { .name = "retry_s", .type = JREAD_INT, .target = &retry, .max = 3600 },
+                JFIELD_STRING("code", code),
+                JFIELD_STRING("message", f->message),
+                JFIELD_INT("retry_s", &retry, 0, 3600),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -246,9 +234,9 @@ int enroll_decode(const void *data, size_t size, struct enroll_message *ret) {
         int64_t version;
         char type[16];
         const struct jread_field fields[] = {
-                { .name = "version", .type = JREAD_INT, .target = &version, .min = 1, .max = INT64_MAX },
-                { .name = "type", .type = JREAD_STRING, .target = type, .size = sizeof type },
-                { .name = "body", .type = JREAD_OBJECT, .target = &body },
+                JFIELD_INT("version", &version, 1, INT64_MAX),
+                JFIELD_STRING("type", type),
+                JFIELD_OBJECT("body", &body),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

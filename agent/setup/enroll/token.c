@@ -50,8 +50,8 @@ static int bindings_from_json(const json_t *list, struct token *t) {
         for (t->n_bound = 0; t->n_bound < json_array_size(list); t->n_bound++) {
                 struct token_binding *b = &t->bound[t->n_bound];
                 const struct jread_field fields[] = {
-                        { .name = "pub", .type = JREAD_HEX, .target = b->pub, .size = sizeof b->pub },
-                        { .name = "node", .type = JREAD_STRING, .target = b->node, .size = sizeof b->node },
+                        JFIELD_HEX("pub", b->pub),
+                        JFIELD_STRING("node", b->node),
                         { 0 },
                 };
 
@@ -67,20 +67,16 @@ int token_parse(const char *text, size_t size, struct token *t) {
         char role[ENROLL_ROLE_SIZE];
         int64_t version, uses;
         const struct jread_field fields[] = {
-                { .name = "version",
-                  .type = JREAD_INT,
-                  .target = &version,
-                  .min = TOKEN_VERSION,
-                  .max = TOKEN_VERSION },
-                { .name = "role", .type = JREAD_STRING, .target = role, .size = sizeof role },
-                { .name = "id", .type = JREAD_STRING, .target = t->id, .size = sizeof t->id },
-                { .name = "wrapped", .type = JREAD_HEX, .target = t->wrapped, .size = sizeof t->wrapped },
-                { .name = "created", .type = JREAD_INT, .target = &t->created_s, .max = INT64_MAX },
-                { .name = "expires", .type = JREAD_INT, .target = &t->expires_s, .max = INT64_MAX },
-                { .name = "uses", .type = JREAD_INT, .target = &uses, .max = TOKEN_MAX_USES },
-                { .name = "node", .type = JREAD_STRING, .target = t->node, .size = sizeof t->node },
-                { .name = "address", .type = JREAD_STRING, .target = t->address, .size = sizeof t->address },
-                { .name = "bound", .type = JREAD_ARRAY, .target = &bound, .size = TOKEN_MAX_USES },
+                JFIELD_INT("version", &version, TOKEN_VERSION, TOKEN_VERSION),
+                JFIELD_STRING("role", role),
+                JFIELD_STRING("id", t->id),
+                JFIELD_HEX("wrapped", t->wrapped),
+                JFIELD_INT("created", &t->created_s, 0, INT64_MAX),
+                JFIELD_INT("expires", &t->expires_s, 0, INT64_MAX),
+                JFIELD_INT("uses", &uses, 0, TOKEN_MAX_USES),
+                JFIELD_STRING("node", t->node),
+                JFIELD_STRING("address", t->address),
+                JFIELD_ARRAY("bound", &bound, TOKEN_MAX_USES),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

@@ -38,15 +38,6 @@ static int number(const json_t *o, const char *outer, const char *inner) {
         return (int)json_integer_value(json_at(o, outer, inner));
 }
 
-static const json_t *condition(const json_t *o, const char *type) {
-        const json_t *list = json_at(o, "status", "conditions");
-
-        for (size_t i = 0; i < json_array_size(list); i++)
-                if (!strcmp(json_text(json_array_get(list, i), "type"), type))
-                        return json_array_get(list, i);
-        return NULL;
-}
-
 /* ---- one pod ---- */
 
 enum fault { FAULT_NONE, FAULT_NOT_READY, FAULT_CANNOT_START, FAULT_CRASH };
@@ -68,8 +59,8 @@ static void read_container(const json_t *c, struct pod *p) {
                      strcmp(json_text(before, "reason"), "Unknown") != 0;
 
         p->container = json_text(c, "name");
-        p->restarts = (int)json_integer_value(json_object_get(c, "restartCount"));
-        p->exit_status = (int)json_integer_value(json_object_get(last, "exitCode"));
+        p->restarts = (int)json_int(c, "restartCount");
+        p->exit_status = (int)json_int(last, "exitCode");
         p->reason = json_text(waiting, "reason");
         p->message = json_text(waiting, "message");
         if (!strcmp(p->reason, "CrashLoopBackOff") || (twice && p->exit_status != 0)) {
@@ -84,7 +75,7 @@ static void read_container(const json_t *c, struct pod *p) {
 
 static const json_t *first_unready(const json_t *containers) {
         for (size_t i = 0; i < json_array_size(containers); i++)
-                if (!json_is_true(json_object_get(json_array_get(containers, i), "ready")))
+                if (!json_flag(json_array_get(containers, i), "ready"))
                         return json_array_get(containers, i);
         return NULL;
 }
@@ -93,13 +84,13 @@ static const json_t *first_unready(const json_t *containers) {
 static struct pod read_pod(const json_t *o, bool others_serve) {
         const json_t *container = first_unready(json_at(o, "status", "initContainerStatuses"))
                                           ?: first_unready(json_at(o, "status", "containerStatuses"));
-        const json_t *ready = condition(o, "Ready");
+        const json_t *ready = kube_condition(o, "Ready");
         struct pod p = { .name = text(o, "metadata", "name"),
                          .uid = text(o, "metadata", "uid"),
                          .node = text(o, "spec", "nodeName"),
                          .container = "",
                          .reason = "",
-                         .message = json_text(condition(o, "PodScheduled"), "message"),
+                         .message = json_text(kube_condition(o, "PodScheduled"), "message"),
                          .since = time_text_seconds(json_text(ready, "lastTransitionTime"))
                                           ?: time_text_seconds(text(o, "metadata", "creationTimestamp")) };
 
@@ -257,7 +248,7 @@ static int explain_by_network(const struct addon_query *q, bool flannel, struct 
         CLEANUP(jread_decref) json_t *node = NULL;
         int r = kube_get(q->kube, &(struct kube_ref){ "v1", "Node", NULL, q->node }, &node, e);
 
-        if (r < 0 || !strstr(json_text(condition(node, "Ready"), "message"), "NetworkPluginNotReady"))
+        if (r < 0 || !strstr(json_text(kube_condition(node, "Ready"), "message"), "NetworkPluginNotReady"))
                 return r == -ENOENT ? 0 : r;
         if (!flannel)
                 h->state = ADDON_WAITING;

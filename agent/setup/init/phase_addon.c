@@ -57,7 +57,7 @@ static int dns_replicas(struct kube *k, unsigned *ret, struct error *e) {
         *ret = ADDON_DNS_REPLICAS;
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        replicas = json_object_get(json_object_get(deployment, "spec"), "replicas");
+        replicas = json_at(deployment, "spec", "replicas");
         if (json_is_integer(replicas) && json_integer_value(replicas) >= 0)
                 *ret = (unsigned)json_integer_value(replicas);
         return 0;

@@ -70,7 +70,7 @@ int join_check_election(struct join *j, struct error *e) {
 /* Returns true if the generation is newer than JOIN_CONFIG. Enrollment wrote that file and compared the
  * clocks. A timestamp in the future came from a wrong clock, and is ignored. */
 static bool changed_since_enrollment(const json_t *generation) {
-        json_int_t at = json_integer_value(json_object_get(generation, "at"));
+        json_int_t at = json_int(generation, "at");
         struct stat st;
 
         return generation_number(generation) > 1 && stat(JOIN_DIR "/" JOIN_CONFIG, &st) == 0 &&

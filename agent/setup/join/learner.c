@@ -37,8 +37,8 @@ int learner_note_get(const struct etcd_client *c, const struct etcd_member *m, s
         o = v.data ? jread_parse(v.data, v.size) : NULL;
         if (strcmp(json_text(o, "member"), ret->member) != 0)
                 return 0;
-        ret->promoting = json_is_true(json_object_get(o, "promoting"));
-        ret->progress = json_integer_value(json_object_get(o, "progress")) & INT32_MAX;
+        ret->promoting = json_flag(o, "promoting");
+        ret->progress = json_int(o, "progress") & INT32_MAX;
         snprintf(ret->cause, sizeof ret->cause, "%s", json_text(o, "cause"));
         snprintf(ret->removed_by, sizeof ret->removed_by, "%s", json_text(o, "removedBy"));
         return 0;

@@ -139,7 +139,7 @@ static int stop_services(const struct reconcile *x, struct error *e) {
 }
 
 static bool has_address(const json_t *node, const struct vrrp_ip *own) {
-        const json_t *addresses = json_object_get(json_object_get(node, "status"), "addresses");
+        const json_t *addresses = json_at(node, "status", "addresses");
         struct vrrp_ip ip;
 
         for (size_t i = 0; i < json_array_size(addresses); i++)

@@ -102,31 +102,24 @@ static int read_lists(const json_t *o, struct record *rec) {
                        : -EBADMSG;
 }
 
-#define NUMBER(field, member, most)                                                                          \
-        { .name = (field), .type = JREAD_INT, .target = &(member), .max = (most) }
-#define FLAG(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_BOOL, .target = &(member) }
-#define TEXT(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_STRING, .target = (member), .size = sizeof(member) }
-
 int record_parse(const char *text, size_t size, struct record *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         const struct jread_field fields[] = {
-                NUMBER("last", ret->last, INT32_MAX),
-                NUMBER("id", ret->id, INT64_MAX),
-                NUMBER("round", ret->round, INT32_MAX),
-                NUMBER("settleUs", ret->options.settle_us, INT64_MAX / 4),
-                FLAG("overwrite", ret->options.overwrite),
-                FLAG("noEviction", ret->options.no_eviction),
-                FLAG("hold", ret->options.hold),
-                TEXT("archive", ret->options.archive),
-                FLAG("firstLeg", ret->first_hop),
-                FLAG("back", ret->back),
-                FLAG("alone", ret->alone),
-                FLAG("published", ret->published),
-                FLAG("passed", ret->passed),
-                TEXT("refuter", ret->failed_on),
-                TEXT("why", ret->why),
+                JFIELD_INT("last", &ret->last, 0, INT32_MAX),
+                JFIELD_INT("id", &ret->id, 0, INT64_MAX),
+                JFIELD_INT("round", &ret->round, 0, INT32_MAX),
+                JFIELD_INT("settleUs", &ret->options.settle_us, 0, INT64_MAX / 4),
+                JFIELD_BOOL("overwrite", &ret->options.overwrite),
+                JFIELD_BOOL("noEviction", &ret->options.no_eviction),
+                JFIELD_BOOL("hold", &ret->options.hold),
+                JFIELD_STRING("archive", ret->options.archive),
+                JFIELD_BOOL("firstLeg", &ret->first_hop),
+                JFIELD_BOOL("back", &ret->back),
+                JFIELD_BOOL("alone", &ret->alone),
+                JFIELD_BOOL("published", &ret->published),
+                JFIELD_BOOL("passed", &ret->passed),
+                JFIELD_STRING("refuter", ret->failed_on),
+                JFIELD_STRING("why", ret->why),
                 { 0 },
         };
         int r;
@@ -134,9 +127,9 @@ int record_parse(const char *text, size_t size, struct record *ret) {
         *ret = (struct record){ 0 };
         if ((r = jread_object(o, fields, NULL)) < 0 || (r = read_lists(o, ret)) < 0)
                 return r;
-        ret->options.undoes = json_is_true(json_object_get(o, "undoes"));
-        ret->compacted = json_integer_value(json_object_get(o, "compacted"));
-        ret->addons_failed = json_is_true(json_object_get(o, "addonsFailed"));
+        ret->options.undoes = json_flag(o, "undoes");
+        ret->compacted = json_int(o, "compacted");
+        ret->addons_failed = json_flag(o, "addonsFailed");
         return read_words(o, ret);
 }
 

@@ -6,10 +6,10 @@
 static int member_from_json(const json_t *o, struct vrrp_list_member *m, const char **ret_bad) {
         char address[INET6_ADDRSTRLEN];
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_ID, .target = &m->id },
-                { .name = "name", .type = JREAD_STRING, .target = m->name, .size = sizeof m->name },
-                { .name = "address", .type = JREAD_STRING, .target = address, .size = sizeof address },
-                { .name = "witness", .type = JREAD_BOOL, .target = &m->witness },
+                JFIELD_ID("id", &m->id),
+                JFIELD_STRING("name", m->name),
+                JFIELD_STRING("address", address),
+                JFIELD_BOOL("witness", &m->witness),
                 { 0 },
         };
 
@@ -30,8 +30,8 @@ static int read_list(const json_t *o, struct vrrp_list *ret, char why[WHY_SIZE])
         json_t *members = NULL;
         int64_t gen;
         const struct jread_field fields[] = {
-                { .name = "gen", .type = JREAD_INT, .target = &gen, .min = 1, .max = INT64_MAX },
-                { .name = "members", .type = JREAD_ARRAY, .target = &members, .size = VRRP_LIST_MEMBERS },
+                JFIELD_INT("gen", &gen, 1, INT64_MAX),
+                JFIELD_ARRAY("members", &members, VRRP_LIST_MEMBERS),
                 { 0 },
         };
         const char *bad;

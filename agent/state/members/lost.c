@@ -10,8 +10,8 @@ static int machine_from_json(const json_t *o, struct lost_machine *m) {
         json_t *knows = NULL;
         uint64_t id = 0;
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_ID, .target = &id },
-                { .name = "knows", .type = JREAD_OBJECT, .target = &knows },
+                JFIELD_ID("id", &id),
+                JFIELD_OBJECT("knows", &knows),
                 { 0 },
         };
         int r;
@@ -29,14 +29,10 @@ int lost_parse(const char *text, size_t size, struct lost *ret) {
         int64_t version, since, key;
         json_t *machines = NULL;
         const struct jread_field fields[] = {
-                { .name = "version", .type = JREAD_INT, .target = &version, .min = 1, .max = INT64_MAX },
-                { .name = "since", .type = JREAD_INT, .target = &since, .min = 1, .max = INT64_MAX },
-                { .name = "oldKey",
-                  .type = JREAD_INT,
-                  .target = &key,
-                  .min = LOST_KEY_DUE,
-                  .max = UINT16_MAX },
-                { .name = "machines", .type = JREAD_ARRAY, .target = &machines, .size = LOST_MAX },
+                JFIELD_INT("version", &version, 1, INT64_MAX),
+                JFIELD_INT("since", &since, 1, INT64_MAX),
+                JFIELD_INT("oldKey", &key, LOST_KEY_DUE, UINT16_MAX),
+                JFIELD_ARRAY("machines", &machines, LOST_MAX),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

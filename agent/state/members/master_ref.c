@@ -25,11 +25,11 @@ json_t *master_ref_to_json(const struct master_ref *m) {
 int master_ref_from_json(const json_t *o, struct master_ref *ret) {
         struct master_ref m = { 0 };
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_ID, .target = &m.id },
-                { .name = "name", .type = JREAD_STRING, .target = m.name, .size = sizeof m.name },
-                { .name = "address", .type = JREAD_STRING, .target = m.address, .size = sizeof m.address },
-                { .name = "witness", .type = JREAD_BOOL, .target = &m.witness },
-                { .name = "destroyed", .type = JREAD_BOOL, .target = &m.destroyed },
+                JFIELD_ID("id", &m.id),
+                JFIELD_STRING("name", m.name),
+                JFIELD_STRING("address", m.address),
+                JFIELD_BOOL("witness", &m.witness),
+                JFIELD_BOOL("destroyed", &m.destroyed),
                 { 0 },
         };
 

@@ -12,9 +12,9 @@ enum { TRIES = 10 };
 
 static int entry_from_json(const json_t *o, struct etcd_member *m) {
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_ID, .target = &m->id },
-                { .name = "name", .type = JREAD_STRING, .target = m->name, .size = sizeof m->name },
-                { .name = "url", .type = JREAD_STRING, .target = m->peer_url, .size = sizeof m->peer_url },
+                JFIELD_ID("id", &m->id),
+                JFIELD_STRING("name", m->name),
+                JFIELD_STRING("url", m->peer_url),
                 { 0 },
         };
 

@@ -1,4 +1,5 @@
 #include "agent/base/clients/agent.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
 #include "agent/state/members/reconcile_priv.h"
 #include <errno.h>
@@ -26,7 +27,7 @@ static uint64_t lowest_gen(const json_t *report, uint64_t none) {
         uint64_t lowest = UINT64_MAX;
 
         for (size_t i = 0; i < json_array_size(vips); i++) {
-                json_int_t gen = json_integer_value(json_object_get(json_array_get(vips, i), "generation"));
+                json_int_t gen = json_int(json_array_get(vips, i), "generation");
 
                 if (gen > 0 && (uint64_t)gen < lowest)
                         lowest = (uint64_t)gen;

@@ -10,12 +10,9 @@ enum { FILE_MAX = 4096 };
 int retired_parse(const char *text, size_t size, struct retired *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         const struct jread_field fields[] = {
-                { .name = "reason", .type = JREAD_STRING, .target = ret->reason, .size = sizeof ret->reason },
-                { .name = "toldBy",
-                  .type = JREAD_STRING,
-                  .target = ret->told_by,
-                  .size = sizeof ret->told_by },
-                { .name = "confirmed", .type = JREAD_BOOL, .target = &ret->confirmed },
+                JFIELD_STRING("reason", ret->reason),
+                JFIELD_STRING("toldBy", ret->told_by),
+                JFIELD_BOOL("confirmed", &ret->confirmed),
                 { 0 },
         };
 

@@ -29,7 +29,7 @@ static bool is_pending_of(const json_t *request, const char *node) {
         const char *user = json_text(json_object_get(request, "spec"), "username");
 
         return !strncmp(user, prefix, strlen(prefix)) && !strcmp(user + strlen(prefix), node) &&
-               json_array_size(json_object_get(json_object_get(request, "status"), "conditions")) == 0;
+               json_array_size(json_at(request, "status", "conditions")) == 0;
 }
 
 static int remove_requests(struct kube *k, const char *node, struct error *e) {

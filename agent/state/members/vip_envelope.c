@@ -111,7 +111,7 @@ int vip_envelope_seal(const struct vip_envelope_to *to, const char *plain, size_
 /* Parses the envelope. *ret_list is borrowed from *ret_o. */
 static int read_list(const char *text, size_t size, json_t **ret_o, json_t **ret_list) {
         const struct jread_field fields[] = {
-                { .name = "sealed", .type = JREAD_ARRAY, .target = ret_list, .size = VRRP_LIST_MEMBERS },
+                JFIELD_ARRAY("sealed", ret_list, VRRP_LIST_MEMBERS),
                 { 0 },
         };
 
@@ -122,7 +122,7 @@ static int read_list(const char *text, size_t size, json_t **ret_o, json_t **ret
 static int read_one(const json_t *o, uint8_t public[PKI_X25519_SIZE], const char **ret_cipher) {
         const struct jread_field fields[] = {
                 { .name = "to", .type = JREAD_HEX, .target = public, .size = PKI_X25519_SIZE },
-                { .name = "box", .type = JREAD_TEXT, .target = ret_cipher, .size = (size_t)4 * PLAIN_MAX },
+                JFIELD_TEXT("box", ret_cipher, (size_t)4 * PLAIN_MAX),
                 { 0 },
         };
 

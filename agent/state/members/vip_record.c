@@ -189,9 +189,9 @@ int vip_record_parse(const char *text, size_t size, struct vip_record *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         json_t *list = NULL, *etcd = NULL, *previous = NULL;
         const struct jread_field fields[] = {
-                { .name = "list", .type = JREAD_OBJECT, .target = &list },
-                { .name = "etcd", .type = JREAD_ARRAY, .target = &etcd, .size = VRRP_LIST_MEMBERS },
-                { .name = "previous", .type = JREAD_ARRAY, .target = &previous, .size = VRRP_LIST_MEMBERS },
+                JFIELD_OBJECT("list", &list),
+                JFIELD_ARRAY("etcd", &etcd, VRRP_LIST_MEMBERS),
+                JFIELD_ARRAY("previous", &previous, VRRP_LIST_MEMBERS),
                 { 0 },
         };
         struct vip_record r = { 0 };
@@ -217,8 +217,8 @@ int vip_seen_parse(const char *text, size_t size, struct vip_seen *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
         int64_t gen, keys;
         const struct jread_field fields[] = {
-                { .name = "generation", .type = JREAD_INT, .target = &gen, .min = 0, .max = INT64_MAX },
-                { .name = "keys", .type = JREAD_INT, .target = &keys, .min = 0, .max = INT64_MAX },
+                JFIELD_INT("generation", &gen, 0, INT64_MAX),
+                JFIELD_INT("keys", &keys, 0, INT64_MAX),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);

@@ -1,5 +1,6 @@
 #include "agent/state/members/vip_rotate.h"
 #include "agent/base/clients/agent.h"
+#include "agent/base/common/jread.h"
 #include "agent/state/members/keyfile.h"
 #include "agent/state/members/vip_key.h"
 #include <errno.h>
@@ -16,7 +17,7 @@ static int not_a_report(struct error *e) {
 static int read_member(const json_t *o, struct vip_rotate_member *m) {
         const char *name = json_string_value(json_object_get(o, "name"));
         const json_t *accepts = json_object_get(o, "acceptsKeys");
-        json_int_t sends = json_integer_value(json_object_get(o, "sendsWithKey"));
+        json_int_t sends = json_int(o, "sendsWithKey");
 
         if (!name || sends < 0 || sends > UINT16_MAX || json_array_size(accepts) > VRRP_KEYS)
                 return -EINVAL;

@@ -103,7 +103,7 @@ static int on_slice(void *userdata, const json_t *slice, bool deleted) {
                  json_text(json_object_get(meta, "labels"), "kubernetes.io/service-name"));
         json_array_foreach(json_object_get(slice, "endpoints"), i, endpoint) {
                 if (json_object_get(s->masters, json_text(endpoint, "nodeName")) &&
-                    !json_is_false(json_object_get(json_object_get(endpoint, "conditions"), "ready")))
+                    !json_is_false(json_at(endpoint, "conditions", "ready")))
                         json_object_del(s->without_pod, name);
         }
         return 0;
@@ -148,7 +148,7 @@ static bool is_load_balancer(const char *image) {
 
 static int on_workload(void *findings, const json_t *workload, bool deleted) {
         const json_t *meta = json_object_get(workload, "metadata"), *spec = json_object_get(workload, "spec");
-        const json_t *pod = json_object_get(json_object_get(spec, "template"), "spec");
+        const json_t *pod = json_at(spec, "template", "spec");
         const json_t *replicas = json_object_get(spec, "replicas");
         const char *image = json_text(json_array_get(json_object_get(pod, "containers"), 0), "image");
 

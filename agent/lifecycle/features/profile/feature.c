@@ -97,28 +97,15 @@ static void check_config(const struct preview_check *c) {
 
 /* ---- before API servers verify kubelets ---- */
 
-static const json_t *find(const json_t *node, const char *list, const char *type) {
-        const json_t *item;
-        size_t i;
-
-        json_array_foreach(json_object_get(json_object_get(node, "status"), list), i, item) {
-                if (!strcmp(json_text(item, "type"), type))
-                        return item;
-        }
-        return NULL;
-}
-
 /* Builds the URL that the API server uses, as in its --kubelet-preferred-address-types. */
 static bool kubelet_url(const json_t *node, char out[CONFIG_URL_SIZE]) {
         static const char *const types[] = { "InternalIP", "ExternalIP", "Hostname" };
-        const json_t *endpoints = json_object_get(json_object_get(node, "status"), "daemonEndpoints"),
-                     *found = NULL;
-        json_int_t port =
-                json_integer_value(json_object_get(json_object_get(endpoints, "kubeletEndpoint"), "Port"));
+        const json_t *endpoints = json_at(node, "status", "daemonEndpoints"), *found = NULL;
+        json_int_t port = json_int(json_object_get(endpoints, "kubeletEndpoint"), "Port");
         char address[PKI_SERVING_NAME_SIZE], at[CONFIG_HOST_PORT_SIZE];
 
         for (size_t i = 0; i < ARRAY_SIZE(types) && !found; i++)
-                found = find(node, "addresses", types[i]);
+                found = json_find(json_at(node, "status", "addresses"), "type", types[i]);
         if (!pki_serving_name(json_text(found, "address"), address))
                 return false;
         snprintf(out, CONFIG_URL_SIZE, "https://%s",
@@ -147,7 +134,7 @@ static int check_kubelet(const json_t *node, const char *ca_file, struct error *
         char url[CONFIG_URL_SIZE];
         CURLcode code;
 
-        if (strcmp(json_text(find(node, "conditions", "Ready"), "status"), "True") != 0 ||
+        if (strcmp(json_text(kube_condition(node, "Ready"), "status"), "True") != 0 ||
             !kubelet_url(node, url) || (code = handshake(url, ca_file)) == CURLE_OK)
                 return 0;
         error_set(e, EXIT_FAILED,

@@ -75,12 +75,12 @@ static void check_container(const struct check *c, const json_t *container) {
         const json_t *context = json_object_get(container, "securityContext"), *item;
         size_t i;
 
-        note(c, json_is_true(json_object_get(context, "privileged")), "privileged");
+        note(c, json_flag(context, "privileged"), "privileged");
         json_array_foreach(json_at(context, "capabilities", "add"), i, item) {
                 note(c, !has_word(CAPABILITIES, json_string_value(item)), "capabilities");
         }
         json_array_foreach(json_object_get(container, "ports"), i, item) {
-                note(c, json_integer_value(json_object_get(item, "hostPort")) != 0, "hostPort");
+                note(c, json_int(item, "hostPort") != 0, "hostPort");
         }
         note(c,
              !strcmp(json_text(context, "procMount"), "Unmasked") && !(c->minor >= 35 && c->user_namespace),
@@ -110,7 +110,7 @@ bool pod_security_rejects(const json_t *pod, unsigned minor, char out[POD_SECURI
 
         *out = '\0';
         for (size_t k = 0; k < ARRAY_SIZE(namespaces); k++)
-                note(&c, json_is_true(json_object_get(spec, namespaces[k])), namespaces[k]);
+                note(&c, json_flag(spec, namespaces[k]), namespaces[k]);
         json_array_foreach(json_object_get(spec, "volumes"), i, item) {
                 note(&c, json_object_get(item, "hostPath") != NULL, "hostPath");
         }
@@ -185,7 +185,7 @@ static int on_pod(void *userdata, const json_t *pod, bool deleted) {
                 return -ENOMEM;
         snprintf(key, sizeof key, "%s/%s/%s/%s", namespace, json_text(owner, "kind"),
                  owner ? json_text(owner, "name") : name, reasons);
-        if ((count = json_object_get(json_object_get(s->workloads, key), "count")))
+        if ((count = json_at(s->workloads, key, "count")))
                 return json_integer_set(count, json_integer_value(count) + 1);
         return json_object_set_new(
                        s->workloads, key,
@@ -198,7 +198,7 @@ static int on_pod(void *userdata, const json_t *pod, bool deleted) {
 }
 
 static void report(const json_t *workload, json_t *findings) {
-        json_int_t more = json_integer_value(json_object_get(workload, "count")) - 1;
+        json_int_t more = json_int(workload, "count") - 1;
         char others[400] = "";
 
         if (more > 0)

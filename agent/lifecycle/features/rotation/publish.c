@@ -10,9 +10,9 @@ int rotation_times_load(const struct etcd_client *c, struct rotation_times *ret,
         int r = etcd_get(c, ROTATION_TIMES_KEY, &v, e);
         CLEANUP(jread_decref) json_t *o = r == 0 && v.data ? jread_parse(v.data, strlen(v.data)) : NULL;
 
-        *ret = (struct rotation_times){ .published = json_integer_value(json_object_get(o, "published")),
-                                        .issued = json_integer_value(json_object_get(o, "issued")),
-                                        .returned = json_is_true(json_object_get(o, "returned")) };
+        *ret = (struct rotation_times){ .published = json_int(o, "published"),
+                                        .issued = json_int(o, "issued"),
+                                        .returned = json_flag(o, "returned") };
         return r < 0 ? r : 0;
 }
 

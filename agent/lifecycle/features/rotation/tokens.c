@@ -34,9 +34,9 @@ static bool has_long_token(const json_t *volume, time_t elapsed_s) {
         const json_t *source;
         size_t i;
 
-        json_array_foreach(json_object_get(json_object_get(volume, "projected"), "sources"), i, source) {
+        json_array_foreach(json_at(volume, "projected", "sources"), i, source) {
                 const json_t *token = json_object_get(source, "serviceAccountToken");
-                json_int_t lifetime_s = json_integer_value(json_object_get(token, "expirationSeconds"));
+                json_int_t lifetime_s = json_int(token, "expirationSeconds");
                 json_int_t kept_s = MIN(lifetime_s / 5 * 4, DAY_S) + RELOAD_S;
 
                 if (kept_s > ROTATION_TOKENS_S && kept_s > elapsed_s)

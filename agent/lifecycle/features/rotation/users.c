@@ -120,7 +120,7 @@ static bool mounts_ca(const json_t *pod) {
         const json_t *volume;
         size_t i;
 
-        json_array_foreach(json_object_get(json_object_get(pod, "spec"), "volumes"), i, volume) {
+        json_array_foreach(json_at(pod, "spec", "volumes"), i, volume) {
                 if (!strncmp(json_text(volume, "name"), "kube-api-access-", strlen("kube-api-access-")))
                         return true;
         }
@@ -133,8 +133,7 @@ static int on_pod(void *userdata, const json_t *pod, bool deleted) {
         size_t i;
 
         (void)deleted;
-        json_array_foreach(json_object_get(json_object_get(pod, "status"), "containerStatuses"), i,
-                           container) {
+        json_array_foreach(json_at(pod, "status", "containerStatuses"), i, container) {
                 const char *started = kube_string(container, "state", "running", "startedAt", NULL);
 
                 if (started && time_text_seconds(started) < s->q->times.published && mounts_ca(pod))

@@ -23,12 +23,7 @@ const char *workers_step_word(enum workers_step s) {
 
 /* ---- one table for reading and writing ---- */
 
-#define NUMBER(field, member)                                                                                \
-        { .name = (field), .type = JREAD_INT, .target = &(member), .max = INT64_MAX / 2 }
-#define FLAG(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_BOOL, .target = &(member) }
-#define TEXT(field, member)                                                                                  \
-        { .name = (field), .type = JREAD_STRING, .target = (member), .size = sizeof(member) }
+#define NUMBER(field, member) JFIELD_INT((field), &(member), 0, INT64_MAX / 2)
 
 struct table {
         struct jread_field v[FIELDS_MAX];
@@ -38,8 +33,8 @@ static struct table options_table(struct workers_options *o) {
         return (struct table){ {
                 NUMBER("round", o->round),
                 NUMBER("maxUnavailable", o->max_unavailable),
-                FLAG("percent", o->percent),
-                FLAG("noEviction", o->no_eviction),
+                JFIELD_BOOL("percent", &o->percent),
+                JFIELD_BOOL("noEviction", &o->no_eviction),
                 NUMBER("skipFrom", o->skip_from),
                 NUMBER("skipTo", o->skip_to),
                 NUMBER("resumed", o->resumed),
@@ -49,41 +44,41 @@ static struct table options_table(struct workers_options *o) {
 /* A member also has "step". */
 static struct table member_table(struct workers_member *m) {
         return (struct table){ {
-                TEXT("name", m->name),
-                FLAG("drains", m->drains),
-                FLAG("defers", m->defers),
+                JFIELD_STRING("name", m->name),
+                JFIELD_BOOL("drains", &m->drains),
+                JFIELD_BOOL("defers", &m->defers),
                 NUMBER("sinceS", m->since_s),
-                TEXT("why", m->why),
+                JFIELD_STRING("why", m->why),
         } };
 }
 
 /* The record also has "phase" and "members". */
 static struct table record_table(struct workers_record *r) {
         return (struct table){ {
-                TEXT("coordinator", r->coordinator),
+                JFIELD_STRING("coordinator", r->coordinator),
                 NUMBER("beat", r->beat),
-                FLAG("active", r->active),
+                JFIELD_BOOL("active", &r->active),
                 NUMBER("generation", r->generation),
                 NUMBER("round", r->round),
-                FLAG("applies", r->applies),
-                TEXT("spec", r->spec),
-                FLAG("prepared", r->prepared),
-                FLAG("verified", r->verified),
-                FLAG("ended", r->ended),
+                JFIELD_BOOL("applies", &r->applies),
+                JFIELD_STRING("spec", r->spec),
+                JFIELD_BOOL("prepared", &r->prepared),
+                JFIELD_BOOL("verified", &r->verified),
+                JFIELD_BOOL("ended", &r->ended),
                 NUMBER("settled", r->settled),
                 NUMBER("progressS", r->progress_s),
-                TEXT("batchSpec", r->batch_spec),
+                JFIELD_STRING("batchSpec", r->batch_spec),
                 NUMBER("attempt", r->attempt),
-                TEXT("lastChosen", r->last_chosen),
-                TEXT("failedSpec", r->failed_spec),
-                TEXT("failedOn", r->failed_on),
-                TEXT("why", r->why),
+                JFIELD_STRING("lastChosen", r->last_chosen),
+                JFIELD_STRING("failedSpec", r->failed_spec),
+                JFIELD_STRING("failedOn", r->failed_on),
+                JFIELD_STRING("why", r->why),
                 NUMBER("total", r->total),
                 NUMBER("updated", r->updated),
                 NUMBER("stuck", r->stuck),
-                TEXT("text", r->text),
-                TEXT("package", r->package),
-                TEXT("off", r->off),
+                JFIELD_STRING("text", r->text),
+                JFIELD_STRING("package", r->package),
+                JFIELD_STRING("off", r->off),
         } };
 }
 

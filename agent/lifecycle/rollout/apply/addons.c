@@ -150,8 +150,7 @@ static json_t *patch_to(const json_t *live, json_t *next) {
 
 /* Restarts the pods like `kubectl rollout restart`, but idempotently. */
 static void roll(const struct run *x, json_t *next) {
-        json_t *meta =
-                json_object_get(json_object_get(json_object_get(next, "spec"), "template"), "metadata");
+        json_t *meta = json_at(json_object_get(next, "spec"), "template", "metadata");
         uint32_t hash = 2166136261; /* FNV-1a */
         char endpoint[CONFIG_URL_SIZE];
         const char *texts[] = { rendered_endpoint(x->to.config, endpoint), x->to.config->kubernetes_version,

@@ -68,29 +68,17 @@ int addons_in_service(struct kube *k, json_t *findings, struct error *e) {
         return mask;
 }
 
-static const json_t *condition(const json_t *pod, const char *type) {
-        const json_t *c;
-        size_t i;
-
-        json_array_foreach(json_at(pod, "status", "conditions"), i, c) {
-                if (!strcmp(json_text(c, "type"), type))
-                        return c;
-        }
-        return NULL;
-}
-
 /* Returns the object with the "reason" and "message" that best explain a pod's state, or NULL. */
 static const json_t *cause_of(const json_t *pod) {
         static const char *const lists[] = { "initContainerStatuses", "containerStatuses" };
-        const json_t *scheduled = condition(pod, "PodScheduled"), *c;
+        const json_t *scheduled = kube_condition(pod, "PodScheduled"), *c;
         size_t i;
 
         for (size_t k = 0; k < ARRAY_SIZE(lists); k++)
                 json_array_foreach(json_at(pod, "status", lists[k]), i, c) {
                         if (json_at(c, "state", "waiting"))
                                 return json_at(c, "state", "waiting");
-                        if (json_integer_value(
-                                    json_object_get(json_at(c, "state", "terminated"), "exitCode")))
+                        if (json_int(json_at(c, "state", "terminated"), "exitCode"))
                                 return json_at(c, "state", "terminated");
                 }
         return *json_text(scheduled, "reason") ? scheduled : NULL;
@@ -102,9 +90,9 @@ static bool describe(const json_t *pod, char out[PROBLEM]) {
         const char *node = json_text(json_object_get(pod, "spec"), "nodeName");
         const json_t *cause = cause_of(pod);
         const char *state =
-                json_is_string(json_at(pod, "metadata", "deletionTimestamp"))       ? "does not terminate"
-                : strcmp(json_text(condition(pod, "Ready"), "status"), "True") != 0 ? "is not ready"
-                                                                                    : NULL;
+                json_is_string(json_at(pod, "metadata", "deletionTimestamp")) ? "does not terminate"
+                : strcmp(json_text(kube_condition(pod, "Ready"), "status"), "True") != 0 ? "is not ready"
+                                                                                         : NULL;
 
         if (state)
                 snprintf(out, PROBLEM, " Pod %.63s%s%.63s %s%s%.40s%s%.160s.", name, *node ? " on " : "",
@@ -155,7 +143,7 @@ static bool is_unreachable(struct kube *k, const char *name) {
         struct error unused;
 
         return *name && kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, name }, &node, &unused) == 0 &&
-               !strcmp(json_text(condition(node, "Ready"), "status"), "Unknown");
+               !strcmp(json_text(kube_condition(node, "Ready"), "status"), "Unknown");
 }
 
 /* Describes the first pod that blocks the update on a reachable node. If only unreachable nodes block it,

@@ -57,7 +57,7 @@ void forecast_input_set(struct forecast_input *in, int64_t generation, json_t *n
 
 unsigned forecast_work(const struct forecast_input *in, int64_t generation, const char *node) {
         char key[KEY];
-        const json_t *names = json_object_get(json_object_get(in->work, key_of(generation, key)), node);
+        const json_t *names = json_at(in->work, key_of(generation, key), node);
         unsigned work = json_is_array(names) ? 0 : FORECAST_UNKNOWN;
 
         for (size_t i = 0; i < json_array_size(names); i++) {
@@ -77,10 +77,10 @@ void forecast_input_load(const struct etcd_client *c, int64_t id, struct forecas
         json_t *work = NULL;
         bool addons = false;
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_INT, .target = &its_id, .max = INT64_MAX },
-                { .name = "steps", .type = JREAD_INT, .target = &steps, .max = INT16_MAX },
-                { .name = "addons", .type = JREAD_BOOL, .target = &addons },
-                { .name = "work", .type = JREAD_OBJECT, .target = &work },
+                JFIELD_INT("id", &its_id, 0, INT64_MAX),
+                JFIELD_INT("steps", &steps, 0, INT16_MAX),
+                JFIELD_BOOL("addons", &addons),
+                JFIELD_OBJECT("work", &work),
                 { 0 },
         };
         struct error unused;

@@ -51,8 +51,8 @@ static void read_pace(const json_t *o, struct step *s) {
         for (enum lock_settle k = 0; k < ARRAY_SIZE(settle_words); k++)
                 if (!strcmp(json_text(o, "settle"), settle_words[k]))
                         s->settle = k;
-        s->observed = json_is_true(json_object_get(o, "observed"));
-        s->healthy_us = json_integer_value(json_object_get(o, "healthyUs"));
+        s->observed = json_flag(o, "observed");
+        s->healthy_us = json_int(o, "healthyUs");
 }
 
 void step_load(struct step *ret) {
@@ -75,9 +75,9 @@ void step_load(struct step *ret) {
                               .done = done,
                               .rolled_back = rolled_back,
                               .unit_us = unit,
-                              .all_upgraded = json_is_true(json_object_get(o, "risen")) };
-        ret->baseline = (unsigned)json_integer_value(json_object_get(o, "baseline"));
-        ret->failures = (int)json_integer_value(json_object_get(o, "failures"));
+                              .all_upgraded = json_flag(o, "risen") };
+        ret->baseline = (unsigned)json_int(o, "baseline");
+        ret->failures = (int)json_int(o, "failures");
         snprintf(ret->why, sizeof ret->why, "%s", why);
         read_pace(o, ret);
 }

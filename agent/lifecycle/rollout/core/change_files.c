@@ -116,16 +116,16 @@ json_t *change_files_check(const char *root, const struct transition *t, const s
 /* ---- between masters ---- */
 
 static bool must_match(const json_t *file) {
-        return json_is_true(json_object_get(file, "mustMatch"));
+        return json_flag(file, "mustMatch");
 }
 
 /* Compares with the first answer that has this file. */
 static void compare_file(const json_t *answers, const json_t *answer, const char *path, json_t *findings) {
-        const json_t *own = json_object_get(json_object_get(answer, "files"), path), *first, *other = NULL;
+        const json_t *own = json_at(answer, "files", path), *first, *other = NULL;
         size_t i = 0;
 
         while (!other && (first = json_array_get(answers, i++)))
-                other = json_object_get(json_object_get(first, "files"), path);
+                other = json_at(first, "files", path);
         if (other && strcmp(json_text(own, "digest"), json_text(other, "digest")) != 0)
                 finding_add(
                         findings, must_match(own) || must_match(other) ? FINDING_ERROR : FINDING_WARNING,

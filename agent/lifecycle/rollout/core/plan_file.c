@@ -26,10 +26,6 @@ static const char *text_at(const json_t *o, const char *key) {
         return json_string_value(json_object_get(o, key));
 }
 
-static int64_t number_at(const json_t *o, const char *key) {
-        return json_integer_value(json_object_get(o, key));
-}
-
 /* Returns true if both texts are there. */
 static bool read_pair(const json_t *o, const char *ret[PLAN_DIRECTIONS]) {
         ret[PLAN_OLD] = text_at(o, "old");
@@ -59,7 +55,7 @@ static bool read_files(const json_t *list, struct plan_work *ret) {
                 const json_t *o = json_array_get(list, ret->n_files);
                 struct plan_file *f = &ret->files[ret->n_files];
 
-                f->mode = (mode_t)(number_at(o, "mode") & 07777);
+                f->mode = (mode_t)(json_int(o, "mode") & 07777);
                 f->drifted = json_flag(o, "others");
                 (void)read_pair(o, f->text);
                 if (!(f->path = text_at(o, "path")))
@@ -86,18 +82,17 @@ static bool read_part(const json_t *o, enum plan_part p, struct plan_work *ret) 
 static bool read_plan(const json_t *o, struct plan *ret) {
         const json_t *patches = json_object_get(o, "patches"), *part;
 
-        ret->id = number_at(o, "id");
-        ret->round = number_at(o, "round");
-        ret->generation = number_at(o, "generation");
+        ret->id = json_int(o, "id");
+        ret->round = json_int(o, "round");
+        ret->generation = json_int(o, "generation");
         ret->patches[PLAN_OLD] = json_object_get(patches, "old");
         ret->patches[PLAN_NEW] = json_object_get(patches, "new");
         ret->drains = json_flag(o, "drains");
         ret->upgrade = json_object_get(o, "etcdMinor") != NULL;
         ret->etcd_minor = json_flag(o, "etcdMinor");
-        ret->etcd_to = (unsigned)(number_at(o, "etcdTo") & 0xffff);
+        ret->etcd_to = (unsigned)(json_int(o, "etcdTo") & 0xffff);
         for (enum plan_part p = 0; p < PLAN_PARTS; p++)
-                if ((part = json_object_get(json_object_get(o, "parts"), plan_part_name(p))) &&
-                    !read_part(part, p, &ret->parts[p]))
+                if ((part = json_at(o, "parts", plan_part_name(p))) && !read_part(part, p, &ret->parts[p]))
                         return false;
         return read_pair(o, ret->config) && read_optional_pair(o, "endpoint", ret->endpoint) &&
                read_optional_pair(o, "kubelet", ret->kubelet) && read_names(o, "members", &ret->members);

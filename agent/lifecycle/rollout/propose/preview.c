@@ -42,8 +42,8 @@ struct preview_master preview_master_of(json_t *answer) {
                                     .kubelet = json_text(runs, "kubelet"),
                                     .runtime = json_text(runs, "runtime"),
                                     .responded = runs != NULL,
-                                    .witness = json_is_true(json_object_get(answer, "witness")),
-                                    .late = json_is_true(json_object_get(answer, "late")) };
+                                    .witness = json_flag(answer, "witness"),
+                                    .late = json_flag(answer, "late") };
 
         for (size_t i = 0; i + 1 < ARRAY_SIZE(m.restarts); i++)
                 m.restarts[i] = json_string_value(json_array_get(restarts, i));
@@ -90,8 +90,7 @@ void preview_check_releases(const struct preview *p) {
 
         FEATURE_FOREACH(f, needs_mark) {
                 json_array_foreach(p->answers, i, a) {
-                        if (json_is_true(json_object_get(a, "done")) && !json_object_get(a, f->mark) &&
-                            f->needs_mark(p))
+                        if (json_flag(a, "done") && !json_object_get(a, f->mark) && f->needs_mark(p))
                                 finding_add(p->findings, FINDING_ERROR, "%s %s", json_text(a, "node"),
                                             f->too_old);
                 }

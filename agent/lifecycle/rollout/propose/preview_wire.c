@@ -70,7 +70,7 @@ static int await(const struct etcd_client *c, const char *id, const char *node, 
 
                 if (r < 0)
                         return r;
-                if (json_is_true(json_object_get(o, "done")))
+                if (json_flag(o, "done"))
                         return json_array_append(answers, o) < 0 ? error_memory(e) : 0;
                 if (!wait_more(o ? whole : ack))
                         return json_array_append_new(answers, no_answer(node, o != NULL)) < 0
@@ -119,13 +119,13 @@ int preview_request_read(const json_t *o, struct preview_request *ret) {
         uint8_t id[ID_BYTES];
         const char *kind = "";
         const struct jread_field fields[] = {
-                { .name = "id", .type = JREAD_HEX, .target = id, .size = sizeof id },
-                { .name = "kind", .type = JREAD_TEXT, .target = &kind, .size = 32 },
-                { .name = "overwrite", .type = JREAD_BOOL, .target = &ret->overwrite },
-                { .name = "fetch", .type = JREAD_BOOL, .target = &ret->fetch },
-                { .name = "archive", .type = JREAD_TEXT, .target = &ret->archive, .size = PATH_MAX - 1 },
-                { .name = "from", .type = JREAD_OBJECT, .target = &ret->from },
-                { .name = "route", .type = JREAD_ARRAY, .target = &ret->route, .size = RECORD_ROUTE },
+                JFIELD_HEX("id", id),
+                JFIELD_TEXT("kind", &kind, 32),
+                JFIELD_BOOL("overwrite", &ret->overwrite),
+                JFIELD_BOOL("fetch", &ret->fetch),
+                JFIELD_TEXT("archive", &ret->archive, PATH_MAX - 1),
+                JFIELD_OBJECT("from", &ret->from),
+                JFIELD_ARRAY("route", &ret->route, RECORD_ROUTE),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
@@ -159,8 +159,7 @@ static int answer_one(void *userdata, const struct etcd_value *v) {
         if (preview_request_read(o, &q) < 0)
                 return 0;
         answer_key(json_text(o, "id"), x->own->node_name, key);
-        if ((r = get_json(x->client, key, &before, x->e)) < 0 ||
-            json_is_true(json_object_get(before, "done")))
+        if ((r = get_json(x->client, key, &before, x->e)) < 0 || json_flag(before, "done"))
                 return r;
         ack = json_pack("{s:i, s:s, s:b}", "format", 1, "node", x->own->node_name, "done", false);
         if ((r = put_json(x->client, key, v->lease, ack, x->e)) < 0)

@@ -88,8 +88,7 @@ bool pki_authority_path(const struct pki_params *p, struct pki_id id, const char
 }
 
 int authority_read(const char *path, char **ret, struct pki_error *e) {
-        size_t size;
-        int r = file_read(path, PKI_MAX_FILE, ret, &size);
+        int r = file_read(path, PKI_MAX_FILE, ret, NULL);
 
         return r < 0 && r != -ENOENT ? pki_fail_errno(e, r, path, "read") : 0;
 }

@@ -31,8 +31,7 @@ int pki_base64_decode(const char *text, char **ret) {
         if (EVP_DecodeUpdate(ctx, out, &have, (const unsigned char *)text, (int)n) < 0 ||
             EVP_DecodeFinal(ctx, out + have, &last) < 0 || memchr(out, '\0', (size_t)have + (size_t)last)) {
                 ERR_clear_error();
-                secret_wipe(out, n + 4);
-                free(out);
+                secret_free_bytes(out, n + 4);
                 return -EINVAL;
         }
         out[have + last] = '\0';

@@ -84,11 +84,9 @@ static int load_key(const struct source *s, struct pki_credential *c, struct pki
 }
 
 static void load_ca(const struct source *s, struct pki_credential *c) {
-        size_t size;
-
         c->ca_pem = TAKE_PTR(c->entry.ca_pem);
         if (!c->ca_pem && c->entry.ca_file && resolve(s, c->entry.ca_file, c->ca_path, NULL) == 0)
-                (void)file_read(c->ca_path, PKI_MAX_FILE, &c->ca_pem, &size);
+                (void)file_read(c->ca_path, PKI_MAX_FILE, &c->ca_pem, NULL);
 }
 
 /* Loads one context. Returns -ENOENT without filling *e if the index is past the end of the list. */

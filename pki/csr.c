@@ -68,9 +68,8 @@ bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKE
         CLEANUP(BIO_free_allp) BIO *bio = NULL;
         STACK_OF(X509_EXTENSION) * extensions;
         bool covers = false;
-        size_t size;
 
-        if (file_read(path, PKI_MAX_FILE, &text, &size) == 0 && (bio = BIO_new_mem_buf(text, -1)) &&
+        if (file_read(path, PKI_MAX_FILE, &text, NULL) == 0 && (bio = BIO_new_mem_buf(text, -1)) &&
             (request = PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL))) {
                 extensions = X509_REQ_get_extensions(request);
                 sans = X509V3_get_d2i(extensions, NID_subject_alt_name, NULL, NULL);

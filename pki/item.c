@@ -108,9 +108,8 @@ static bool holds_several(const char *path) {
         static const char begin[] = "-----BEGIN CERTIFICATE-----";
         CLEANUP(freep) char *text = NULL;
         const char *first;
-        size_t n;
 
-        if (file_read(path, PKI_MAX_FILE, &text, &n) < 0)
+        if (file_read(path, PKI_MAX_FILE, &text, NULL) < 0)
                 return false;
         first = strstr(text, begin);
         return first && strstr(first + 1, begin);

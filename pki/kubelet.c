@@ -10,14 +10,9 @@
 
 static const char pattern[] = "kubelet-client-[0-9]*.pem";
 
-static void dir_closep(DIR **d) {
-        if (*d)
-                closedir(*d);
-}
-
 /* Finds the newest dated file, or "" if there is none. The timestamps in the names sort as text. */
 static void find_latest(const char *dir, char name[NAME_MAX + 1]) {
-        CLEANUP(dir_closep) DIR *d = opendir(dir);
+        CLEANUP(closedirp) DIR *d = opendir(dir);
 
         *name = '\0';
         for (struct dirent *entry; d && (entry = readdir(d));)

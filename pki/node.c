@@ -109,7 +109,6 @@ static int put_pair(const struct pki_run *x, struct pki_item *t, struct pki_erro
 /* Writes kubelet.conf. This is the last step, so that the pair exists when kubelet.conf refers to it. */
 static int put_conf(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
         CLEANUP(freep) char *text = NULL, *old = NULL, *accepted = NULL;
-        size_t n;
         int r;
 
         if (pki_trust_read(t->ca->crt_path, &accepted) == 0) /* during a rotation, either CA may issue next */
@@ -117,7 +116,7 @@ static int put_conf(const struct pki_run *x, struct pki_item *t, struct pki_erro
         t->by_file = true;
         if ((r = pki_conf_server(x, t, e)) < 0 || (r = pki_conf_render(x, t, &text, e)) < 0)
                 return r;
-        r = file_read(t->path, PKI_MAX_FILE, &old, &n);
+        r = file_read(t->path, PKI_MAX_FILE, &old, NULL);
         if (r < 0 && r != -ENOENT)
                 return pki_fail_errno(e, r, t->path, "read");
         if (r == 0 && strcmp(old, text) != 0)

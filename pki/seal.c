@@ -151,9 +151,7 @@ int pki_sealer_end(struct pki_sealer *s) {
 }
 
 void pki_sealer_free(struct pki_sealer *s) {
-        if (s)
-                secret_wipe(s, sizeof *s);
-        free(s);
+        secret_free_bytes(s, sizeof *s);
 }
 
 /* ---- decryption ---- */
@@ -249,7 +247,5 @@ ssize_t pki_opener_read(struct pki_opener *o, const void **ret) {
 }
 
 void pki_opener_free(struct pki_opener *o) {
-        if (o)
-                secret_wipe(o, sizeof *o);
-        free(o);
+        secret_free_bytes(o, sizeof *o);
 }

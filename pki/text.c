@@ -46,8 +46,7 @@ static int grow(char **text, size_t size, size_t room) {
         if (!grown)
                 return -ENOMEM;
         memcpy(grown, *text, size);
-        secret_wipe(*text, size);
-        free(*text);
+        secret_free_bytes(*text, size);
         *text = grown;
         return 0;
 }
@@ -71,8 +70,7 @@ static int read_stream(int fd, size_t max, char **ret, size_t *ret_size) {
                         room *= 2;
         }
         if (r < 0) {
-                secret_wipe(text, size);
-                free(text);
+                secret_free_bytes(text, size);
                 return r;
         }
         text[size] = '\0';
@@ -95,8 +93,7 @@ static int read_given(const char *path, size_t max, char **ret, size_t *ret_size
 
 static int normalize(int r, char **text, size_t *size) {
         if (r == 0 && (r = pki_text_settle(*text, size)) < 0) {
-                secret_wipe(*text, *size);
-                free(*text);
+                secret_free_bytes(*text, *size);
                 *text = NULL;
         }
         return r;

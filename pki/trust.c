@@ -34,8 +34,7 @@ static int bundle_parse(const char *pem, struct bundle *b) {
 
 static int bundle_load(const char *path, struct bundle *b) {
         CLEANUP(freep) char *text = NULL;
-        size_t size;
-        int r = file_read(path, PKI_MAX_FILE, &text, &size);
+        int r = file_read(path, PKI_MAX_FILE, &text, NULL);
 
         if (r < 0 || (r = bundle_parse(text, b)) < 0)
                 return r;

@@ -138,8 +138,7 @@ int snapshot_key_read(const char *file, uint8_t key[PKI_X25519_SIZE], struct err
         if (r < 0)
                 return error_at(e, file, 0, 0, "failed to read the private key: %s", pki_text_strerror(r));
         r = snapshot_key_find(text, false, key);
-        secret_wipe(text, size);
-        free(text);
+        secret_free_bytes(text, size);
         if (r == -EINVAL)
                 return error_at(e, file, 0, 0,
                                 "the private key is incomplete or mistyped: its checksum does not match");

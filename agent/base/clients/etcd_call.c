@@ -48,10 +48,8 @@ static struct kept_connection *kept_for(const struct call *c) {
 
 static void call_done(struct call *c) {
         kept_connection_return(kept_for(c), c->easy);
-        secret_wipe(c->reply, c->size);
-        free(c->reply);
-        secret_wipe(c->frame, c->frame_size);
-        free(c->frame);
+        secret_free_bytes(c->reply, c->size);
+        secret_free_bytes(c->frame, c->frame_size);
 }
 
 static size_t on_reply(char *data, size_t size, size_t n, void *userdata) {
@@ -268,8 +266,7 @@ static int on_message(void *userdata, const uint8_t *data, size_t size) {
 
         if (r < 0)
                 return r;
-        secret_wipe(c->frame, c->frame_size);
-        free(c->frame);
+        secret_free_bytes(c->frame, c->frame_size);
         c->frame = json_dumps(o, JSON_COMPACT);
         c->frame_size = c->frame ? strlen(c->frame) : 0;
         return c->frame ? 0 : -ENOMEM;
@@ -287,8 +284,7 @@ static int to_json(struct call *c, struct error *e) {
                 text = json_dumps(refusal, JSON_COMPACT);
                 r = text ? 0 : -ENOMEM;
         } else if (c->status == 0) {
-                secret_wipe(c->frame, c->frame_size);
-                free(c->frame);
+                secret_free_bytes(c->frame, c->frame_size);
                 c->frame = NULL;
                 r = grpc_frames_feed(&frames, c->reply, c->size, on_message, c);
                 grpc_frames_done(&frames);
@@ -303,8 +299,7 @@ static int to_json(struct call *c, struct error *e) {
                         c->name, c->client->endpoint);
                 return r;
         }
-        secret_wipe(c->reply, c->size);
-        free(c->reply);
+        secret_free_bytes(c->reply, c->size);
         c->reply = text;
         c->size = strlen(text);
         return 0;

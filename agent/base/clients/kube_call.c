@@ -24,8 +24,7 @@ struct exchange {
 };
 
 void kube_reply_done(struct kube_reply *r) {
-        secret_wipe(r->body, r->size);
-        free(r->body);
+        secret_free_bytes(r->body, r->size);
         *r = (struct kube_reply){ 0 };
 }
 
@@ -43,8 +42,7 @@ static int grow(struct exchange *x, size_t want) {
                 return -ENOMEM;
         if (x->reply->body)
                 memcpy(body, x->reply->body, x->reply->size);
-        secret_wipe(x->reply->body, x->reply->size);
-        free(x->reply->body);
+        secret_free_bytes(x->reply->body, x->reply->size);
         x->reply->body = body;
         x->room = room;
         return 0;

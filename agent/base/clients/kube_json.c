@@ -92,7 +92,6 @@ json_t *kube_reply_json(const struct kube_reply *reply) {
         repair(copy, reply->size);
         flatten(copy, reply->size);
         o = json_loadb(copy, reply->size, 0, NULL);
-        secret_wipe(copy, reply->size);
-        free(copy);
+        secret_free_bytes(copy, reply->size);
         return o;
 }

@@ -6,9 +6,7 @@ enum { WIRE_VARINT, WIRE_64, WIRE_DATA, WIRE_32 = 5 };
 enum { MAX_VARINT = 10, MAX_FIELD = 536870911 };
 
 void pb_out_done(struct pb_out *o) {
-        if (o->data)
-                secret_wipe(o->data, o->capacity);
-        free(o->data);
+        secret_free_bytes(o->data, o->capacity);
         *o = (struct pb_out){ 0 };
 }
 
@@ -30,8 +28,7 @@ static bool make_room(struct pb_out *o, size_t more) {
         }
         if (o->data) {
                 memcpy(data, o->data, o->size);
-                secret_wipe(o->data, o->size);
-                free(o->data);
+                secret_free_bytes(o->data, o->size);
         }
         o->data = data;
         o->capacity = capacity;

@@ -137,8 +137,7 @@ json_t *jread_parse(const void *data, size_t size) {
 }
 
 static void wiping_free(void *p) {
-        secret_wipe(p, malloc_usable_size(p));
-        free(p);
+        secret_free_bytes(p, malloc_usable_size(p));
 }
 
 void jread_wipe_on_free(void) {

@@ -1,5 +1,4 @@
 #include "agent/base/common/root_file.h"
-#include "agent/base/util/file.h"
 #include "agent/base/util/macros.h"
 #include <regex.h>
 #include <sys/stat.h>
@@ -56,11 +55,9 @@ bool root_has_entry(const char *root, const char *path) {
 }
 
 char *root_read(const char *root, const char *path) {
-        char target[PATH_MAX], real[PATH_MAX], *text = NULL;
-        size_t size;
+        char target[PATH_MAX], *text = NULL;
 
-        if (root_resolve(root, path, target) < 0 || root_path(real, root, target) < 0 ||
-            file_read(real, MAX_TEXT, &text, &size) < 0)
+        if (root_resolve(root, path, target) < 0 || root_load(root, target, MAX_TEXT, &text, NULL) < 0)
                 return NULL;
         return text;
 }

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <sys/types.h>
 #include <unistd.h>
 
 /* Sets out to root + path. Returns 0 or -ENAMETOOLONG. */
@@ -34,5 +35,11 @@ static inline bool root_has_below(const char *root, const char *dir, const char 
 
         return root_path_below(real, root, dir, file) == 0 && access(real, F_OK) == 0;
 }
+
+/* Call file_read(), file_write_text() and file_mkdir_p() on root + path. Unlike root_read(), they let the
+ * kernel resolve symbolic links. */
+int root_load(const char *root, const char *path, size_t max, char **ret, size_t *ret_size);
+int root_store(const char *root, const char *path, mode_t mode, const char *text);
+int root_mkdir(const char *root, const char *path, mode_t mode);
 
 #endif

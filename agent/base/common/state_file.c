@@ -27,7 +27,7 @@ int state_file_store(const char *root, const char *name, const json_t *o) {
         if ((r = root_path(path, root, UPKEEP_DIR)) < 0 || (r = file_mkdir_p(path, 0700)) < 0 ||
             (r = root_path_below(path, root, UPKEEP_DIR, name)) < 0)
                 return r;
-        return file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+        return file_write_text(path, 0600, text);
 }
 
 void state_file_remove(const char *root, const char *name) {

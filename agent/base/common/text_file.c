@@ -5,8 +5,7 @@
 #include <sys/stat.h>
 
 int text_file_read(const char *path, char **ret, struct error *e) {
-        size_t size;
-        int r = file_read(path, YAML_MAX_SIZE, ret, &size);
+        int r = file_read(path, YAML_MAX_SIZE, ret, NULL);
 
         if (r < 0)
                 *ret = NULL;

@@ -109,7 +109,7 @@ static int open_temp(const struct file_part *p, mode_t mode) {
         return r;
 }
 
-static int write_all(int fd, const char *data, size_t size) {
+int file_write_all(int fd, const char *data, size_t size) {
         while (size > 0) {
                 ssize_t n = write(fd, data, size);
 
@@ -126,7 +126,7 @@ static int write_all(int fd, const char *data, size_t size) {
 /* Writes the data, then sets the group and the mode in that order: the final mode may grant a permission
  * that the old group must not have. */
 static int fill_temp(int fd, mode_t mode, gid_t gid, const void *data, size_t size) {
-        int r = write_all(fd, data, size);
+        int r = file_write_all(fd, data, size);
 
         if (r < 0)
                 return r;
@@ -198,6 +198,10 @@ int file_write(const char *path, mode_t mode, gid_t gid, const void *data, size_
         return r < 0 ? r : file_end(&p);
 }
 
+int file_write_text(const char *path, mode_t mode, const char *text) {
+        return file_write(path, mode, (gid_t)-1, text, strlen(text), 0);
+}
+
 const char *file_strerror(int r, const char *path, char out[FILE_WHY_SIZE]) {
         CLEANUP(file_part_done) struct file_part p = FILE_PART;
 
@@ -227,7 +231,8 @@ static int read_all(int fd, size_t max, char *buf, size_t *ret_size) {
                         return -EFBIG;
         }
         buf[n] = '\0';
-        *ret_size = n;
+        if (ret_size)
+                *ret_size = n;
         return 0;
 }
 
@@ -256,8 +261,7 @@ int file_read_stat(const char *path, size_t max, char **ret, size_t *ret_size, s
                 return -ENOMEM;
         r = read_all(fd, limit, buf, ret_size);
         if (r < 0) {
-                secret_wipe(buf, limit + 2);
-                free(buf);
+                secret_free_bytes(buf, limit + 2);
                 return r;
         }
         *ret = buf;

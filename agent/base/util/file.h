@@ -18,6 +18,10 @@ enum {
 /* Writes a file atomically. The mode applies from the first byte, regardless of the umask. A gid of
  * (gid_t)-1 leaves the group unchanged. */
 int file_write(const char *path, mode_t mode, gid_t gid, const void *data, size_t size, unsigned flags);
+/* Writes a string with file_write(), without a group or flags. */
+int file_write_text(const char *path, mode_t mode, const char *text);
+/* Writes all bytes to a descriptor, continuing after a short or interrupted write. */
+int file_write_all(int fd, const char *data, size_t size);
 
 /* A streaming form of file_write() for content that is too large for memory: call file_begin(), write to
  * `fd`, then call file_end(). file_part_done() discards a file that was not completed. A killed process
@@ -40,7 +44,7 @@ const char *file_strerror(int r, const char *path, char out[FILE_WHY_SIZE]);
 
 /* Reads a whole file. *ret is malloc'ed and has a NUL after *ret_size bytes; the caller wipes it
  * (secret_wipe) and frees it. Returns -EFBIG above `max` bytes, and -EINVAL if the path is not a regular
- * file. */
+ * file. ret_size may be NULL. */
 int file_read(const char *path, size_t max, char **ret, size_t *ret_size);
 /* Reads like file_read(), and also returns the fstat(2) result of the file that was read, even if the path
  * now refers to another file. */
@@ -65,6 +69,8 @@ int file_remove(const char *path);
 
 /* Overwrites memory in a way that the compiler cannot optimize away (OPENSSL_cleanse). Accepts NULL. */
 void secret_wipe(void *p, size_t size);
+/* Wipes and frees a buffer. Accepts NULL. */
+void secret_free_bytes(void *p, size_t size);
 /* Wipes and frees a NUL-terminated secret. */
 void secret_free(char *s);
 static inline void secret_freep(char **s) {

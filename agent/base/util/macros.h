@@ -3,6 +3,7 @@
 #ifndef AGENT_UTIL_MACROS_H
 #define AGENT_UTIL_MACROS_H
 
+#include <dirent.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,5 +42,7 @@ static inline __attribute__((unused)) void fclosep(FILE **f) {
         if (*f)
                 fclose(*f);
 }
+
+DEFINE_CLEANUP(DIR *, closedir)
 
 #endif

@@ -13,3 +13,8 @@ void secret_free(char *s) {
                 OPENSSL_cleanse(s, strlen(s));
         free(s);
 }
+
+void secret_free_bytes(void *p, size_t size) {
+        secret_wipe(p, size);
+        free(p);
+}

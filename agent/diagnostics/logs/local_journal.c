@@ -2,7 +2,6 @@
  * seeking in the whole journal misses entries, but journald starts a new file at such a step, so seeking in
  * each file does not. */
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include "agent/diagnostics/logs/journal_match.h"
 #include "agent/diagnostics/logs/local.h"
 #include "agent/diagnostics/logs/stamp.h"
@@ -10,8 +9,6 @@
 #include <fnmatch.h>
 
 enum { MACHINE_ID = 32 };
-
-DEFINE_CLEANUP(DIR *, closedir)
 
 struct journal_reader {
         struct log_local *local;
@@ -115,11 +112,9 @@ static int read_dir(struct journal_reader *x, const char *base) {
 
 static void read_machine_id(struct journal_reader *x) {
         CLEANUP(freep) char *text = NULL;
-        char path[PATH_MAX];
-        size_t size;
 
-        if (root_path(path, x->local->root, "/etc/machine-id") == 0 &&
-            file_read(path, 64, &text, &size) == 0 && strspn(text, "0123456789abcdef") == MACHINE_ID)
+        if (root_load(x->local->root, "/etc/machine-id", 64, &text, NULL) == 0 &&
+            strspn(text, "0123456789abcdef") == MACHINE_ID)
                 memcpy(x->machine_id, text, MACHINE_ID);
 }
 

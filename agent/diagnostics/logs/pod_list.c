@@ -7,8 +7,6 @@
 
 #define DIGITS "0123456789"
 
-DEFINE_CLEANUP(DIR *, closedir)
-
 void pod_logs_dir(const char *root, char out[PATH_MAX]) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         CLEANUP(freep) char *text = NULL;

@@ -59,8 +59,7 @@ static int reload_work(void *arg) {
 }
 
 static void reload_drop(void *arg) {
-        secret_wipe(arg, sizeof(struct reload));
-        free(arg);
+        secret_free_bytes(arg, sizeof(struct reload));
 }
 
 static bool equal(const struct vrrp_keys *a, const struct vrrp_keys *b) {

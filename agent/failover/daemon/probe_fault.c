@@ -13,9 +13,8 @@ struct reading {
 static int read_work(void *arg) {
         CLEANUP(freep) char *text = NULL;
         struct reading *x = arg;
-        size_t size;
 
-        if (file_read(KUBELET_PROBE_FILE, sizeof x->text, &text, &size) == 0)
+        if (file_read(KUBELET_PROBE_FILE, sizeof x->text, &text, NULL) == 0)
                 snprintf(x->text, sizeof x->text, "%s", text);
         return 0;
 }

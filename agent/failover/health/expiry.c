@@ -29,7 +29,7 @@ int expiry_write_to(const struct pki_params *p, const char *file, struct error *
                 return error_memory(e);
         if (snprintf(path, sizeof path, "%s%s", p->root, file) >= (int)sizeof path)
                 return error_errno(e, -ENAMETOOLONG, p->root, "invalid root directory");
-        r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+        r = file_write_text(path, 0644, text);
         return r < 0 ? error_errno(e, r, path, "failed to write the certificate expiry dates") : 0;
 }
 

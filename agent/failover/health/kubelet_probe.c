@@ -134,5 +134,5 @@ void kubelet_probe_publish(struct kubelet_prober *p) {
         if (r.outcome == KUBELET_PROBE_OK || r.outcome == KUBELET_PROBE_NOT_READY)
                 p->failures = 0;
         else if (++p->failures >= FAILURES_TO_PUBLISH)
-                (void)file_write(KUBELET_PROBE_FILE, 0644, (gid_t)-1, r.why, strlen(r.why), 0);
+                (void)file_write_text(KUBELET_PROBE_FILE, 0644, r.why);
 }

@@ -52,14 +52,13 @@ static int prepare(const struct config *c, char **ret, struct error *e) {
         CLEANUP(jread_decref) json_t *input = NULL;
         CLEANUP(secret_freep) char *token = NULL;
         CLEANUP(freep) char *ca = NULL;
-        size_t size;
         int r;
 
         if ((r = open_api(c, &k, e)) < 0 || (r = service_objects_apply(k, c, e)) < 0 ||
             (r = kube_request_token(k, &account, ALLOCATOR_TOKEN_S, &token, e)) < 0)
                 return r;
         snprintf(path, sizeof path, "%s/ca.crt", c->cert_dir);
-        if ((r = file_read(path, CA_MAX, &ca, &size)) < 0)
+        if ((r = file_read(path, CA_MAX, &ca, NULL)) < 0)
                 return error_errno(e, r, path, "failed to read");
         input = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b}", "server", endpoint_url(c, url), "ca", ca,
                           "token", token, "node", c->node_name, "socket", c->socket_path, "pool",
@@ -95,7 +94,7 @@ static int store_table(const char *line, struct error *e) {
                 return error_set(e, EXIT_FAILED, "the allocator sent an invalid table");
         if (!(text = table_render(&table)))
                 return error_memory(e);
-        r = file_write(TRIARCH_SERVICES_FILE, 0644, (gid_t)-1, text, strlen(text), 0);
+        r = file_write_text(TRIARCH_SERVICES_FILE, 0644, text);
         return r < 0 ? error_errno(e, r, TRIARCH_SERVICES_FILE, "failed to write") : 0;
 }
 

@@ -62,7 +62,7 @@ static int check_file(struct adopt *a, const char *path, const char *text, size_
                 .path = path, .text = text, .size = size, .yaml = ends_with(path, ".yaml")
         };
         CLEANUP(freep) char *runs = NULL;
-        char real[PATH_MAX], name[96];
+        char name[96];
         struct error why = { 0 };
         size_t n = 0;
         int r = output_compare_file(&a->ctx, &f, &why);
@@ -76,7 +76,7 @@ static int check_file(struct adopt *a, const char *path, const char *text, size_
                 preflight_add(&a->found, PREFLIGHT_ERROR, name, "%s does not exist", path);
                 return 0;
         }
-        if (r != -EEXIST || root_path(real, a->root, path) < 0 || file_read(real, FILE_MAX, &runs, &n) < 0) {
+        if (r != -EEXIST || root_load(a->root, path, FILE_MAX, &runs, &n) < 0) {
                 *e = why;
                 return r;
         }

@@ -67,8 +67,7 @@ static int write_config(const char *path, const struct config *c, const char *te
 
 static int copy_config(const char *from, const char *to, const struct config *c, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        size_t size;
-        int r = file_read(from, CONFIG_MAX, &text, &size);
+        int r = file_read(from, CONFIG_MAX, &text, NULL);
 
         return r < 0 ? error_errno(e, r, from, "failed to read the configuration")
                      : write_config(to, c, text, e);

@@ -1,6 +1,5 @@
 /* The configuration ID that keepalived matches its conditions against. */
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include "agent/lifecycle/adopt/klines.h"
 
 enum { FILE_MAX = 1 << 16 };
@@ -27,10 +26,7 @@ static bool find_option(const char *text, char out[KLINES_ID_SIZE]) {
 }
 
 static bool read_text(const char *root, const char *file, char **ret) {
-        char path[PATH_MAX];
-        size_t size;
-
-        return root_path(path, root, file) == 0 && file_read(path, FILE_MAX, ret, &size) == 0;
+        return root_load(root, file, FILE_MAX, ret, NULL) == 0;
 }
 
 void klines_id(const char *root, char out[KLINES_ID_SIZE]) {

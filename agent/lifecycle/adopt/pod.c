@@ -116,7 +116,7 @@ static void classify_pod(const char *root, const char *name, const struct ynode 
 static void scan_manifests(const char *root, const char *folder, struct adopt_pods *ret) {
         const struct dirent *entry;
         char dir[PATH_MAX], path[PATH_MAX];
-        DIR *d;
+        CLEANUP(closedirp) DIR *d = NULL;
 
         if (root_path(dir, root, folder) < 0 || !(d = opendir(dir)))
                 return;
@@ -133,7 +133,6 @@ static void scan_manifests(const char *root, const char *folder, struct adopt_po
                         continue;
                 classify_pod(root, entry->d_name, docs.items[0], ret);
         }
-        closedir(d);
 }
 
 void adopt_pods_find(const char *root, struct adopt_pods *ret) {

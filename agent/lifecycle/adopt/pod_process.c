@@ -38,7 +38,7 @@ static bool read_prefix(const char *manifest, char out[300]) {
  * server's UIDs. */
 static void find_ids(const char *prefix, struct ids *ids) {
         const struct dirent *entry;
-        DIR *d = opendir(POD_LOGS);
+        CLEANUP(closedirp) DIR *d = opendir(POD_LOGS);
 
         while (d && ids->n < MAX_IDS && (entry = readdir(d))) {
                 const char *id = strrchr(entry->d_name, '_');
@@ -47,8 +47,6 @@ static void find_ids(const char *prefix, struct ids *ids) {
                     !strchr(id, '-'))
                         snprintf(ids->v[ids->n++], ID_SIZE, "%.32s", id + 1);
         }
-        if (d)
-                closedir(d);
 }
 
 static bool read_proc(const char *pid, const char *file, char *out, size_t size) {
@@ -88,7 +86,7 @@ int pod_signal(const char *manifest, int signal) {
         const struct dirent *entry;
         char prefix[300];
         int n = 0;
-        DIR *d;
+        CLEANUP(closedirp) DIR *d = NULL;
 
         if (read_prefix(manifest, prefix))
                 find_ids(prefix, &ids);
@@ -104,6 +102,5 @@ int pod_signal(const char *manifest, int signal) {
                 else
                         n += kill(pid, signal) == 0;
         }
-        closedir(d);
         return n;
 }

@@ -52,13 +52,12 @@ int adopt_state_save(const char *root, const struct adopt_state *s, struct error
                               "unit", s->unit, "wasEnabled", s->was_enabled, "wasActive", s->was_active,
                               "madeConfig", s->made_config);
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
-        char path[PATH_MAX];
         int r = text ? 0 : -ENOMEM;
 
-        if (r == 0 && (r = root_path(path, root, TRIARCH_STATE_DIR)) == 0)
-                r = file_mkdir_p(path, 0700);
-        if (r == 0 && (r = root_path(path, root, ADOPT_FILE)) == 0)
-                r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+        if (r == 0)
+                r = root_mkdir(root, TRIARCH_STATE_DIR, 0700);
+        if (r == 0)
+                r = root_store(root, ADOPT_FILE, 0600, text);
         return r < 0 ? error_errno(e, r, ADOPT_FILE, "failed to write the adoption journal") : 0;
 }
 

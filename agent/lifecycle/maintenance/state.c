@@ -30,7 +30,7 @@ static int store(const char *file, const char *text, struct error *e) {
 
         disk_reserve_draw("");
         if (r == 0)
-                r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
+                r = file_write_text(file, 0600, text);
         return r < 0 ? error_errno(e, r, file, "failed to write") : 0;
 }
 

@@ -3,7 +3,6 @@
 #include "agent/base/common/disk_sync.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
-#include "agent/base/util/file.h"
 
 void sync_undo_done(struct sync_undo *u) {
         node_spec_done(&u->spec);
@@ -90,11 +89,8 @@ static char *render(const struct sync_journal *j) {
 
 static int store(const char *root, const char *file, const struct sync_journal *j, struct error *e) {
         CLEANUP(freep) char *text = render(j);
-        char path[PATH_MAX];
-        int r = text ? root_path(path, root, file) : -EINVAL;
+        int r = text ? root_store(root, file, 0600, text) : -EINVAL;
 
-        if (r == 0)
-                r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
         return r < 0 ? error_errno(e, r, file, "failed to write") : 0;
 }
 

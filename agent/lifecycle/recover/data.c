@@ -90,8 +90,6 @@ static int rename_old(int dir, const char *path, const char *name) {
         return fsync(dir) < 0 ? -errno : 0;
 }
 
-DEFINE_CLEANUP(DIR *, closedir)
-
 /* Replaces the WAL in a separate --wal-dir. etcd reads every file there whose name ends in .wal. */
 static int swap_log(const struct recover *x) {
         CLEANUP(closedirp) DIR *dir = NULL;

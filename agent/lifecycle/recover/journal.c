@@ -43,10 +43,9 @@ int recover_journal_store(const char *root, const struct recover_journal *j, str
                               (json_int_t)j->cluster, "revision", (json_int_t)j->revision, "goneBefore",
                               (json_int_t)j->lost_before, "masters", members_to_json(&j->masters));
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
-        char path[PATH_MAX];
-        int r = text ? root_path(path, root, RECOVER_JOURNAL) : -ENOMEM;
+        int r = text ? root_store(root, RECOVER_JOURNAL, 0600, text) : -ENOMEM;
 
-        if (r < 0 || (r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if (r < 0)
                 return error_errno(e, r, RECOVER_JOURNAL, "failed to write");
         return 0;
 }

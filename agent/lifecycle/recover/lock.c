@@ -33,7 +33,7 @@ int recover_lock_reset(const struct recover *x, struct error *e) {
                 return r;
         abandon_step(&j);
         if ((r = lock_journal_render(&j, after, sizeof after)) < 0 ||
-            (r = file_write(path, 0600, (gid_t)-1, after, strlen(after), 0)) < 0)
+            (r = file_write_text(path, 0600, after)) < 0)
                 return error_errno(e, r, path, "failed to write");
         return 0;
 }

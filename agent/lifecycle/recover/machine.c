@@ -14,10 +14,9 @@ enum { ETCD_TIMEOUT_MS = 3000 };
 
 static char *on_disk(const char *root, const char *below, const char *path) {
         char real[PATH_MAX], *text;
-        size_t size;
 
         if (root_path_below(real, root, below, path + 1) < 0 ||
-            file_read(real, SNAPSHOT_FILE_MAX, &text, &size) < 0)
+            file_read(real, SNAPSHOT_FILE_MAX, &text, NULL) < 0)
                 return NULL;
         return text;
 }

@@ -95,9 +95,8 @@ static int add_earlier_cas(const struct recover *x, char **ca) {
                 (void)glob(pattern, 0, NULL, &found);
         for (size_t i = 0; i < found.gl_pathc && r == 0; i++) {
                 CLEANUP(freep) char *before = NULL, *pem = NULL;
-                size_t size;
 
-                if (file_read(found.gl_pathv[i], SNAPSHOT_FILE_MAX, &pem, &size) < 0)
+                if (file_read(found.gl_pathv[i], SNAPSHOT_FILE_MAX, &pem, NULL) < 0)
                         continue;
                 before = TAKE_PTR(*ca);
                 if (asprintf(ca, "%s\n%s", before, pem) < 0) {
@@ -113,11 +112,10 @@ int recover_check_origin(const struct recover *x, struct error *e) {
         CLEANUP(freep) char *ca = NULL;
         struct evidence v = { 0 };
         char path[PATH_MAX];
-        size_t size;
         int r;
 
         if ((r = root_path_below(path, x->root, x->config->cert_dir, "ca.crt")) < 0 ||
-            (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, &size)) < 0 || (r = add_earlier_cas(x, &ca)) < 0)
+            (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, NULL)) < 0 || (r = add_earlier_cas(x, &ca)) < 0)
                 return error_errno(e, r, path, "failed to read");
         v.own_ca = ca;
         if ((r = database_each(&x->source->db, on_key, &v)) < 0)

@@ -94,9 +94,8 @@ int recover_ring_store(struct recover *x, struct error *e) {
             (r = ring_install(x->root, dir, &x->keys, e)) < 0)
                 return r;
         if ((r = root_path(file, x->root, STATE_FILE)) == 0)
-                r = x->keys_change && key_state_path(&x->keys, dir, path)
-                            ? file_write(file, 0600, (gid_t)-1, path, strlen(path), 0)
-                            : file_remove(file);
+                r = x->keys_change && key_state_path(&x->keys, dir, path) ? file_write_text(file, 0600, path)
+                                                                          : file_remove(file);
         return r < 0 ? error_errno(e, r, STATE_FILE, "failed to write") : 0;
 }
 

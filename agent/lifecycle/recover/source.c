@@ -11,8 +11,7 @@ void source_free(struct source *s) {
                 return;
         for (struct source_file *f; (f = s->files); free(f)) {
                 s->files = f->next;
-                secret_wipe(f->text, f->size);
-                free(f->text);
+                secret_free_bytes(f->text, f->size);
         }
         database_done(&s->db);
         closep(&s->fd);

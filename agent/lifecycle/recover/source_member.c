@@ -6,8 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 
-DEFINE_CLEANUP(DIR *, closedir)
-
 int source_find_database(const char *dir, char ret[PATH_MAX], struct error *e) {
         static const char *const names[] = { "member/snap/db", "snap/db", "db" };
 

@@ -48,8 +48,7 @@ static int extend(struct load *l, const void *data, size_t size) {
         if (!(text = calloc(1, f->size + size + 1)))
                 return -ENOMEM;
         memcpy(mempcpy(text, f->text, f->size), data, size);
-        secret_wipe(f->text, f->size);
-        free(f->text);
+        secret_free_bytes(f->text, f->size);
         f->text = text;
         f->size += size;
         return 0;

@@ -52,9 +52,7 @@ int snapshot_check_new(struct snapshot_check **ret) {
 }
 
 static void text_done(struct text *t) {
-        if (t->data)
-                secret_wipe(t->data, t->size);
-        free(t->data);
+        secret_free_bytes(t->data, t->size);
 }
 
 void snapshot_check_free(struct snapshot_check *c) {

@@ -70,8 +70,7 @@ static int add_file(struct save *s, const char *path, struct error *e) {
         if ((r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e)) == 0 &&
             (r = data(s, text, size, e)) == 0)
                 snapshot_check_end(s->check);
-        secret_wipe(text, size);
-        free(text);
+        secret_free_bytes(text, size);
         return r;
 }
 

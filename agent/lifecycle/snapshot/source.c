@@ -116,8 +116,6 @@ int snapshot_source_error(const struct snapshot_source *s, struct error *e) {
 void snapshot_source_done(struct snapshot_source *s) {
         pki_opener_free(s->opener);
         closep(&s->fd);
-        if (s->block)
-                secret_wipe(s->block, BLOCK);
-        free(s->block);
+        secret_free_bytes(s->block, BLOCK);
         *s = (struct snapshot_source){ .fd = -1 };
 }

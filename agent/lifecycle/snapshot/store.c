@@ -132,7 +132,7 @@ int snapshot_store_prune(const struct snapshot_store *s, size_t keep, struct err
 /* A running writer holds a lock on its temporary file (agent/base/util/file.h). Network file systems grant
  * the lock only on a file that is open for writing. */
 void snapshot_store_sweep(const struct snapshot_store *s) {
-        DIR *d = opendir(s->dir);
+        CLEANUP(closedirp) DIR *d = opendir(s->dir);
 
         for (struct dirent *one; d && (one = readdir(d));) {
                 size_t n = strlen(one->d_name);
@@ -150,6 +150,4 @@ void snapshot_store_sweep(const struct snapshot_store *s) {
                                 unlinkat(dirfd(d), one->d_name, 0);
                 }
         }
-        if (d)
-                closedir(d);
 }

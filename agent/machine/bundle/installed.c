@@ -38,10 +38,9 @@ int installed_load(const char *root, struct installed *ret, struct error *e) {
 
 int installed_save(const struct installed *x, struct error *e) {
         CLEANUP(freep) char *text = json_dumps(x->record, JSON_INDENT(2));
-        char path[PATH_MAX];
-        int r = text ? root_path(path, x->root, INSTALLED_FILE) : -ENOMEM;
+        int r = text ? root_store(x->root, INSTALLED_FILE, 0600, text) : -ENOMEM;
 
-        if (r < 0 || (r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if (r < 0)
                 return error_errno(e, r, INSTALLED_FILE, "failed to write");
         return 0;
 }

@@ -22,13 +22,12 @@ int bundle_fetch_as_node(const char *cert_dir, const char *newer_ca, const char 
         CLEANUP(secret_freep) char *pem = NULL;
         struct pki_error pe = { 0 };
         char ca[PATH_MAX];
-        size_t size;
         int r;
 
         if (root_path(ca, cert_dir, "/ca.crt") < 0 || pki_ca_pin(ca, pins.v[0], &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         add_pin(&pins, newer_ca);
-        if ((r = file_read(PKI_KUBELET_CURRENT, PEM_MAX, &pem, &size)) < 0)
+        if ((r = file_read(PKI_KUBELET_CURRENT, PEM_MAX, &pem, NULL)) < 0)
                 return error_errno(e, r, PKI_KUBELET_CURRENT,
                                    "failed to read the certificate for fetching the bundle");
         return bundle_fetch(

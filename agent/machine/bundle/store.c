@@ -11,8 +11,6 @@
 
 #define SHA256 "sha256:"
 
-DEFINE_CLEANUP(DIR *, closedir)
-
 int store_of_machine(const char *root, struct store *ret, struct error *e) {
         if (snprintf(ret->dir, sizeof ret->dir, "%s" BUNDLE_STORE, root) >= (int)sizeof ret->dir)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
@@ -71,8 +69,8 @@ int store_commit(const struct store *s, const struct bundle *b, struct error *e)
         int r;
 
         snprintf(name, sizeof name, "%s.json", b->version);
-        if ((r = file_write(store_path(s, b->id, path), 0644, (gid_t)-1, b->text, strlen(b->text), 0)) < 0 ||
-            (r = file_write(store_path(s, name, path), 0644, (gid_t)-1, b->text, strlen(b->text), 0)) < 0)
+        if ((r = file_write_text(store_path(s, b->id, path), 0644, b->text)) < 0 ||
+            (r = file_write_text(store_path(s, name, path), 0644, b->text)) < 0)
                 return error_errno(e, r, path, "failed to write");
         return 0;
 }
@@ -138,20 +136,6 @@ uint64_t store_missing_bytes(const struct store *s, const struct bundle *b) {
         return bytes;
 }
 
-static int write_all(int fd, const char *data, size_t size) {
-        while (size > 0) {
-                ssize_t n = write(fd, data, size);
-
-                if (n < 0 && errno != EINTR)
-                        return -errno;
-                if (n > 0) {
-                        data += n;
-                        size -= (size_t)n;
-                }
-        }
-        return 0;
-}
-
 int64_t store_pump(int from, int to, struct oci_hash *hash) {
         char block[STORE_BLOCK];
         int64_t total = 0;
@@ -161,7 +145,7 @@ int64_t store_pump(int from, int to, struct oci_hash *hash) {
         while ((n = read(from, block, sizeof block)) > 0) {
                 if (hash)
                         oci_hash_feed(hash, block, (size_t)n);
-                if (to >= 0 && (r = write_all(to, block, (size_t)n)) < 0)
+                if (to >= 0 && (r = file_write_all(to, block, (size_t)n)) < 0)
                         return r;
                 total += n;
         }
@@ -209,7 +193,7 @@ int store_part_restart(struct store_part *p, struct error *e) {
 }
 
 int store_part_write(struct store_part *p, const void *data, size_t size, struct error *e) {
-        int r = write_all(p->fd, data, size);
+        int r = file_write_all(p->fd, data, size);
 
         oci_hash_feed(p->hash, data, size);
         p->size += size;

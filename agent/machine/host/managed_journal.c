@@ -145,15 +145,13 @@ int managed_journal_write(const char *root, const char *file, const struct manag
                           struct error *e) {
         CLEANUP(jread_decref) json_t *o = json_pack("{s:[]}", "changes");
         CLEANUP(freep) char *text = NULL;
-        char path[PATH_MAX];
         int r = -ENOMEM;
 
         if (o && entries_write(j, json_object_get(o, "changes")) == 0)
                 text = json_dumps(o, JSON_INDENT(1));
-        if (text && (r = root_path(path, root, TRIARCH_STATE_DIR)) == 0 &&
-            (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, MANAGED_DIR)) == 0 &&
-            (r = file_mkdir_p(path, 0700)) == 0 && (r = root_path(path, root, file)) == 0)
-                r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+        if (text && (r = root_mkdir(root, TRIARCH_STATE_DIR, 0700)) == 0 &&
+            (r = root_mkdir(root, MANAGED_DIR, 0700)) == 0)
+                r = root_store(root, file, 0600, text);
         return r < 0 ? error_errno(e, r, file, "failed to write the journal, so the next change was not made")
                      : 0;
 }

@@ -243,14 +243,12 @@ static int remove_copies(const char *root) {
         char path[PATH_MAX];
         const struct dirent *x;
         int r = root_path(path, root, MANAGED_DIR);
-        DIR *d = r == 0 ? opendir(path) : NULL;
+        CLEANUP(closedirp) DIR *d = r == 0 ? opendir(path) : NULL;
 
         while (d && r == 0 && (x = readdir(d)))
                 if (strstr(x->d_name, ".before") &&
                     (r = root_path_below(path, root, MANAGED_DIR, x->d_name)) == 0)
                         r = file_remove(path);
-        if (d)
-                closedir(d);
         return r;
 }
 

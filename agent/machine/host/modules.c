@@ -50,10 +50,9 @@ static bool is_link_kind(const struct module *m) {
 static bool is_file_system(const char *name) {
         CLEANUP(freep) char *text = NULL;
         char line[64];
-        size_t size;
 
         snprintf(line, sizeof line, "\t%s\n", name);
-        return file_read("/proc/filesystems", 65536, &text, &size) == 0 && strstr(text, line);
+        return file_read("/proc/filesystems", 65536, &text, NULL) == 0 && strstr(text, line);
 }
 
 /* Discards libkmod's log, because we report failures ourselves. */

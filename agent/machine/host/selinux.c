@@ -46,11 +46,8 @@ static bool dump_has(const char *program, const char *verb, const char *assignme
 static bool containerd_confines(const char *root) {
         static const char setting[] = "enable_selinux=true";
         CLEANUP(secret_freep) char *text = NULL;
-        char path[PATH_MAX];
-        size_t size;
 
-        if (root_path(path, root, "/etc/containerd/config.toml") < 0 ||
-            file_read(path, CONFIG_MAX, &text, &size) < 0)
+        if (root_load(root, "/etc/containerd/config.toml", CONFIG_MAX, &text, NULL) < 0)
                 return false;
         /* sudo's PATH may lack /usr/local/bin. */
         return has_setting(text, setting) ||

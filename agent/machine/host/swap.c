@@ -114,12 +114,11 @@ static int mask(struct phase_ctx *ctx, const char *path, const char *where, stru
 
 static int mask_fstab(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        char real[PATH_MAX], path[256], where[64];
+        char path[256], where[64];
         unsigned line;
-        size_t size;
         int r = 0;
 
-        if (!phase_path(ctx, "/etc/fstab", real) || file_read(real, 1 << 20, &text, &size) < 0)
+        if (root_load(ctx->root, "/etc/fstab", 1 << 20, &text, NULL) < 0)
                 return 0;
         for (size_t i = 0; r >= 0 && host_fstab_swap(text, i, &line, path); i++) {
                 snprintf(where, sizeof where, "/etc/fstab line %u", line);
@@ -182,11 +181,10 @@ static bool is_in_fstab(const char *area) {
  * as \040), type, size, used, priority. */
 static int off_all(struct phase_ctx *ctx, bool warned, bool *ret_changed, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        size_t size;
         char path[256], priority[16];
         int r = 0;
 
-        if (file_read("/proc/swaps", 65536, &text, &size) < 0)
+        if (file_read("/proc/swaps", 65536, &text, NULL) < 0)
                 return 0;
         for (const char *s = strchr(text, '\n'); s && s[1] && r >= 0; s = strchr(s + 1, '\n')) {
                 if (sscanf(s + 1, "%255s %*s %*s %*s %15s", path, priority) != 2)

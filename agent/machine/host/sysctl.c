@@ -69,11 +69,10 @@ bool host_sysctl_line(const char *line, char key[128], char value[128]) {
 
 static void check_file(const char *root, const char *path, const struct setting *v, size_t n, bool later) {
         CLEANUP(freep) char *text = NULL;
-        char real[PATH_MAX], key[128], value[128];
+        char key[128], value[128];
         unsigned number = 0;
-        size_t size;
 
-        if (root_path(real, root, path) < 0 || file_read(real, 1 << 20, &text, &size) < 0)
+        if (root_load(root, path, 1 << 20, &text, NULL) < 0)
                 return;
         for (const char *s = text; *s; s += strcspn(s, "\n"), s += *s == '\n') {
                 number++;
@@ -129,11 +128,10 @@ static void proc_path(const char *key, char out[PATH_MAX]) {
 static int read_value(const char *key, char out[64]) {
         CLEANUP(freep) char *text = NULL;
         char path[PATH_MAX];
-        size_t size;
         int r;
 
         proc_path(key, path);
-        if ((r = file_read(path, 4096, &text, &size)) < 0)
+        if ((r = file_read(path, 4096, &text, NULL)) < 0)
                 return r;
         snprintf(out, 64, "%.*s", (int)strcspn(text, "\n"), text);
         return 0;

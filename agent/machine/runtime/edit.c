@@ -303,13 +303,11 @@ static int edit_hidden(struct runtime_file *f, const struct runtime_wants *w) {
                 return f->text = before.text, -ENOMEM;
         memcpy(f->text, before.text, f->size + 1);
         if (edit_group(&x, certs) < 0) {
-                secret_wipe(f->text, f->size);
-                free(f->text);
+                secret_free_bytes(f->text, f->size);
                 *f = before;
                 return 0;
         }
-        secret_wipe(before.text, before.size);
-        free(before.text);
+        secret_free_bytes(before.text, before.size);
         return 0;
 }
 

@@ -9,8 +9,7 @@ enum { FILE_MAX = 1 << 20, MAX_IMPORTS = 64 };
 
 void runtime_files_done(struct runtime_files *f) {
         for (size_t i = 0; i < f->n; i++) {
-                secret_wipe(f->v[i].text, f->v[i].size);
-                free(f->v[i].text);
+                secret_free_bytes(f->v[i].text, f->v[i].size);
                 free(f->v[i].path);
         }
         f->n = 0;

@@ -163,8 +163,7 @@ int toml_get_string(const char *text, size_t size, const char *const *path, char
 
 /* Wipes the old text, because it may contain passwords. */
 void toml_replace(char **text, size_t *size, char *with, size_t with_size) {
-        secret_wipe(*text, *size);
-        free(*text);
+        secret_free_bytes(*text, *size);
         *text = with;
         *size = with_size;
 }

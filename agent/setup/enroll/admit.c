@@ -280,7 +280,6 @@ static int read_entries(const struct enroll_server *s, struct enroll_payload *b,
 
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++) {
                 char path[PATH_MAX] = "";
-                size_t size;
                 int r;
 
                 if (!enroll_entry_of(b->role, external, i))
@@ -289,7 +288,7 @@ static int read_entries(const struct enroll_server *s, struct enroll_payload *b,
                 if (r == -ENOENT)
                         continue;
                 if (r == 0)
-                        r = file_read(path, ENROLL_TEXT_MAX, &b->entries[i], &size);
+                        r = file_read(path, ENROLL_TEXT_MAX, &b->entries[i], NULL);
                 /* An adopted master on plain VRRP has no key, but the protocol requires one. It stays unused.
                  */
                 if (r == -ENOENT && i == ENROLL_VIP_KEY && !uses_vip_key(s->config)) {

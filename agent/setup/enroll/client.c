@@ -127,8 +127,7 @@ static int open_payload(const struct enroll_joiner *j, const uint8_t kp[PKI_KP_S
 
         if (r == 0) {
                 r = enroll_payload_decode(plain, size, &ret->payload);
-                secret_wipe(plain, size);
-                free(plain);
+                secret_free_bytes(plain, size);
         }
         if (r == 0 && (r = check_payload(&ret->payload, j)) < 0)
                 enroll_payload_done(&ret->payload);

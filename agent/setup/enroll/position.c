@@ -181,7 +181,6 @@ int enroll_position_take(const struct token_store *s, const struct enroll_newcom
         CLEANUP(freep) char *before = NULL, *text = NULL;
         char file[PATH_MAX], lock[PATH_MAX];
         CLEANUP(closep) int fd = -1;
-        size_t size;
         int r;
 
         if ((r = root_path(file, s->root, POSITIONS_FILE)) < 0 ||
@@ -190,12 +189,12 @@ int enroll_position_take(const struct token_store *s, const struct enroll_newcom
         if (!s->etcd && ((fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) < 0 ||
                          flock(fd, LOCK_EX) < 0))
                 return error_errno(e, -errno, lock, "failed to lock the masters' positions");
-        if ((r = file_read(file, 65536, &before, &size)) < 0 && r != -ENOENT)
+        if ((r = file_read(file, 65536, &before, NULL)) < 0 && r != -ENOENT)
                 return error_errno(e, r, file, "failed to read the masters' positions");
         if (s->etcd)
                 return take_in_etcd(s->etcd, before, who, ret, e);
         if ((r = update(before, who, ret, &text, e)) < 0 || !text)
                 return r;
-        r = file_write(file, 0600, (gid_t)-1, text, strlen(text), 0);
+        r = file_write_text(file, 0600, text);
         return r < 0 ? error_errno(e, r, file, "failed to record the position of the joining master") : 0;
 }

@@ -157,7 +157,7 @@ bool token_file_any(const char *root) {
         const struct dirent *d;
         char path[PATH_MAX];
         bool any = false;
-        DIR *dir;
+        CLEANUP(closedirp) DIR *dir = NULL;
 
         if (root_path(path, root, TRIARCH_TOKEN_DIR) < 0)
                 return true;
@@ -165,7 +165,6 @@ bool token_file_any(const char *root) {
                 return errno != ENOENT;
         while (!any && (d = readdir(dir)))
                 any = is_token_file(d);
-        closedir(dir);
         return any;
 }
 

@@ -150,11 +150,10 @@ int phase_mark_worker(struct phase_ctx *ctx, struct kube *k, struct error *e) {
 
 static int read_ca(const struct phase_ctx *ctx, char **ret, struct error *e) {
         char path[PATH_MAX];
-        size_t size;
         int r = root_path_below(path, ctx->root, ctx->config->cert_dir, "ca.crt");
 
         if (r == 0)
-                r = file_read(path, CA_MAX, ret, &size);
+                r = file_read(path, CA_MAX, ret, NULL);
         if (r == -ENOENT && ctx->config->dry_run) /* a real run would have created it */
                 return (*ret = strdup("(CA certificate)")) ? 0 : no_memory("cluster-info", e);
         if (r < 0) {

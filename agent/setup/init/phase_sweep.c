@@ -20,7 +20,7 @@ static const char *const our_dirs[] = { KUBE_DIR,
 static void sweep_dir(const char *root, const char *dir) {
         const struct dirent *entry;
         char path[PATH_MAX];
-        DIR *d = root_path(path, root, dir) < 0 ? NULL : opendir(path);
+        CLEANUP(closedirp) DIR *d = root_path(path, root, dir) < 0 ? NULL : opendir(path);
 
         while (d && (entry = readdir(d))) {
                 size_t n = strlen(entry->d_name);
@@ -28,8 +28,6 @@ static void sweep_dir(const char *root, const char *dir) {
                 if (*entry->d_name == '.' && n > 8 && !strcmp(entry->d_name + n - 8, ".triarch"))
                         unlinkat(dirfd(d), entry->d_name, 0);
         }
-        if (d)
-                closedir(d);
 }
 
 void phase_sweep(const char *root, const char *cert_dir) {

@@ -1,7 +1,6 @@
 #include "agent/setup/init/provided.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
-#include "agent/base/util/file.h"
 #include "pki/table.h"
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -47,12 +46,10 @@ static void pair_find(const struct origin *o, const struct pki_row *row, struct 
 /* ---- init ---- */
 
 static int store(const char *root, const char *text, struct error *e) {
-        char path[PATH_MAX];
         int r;
 
-        if ((r = root_path(path, root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(path, 0700)) < 0 ||
-            (r = root_path(path, root, GENERATED_KEYS_FILE)) < 0 ||
-            (r = file_write(path, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if ((r = root_mkdir(root, TRIARCH_STATE_DIR, 0700)) < 0 ||
+            (r = root_store(root, GENERATED_KEYS_FILE, 0600, text)) < 0)
                 return error_errno(e, r, GENERATED_KEYS_FILE, "failed to write");
         return 0;
 }

@@ -39,7 +39,7 @@ static void probe_disk(const char *root, struct learner_facts *f) {
         char path[PATH_MAX];
         struct statvfs fs;
         struct stat st;
-        DIR *d;
+        CLEANUP(closedirp) DIR *d = NULL;
 
         if (root_path(path, root, f->data_dir) == 0 && statvfs(path, &fs) == 0 && fs.f_blocks > 0)
                 f->free_bytes = (uint64_t)fs.f_bfree * fs.f_frsize;
@@ -48,7 +48,6 @@ static void probe_disk(const char *root, struct learner_facts *f) {
         while ((entry = readdir(d)))
                 if (fstatat(dirfd(d), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode))
                         f->data_bytes += (uint64_t)st.st_size;
-        closedir(d);
 }
 
 static int try_connect(const char *url) {

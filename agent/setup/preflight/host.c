@@ -92,7 +92,7 @@ void preflight_no_file(struct preflight *p, const struct preflight_check *c) {
 
 /* A new ext4 file system has an empty lost+found. */
 static bool dir_is_empty(const char *path) {
-        DIR *d = opendir(path);
+        CLEANUP(closedirp) DIR *d = opendir(path);
         const struct dirent *entry;
         char below[PATH_MAX];
         bool empty = true;
@@ -101,8 +101,6 @@ static bool dir_is_empty(const char *path) {
                 empty = !strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..") ||
                         (!strcmp(entry->d_name, "lost+found") && root_path(below, path, "/lost+found") == 0 &&
                          dir_is_empty(below));
-        if (d)
-                closedir(d);
         return empty;
 }
 
@@ -123,9 +121,8 @@ void preflight_etcd_dir(struct preflight *p, const struct preflight_check *c) {
 void preflight_swap(struct preflight *p, const struct preflight_check *c) {
         CLEANUP(freep) char *text = NULL;
         const char *nl;
-        size_t size;
 
-        if (!host_will_do(p->ctx, "swap") && file_read("/proc/swaps", 65536, &text, &size) == 0 &&
+        if (!host_will_do(p->ctx, "swap") && file_read("/proc/swaps", 65536, &text, NULL) == 0 &&
             (nl = strchr(text, '\n')) && nl[1])
                 preflight_add(
                         p, c->level, c->name,
@@ -183,12 +180,11 @@ void preflight_kubelet(struct preflight *p, const struct preflight_check *c) {
 void preflight_is_one(struct preflight *p, const struct preflight_check *c) {
         CLEANUP(freep) char *text = NULL;
         char name[96];
-        size_t size;
 
         if (host_will_do(p->ctx, "sysctls"))
                 return;
         preflight_path_name(name, c->name, c->arg);
-        if (file_read(c->arg, 64, &text, &size) < 0)
+        if (file_read(c->arg, 64, &text, NULL) < 0)
                 preflight_add(p, c->level, name, "failed to read %s", c->arg);
         else if (strcmp(text, "1\n") != 0)
                 preflight_add(p, c->level, name, "%s is set to %.*s, but pod networking requires 1", c->arg,

@@ -6,8 +6,6 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 
-DEFINE_CLEANUP(DIR *, closedir)
-
 static const char *next_name(DIR *d) {
         const struct dirent *entry;
 

@@ -4,7 +4,6 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
-#include "agent/base/util/file.h"
 #include "agent/setup/reset/steps.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/masters.h"
@@ -259,7 +258,6 @@ void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r
         struct reset_etcd m;
         struct etcd_files f;
         const struct etcd_member *self;
-        char path[PATH_MAX];
         size_t size;
 
         if (root_has(r->root, TRIARCH_RETIRED_FILE)) {
@@ -272,8 +270,7 @@ void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r
         }
         if (!l || !list || r->worker || !*r->etcd_manifest ||
             !strcmp(r->etcd_manifest, RESET_ETCD_MANIFEST) || (!r->config && !r->own_etcd) ||
-            root_path(path, r->root, r->etcd_manifest) < 0 ||
-            file_read(path, YAML_MAX_SIZE, &text, &size) < 0) {
+            root_load(r->root, r->etcd_manifest, YAML_MAX_SIZE, &text, &size) < 0) {
                 leave_by_journal(r);
                 return;
         }

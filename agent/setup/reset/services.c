@@ -103,14 +103,12 @@ static unsigned busy_port(const struct reset *r, bool etcd) {
 /* The kubelet names a pod's directory after its UID. A static pod's UID is a hash, which has no dashes,
  * unlike a UUID. */
 unsigned reset_count_pods(const char *dir, bool of_static) {
-        DIR *d = opendir(dir);
+        CLEANUP(closedirp) DIR *d = opendir(dir);
         const struct dirent *entry;
         unsigned n = 0;
 
         while (d && (entry = readdir(d)))
                 n += *entry->d_name != '.' && (strchr(entry->d_name, '-') == NULL) == of_static;
-        if (d)
-                closedir(d);
         return n;
 }
 

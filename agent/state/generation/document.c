@@ -102,7 +102,7 @@ static int write_patch(const json_t *patch, const char *dir, char path[PATH_MAX]
         snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(path, '/') - path), path);
         if ((r = file_mkdir_p(dir, 0700)) < 0 || (r = file_mkdir_p(parent, 0700)) < 0)
                 return r;
-        return file_write(path, 0600, (gid_t)-1, text, strlen(text), 0);
+        return file_write_text(path, 0600, text);
 }
 
 int generation_patches_write(const json_t *patches, const char *dir, struct error *e) {

@@ -134,10 +134,9 @@ bool ring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]) {
 
 /* Returns NULL if the file cannot be read. */
 static char *read_text(const char *root, const char *path) {
-        char real[PATH_MAX], *text;
-        size_t size;
+        char *text;
 
-        return root_path(real, root, path) == 0 && file_read(real, FILE_MAX, &text, &size) == 0 ? text : NULL;
+        return root_load(root, path, FILE_MAX, &text, NULL) == 0 ? text : NULL;
 }
 
 void ring_load(const char *root, const char *cert_dir, const struct key_state *s, struct ring *ret) {
@@ -161,7 +160,7 @@ static int put(const char *root, const char *cert_dir, const char *path, const c
                 return 0;
         if ((r = root_path_below(real, root, cert_dir, KEY_RING_DIR)) < 0 ||
             (r = file_mkdir_p(real, 0700)) < 0 || (r = root_path(real, root, path)) < 0 ||
-            (r = file_write(real, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+            (r = file_write_text(real, 0600, text)) < 0)
                 return error_errno(e, r, path, "failed to write");
         return 1;
 }

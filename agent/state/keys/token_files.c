@@ -40,8 +40,7 @@ bool token_files_next_signer(const char **at, time_t now, struct pki_id *ret) {
 static void search_file(const char *real, const char *path, time_t now, struct token_files *found) {
         CLEANUP(secret_freep) char *text = NULL;
         struct token_file f = { 0 };
-        size_t size;
-        int r = file_read(real, FILE_MAX, &text, &size);
+        int r = file_read(real, FILE_MAX, &text, NULL);
 
         if (r < 0) { /* directories, sockets, dangling links and programs have no token */
                 found->complete &= r == -EINVAL || r == -ENXIO || r == -ENOENT || r == -EFBIG;

@@ -124,14 +124,13 @@ int members_store(const char *path, const struct vrrp_list *list, struct error *
         int r = -ENOMEM;
 
         if (text)
-                r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+                r = file_write_text(path, 0644, text);
         return r < 0 ? error_errno(e, r, path, "failed to write the member list") : 0;
 }
 
 int members_id_load(const char *path, uint64_t *ret) {
         CLEANUP(freep) char *text = NULL;
-        size_t size;
-        int r = file_read(path, MEMBERS_FILE_MAX, &text, &size);
+        int r = file_read(path, MEMBERS_FILE_MAX, &text, NULL);
 
         if (r < 0)
                 return r;
@@ -144,6 +143,6 @@ int members_id_store(const char *path, uint64_t id, struct error *e) {
         int r;
 
         snprintf(text, sizeof text, "%016llx\n", (unsigned long long)id);
-        r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0);
+        r = file_write_text(path, 0644, text);
         return r < 0 ? error_errno(e, r, path, "failed to write the member ID") : 0;
 }

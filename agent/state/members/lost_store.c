@@ -2,7 +2,6 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/lost.h"
 #include <errno.h>
@@ -14,13 +13,11 @@ enum { TRIES = 10 };
 
 int lost_load(const char *root, struct lost *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        char path[PATH_MAX];
         size_t size;
         int r;
 
         *ret = (struct lost){ 0 };
-        if ((r = root_path(path, root, TRIARCH_LOST_FILE)) == 0 &&
-            (r = file_read(path, ETCD_VALUE_MAX, &text, &size)) == 0)
+        if ((r = root_load(root, TRIARCH_LOST_FILE, ETCD_VALUE_MAX, &text, &size)) == 0)
                 r = lost_parse(text, size, ret);
         if (r < 0 && r != -ENOENT)
                 return error_errno(e, r, TRIARCH_LOST_FILE, "failed to read the list of lost machines");
@@ -29,10 +26,9 @@ int lost_load(const char *root, struct lost *ret, struct error *e) {
 
 int lost_store(const char *root, const struct lost *l, struct error *e) {
         CLEANUP(freep) char *text = lost_render(l);
-        char path[PATH_MAX];
-        int r = text ? root_path(path, root, TRIARCH_LOST_FILE) : -ENOMEM;
+        int r = text ? root_store(root, TRIARCH_LOST_FILE, 0644, text) : -ENOMEM;
 
-        if (r < 0 || (r = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if (r < 0)
                 return error_errno(e, r, TRIARCH_LOST_FILE, "failed to write the list of lost machines");
         return 0;
 }

@@ -2,7 +2,6 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include <errno.h>
 
 enum { FILE_MAX = 4096 };
@@ -21,13 +20,12 @@ int retired_parse(const char *text, size_t size, struct retired *ret) {
 
 int retired_load(const char *root, struct retired *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        char path[PATH_MAX];
         size_t size;
         int r;
 
         *ret = (struct retired){ 0 };
-        if ((r = root_path(path, root, TRIARCH_RETIRED_FILE)) < 0 ||
-            (r = file_read(path, FILE_MAX, &text, &size)) < 0 || (r = retired_parse(text, size, ret)) < 0)
+        if ((r = root_load(root, TRIARCH_RETIRED_FILE, FILE_MAX, &text, &size)) < 0 ||
+            (r = retired_parse(text, size, ret)) < 0)
                 return error_errno(e, r, TRIARCH_RETIRED_FILE, "failed to read the file");
         return 0;
 }
@@ -37,10 +35,9 @@ int retired_store(const char *root, const struct retired *r, struct error *e) {
         json_t *o = json_pack("{s:s, s:s, s:b}", "reason", r->reason, "toldBy", r->told_by, "confirmed",
                               r->confirmed);
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
-        char path[PATH_MAX];
-        int k = text ? root_path(path, root, TRIARCH_RETIRED_FILE) : -ENOMEM;
+        int k = text ? root_store(root, TRIARCH_RETIRED_FILE, 0644, text) : -ENOMEM;
 
-        if (k < 0 || (k = file_write(path, 0644, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if (k < 0)
                 return error_errno(e, k, TRIARCH_RETIRED_FILE,
                                    "failed to record that this machine is retired");
         return 0;

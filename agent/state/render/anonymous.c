@@ -75,14 +75,14 @@ int anonymous_check(const char *root, const struct file_set *shared, const struc
                     struct error *e) {
         const char *path = static_pod_flag(pod, "authentication-config");
         CLEANUP(secret_freep) char *text = NULL;
-        char file[PATH_MAX], real[PATH_MAX];
+        char file[PATH_MAX];
         const char *given = path && shared ? file_set_text_at(shared, path) : NULL;
         size_t size;
 
         if (given)
                 return check_text(pod, path, given, strlen(given), e);
         if (!path || static_pod_host_path(pod, path, file) < POD_MOUNT_FILE ||
-            root_path(real, root, file) < 0 || file_read(real, YAML_MAX_SIZE, &text, &size) < 0)
+            root_load(root, file, YAML_MAX_SIZE, &text, &size) < 0)
                 return 0;
         return check_text(pod, file, text, size, e);
 }

@@ -8,9 +8,8 @@ enum { SHOWN_MAX = 1 << 20 };
 static void show(const struct phase_ctx *ctx, const char *path, const char *data) {
         CLEANUP(freep) char *old = NULL;
         char real[PATH_MAX];
-        size_t size;
 
-        if (phase_path(ctx, path, real) && file_read(real, SHOWN_MAX, &old, &size) < 0)
+        if (phase_path(ctx, path, real) && file_read(real, SHOWN_MAX, &old, NULL) < 0)
                 old = NULL;
         diff_print(stdout, "    ", old ? old : "", data);
         fflush(stdout);

@@ -186,13 +186,13 @@ static int store_file(const char *dir, const struct shared_file *f, struct error
             !strcmp(old, f->text))
                 return 0;
         if (r == 0)
-                r = file_write(path, 0600, (gid_t)-1, f->text, strlen(f->text), 0);
+                r = file_write_text(path, 0600, f->text);
         return r < 0 ? error_errno(e, r, path, "failed to write this shared file") : 1;
 }
 
 static int remove_others(const char *dir, const struct file_set *s, struct error *e) {
         const struct dirent *entry;
-        DIR *d = opendir(dir);
+        CLEANUP(closedirp) DIR *d = opendir(dir);
         int r = 0;
 
         if (!d)
@@ -201,7 +201,6 @@ static int remove_others(const char *dir, const struct file_set *s, struct error
                 if (is_valid_name(entry->d_name) && !file_set_text(s, entry->d_name) &&
                     unlinkat(dirfd(d), entry->d_name, 0) < 0)
                         r = error_errno(e, -errno, dir, "failed to remove %s", entry->d_name);
-        closedir(d);
         return r;
 }
 

@@ -125,7 +125,6 @@ static char *look_up(const struct search *s, struct named_file *f) {
         const struct named_files *l = s->list;
         char host[PATH_MAX], real[PATH_MAX], *text;
         enum pod_mount m;
-        size_t size;
 
         if (f->shared && l->set && f->host) {
                 const char *shared = file_set_text_at(l->set, f->path);
@@ -140,7 +139,7 @@ static char *look_up(const struct search *s, struct named_file *f) {
         f->state = is_generated(l->config, host) ? NAMED_UNKNOWN : state_on_host(l->root, host, false);
         if (f->state != NAMED_PRESENT || root_path(real, l->root, host) < 0)
                 return NULL;
-        return file_read(real, YAML_MAX_SIZE, &text, &size) == 0 ? text : NULL;
+        return file_read(real, YAML_MAX_SIZE, &text, NULL) == 0 ? text : NULL;
 }
 
 static void add(void *userdata, const struct reference *r) {

@@ -2,7 +2,6 @@
 #include "agent/base/common/decimal.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include "agent/state/render/hidden_manifest.h"
 #include <errno.h>
 
@@ -38,15 +37,14 @@ int static_pod_parse(const char *text, size_t size, const char *file, struct sta
 
 int static_pod_load(const char *root, const char *name, struct static_pod *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        char file[PATH_MAX], path[PATH_MAX];
+        char file[PATH_MAX];
         size_t size;
         int r;
 
         *ret = (struct static_pod){ 0 };
         if (!hidden_manifest_find(root, name, file))
                 snprintf(file, sizeof file, KUBE_MANIFESTS_DIR "/%s.yaml", name);
-        if ((r = root_path(path, root, file)) == 0)
-                r = file_read(path, YAML_MAX_SIZE, &text, &size);
+        r = root_load(root, file, YAML_MAX_SIZE, &text, &size);
         if (r == -ENOENT)
                 return r;
         if (r < 0)

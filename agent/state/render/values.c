@@ -4,7 +4,6 @@
 #include "agent/base/config/key_state.h"
 #include "agent/base/config/patches.h"
 #include "agent/base/config/profile.h"
-#include "agent/base/util/file.h"
 #include "agent/state/render/addon.h"
 #include "agent/state/render/file_set.h"
 #include "agent/state/render/no_proxy.h"
@@ -130,10 +129,8 @@ static void find_ca_dirs(const struct phase_ctx *ctx, struct render_values *v) {
  * localhost. */
 static void read_host_name(const struct phase_ctx *ctx, char *out, size_t size) {
         CLEANUP(freep) char *text = NULL;
-        char path[PATH_MAX];
-        size_t n;
 
-        if (phase_path(ctx, "/etc/hostname", path) && file_read(path, 4096, &text, &n) == 0)
+        if (root_load(ctx->root, "/etc/hostname", 4096, &text, NULL) == 0)
                 snprintf(out, size, "%.*s", (int)strcspn(text, "\n"), text);
 }
 

@@ -87,5 +87,5 @@ void watch_summary_publish(const struct session *s, bool loaded, struct summary 
                 summary->checked_s = summary->written_s;
         }
         if ((text = summary_render(summary)))
-                (void)file_write(SUMMARY_FILE, 0644, (gid_t)-1, text, strlen(text), 0);
+                (void)file_write_text(SUMMARY_FILE, 0644, text);
 }

@@ -128,8 +128,7 @@ static int keep_overwritten(const struct plan *plan, const char *path, struct er
         snprintf(copy, sizeof copy, PLAN_OVERWRITTEN "/%lld%s", (long long)plan->generation, path);
         for (char *s = copy + strlen(PLAN_OVERWRITTEN "/"); (s = strchr(s, '/'));)
                 *s = '-';
-        if ((r = file_mkdir_p(PLAN_OVERWRITTEN, 0700)) < 0 ||
-            (r = file_write(copy, 0600, (gid_t)-1, text, strlen(text), 0)) < 0)
+        if ((r = file_mkdir_p(PLAN_OVERWRITTEN, 0700)) < 0 || (r = file_write_text(copy, 0600, text)) < 0)
                 return error_errno(e, r, copy, "failed to write");
         return 0;
 }

@@ -216,6 +216,6 @@ int plan_store(const struct plan *plan, struct error *e) {
         int r = text ? file_mkdir_p(UPKEEP_DIR, 0700) : -ENOMEM;
 
         if (r == 0)
-                r = file_write(PLAN_FILE, 0600, (gid_t)-1, text, strlen(text), 0);
+                r = file_write_text(PLAN_FILE, 0600, text);
         return r < 0 ? error_errno(e, r, PLAN_FILE, "failed to write") : 0;
 }

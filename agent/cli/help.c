@@ -1,4 +1,5 @@
 #include "agent/cli/help.h"
+#include "agent/base/util/text.h"
 #include "agent/cli/command.h"
 #include "agent/setup/init/phase.h"
 
@@ -77,8 +78,7 @@ static void print_phases(FILE *f) {
 
                 snprintf(text, sizeof text, "%s", p->help);
                 for (size_t k = 0; phase_sub(p, k, sub); k++)
-                        snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s",
-                                 k ? ", " : ". Sub-phases: ", sub);
+                        text_append(text, sizeof text, "%s%s", k ? ", " : ". Sub-phases: ", sub);
                 print_row(f, 18, p->name, text);
         }
 }

@@ -4,6 +4,7 @@
 #include "agent/base/common/suggest.h"
 #include "agent/base/config/flannel.h"
 #include "agent/base/config/schedule.h"
+#include "agent/base/util/text.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/machine/bundle/install.h"
@@ -87,7 +88,7 @@ static int unknown_phase(const char *name, struct error *e) {
                         return error_set(e, EXIT_INPUT,
                                          "unknown phase \"%s\". Did you mean `triarch init phase %s`?", name,
                                          p->name);
-                snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", i ? ", " : "", p->name);
+                text_append(list, sizeof list, "%s%s", i ? ", " : "", p->name);
         }
         return error_set(e, EXIT_INPUT, "unknown phase \"%s\". Available phases: %s", name, list);
 }
@@ -97,7 +98,7 @@ static const char *sub_phases(const struct phase *p, char out[512]) {
 
         snprintf(out, 512, "%s", p->sub ? "" : "none");
         for (size_t i = 0; phase_sub(p, i, sub); i++)
-                snprintf(out + strlen(out), 512 - strlen(out), "%s%s", i ? ", " : "", sub);
+                text_append(out, 512, "%s%s", i ? ", " : "", sub);
         return out;
 }
 

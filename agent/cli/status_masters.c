@@ -1,5 +1,6 @@
 #include "agent/cli/status_masters.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/util/text.h"
 #include "agent/cli/status_addons.h"
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
@@ -229,10 +230,8 @@ void status_masters_read(const json_t *report, bool external_etcd, struct status
 enum { CELL_SIZE = 1200 };
 
 static void add(char cell[CELL_SIZE], const char *separator, const char *text) {
-        size_t used = strlen(cell);
-
         if (*text)
-                snprintf(cell + used, CELL_SIZE - used, "%s%s", used ? separator : "", text);
+                text_append(cell, CELL_SIZE, "%s%s", *cell ? separator : "", text);
 }
 
 static void add_row(const struct status_cluster *c, const struct status_master *m, const json_t *report,

@@ -1,4 +1,5 @@
 #include "agent/base/common/suggest.h"
+#include "agent/base/util/text.h"
 #include "agent/cli/tree_priv.h"
 
 const struct command tree_root = {
@@ -108,8 +109,7 @@ static const char *list_children(const struct command *parent, char *out, size_t
         *out = '\0';
         for (const struct command *c = parent; c; c = tree_next(c))
                 if (tree_lists(parent, c))
-                        snprintf(out + strlen(out), size - strlen(out), "%s%s", *out ? ", " : "",
-                                 tree_name(c));
+                        text_append(out, size, "%s%s", *out ? ", " : "", tree_name(c));
         return out;
 }
 

@@ -4,8 +4,6 @@
 
 enum { TIMEOUT_MS = 3000, MAX_REPLY = 1 << 20 };
 
-DEFINE_CLEANUP(CURL *, curl_easy_cleanup)
-
 struct buffer {
         char *data;
         size_t size;

@@ -162,13 +162,10 @@ int chrony_open(uint16_t port) {
                                   .sin_port = htons(port),
                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
         CLEANUP(closep) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        int r;
 
         if (fd < 0 || connect(fd, (const struct sockaddr *)&to, sizeof to) < 0)
                 return -errno;
-        r = fd;
-        fd = -1;
-        return r;
+        return TAKE_FD(fd);
 }
 
 int chrony_send(int fd, struct chrony_exchange *x) {

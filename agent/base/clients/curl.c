@@ -73,3 +73,8 @@ void curl_mutual_tls(CURL *easy, const char *ca_file, const char *cert_file, con
         curl_set(easy, CURLOPT_SSLCERT, cert_file);
         curl_set(easy, CURLOPT_SSLKEY, key_file);
 }
+
+size_t curl_discard(char *data, size_t size, size_t n, void *userdata) {
+        (void)data, (void)userdata;
+        return size * n;
+}

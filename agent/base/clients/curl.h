@@ -5,6 +5,7 @@
 #define AGENT_CLIENTS_CURL_H
 
 #define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
+#include "agent/base/util/macros.h"
 #include <curl/curl.h>
 #include <stdbool.h>
 
@@ -30,5 +31,11 @@ void curl_allow_protocols(CURL *easy, const char *protocols); /* only that restr
 /* Enables mutual TLS with this CA as the only trust anchor. If cert_file and key_file are NULL, no client
  * certificate is sent. New connections use a changed CA file within a minute. */
 void curl_mutual_tls(CURL *easy, const char *ca_file, const char *cert_file, const char *key_file);
+
+/* Discards the body of a response, as a CURLOPT_WRITEFUNCTION. */
+size_t curl_discard(char *data, size_t size, size_t n, void *userdata);
+
+DEFINE_CLEANUP(CURL *, curl_easy_cleanup)
+DEFINE_CLEANUP(struct curl_slist *, curl_slist_free_all)
 
 #endif

@@ -17,9 +17,6 @@
 
 enum { MAX_REPLY = 1 << 20, PREFIX = 5, NO_STATUS = -1 };
 
-DEFINE_CLEANUP(CURL *, curl_easy_cleanup)
-DEFINE_CLEANUP(struct curl_slist *, curl_slist_free_all)
-
 struct call {
         const struct etcd_client *client;
         const char *name; /* "member/add" */
@@ -208,7 +205,7 @@ static int perform(struct call *c, struct error *e) {
 
 /* Encodes the request as the only message of a gRPC stream. */
 static int make_frame(struct call *c, const json_t *request) {
-        CLEANUP(pb_out_donep) struct pb_out out = { 0 };
+        CLEANUP(pb_out_done) struct pb_out out = { 0 };
         uint32_t size;
 
         if (etcd_pb_request(c->name, request, &out) < 0 || out.failed ||

@@ -36,7 +36,7 @@ struct kube_identity {
 int kube_new(const struct kube_identity *who, struct kube **ret, struct error *e);
 /* Creates a client from the current-context of a kubeconfig file (real path). `server` overrides the
  * file's server URL unless it is NULL. Returns -ENOENT if the file does not exist, or -EINVAL if it is not
- * a valid kubeconfig. */
+ * a valid kubeconfig. `e` may be NULL. */
 int kube_open(const char *kubeconfig, const char *server, struct kube **ret, struct error *e);
 void kube_free(struct kube *k);
 DEFINE_CLEANUP(struct kube *, kube_free)

@@ -12,8 +12,6 @@ enum { MAX_REPLY = 16 << 20 };
 enum { PAUSE_MS = 100, PAUSE_MAX_MS = 2000, RETRY_AFTER_MAX_S = 10 };
 enum { EXTRA_TRIES = 5, EXTRA_PAUSE_MAX_MS = 4000 };
 
-DEFINE_CLEANUP(struct curl_slist *, curl_slist_free_all)
-
 struct exchange {
         struct kube *k;
         const struct kube_request *q;

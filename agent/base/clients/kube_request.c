@@ -3,6 +3,7 @@
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -63,7 +64,6 @@ static int send_to(struct kube *k, const struct target *to, const char *content_
 static int address(const struct kube_ref *ref, bool collection, const char *query, struct target *ret,
                    struct error *e) {
         struct kube_ref to = *ref;
-        size_t n;
         int r;
 
         kube_subject(ref, ret->subject);
@@ -76,8 +76,7 @@ static int address(const struct kube_ref *ref, bool collection, const char *quer
                 if ((r = kube_path(&to, ret->path, e)) < 0)
                         return r;
         }
-        n = strlen(ret->path);
-        snprintf(ret->path + n, KUBE_PATH_SIZE - n, "%s", query);
+        text_append(ret->path, KUBE_PATH_SIZE, "%s", query);
         return 0;
 }
 

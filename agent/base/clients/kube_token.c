@@ -34,10 +34,7 @@ static int add(struct values *v, const char *name, const char *value) {
 }
 
 static bool has(const struct str_list *list, const char *word) {
-        for (size_t i = 0; list && i < list->n; i++)
-                if (!strcmp(list->items[i], word))
-                        return true;
-        return !list || !list->n;
+        return !list || !list->n || str_list_has(list, word);
 }
 
 static int check(const struct kube_token *t, struct error *e) {

@@ -60,8 +60,4 @@ int pb_copy_text(const struct pb_value *v, char **ret);
 /* Copies the key and value of a map entry. The caller frees both. An absent key or value is "". */
 int pb_copy_entry(const struct pb_value *v, char **ret_key, char **ret_value);
 
-static inline void pb_out_donep(struct pb_out *o) {
-        pb_out_done(o);
-}
-
 #endif

@@ -379,3 +379,10 @@ int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *
         *ret = !strncmp(state, "enabled", 7);
         return 0;
 }
+
+void unit_wake(const char *unit, unsigned wait_s) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_start(b, unit, wait_s, NULL);
+}

@@ -37,6 +37,8 @@ int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct er
 int unit_start(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
 int unit_restart(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
 int unit_stop(struct unit_bus *b, const char *unit, unsigned timeout_s, struct error *e);
+/* Starts a unit over a connection of its own, and ignores any failure. */
+void unit_wake(const char *unit, unsigned wait_s);
 /* unit_start_all() starts or restarts several units concurrently. It reports the first failure, and the
  * other jobs continue. */
 struct unit_order {

@@ -62,4 +62,8 @@ int archive_lib_load(struct archive_lib *l, struct error *e);
 /* Unloads the library. Free all objects that it created first. */
 void archive_lib_unload(struct archive_lib *l);
 
+/* Writes the header of a regular file. Returns 0, -ENOMEM, or -EIO with the cause in `a`. */
+int archive_lib_begin_file(const struct archive_lib *l, struct archive *a, const char *path, uint64_t size,
+                           mode_t mode, time_t mtime);
+
 #endif

@@ -175,11 +175,10 @@ int file_differences(const char *runs, size_t n_runs, const char *wanted, size_t
                      size_t size) {
         CLEANUP(ydocs_done) struct ydocs a = { 0 }, b = { 0 };
         struct differences d = { .out = out, .size = size };
-        struct error unused;
 
         *out = '\0';
-        if (ydocs_parse(runs, n_runs, "", &a, &unused) < 0 ||
-            ydocs_parse(wanted, n_wanted, "", &b, &unused) < 0 || a.n != 1 || b.n != 1)
+        if (ydocs_parse(runs, n_runs, "", &a, NULL) < 0 || ydocs_parse(wanted, n_wanted, "", &b, NULL) < 0 ||
+            a.n != 1 || b.n != 1)
                 return -EINVAL;
         d.kubelet = is_kubelet(b.items[0]);
         compare(&d, "", a.items[0], b.items[0]);

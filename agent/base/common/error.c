@@ -1,6 +1,7 @@
 #include "agent/base/common/error.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/lookalike.h"
+#include "agent/base/util/text.h"
 #include "pki/proof.h"
 #include <ctype.h>
 #include <errno.h>
@@ -88,16 +89,13 @@ int error_at(struct error *e, const char *file, unsigned line, unsigned column, 
 }
 
 int error_errno(struct error *e, int r, const char *file, const char *fmt, ...) {
-        size_t n;
         va_list ap;
 
         va_start(ap, fmt);
         fill(e, EXIT_FAILED, file, 0, 0, fmt, ap);
         va_end(ap);
-        if (e) {
-                n = strlen(e->message);
-                snprintf(e->message + n, sizeof e->message - n, ": %s", strerror(-r));
-        }
+        if (e)
+                text_append(e->message, sizeof e->message, ": %s", strerror(-r));
         return r;
 }
 

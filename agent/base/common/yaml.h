@@ -14,7 +14,7 @@
 enum { YAML_MAX_SIZE = 1 << 20, YAML_MAX_NODES = 65536, YAML_MAX_DEPTH = 32 };
 
 /* Parses the text and overwrites *ret, which is empty after an error. `name` identifies the file in
- * messages. An empty document becomes a null scalar. */
+ * messages. An empty document becomes a null scalar. `e` may be NULL. */
 int ydocs_parse(const char *text, size_t size, const char *name, struct ydocs *ret, struct error *e);
 
 #endif

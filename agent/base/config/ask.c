@@ -28,15 +28,21 @@ const char *config_host_port(const char *host, unsigned port, char out[CONFIG_HO
         return out;
 }
 
-const char *config_api_url(const struct config *c, char out[CONFIG_URL_SIZE]) {
+const char *config_url(const char *host, unsigned port, char out[CONFIG_URL_SIZE]) {
         char server[CONFIG_HOST_PORT_SIZE];
 
-        if (c->witness && c->endpoint_host)
-                config_host_port(c->endpoint_host, c->endpoint_port, server);
-        else
-                config_host_port(c->advertise_address, c->bind_port, server);
-        snprintf(out, CONFIG_URL_SIZE, "https://%s", server);
+        snprintf(out, CONFIG_URL_SIZE, "https://%s", config_host_port(host, port, server));
         return out;
+}
+
+const char *config_endpoint_url(const struct config *c, char out[CONFIG_URL_SIZE]) {
+        return config_url(c->endpoint_host, c->endpoint_port, out);
+}
+
+const char *config_api_url(const struct config *c, char out[CONFIG_URL_SIZE]) {
+        if (c->witness && c->endpoint_host)
+                return config_endpoint_url(c, out);
+        return config_url(c->advertise_address, c->bind_port, out);
 }
 
 const char *config_argument(const struct name_values *args, const char *name) {

@@ -2,6 +2,7 @@
  * validity periods, bootstrap tokens and registries. */
 #include "agent/base/common/paths.h"
 #include "agent/base/config/fields.h"
+#include "agent/base/util/text.h"
 #include "templates/versions.h"
 
 /* ---- feature gates ---- */
@@ -23,9 +24,7 @@ static const struct {
 /* Recognizes the machine's own configuration file. It may contain a gate that an older release accepted.
  * Such a gate has no effect, and the agent must still start. */
 static bool is_own_file(const struct config_reader *r) {
-        size_t n = strlen(r->file), m = strlen(TRIARCH_CONFIG_FILE);
-
-        return n >= m && !strcmp(r->file + n - m, TRIARCH_CONFIG_FILE);
+        return text_has_suffix(r->file, TRIARCH_CONFIG_FILE);
 }
 
 static int check_known(struct config_reader *r, const struct feature_gate *given,
@@ -74,18 +73,11 @@ static int check_gates(struct config_reader *r) {
 
 /* ---- external etcd ---- */
 
-static bool has(const struct str_list *list, const char *word) {
-        for (size_t i = 0; i < list->n; i++)
-                if (!strcmp(list->items[i], word))
-                        return true;
-        return false;
-}
-
 /* Requires httpEndpoints to be among the endpoints, because preflight queries those for version and
  * health. */
 static int check_http_endpoints(struct config_reader *r, const struct external_etcd *x) {
         for (size_t i = 0; i < x->http_endpoints.n; i++)
-                if (!has(&x->endpoints, x->http_endpoints.items[i]))
+                if (!str_list_has(&x->endpoints, x->http_endpoints.items[i]))
                         return config_blame(r, BLAME(&x->http_endpoints),
                                             "etcd.external.httpEndpoints: \"%s\" is not listed in endpoints, "
                                             "and triarch queries only those. Remove it",
@@ -136,7 +128,7 @@ static int check_tokens(struct config_reader *r) {
                         return config_blame(r, BLAME(&a->expires),
                                             "bootstrapTokens[%zu]: ttl and expires are mutually exclusive",
                                             i);
-                if (config_place(r, &a->groups) && !has(&a->usages, "authentication"))
+                if (config_place(r, &a->groups) && !str_list_has(&a->usages, "authentication"))
                         return config_blame(r, BLAME(&a->groups),
                                             "bootstrapTokens[%zu]: groups can be set only if usages includes "
                                             "authentication",

@@ -8,9 +8,8 @@ static bool uses_ipvs(const struct config *c) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = c->kube_proxy_config_text;
         const struct ynode *mode;
-        struct error unused;
 
-        if (!text || ydocs_parse(text, strlen(text), "", &docs, &unused) < 0 || docs.n == 0)
+        if (!text || ydocs_parse(text, strlen(text), "", &docs, NULL) < 0 || docs.n == 0)
                 return false;
         mode = ynode_get(docs.items[0], "mode");
         return mode && mode->kind == YNODE_SCALAR && !strcmp(mode->value, "ipvs");

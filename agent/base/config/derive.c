@@ -159,18 +159,6 @@ static int nth_address(const char *networks, unsigned n, char **target) {
         return set(target, "%s", vrrp_ip_text(&a).v);
 }
 
-static int add_string(struct str_list *list, const char *value) {
-        char **grown = reallocarray(list->items, list->n + 2, sizeof *grown);
-
-        if (!grown)
-                return -ENOMEM;
-        list->items = grown;
-        if (!(grown[list->n] = strdup(value)))
-                return -ENOMEM;
-        grown[++list->n] = NULL;
-        return 0;
-}
-
 /* Treats an empty string as unset, because kubeadm prints one for an unset path. */
 static void drop_empty(char **text) {
         if (*text && !**text) {
@@ -190,7 +178,7 @@ static int derive_external_etcd(struct config_reader *r) {
         if (!config_place(r, &r->c->health.etcd))
                 r->c->health.etcd.enabled = false; /* etcd does not run on this machine */
         for (size_t i = x->http_endpoints.n ? x->endpoints.n : 0; i < x->endpoints.n; i++)
-                if (add_string(&x->http_endpoints, x->endpoints.items[i]) < 0)
+                if (str_list_add(&x->http_endpoints, x->endpoints.items[i]) < 0)
                         return -ENOMEM;
         return 0;
 }
@@ -199,11 +187,11 @@ static int derive_tokens(struct config *c) {
         for (size_t i = 0; i < c->bootstrap_tokens.n; i++) {
                 struct bootstrap_token *t = &c->bootstrap_tokens.items[i];
 
-                if (!t->usages.n &&
-                    (add_string(&t->usages, "signing") < 0 || add_string(&t->usages, "authentication") < 0))
+                if (!t->usages.n && (str_list_add(&t->usages, "signing") < 0 ||
+                                     str_list_add(&t->usages, "authentication") < 0))
                         return -ENOMEM;
                 if (!t->groups.n &&
-                    add_string(&t->groups, "system:bootstrappers:kubeadm:default-node-token") < 0)
+                    str_list_add(&t->groups, "system:bootstrappers:kubeadm:default-node-token") < 0)
                         return -ENOMEM;
         }
         return 0;

@@ -9,12 +9,9 @@
 enum { PATCH_MAX_SIZE = 1 << 20, PATCH_MAX_DEPTH = 16, PATCH_MAX_FILES = 1024 };
 
 static int ignore(struct patches *p, const char *name, const char *why, struct error *e) {
-        char **ignored = reallocarray(p->ignored, p->n_ignored + 1, sizeof *ignored);
-
-        if (!ignored)
+        if (!ARRAY_RESIZE(p->ignored, p->n_ignored + 1))
                 return error_memory(e);
-        p->ignored = ignored;
-        if (asprintf(&ignored[p->n_ignored], "%s: %s", name, why) < 0)
+        if (asprintf(&p->ignored[p->n_ignored], "%s: %s", name, why) < 0)
                 return error_memory(e);
         p->n_ignored++;
         return 0;
@@ -24,16 +21,14 @@ static int ignore(struct patches *p, const char *name, const char *why, struct e
 static int add(struct patches *p, const char *path, const struct tmpl_patch *patch, char *text, size_t size,
                struct error *e) {
         CLEANUP(freep) char *owned = text;
-        struct tmpl_patch *v = reallocarray(p->v, p->n + 1, sizeof *v);
 
-        if (!v)
+        if (!ARRAY_RESIZE(p->v, p->n + 1))
                 return error_memory(e);
-        p->v = v;
-        v[p->n] = *patch;
-        if (!(v[p->n].file = strdup(path)))
+        p->v[p->n] = *patch;
+        if (!(p->v[p->n].file = strdup(path)))
                 return error_memory(e);
-        v[p->n].text = TAKE_PTR(owned);
-        v[p->n++].size = size;
+        p->v[p->n].text = TAKE_PTR(owned);
+        p->v[p->n++].size = size;
         return 0;
 }
 

@@ -1,6 +1,7 @@
 /* Resolution of the values that depend on this host: the interface in the VIP's network, and the node IP
  * on it. */
 #include "agent/base/config/fields.h"
+#include "agent/base/util/text.h"
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
@@ -36,14 +37,14 @@ static bool carries(const struct ifaddrs *a, const struct vip_config *vip) {
 }
 
 static void add_name(struct names *names, const char *name) {
-        size_t len = strlen(names->text), size = strlen(name);
+        size_t size = strlen(name);
 
         for (const char *p = strstr(names->text, name); p; p = strstr(p + 1, name))
                 if ((p == names->text || p[-1] == ' ') && (p[size] == ',' || !p[size]))
                         return;
         if (!names->n++)
                 names->first = name;
-        snprintf(names->text + len, sizeof names->text - len, "%s%s", len ? ", " : "", name);
+        text_append(names->text, sizeof names->text, "%s%s", *names->text ? ", " : "", name);
 }
 
 static struct names carriers(const struct ifaddrs *all, const struct vip_config *vip) {

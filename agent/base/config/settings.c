@@ -2,6 +2,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/config/fields.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include "pki/text.h"
 #include <errno.h>
 
@@ -96,9 +97,7 @@ int config_parse(const char *text, size_t size, const char *name, const struct c
 
 /* Recognizes the machine's own configuration file, also in a tree under --root. */
 static bool is_standard(const char *file) {
-        size_t n = strlen(file), m = strlen(TRIARCH_CONFIG_FILE);
-
-        return n >= m && !strcmp(file + n - m, TRIARCH_CONFIG_FILE);
+        return text_has_suffix(file, TRIARCH_CONFIG_FILE);
 }
 
 const char *config_file_name(const char *file) {

@@ -20,6 +20,10 @@ struct str_list {
         char **items; /* owned; NULL, or NULL-terminated */
         size_t n;
 };
+/* Appends a copy of the value. Returns 0 or -ENOMEM. */
+int str_list_add(struct str_list *list, const char *value);
+bool str_list_has(const struct str_list *list, const char *value);
+
 struct key_ids { /* agent/base/config/key_state.h; all fields may be empty */
         char *active, *next;
         struct str_list previous;
@@ -311,6 +315,9 @@ const char *config_host_port(const char *host, unsigned port, char out[CONFIG_HO
  * or, on a witness, the control plane endpoint. */
 enum { CONFIG_URL_SIZE = CONFIG_HOST_PORT_SIZE + 8 };
 const char *config_api_url(const struct config *c, char out[CONFIG_URL_SIZE]);
+/* Format such a URL for the control plane endpoint, and for any host. */
+const char *config_endpoint_url(const struct config *c, char out[CONFIG_URL_SIZE]);
+const char *config_url(const char *host, unsigned port, char out[CONFIG_URL_SIZE]);
 /* Returns the value of the last argument with this name, or NULL. */
 const char *config_argument(const struct name_values *args, const char *name);
 /* Returns how many nodes can get a pod CIDR in every family, at most UINT_MAX. */

@@ -5,6 +5,7 @@
 #include "agent/base/common/duration.h"
 #include "agent/base/config/fields.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include <errno.h>
 
 static int want_scalar(struct config_reader *r, const struct ynode *n, const char *wanted) {
@@ -179,13 +180,11 @@ int config_read_choice(struct config_reader *r, const struct field *f, const str
         if (k < 0)
                 return k;
         for (const struct choice *c = f->choices; c->name; c++) {
-                size_t len = strlen(names);
-
                 if (!strcmp(c->name, n->value)) {
                         *(unsigned *)target = (unsigned)c->value;
                         return 0;
                 }
-                snprintf(names + len, sizeof names - len, "%s%s", len ? ", " : "", c->name);
+                text_append(names, sizeof names, "%s%s", *names ? ", " : "", c->name);
         }
         return config_fail(r, n, "unknown value \"%s\": expected one of %s", n->value, names);
 }

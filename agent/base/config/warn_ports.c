@@ -4,6 +4,7 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/config/fields.h"
 #include "agent/base/config/warner.h"
+#include "agent/base/util/text.h"
 
 enum { NTP_PORT = 123, NODE_PORT_FIRST = 30000, NODE_PORT_LAST = 32767 };
 
@@ -64,8 +65,7 @@ static void warn_node_ports(const struct warner *w, const struct config *c, cons
         }
         for (size_t i = 0; i < n; i++)
                 if (v[i].port && v[i].port >= first && v[i].port <= last)
-                        snprintf(list + strlen(list), sizeof list - strlen(list), "%s%u", *list ? ", " : "",
-                                 v[i].port);
+                        text_append(list, sizeof list, "%s%u", *list ? ", " : "", v[i].port);
         if (*list)
                 config_warn(w,
                             "the NodePort range %lu-%lu contains ports of the control plane (%s), so a "

@@ -40,8 +40,7 @@ static int connect_one(const struct addrinfo *a, const char *local, unsigned tim
         if (connect(fd, a->ai_addr, a->ai_addrlen) < 0 &&
             (r = errno == EINPROGRESS ? finish_connect(fd, timeout_ms) : -errno) < 0)
                 return r;
-        *ret_fd = fd;
-        fd = -1;
+        *ret_fd = TAKE_FD(fd);
         return 0;
 }
 

@@ -100,11 +100,8 @@ static int open_temp(const struct file_part *p, mode_t mode) {
                 if (fd < 0)
                         return fd;
                 r = claim_temp(p, fd, made);
-                if (r == 0) {
-                        r = fd;
-                        fd = -1;
-                        return r;
-                }
+                if (r == 0)
+                        return TAKE_FD(fd);
         } while (r > 0);
         return r;
 }

@@ -22,6 +22,23 @@
                 taken_;                                                                                      \
         })
 
+/* Does the same for a file descriptor, which is set to -1. */
+#define TAKE_FD(fd)                                                                                          \
+        ({                                                                                                   \
+                int taken_ = (fd);                                                                           \
+                (fd) = -1;                                                                                   \
+                taken_;                                                                                      \
+        })
+
+/* Reallocates the array `v` for n > 0 elements. Without memory, returns false and leaves `v` unchanged. */
+#define ARRAY_RESIZE(v, n)                                                                                   \
+        ({                                                                                                   \
+                __typeof__(v) resized_ = reallocarray((v), (n), sizeof *(v));                                \
+                if (resized_)                                                                                \
+                        (v) = resized_;                                                                      \
+                resized_ != NULL;                                                                            \
+        })
+
 /* DEFINE_CLEANUP(EVP_PKEY *, EVP_PKEY_free) defines EVP_PKEY_freep() for CLEANUP(). */
 #define DEFINE_CLEANUP(type, func)                                                                           \
         static inline __attribute__((unused)) void func##p(__typeof__(type) *p) {                            \

@@ -112,10 +112,9 @@ static bool add_from_etcd(struct log_masters *m, const struct config *c) {
 /* Adds the members that etcd had when this master joined: --initial-cluster=NAME=URL,... */
 static void add_from_manifest(struct log_masters *m, const char *root) {
         struct static_pod pod;
-        struct error unused;
         const char *s;
 
-        if (static_pod_load(root, "etcd", &pod, &unused) < 0)
+        if (static_pod_load(root, "etcd", &pod, NULL) < 0)
                 return;
         for (s = static_pod_flag(&pod, "initial-cluster"); s && *s; s += strcspn(s, ","), s += *s == ',') {
                 char entry[2 * NODE_NAME_SIZE], *url;

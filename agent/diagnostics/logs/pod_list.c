@@ -12,12 +12,11 @@ void pod_logs_dir(const char *root, char out[PATH_MAX]) {
         CLEANUP(freep) char *text = NULL;
         const struct ynode *dir = NULL;
         char path[PATH_MAX];
-        struct error unused;
         size_t size;
 
         if (root_path(path, root, "/var/lib/kubelet/config.yaml") == 0 &&
             file_read(path, YAML_MAX_SIZE, &text, &size) == 0 &&
-            ydocs_parse(text, size, path, &docs, &unused) == 0 && docs.n > 0)
+            ydocs_parse(text, size, path, &docs, NULL) == 0 && docs.n > 0)
                 dir = ynode_get(docs.items[0], "podLogsDir");
         (void)root_path(out, root, dir && dir->value && *dir->value == '/' ? dir->value : "/var/log/pods");
 }

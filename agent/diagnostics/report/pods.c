@@ -49,13 +49,8 @@ static int on_line(void *userdata, const struct log_line *line) {
         struct tail *t = userdata;
         size_t size = t->in_object && continues_object(line) ? 0 : without_objects(line);
 
-        if (t->n % 1024 == 0) {
-                int64_t *v = reallocarray(t->times_ns, t->n + 1024, sizeof *v);
-
-                if (!v)
-                        return -ENOMEM;
-                t->times_ns = v;
-        }
+        if (t->n % 1024 == 0 && !ARRAY_RESIZE(t->times_ns, t->n + 1024))
+                return -ENOMEM;
         t->times_ns[t->n++] = line->time_ns;
         t->in_object = size < line->size;
         fwrite(line->text, 1, size, t->stream);

@@ -97,11 +97,10 @@ static void send_local_probes(struct agent_services *s) {
 static unsigned read_healthz_address(const char *text, char host[256]) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const struct ynode *n = NULL;
-        struct error unused;
         char given[256];
         uint16_t port;
 
-        if (text && ydocs_parse(text, strlen(text), "", &docs, &unused) == 0 && docs.n > 0)
+        if (text && ydocs_parse(text, strlen(text), "", &docs, NULL) == 0 && docs.n > 0)
                 n = ynode_get(docs.items[0], "healthzBindAddress");
         if (!n || n->kind != YNODE_SCALAR || config_parse_host_port(n->value, given, &port))
                 return PORT_PROXY_HEALTHZ;

@@ -1,5 +1,6 @@
 #include "agent/failover/dns/failover.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/util/text.h"
 #include "templates/words.h"
 #include <errno.h>
 
@@ -110,8 +111,7 @@ static int withdraw(const struct failover *f, const json_t *slice, struct error 
                 return error_memory(e);
         if (patch && (r = kube_patch(f->kube, &ref, KUBE_PATCH_JSON, patch, NULL, e)) == 0 &&
             !words_have(list, service_of(slice)))
-                snprintf(list + strlen(list), sizeof f->changes->services - strlen(list), "%s%s",
-                         *list ? " " : "", service_of(slice));
+                text_append(list, sizeof f->changes->services, "%s%s", *list ? " " : "", service_of(slice));
         return r;
 }
 

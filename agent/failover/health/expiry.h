@@ -28,7 +28,7 @@ struct expiry {
 
 /* Writes the file below p->root, with every existing certificate that pki_leaf_at() finds. An unreadable
  * certificate does not exclude the others. p->now is the current time. Returns 0, or a negative errno with
- * *e. */
+ * *e. `e` may be NULL. */
 int expiry_write(const struct pki_params *p, struct error *e);
 /* Does the same with another file below p->root. */
 int expiry_write_to(const struct pki_params *p, const char *file, struct error *e);

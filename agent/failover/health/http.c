@@ -8,7 +8,6 @@
 
 enum { LIFETIME_S = 60, TIMER_ACCURACY_US = 1, MIN_TIMEOUT_MS = 1 };
 
-DEFINE_CLEANUP(CURL *, curl_easy_cleanup)
 DEFINE_CLEANUP(CURLU *, curl_url_cleanup)
 
 /* An endless response must not keep the loop, and through its real-time priority the CPU, busy until the

@@ -8,13 +8,6 @@ enum { URL_SIZE = 1024, HEADER_SIZE = 8192, PUBLISH_TIMEOUT_MS = 1000 };
 /* A starting API server answers 403 until it has loaded the RBAC rules. */
 enum { FAILURES_TO_PUBLISH = 2 };
 
-DEFINE_CLEANUP(struct curl_slist *, curl_slist_free_all)
-
-static size_t discard(char *data, size_t size, size_t n, void *userdata) {
-        (void)data, (void)userdata;
-        return size * n;
-}
-
 static struct curl_slist *headers_of(const struct pod_probe *p) {
         struct curl_slist *list = NULL, *longer;
         const struct ynode *header;
@@ -49,7 +42,7 @@ static CURLcode perform(const struct pod_probe *p, const char *url, unsigned tim
         curl_set(c, CURLOPT_CAPATH, NULL);
         curl_set(c, CURLOPT_USERAGENT, "kube-probe/triarch");
         curl_set(c, CURLOPT_HTTPHEADER, headers);
-        curl_set(c, CURLOPT_WRITEFUNCTION, discard);
+        curl_set(c, CURLOPT_WRITEFUNCTION, curl_discard);
         r = curl_easy_perform(c);
         curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, ret_status);
         kept_connection_return(kept, c);
@@ -108,11 +101,10 @@ static void probe_api_server(struct kept_connection *kept, struct kubelet_probe_
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         struct pod_probe probes[POD_PROBES_MAX];
         const char *node_ip;
-        struct error unused;
         size_t n;
 
         *ret = (struct kubelet_probe_result){ .outcome = KUBELET_PROBE_OK };
-        if (static_pod_load("", "kube-apiserver", &pod, &unused) < 0 ||
+        if (static_pod_load("", "kube-apiserver", &pod, NULL) < 0 ||
             !(node_ip = static_pod_flag(&pod, "advertise-address")))
                 return;
         n = pod_probes(&pod, node_ip, probes);

@@ -125,11 +125,9 @@ struct service *services_find(const struct services *s, const char *uid) {
 static int append(struct services *s, const struct service *service) {
         if (s->n == s->room) {
                 size_t room = s->room ? 2 * s->room : POOL_MAX;
-                struct service *grown = reallocarray(s->v, room, sizeof *grown);
 
-                if (!grown)
+                if (!ARRAY_RESIZE(s->v, room))
                         return -ENOMEM;
-                s->v = grown;
                 s->room = room;
         }
         s->v[s->n++] = *service;

@@ -16,19 +16,11 @@
 
 enum { CALL_MS = 5000, RETRY_MS = 1000, CA_MAX = 1 << 20 };
 
-/* Uses the control plane endpoint: a master whose own API server is down must still learn about new Services.
- */
-static const char *endpoint_url(const struct config *c, char out[CONFIG_URL_SIZE]) {
-        char host[CONFIG_HOST_PORT_SIZE];
-
-        snprintf(out, CONFIG_URL_SIZE, "https://%s",
-                 config_host_port(c->endpoint_host, c->endpoint_port, host));
-        return out;
-}
-
+/* Uses the control plane endpoint: a master whose own API server is down must still learn about new
+ * Services. */
 static int open_api(const struct config *c, struct kube **ret, struct error *e) {
         char url[CONFIG_URL_SIZE];
-        int r = kube_open(KUBE_ADMIN_CONF, endpoint_url(c, url), ret, e);
+        int r = kube_open(KUBE_ADMIN_CONF, config_endpoint_url(c, url), ret, e);
 
         if (r == 0)
                 kube_limits(*ret, CALL_MS, 0);
@@ -60,8 +52,8 @@ static int prepare(const struct config *c, char **ret, struct error *e) {
         snprintf(path, sizeof path, "%s/ca.crt", c->cert_dir);
         if ((r = file_read(path, CA_MAX, &ca, NULL)) < 0)
                 return error_errno(e, r, path, "failed to read");
-        input = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b}", "server", endpoint_url(c, url), "ca", ca,
-                          "token", token, "node", c->node_name, "socket", c->socket_path, "pool",
+        input = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b}", "server", config_endpoint_url(c, url), "ca",
+                          ca, "token", token, "node", c->node_name, "socket", c->socket_path, "pool",
                           pool_text(&c->pool, pool), "classOnly", c->service_class_only);
         *ret = input ? json_dumps(input, JSON_COMPACT) : NULL;
         return *ret ? 0 : error_memory(e);

@@ -78,9 +78,7 @@ int control_listen_unix(const char *path) {
         if (r < 0)
                 return r;
         grant_status_group(path);
-        r = fd;
-        fd = -1;
-        return r;
+        return TAKE_FD(fd);
 }
 
 int control_listen_loopback(uint16_t port) {
@@ -88,14 +86,11 @@ int control_listen_loopback(uint16_t port) {
         struct sockaddr_in a = { .sin_family = AF_INET,
                                  .sin_port = htons(port),
                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-        int r;
 
         if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) < 0 ||
             bind(fd, (const struct sockaddr *)&a, sizeof a) < 0 || listen(fd, BACKLOG) < 0)
                 return -errno;
-        r = fd;
-        fd = -1;
-        return r;
+        return TAKE_FD(fd);
 }
 
 static int set_option(int fd, int level, int name, int value) {
@@ -118,9 +113,7 @@ static int listen_on_all(int family, in_port_t port) {
                 r = bind(fd, (const struct sockaddr *)&v6, sizeof v6);
         if (r < 0 || listen(fd, BACKLOG) < 0)
                 return -errno;
-        r = fd;
-        fd = -1;
-        return r;
+        return TAKE_FD(fd);
 }
 
 int control_listen_beside(int loopback, int family) {

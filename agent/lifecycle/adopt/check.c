@@ -4,6 +4,7 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
@@ -12,12 +13,6 @@
 enum { FILE_MAX = 1 << 20, MAX_PROXIES = 16 };
 
 /* ---- files ---- */
-
-static bool ends_with(const char *path, const char *name) {
-        size_t n = strlen(path), m = strlen(name);
-
-        return n >= m && !strcmp(path + n - m, name);
-}
 
 /* Tells whether the difference is the CRI socket. If the kubelet gets it as a flag, it is absent from the
  * file where this version would put it. */
@@ -44,7 +39,7 @@ static void add_differs(struct adopt *a, const struct output_file *f, const char
         char name[96], lines[900] = "";
         int found;
 
-        if (ends_with(f->path, "/kubeadm-flags.env")) {
+        if (text_has_suffix(f->path, "/kubeadm-flags.env")) {
                 found = flag_differences(runs, f->text, lines, sizeof lines);
                 check_pause_flag(a, runs, f->text);
         } else
@@ -59,7 +54,7 @@ static void add_differs(struct adopt *a, const struct output_file *f, const char
 
 static int check_file(struct adopt *a, const char *path, const char *text, size_t size, struct error *e) {
         const struct output_file f = {
-                .path = path, .text = text, .size = size, .yaml = ends_with(path, ".yaml")
+                .path = path, .text = text, .size = size, .yaml = text_has_suffix(path, ".yaml")
         };
         CLEANUP(freep) char *runs = NULL;
         char name[96];
@@ -69,7 +64,7 @@ static int check_file(struct adopt *a, const char *path, const char *text, size_
 
         if (r == 1)
                 return 0;
-        if (r == 0 && a->node.socket_by_flag && ends_with(path, "/instance-config.yaml"))
+        if (r == 0 && a->node.socket_by_flag && text_has_suffix(path, "/instance-config.yaml"))
                 return 0; /* the next `kubeadm upgrade` creates it from the flag */
         preflight_path_name(name, "FileExisting", path);
         if (r == 0) {

@@ -26,8 +26,7 @@ static int open_port(struct finish_probe *p, const struct vrrp_ip *ip, uint16_t 
         if (fd < 0 || bind(fd, a->ai_addr, a->ai_addrlen) < 0)
                 return error_errno(e, -errno, NULL, "failed to open UDP port %u at %s", port,
                                    vrrp_ip_text(ip).v);
-        p->fd = fd;
-        fd = -1;
+        p->fd = TAKE_FD(fd);
         return 0;
 }
 

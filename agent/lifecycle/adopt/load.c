@@ -57,11 +57,10 @@ static int proxy_settings(struct kube *k, char **ret, struct error *e) {
 static int from_cluster(struct adopt *a, char **ret, struct error *e) {
         CLEANUP(freep) char *cluster = NULL, *kubelet = NULL, *proxy = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
-        char server[CONFIG_HOST_PORT_SIZE + 16], host[CONFIG_HOST_PORT_SIZE];
+        char server[CONFIG_HOST_PORT_SIZE + 16];
         int r;
 
-        snprintf(server, sizeof server, "https://%s",
-                 config_host_port(a->node.advertise_address, bind_port(a), host));
+        config_url(a->node.advertise_address, bind_port(a), server);
         if ((r = kube_open(KUBE_ADMIN_CONF, *a->node.advertise_address ? server : NULL, &k, e)) < 0 ||
             (r = config_map(k, "kubeadm-config", "ClusterConfiguration", &cluster, e)) < 0 ||
             (r = config_map(k, "kubelet-config", "kubelet", &kubelet, e)) < 0 ||
@@ -90,9 +89,8 @@ static int kubeadm_text(struct adopt *a, char **ret, struct error *e) {
 
 static bool is_given(const char *kubeadm, const char *field) {
         CLEANUP(ydocs_done) struct ydocs d = { 0 };
-        struct error unused;
 
-        if (ydocs_parse(kubeadm, strlen(kubeadm), "", &d, &unused) < 0)
+        if (ydocs_parse(kubeadm, strlen(kubeadm), "", &d, NULL) < 0)
                 return false;
         for (size_t i = 0; i < d.n; i++) {
                 const struct ynode *v = ynode_get(d.items[i], field);
@@ -111,10 +109,9 @@ struct endpoint {
 /* Extracts controlPlaneEndpoint. Errors are reported later, when the whole configuration is parsed. */
 static void find_endpoint(const char *kubeadm, struct endpoint *ret) {
         CLEANUP(ydocs_done) struct ydocs d = { 0 };
-        struct error unused;
 
         *ret = (struct endpoint){ 0 };
-        if (ydocs_parse(kubeadm, strlen(kubeadm), "", &d, &unused) < 0)
+        if (ydocs_parse(kubeadm, strlen(kubeadm), "", &d, NULL) < 0)
                 return;
         for (size_t i = 0; i < d.n; i++) {
                 const struct ynode *v = ynode_get(d.items[i], "controlPlaneEndpoint");

@@ -123,13 +123,12 @@ static void scan_manifests(const char *root, const char *folder, struct adopt_po
         while ((entry = readdir(d))) {
                 CLEANUP(ydocs_done) struct ydocs docs = { 0 };
                 CLEANUP(freep) char *file = NULL;
-                struct error unused;
                 size_t size;
 
                 if (*entry->d_name == '.' ||
                     snprintf(path, sizeof path, "%s/%s", dir, entry->d_name) >= (int)sizeof path ||
                     file_read(path, FILE_MAX, &file, &size) < 0 ||
-                    ydocs_parse(file, size, "", &docs, &unused) < 0 || docs.n == 0)
+                    ydocs_parse(file, size, "", &docs, NULL) < 0 || docs.n == 0)
                         continue;
                 classify_pod(root, entry->d_name, docs.items[0], ret);
         }

@@ -21,10 +21,9 @@ static bool read_prefix(const char *manifest, char out[300]) {
         CLEANUP(ydocs_done) struct ydocs d = { 0 };
         CLEANUP(freep) char *text = NULL;
         const struct ynode *meta, *name, *space;
-        struct error unused;
         size_t size;
 
-        if (file_read(manifest, FILE_MAX, &text, &size) < 0 || ydocs_parse(text, size, "", &d, &unused) < 0 ||
+        if (file_read(manifest, FILE_MAX, &text, &size) < 0 || ydocs_parse(text, size, "", &d, NULL) < 0 ||
             d.n == 0 || d.items[0]->kind != YNODE_MAP || !(meta = ynode_get(d.items[0], "metadata")) ||
             meta->kind != YNODE_MAP || !(name = ynode_get(meta, "name")) || name->kind != YNODE_SCALAR)
                 return false;

@@ -8,6 +8,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
@@ -148,8 +149,8 @@ static int wait_for_agent(struct handover *h, struct error *e) {
                         continue;
                 ready = is_ready(h, report, why);
                 if (!ready)
-                        snprintf(why + strlen(why), sizeof why - strlen(why), " (%.100s)",
-                                 json_string_value(json_object_get(report, "reason")));
+                        text_append(why, sizeof why, " (%.100s)",
+                                    json_string_value(json_object_get(report, "reason")));
                 json_decref(TAKE_PTR(report));
         } while (!ready && wait_more(&w));
         return ready ? 0
@@ -260,8 +261,7 @@ static int hand_over(struct handover *h, struct error *e) {
         if ((r = start_agent(h, e)) < 0) {
                 if (s->step == ADOPT_BEGUN) {
                         roll_back(h);
-                        snprintf(e->message + strlen(e->message), sizeof e->message - strlen(e->message),
-                                 "; keepalived is unchanged");
+                        text_append(e->message, sizeof e->message, "; keepalived is unchanged");
                 }
                 return r;
         }

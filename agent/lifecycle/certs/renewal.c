@@ -409,7 +409,6 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
         struct run r = { .o = o,
                          .p = leaves_params(o->root, o->config),
                          .due = leaves_due(o->root, o->config) };
-        struct error unused;
         int k = check_name(&r, e);
 
         if (k < 0)
@@ -425,7 +424,7 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
         repair_rotations(&r);
         k = renew_all(&r, e);
         if (!*o->root)
-                (void)expiry_write(&r.p, &unused); /* for the agent, regardless of the result */
+                (void)expiry_write(&r.p, NULL); /* for the agent, regardless of the result */
         if (k < 0) {
                 json_decref(r.list);
                 return k;

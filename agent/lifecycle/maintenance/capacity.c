@@ -18,9 +18,8 @@ static const struct limit {
 /* Reads the manifest, because a patch may also set a flag. An external etcd has none. */
 static bool has_defaults(const struct limit *l) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
-        struct error unused;
 
-        return static_pod_load("", l->pod, &pod, &unused) == 0 && !static_pod_flag(&pod, l->flags[0]) &&
+        return static_pod_load("", l->pod, &pod, NULL) == 0 && !static_pod_flag(&pod, l->flags[0]) &&
                !static_pod_flag(&pod, l->flags[1]);
 }
 

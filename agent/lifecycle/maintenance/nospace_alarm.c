@@ -20,13 +20,11 @@ static bool is_raised(const struct config *c, struct kept_connection *kept) {
 }
 
 void nospace_alarm_wake(const struct config *c, struct kept_connection *kept, uint64_t *next_us) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-
         if (facts_now_us() < *next_us)
                 return;
         *next_us = facts_now_us() + EVERY_US;
-        if (is_raised(c, kept) && unit_bus_open(&b, NULL) == 0)
-                (void)unit_start(b, UNIT_UPKEEP, 0, NULL);
+        if (is_raised(c, kept))
+                unit_wake(UNIT_UPKEEP, 0);
 }
 
 void nospace_alarm_note(const char *why) {

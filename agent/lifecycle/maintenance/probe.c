@@ -42,11 +42,6 @@ void probe_connections_done(struct probe_connections *k) {
                 kept_connection_done(&k->requests[i]);
 }
 
-static size_t drop(char *data, size_t size, size_t n, void *userdata) {
-        (void)data, (void)userdata;
-        return size * n;
-}
-
 /* Probes the API server in the same way as the health check. The other components' certificates are
  * self-signed, so they are not verified. */
 static void ask_http(struct question *q) {
@@ -61,7 +56,7 @@ static void ask_http(struct question *q) {
         curl_set(c, CURLOPT_TIMEOUT_MS, (long)PROBE_TIMEOUT_MS);
         /* With HTTP/2, a connection on which a request has timed out would be used again. */
         curl_set(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-        curl_set(c, CURLOPT_WRITEFUNCTION, drop);
+        curl_set(c, CURLOPT_WRITEFUNCTION, curl_discard);
         curl_set(c, CURLOPT_ERRORBUFFER, error);
         if (q->what == ASK_API) {
                 curl_mutual_tls(c, q->files->ca, TRIARCH_HEALTH_CRT, TRIARCH_HEALTH_KEY);

@@ -162,17 +162,13 @@ enum lock_effect restart_effect(const struct config *c, enum lock_step step) {
 /* Starts the certificate service, so that a server that fails to start with its new certificate gets the
  * old one back now rather than tomorrow. */
 static void start_cert_verification(void) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-
-        if (unit_bus_open(&b, NULL) == 0)
-                (void)unit_start(b, UNIT_CERTS, 0, NULL);
+        unit_wake(UNIT_CERTS, 0);
 }
 
 bool restart_api_stops_quickly(void) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
-        struct error unused;
 
-        return static_pod_load("", "kube-apiserver", &pod, &unused) == 0 &&
+        return static_pod_load("", "kube-apiserver", &pod, NULL) == 0 &&
                !static_pod_flag(&pod, "shutdown-delay-duration") &&
                !static_pod_flag(&pod, "shutdown-watch-termination-grace-period") &&
                !ynode_get(ynode_get(pod.docs.items[0], "spec"), "terminationGracePeriodSeconds");

@@ -1,5 +1,6 @@
 #include "agent/lifecycle/maintenance/runner_text.h"
 #include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/snapshot/size.h"
 
@@ -88,7 +89,6 @@ static bool rollout_text(const struct runner *r, const struct lock_action *a, ch
 void runner_text_why(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
         const char *detail = detail_of(&r->probe, a);
         struct error disk;
-        size_t n;
 
         if (rollout_text(r, a, out, size) || space_text(r, a, out, size))
                 return;
@@ -99,7 +99,6 @@ void runner_text_why(const struct runner *r, const struct lock_action *a, char *
                 return;
         }
         lock_why_text(a, out, size);
-        n = strlen(out);
         if (*detail)
-                snprintf(out + n, size - n, " (%s)", detail);
+                text_append(out, size, " (%s)", detail);
 }

@@ -36,11 +36,10 @@ struct files {
 static void find_files(const struct sync *s, struct files *f) {
         CLEANUP(freep) char *config = NULL, *flags = NULL;
         char path[PATH_MAX];
-        struct error unused;
         const char *name;
 
-        (void)text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &config, &unused);
-        (void)text_file_read(sync_path(s, KUBELET_FLAGS_FILE, path), &flags, &unused);
+        (void)text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &config, NULL);
+        (void)text_file_read(sync_path(s, KUBELET_FLAGS_FILE, path), &flags, NULL);
         kubelet_tls_of(config, flags, &f->tls);
         *f->cert_dir = '\0';
         if (!*f->tls.client_ca)

@@ -1,5 +1,6 @@
 #include "agent/lifecycle/node/kubelet.h"
 #include "agent/base/common/duration.h"
+#include "agent/base/util/text.h"
 #include "agent/state/generation/fields.h"
 #include "templates/removed.h"
 #include <errno.h>
@@ -31,9 +32,7 @@ static bool is_map(const struct ynode *n) {
 }
 
 static void note_kept(struct kubelet_merge *m, const char *key) {
-        size_t n = strlen(m->kept);
-
-        snprintf(m->kept + n, sizeof m->kept - n, "%s%s", n ? ", " : "", key);
+        text_append(m->kept, sizeof m->kept, "%s%s", *m->kept ? ", " : "", key);
 }
 
 /* `old` and `new` may be NULL. Returns the number of changes, or -ENOMEM. */

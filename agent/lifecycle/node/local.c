@@ -179,11 +179,10 @@ void sync_config_make(const struct sync *s, const struct node_spec *spec, struct
         const struct vip_config *joined_vip = s->joined ? config_vip(s->joined) : NULL;
         CLEANUP(freep) char *flags = NULL;
         char path[PATH_MAX];
-        struct error unused;
 
         *ret = (struct sync_config){ .c = *spec->config };
-        (void)text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &ret->kubelet, &unused);
-        (void)text_file_read(sync_path(s, KUBELET_FLAGS_FILE, path), &flags, &unused);
+        (void)text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &ret->kubelet, NULL);
+        (void)text_file_read(sync_path(s, KUBELET_FLAGS_FILE, path), &flags, NULL);
         kubelet_cri_socket(ret->kubelet, flags, ret->socket);
         ret->c.cri_socket = ret->socket;
         ret->c.kubelet_config_text = ret->kubelet; /* for its cgroup driver */

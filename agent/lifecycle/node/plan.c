@@ -1,5 +1,6 @@
 /* The comparison of the desired spec with what this worker has. */
 #include "agent/base/common/text_file.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/host/managed.h"
@@ -51,9 +52,7 @@ int sync_assume(struct sync *s, struct error *e) {
 }
 
 static void note_kept(struct sync_plan *p, const char *what) {
-        size_t n = strlen(p->kept);
-
-        snprintf(p->kept + n, sizeof p->kept - n, "%s%s", n ? ", " : "keeps its own ", what);
+        text_append(p->kept, sizeof p->kept, "%s%s", *p->kept ? ", " : "keeps its own ", what);
 }
 
 bool sync_has_failed(const struct sync *s) {

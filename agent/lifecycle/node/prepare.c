@@ -159,12 +159,11 @@ static bool flags_allow_cgroup_v1(const struct sync *s) {
         static const char *const files[] = { KUBELET_FLAGS_FILE, "/etc/default/kubelet",
                                              "/etc/sysconfig/kubelet" };
         char path[PATH_MAX];
-        struct error unused;
 
         for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
                 CLEANUP(freep) char *flags = NULL;
 
-                if (text_file_read(sync_path(s, files[i], path), &flags, &unused) == 0 && flags &&
+                if (text_file_read(sync_path(s, files[i], path), &flags, NULL) == 0 && flags &&
                     (strstr(flags, "--fail-cgroupv1=false") || strstr(flags, "--config-dir")))
                         return true;
         }
@@ -174,13 +173,12 @@ static bool flags_allow_cgroup_v1(const struct sync *s) {
 enum node_cgroups sync_cgroups(const struct sync *s, const char *config) {
         CLEANUP(freep) char *current = NULL;
         char path[PATH_MAX];
-        struct error unused;
 
         if (!root_has(s->root, "/sys/fs/cgroup"))
                 return CGROUPS_UNKNOWN;
         if (root_has(s->root, "/sys/fs/cgroup/cgroup.controllers"))
                 return CGROUPS_V2;
-        if (!config && text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &current, &unused) == 0)
+        if (!config && text_file_read(sync_path(s, KUBELET_CONFIG_FILE, path), &current, NULL) == 0)
                 config = current;
         return preflight_takes_cgroup_v1(config) || flags_allow_cgroup_v1(s) ? CGROUPS_V1_ALLOWED
                                                                              : CGROUPS_V1;

@@ -22,7 +22,7 @@
 #define NODE_LABEL_SYNCED  "synced"
 #define NODE_LABEL_PENDING "pending"
 
-enum { NODE_WHY = 512, NODE_SIGNAL_SIZE = 48 };
+enum { NODE_WHY = 512 };
 
 enum sync_state {
         SYNC_IDLE,      /* no spec is published, or the rollout is paused */

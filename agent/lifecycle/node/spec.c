@@ -321,11 +321,7 @@ int node_desired_parse(const char *text, size_t size, struct node_desired *ret, 
 /* ---- comparison ---- */
 
 const char *node_spec_endpoint(const struct node_spec *s, char out[CONFIG_URL_SIZE]) {
-        char at[CONFIG_HOST_PORT_SIZE];
-
-        snprintf(out, CONFIG_URL_SIZE, "https://%s",
-                 config_host_port(s->config->endpoint_host, s->config->endpoint_port, at));
-        return out;
+        return config_endpoint_url(s->config, out);
 }
 
 const char *node_spec_sandbox(const struct node_spec *s) {

@@ -6,6 +6,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/wait.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/state/members/list.h"
 #include <poll.h>
@@ -80,8 +81,7 @@ static int check_named(const struct recover *x, const struct vrrp_list *l, struc
 
         for (size_t i = 0; i < l->n; i++)
                 if (!recover_is_self(x, &l->v[i])) {
-                        snprintf(all + strlen(all), sizeof all - strlen(all), "%s%s", others ? "," : "",
-                                 l->v[i].name);
+                        text_append(all, sizeof all, "%s%s", others ? "," : "", l->v[i].name);
                         others |= 1U << i;
                 }
         snprintf(words, sizeof words, "%s", x->lost ? x->lost : "");

@@ -2,6 +2,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/wait.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/features/rotation/resume.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/snapshot/daily.h"
@@ -162,7 +163,6 @@ static int resume(const struct recover *x, size_t *ret, struct error *e) {
 }
 
 static int run_step(struct recover *x, const struct step *s, struct error *e) {
-        size_t n;
         int r;
 
         snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);
@@ -170,9 +170,8 @@ static int run_step(struct recover *x, const struct step *s, struct error *e) {
                 recover_log("%s", s->text);
         if (r == 0 && (r = s->run(x, e)) >= 0)
                 return 0;
-        n = strlen(e->message);
-        snprintf(e->message + n, sizeof e->message - n,
-                 ". The recovery is not complete. Run the same command again to resume it");
+        text_append(e->message, sizeof e->message,
+                    ". The recovery is not complete. Run the same command again to resume it");
         return r;
 }
 

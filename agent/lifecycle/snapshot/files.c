@@ -42,11 +42,9 @@ static bool has(const struct snapshot_files *f, const char *path) {
 static int keep(struct snapshot_files *f, const char *path) {
         if (f->n == f->room) {
                 size_t room = f->room ? 2 * f->room : 64;
-                char **v = reallocarray(f->v, room, sizeof *v);
 
-                if (!v)
+                if (!ARRAY_RESIZE(f->v, room))
                         return -ENOMEM;
-                f->v = v;
                 f->room = room;
         }
         if (!(f->v[f->n] = strdup(path)))
@@ -281,12 +279,11 @@ static int add_volumes(struct find *x) {
                 CLEANUP(secret_freep) char *text = NULL;
                 const char *manifest = g.gl_pathv[i] + strlen(x->root);
                 struct pod_volume v;
-                struct error unused;
                 size_t size;
 
                 if (file_read(g.gl_pathv[i], SNAPSHOT_FILE_MAX, &text, &size) < 0)
                         continue;
-                if (static_pod_parse(text, size, "", &pod, &unused) == 0)
+                if (static_pod_parse(text, size, "", &pod, NULL) == 0)
                         for (size_t k = 0; r >= 0 && static_pod_volume(&pod, k, &v); k++)
                                 r = add_volume(x, &v, !strcmp(manifest, KUBE_ETCD_MANIFEST));
                 else if (strstr(text, "hostPath"))

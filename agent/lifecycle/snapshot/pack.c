@@ -60,19 +60,11 @@ static int end_member(struct snapshot_pack *p, struct error *e) {
 
 static int put_header(struct snapshot_pack *p, const char *name, uint64_t size, unsigned mode, time_t mtime,
                       struct error *e) {
-        struct archive_entry *entry = p->lib.archive_entry_new();
-        int r;
+        int r = archive_lib_begin_file(&p->lib, p->a, name, size, mode, mtime);
 
-        if (!entry)
+        if (r == -ENOMEM)
                 return error_memory(e);
-        p->lib.archive_entry_set_pathname(entry, name);
-        p->lib.archive_entry_set_size(entry, (la_int64_t)size);
-        p->lib.archive_entry_set_filetype(entry, AE_IFREG);
-        p->lib.archive_entry_set_perm(entry, (__LA_MODE_T)mode);
-        p->lib.archive_entry_set_mtime(entry, mtime, 0);
-        r = p->lib.archive_write_header(p->a, entry);
-        p->lib.archive_entry_free(entry);
-        return r == ARCHIVE_OK ? 0 : failed(p, e);
+        return r < 0 ? failed(p, e) : 0;
 }
 
 int snapshot_pack_member(struct snapshot_pack *p, const char *name, uint64_t size, unsigned mode,

@@ -109,9 +109,8 @@ static int add_database(struct save *s, struct error *e) {
 static void read_version(const struct save *s, char *ret, size_t size) {
         CLEANUP(static_pod_done) struct static_pod pod;
         struct static_pod_image image;
-        struct error unused;
 
-        if (static_pod_load(s->job->root, "kube-apiserver", &pod, &unused) == 0 &&
+        if (static_pod_load(s->job->root, "kube-apiserver", &pod, NULL) == 0 &&
             static_pod_image(&pod, &image) == 0)
                 snprintf(ret, size, "%.*s", (int)size - 1, image.tag);
         else

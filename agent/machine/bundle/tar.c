@@ -309,19 +309,9 @@ static int write_error(const struct tar *t) {
 }
 
 static int write_header(struct tar *t, const char *name, uint64_t size, mode_t mode) {
-        struct archive_entry *entry = t->lib.archive_entry_new();
-        int r;
+        int r = archive_lib_begin_file(&t->lib, t->out, name, size, mode, 0);
 
-        if (!entry)
-                return -ENOMEM;
-        t->lib.archive_entry_set_pathname(entry, name);
-        t->lib.archive_entry_set_filetype(entry, AE_IFREG);
-        t->lib.archive_entry_set_perm(entry, mode);
-        t->lib.archive_entry_set_size(entry, (int64_t)size);
-        t->lib.archive_entry_set_mtime(entry, 0, 0);
-        r = t->lib.archive_write_header(t->out, entry);
-        t->lib.archive_entry_free(entry);
-        return r == ARCHIVE_OK ? 0 : write_error(t);
+        return r == -EIO ? write_error(t) : r;
 }
 
 static int write_data(struct tar *t, const void *data, size_t size) {

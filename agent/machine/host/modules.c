@@ -1,5 +1,6 @@
 #include "agent/base/common/root_file.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/state/render/addon.h"
@@ -167,7 +168,7 @@ int host_modules(struct phase_ctx *ctx, struct error *e) {
 
         for (size_t i = 0; i < ARRAY_SIZE(modules); i++)
                 if (wanted(ctx->config, &modules[i]))
-                        snprintf(text + strlen(text), sizeof text - strlen(text), "%s\n", modules[i].name);
+                        text_append(text, sizeof text, "%s\n", modules[i].name);
         r = managed_own(ctx, "host", HOST_MODULES_FILE, text, e);
         if (r < 0)
                 return r;

@@ -1,5 +1,6 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include <ctype.h>
@@ -179,7 +180,7 @@ int host_sysctls(struct phase_ctx *ctx, struct error *e) {
         int r;
 
         for (size_t i = 0; i < n; i++)
-                snprintf(text + strlen(text), sizeof text - strlen(text), "%s = %s\n", v[i].key, v[i].value);
+                text_append(text, sizeof text, "%s = %s\n", v[i].key, v[i].value);
         check_others(ctx, v, n);
         r = managed_own(ctx, "host", HOST_SYSCTL_FILE, text, e);
         for (size_t i = 0; i < n && r >= 0 && !*ctx->root && !ctx->config->dry_run; i++)

@@ -48,7 +48,7 @@ static int on_content(void *userdata, const uint8_t *data, size_t size) {
 
 int containerd_read(struct containerd *c, const struct oci_blob *blob, containerd_sink_fn sink,
                     void *userdata, struct error *e) {
-        CLEANUP(pb_out_donep) struct pb_out q = { 0 };
+        CLEANUP(pb_out_done) struct pb_out q = { 0 };
         struct download d = { sink, userdata, 0, false };
         struct grpc_call read = { .method = CONTENT "Read",
                                   .request = &q,

@@ -35,7 +35,7 @@ static int read_applied(void *userdata, const uint8_t *data, size_t size) {
 }
 
 static int extract(const struct layer *l, bool sync_fs, struct layer_scratch *ret, struct error *e) {
-        CLEANUP(pb_out_donep) struct pb_out apply = { 0 };
+        CLEANUP(pb_out_done) struct pb_out apply = { 0 };
         CLEANUP(freep) char *applied = NULL;
         int r;
 

@@ -13,7 +13,7 @@
 
 struct cri;
 /* Creates a client without connecting. `uri` is "unix:///run/containerd/containerd.sock", or only the
- * path. */
+ * path. `e` may be NULL. */
 int cri_new(const char *uri, struct cri **ret, struct error *e);
 void cri_free(struct cri *c);
 DEFINE_CLEANUP(struct cri *, cri_free)

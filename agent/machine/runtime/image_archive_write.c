@@ -91,19 +91,12 @@ void archive_writer_free(struct archive_writer *w) {
 }
 
 static int begin_entry(struct archive_writer *w, const char *path, uint64_t size, struct error *e) {
-        struct archive_entry *entry = w->lib.archive_entry_new();
-        int r;
+        /* The fixed time makes the archive reproducible. */
+        int r = archive_lib_begin_file(&w->lib, w->a, path, size, 0644, 0);
 
-        if (!entry)
+        if (r == -ENOMEM)
                 return error_memory(e);
-        w->lib.archive_entry_set_pathname(entry, path);
-        w->lib.archive_entry_set_filetype(entry, AE_IFREG);
-        w->lib.archive_entry_set_perm(entry, 0644);
-        w->lib.archive_entry_set_size(entry, (int64_t)size);
-        w->lib.archive_entry_set_mtime(entry, 0, 0); /* makes the archive reproducible */
-        r = w->lib.archive_write_header(w->a, entry);
-        w->lib.archive_entry_free(entry);
-        return r == ARCHIVE_OK ? 0 : failed(w, archive_errno_of(w), e);
+        return r < 0 ? failed(w, archive_errno_of(w), e) : 0;
 }
 
 /* Verifies the size and digest of the previous blob. */

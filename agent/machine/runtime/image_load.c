@@ -20,10 +20,7 @@ struct load {
 };
 
 static bool is_named(const struct str_list *names, const char *name) {
-        for (size_t i = 0; i < names->n; i++)
-                if (!strcmp(names->items[i], name))
-                        return true;
-        return names->n == 0;
+        return names->n == 0 || str_list_has(names, name);
 }
 
 static int select_images(const struct image_archive *a, const struct str_list *names, struct error *e) {

@@ -12,19 +12,12 @@
 
 enum { MANAGED_US = 10000000, PAUSE_MS = 20 };
 
-static bool is_listed(const struct str_list *list, const char *name) {
-        for (size_t i = 0; i < list->n; i++)
-                if (!strcmp(list->items[i], name))
-                        return true;
-        return false;
-}
-
 static int all_managed(struct containerd *c, const struct image_archive *a, struct error *e) {
         CLEANUP(images_list_done) struct str_list managed = { 0 };
         int r = containerd_images_with_label(c, LABEL_MANAGED, &managed, e);
 
         for (size_t i = 0; r == 0 && i < a->n_images; i++)
-                if (a->images[i]->wanted && !is_listed(&managed, a->images[i]->name))
+                if (a->images[i]->wanted && !str_list_has(&managed, a->images[i]->name))
                         return 0;
         return r < 0 ? r : 1;
 }
@@ -56,7 +49,7 @@ static bool is_superseded(struct containerd *c, const struct str_list *needed, c
         for (size_t i = 0; i < needed->n; i++)
                 if (is_older(name, needed->items[i]) &&
                     containerd_get_image(c, needed->items[i], &target, &unused) == 0)
-                        return !is_listed(needed, name);
+                        return !str_list_has(needed, name);
         return false;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/base/common/read_only.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
+#include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"
@@ -24,10 +25,7 @@ bool runtime_is_containerd(const struct config *c) {
 }
 
 static bool is_skipped(const struct config *c) {
-        for (size_t i = 0; i < c->skip_phases.n; i++)
-                if (!strcmp(c->skip_phases.items[i], "runtime"))
-                        return true;
-        return false;
+        return str_list_has(&c->skip_phases, "runtime");
 }
 
 static bool unit_exists(struct error *e) {
@@ -252,7 +250,7 @@ static int check_running_config(const struct phase_ctx *ctx, const struct runtim
 static void revert(struct phase_ctx *ctx, const struct runtime_files *f, bool all, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct error why = { 0 };
-        size_t n = 0, used;
+        size_t n = 0;
         bool runs;
 
         for (size_t i = f->n; i-- > 0;)
@@ -261,11 +259,10 @@ static void revert(struct phase_ctx *ctx, const struct runtime_files *f, bool al
         if (!n)
                 return;
         runs = unit_bus_open(&b, &why) == 0 && unit_restart(b, RUNTIME_UNIT, ANSWER_S, &why) == 0;
-        used = strlen(e->message);
-        snprintf(e->message + used, sizeof e->message - used, ". " RUNTIME_CONFIG " was rolled back, %s",
-                 runs ? "and containerd is running with the previous configuration"
-                      : "but containerd does not start with the previous configuration either. See "
-                        "`journalctl -u containerd`");
+        text_append(e->message, sizeof e->message, ". " RUNTIME_CONFIG " was rolled back, %s",
+                    runs ? "and containerd is running with the previous configuration"
+                         : "but containerd does not start with the previous configuration either. See "
+                           "`journalctl -u containerd`");
 }
 
 static int restart(struct phase_ctx *ctx, const struct runtime_wants *w, const struct runtime_files *f,

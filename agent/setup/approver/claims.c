@@ -79,11 +79,8 @@ static int append(struct node_claims *l, const struct node_claim *claim) {
                 if (!strcmp(l->v[i].address, claim->address))
                         return 0;
         if (l->n == l->room) {
-                struct node_claim *grown = reallocarray(l->v, 2 * l->room + 8, sizeof *grown);
-
-                if (!grown)
+                if (!ARRAY_RESIZE(l->v, 2 * l->room + 8))
                         return -ENOMEM;
-                l->v = grown;
                 l->room = 2 * l->room + 8;
         }
         l->v[l->n++] = *claim;

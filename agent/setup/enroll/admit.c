@@ -115,9 +115,9 @@ static int check_token(struct session *x) {
 /* Returns true if a started member has the joiner's name or address. A learner that never started has no
  * name, data or vote, so a joiner at its address may take it over. */
 static bool is_taken_by(const struct etcd_member *m, const struct enroll_request *q) {
-        char url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
+        char url[CONFIG_HOST_PORT_SIZE + 8];
 
-        snprintf(url, sizeof url, "https://%s", config_host_port(q->node_address, PORT_ETCD_MEMBERS, host));
+        config_url(q->node_address, PORT_ETCD_MEMBERS, url);
         return *m->name && (!strcmp(m->name, q->node_name) || !strcmp(m->peer_url, url));
 }
 

@@ -31,9 +31,9 @@ static struct enroll_position *find(struct enroll_positions *p, const char *name
 }
 
 static bool is_member_at(const struct etcd_members *members, const char *address) {
-        char url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
+        char url[CONFIG_HOST_PORT_SIZE + 8];
 
-        snprintf(url, sizeof url, "https://%s", config_host_port(address, PORT_ETCD_MEMBERS, host));
+        config_url(address, PORT_ETCD_MEMBERS, url);
         for (size_t i = 0; i < members->n; i++)
                 if (!strcmp(members->v[i].peer_url, url))
                         return true;

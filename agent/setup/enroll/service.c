@@ -47,8 +47,7 @@ static int open_socket(const char *where, int *ret, struct error *e) {
         if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) < 0 ||
             bind(fd, (const void *)&sa, size) < 0 || listen(fd, 64) < 0)
                 return error_set(e, EXIT_FAILED, "cannot listen on %s: %s", where, strerror(errno));
-        *ret = fd;
-        fd = -1;
+        *ret = TAKE_FD(fd);
         return 0;
 }
 

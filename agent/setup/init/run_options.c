@@ -25,8 +25,5 @@ bool run_options_skip_lasts(const char *entry) {
 }
 
 bool run_options_skips(const struct config *c, const char *entry) {
-        for (size_t i = 0; i < c->skip_phases.n; i++)
-                if (!strcmp(c->skip_phases.items[i], entry))
-                        return true;
-        return false;
+        return str_list_has(&c->skip_phases, entry);
 }

@@ -80,10 +80,8 @@ void join_members_print_warning(const struct join *j) {
         struct vrrp_list list;
         char path[PATH_MAX], text[256];
         size_t witnesses = 0;
-        struct error unused;
 
-        if (!v || root_path(path, j->root, TRIARCH_MEMBERS_FILE) < 0 ||
-            members_load(path, &list, &unused) < 0)
+        if (!v || root_path(path, j->root, TRIARCH_MEMBERS_FILE) < 0 || members_load(path, &list, NULL) < 0)
                 return;
         for (size_t i = 0; i < list.n; i++)
                 witnesses += list.v[i].witness;

@@ -74,15 +74,13 @@ static void add_endpoint(struct endpoints *l, const char *url) {
 /* Adds the VIP members, which are also the etcd members. After `kubeadm upgrade`, a manifest lists only
  * its own machine. */
 static void add_listed(const struct reset *r, const char *name, struct endpoints *l) {
-        char path[PATH_MAX], url[CONFIG_HOST_PORT_SIZE + 8], host[CONFIG_HOST_PORT_SIZE];
+        char path[PATH_MAX], url[CONFIG_HOST_PORT_SIZE + 8];
         struct vrrp_list list;
-        struct error unused;
 
-        if (root_path(path, r->root, TRIARCH_MEMBERS_FILE) < 0 || members_load(path, &list, &unused) < 0)
+        if (root_path(path, r->root, TRIARCH_MEMBERS_FILE) < 0 || members_load(path, &list, NULL) < 0)
                 return;
         for (size_t i = 0; i < list.n; i++) {
-                snprintf(url, sizeof url, "https://%s",
-                         config_host_port(vrrp_ip_text(&list.v[i].address).v, PORT_ETCD_CLIENTS, host));
+                config_url(vrrp_ip_text(&list.v[i].address).v, PORT_ETCD_CLIENTS, url);
                 if (strcmp(list.v[i].name, name) != 0)
                         add_endpoint(l, url);
         }

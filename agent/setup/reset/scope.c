@@ -36,14 +36,13 @@ static void read_etcd_dirs(struct reset *r) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         CLEANUP(freep) char *text = NULL;
         char path[PATH_MAX];
-        struct error unused;
         size_t size;
 
         snprintf(r->etcd_dir, sizeof r->etcd_dir, "%s",
                  r->config && r->config->etcd_data_dir ? r->config->etcd_data_dir : KUBE_ETCD_DIR);
         if (!*r->etcd_manifest || root_path(path, r->root, r->etcd_manifest) < 0 ||
             file_read(path, YAML_MAX_SIZE, &text, &size) < 0 ||
-            static_pod_parse(text, size, path, &pod, &unused) < 0)
+            static_pod_parse(text, size, path, &pod, NULL) < 0)
                 return;
         read_path(&pod, "data-dir", r->etcd_dir);
         read_path(&pod, "wal-dir", r->wal_dir);
@@ -106,8 +105,7 @@ static bool has_made_certs(const struct reset *r, bool has_api) {
 
 void reset_find_scope(struct reset *r) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
-        struct error unused;
-        bool has_api = static_pod_load(r->root, "kube-apiserver", &api, &unused) != -ENOENT;
+        bool has_api = static_pod_load(r->root, "kube-apiserver", &api, NULL) != -ENOENT;
 
         find_manifest(r);
         read_etcd_dirs(r);

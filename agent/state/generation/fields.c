@@ -164,11 +164,10 @@ static int walk(const struct walk *w, const char *path, const struct ynode *old,
 int fields_differing(const char *old, const char *new, field_fn fn, void *userdata) {
         CLEANUP(ydocs_done) struct ydocs a = { 0 }, b = { 0 };
         struct walk w = { .fn = fn, .userdata = userdata };
-        struct error unused;
         int r = 0;
 
-        if (ydocs_parse(old, strlen(old), "", &a, &unused) < 0 ||
-            ydocs_parse(new, strlen(new), "", &b, &unused) < 0)
+        if (ydocs_parse(old, strlen(old), "", &a, NULL) < 0 ||
+            ydocs_parse(new, strlen(new), "", &b, NULL) < 0)
                 return -EINVAL;
         for (size_t i = 0; i < a.n && r == 0; i++) {
                 w.kind = field_text(ynode_get(a.items[i], "kind"));

@@ -13,9 +13,8 @@
 static bool directory_of(const json_t *g, char out[PATH_MAX]) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = generation_text(g);
-        struct error unused;
 
-        (void)ydocs_parse(text, strlen(text), "", &docs, &unused);
+        (void)ydocs_parse(text, strlen(text), "", &docs, NULL);
         snprintf(out, PATH_MAX, "%s",
                  field_text(fields_value(fields_document(&docs, "AgentConfiguration"), "files.directory")));
         return file_set_is_stored(out);

@@ -143,14 +143,13 @@ int merge_texts(const struct merge *m, const char *own, const char *from, const 
         const char *const texts[] = { own, from, to };
         struct ydocs docs[3] = { { 0 } };
         struct run r = { .m = m };
-        struct error unused;
         char *text = NULL;
         FILE *f = NULL;
         size_t size;
         int k = 0;
 
         for (size_t i = 0; i < 3 && k == 0; i++)
-                k = ydocs_parse(texts[i], strlen(texts[i]), "", &docs[i], &unused);
+                k = ydocs_parse(texts[i], strlen(texts[i]), "", &docs[i], NULL);
         if (k == 0 && !(f = open_memstream(&text, &size)))
                 k = -ENOMEM;
         for (size_t d = 0; d < 3 && f; d += 2)

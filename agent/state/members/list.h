@@ -20,7 +20,7 @@ bool members_is(const struct vrrp_list_member *m, const char *word);
 int members_parse(const char *text, size_t size, const char *path, struct vrrp_list *ret, struct error *e);
 
 /* Reads the file. Returns -ENOENT without setting *e if it does not exist. Other errors, such as -EBADMSG,
- * set *e. */
+ * set *e. `e` may be NULL. */
 int members_load(const char *path, struct vrrp_list *ret, struct error *e);
 /* Writes the file atomically and durably, with mode 0644. May block on the disk. */
 int members_store(const char *path, const struct vrrp_list *list, struct error *e);

@@ -22,11 +22,10 @@ struct known {
 
 static void load_known(const struct reconcile *x, struct known *ret) {
         char path[PATH_MAX];
-        struct error unused;
 
         *ret = (struct known){ 0 };
         if (root_path(path, x->root, TRIARCH_MEMBERS_FILE) == 0)
-                (void)members_load(path, &ret->list, &unused);
+                (void)members_load(path, &ret->list, NULL);
         if (root_path(path, x->root, TRIARCH_MASTER_ID) == 0 && members_id_load(path, &ret->id) < 0 &&
             root_path(path, x->root, TRIARCH_MEMBER_ID) == 0)
                 (void)members_id_load(path, &ret->id);
@@ -102,7 +101,7 @@ static void add_lost(const struct reconcile *x, struct vrrp_list *asked) {
 }
 
 int reconcile_ask_others(struct reconcile *x, struct error *e) {
-        char url[CONFIG_HOST_PORT_SIZE + 8] = "", host[CONFIG_HOST_PORT_SIZE];
+        char url[CONFIG_HOST_PORT_SIZE + 8] = "";
         struct etcd_client other = etcd_client_with(&x->files, url, OTHER_TIMEOUT_MS);
         int r = retired_refuse(x->root, e);
         bool silent = false;
@@ -116,8 +115,7 @@ int reconcile_ask_others(struct reconcile *x, struct error *e) {
         for (size_t i = 0; i < k.list.n; i++) {
                 if (vrrp_ip_equal(&k.list.v[i].address, &x->self))
                         continue;
-                snprintf(url, sizeof url, "https://%s",
-                         config_host_port(vrrp_ip_text(&k.list.v[i].address).v, PORT_ETCD_CLIENTS, host));
+                config_url(vrrp_ip_text(&k.list.v[i].address).v, PORT_ETCD_CLIENTS, url);
                 r = check(x, &other, &k, e);
                 if (r == -EOWNERDEAD || (r < 0 && !strcmp(e->file, TRIARCH_RETIRED_FILE)))
                         return r;

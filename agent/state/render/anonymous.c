@@ -45,9 +45,8 @@ static int check_text(const struct static_pod *pod, const char *file, const char
         struct pod_probe probes[POD_PROBES_MAX];
         size_t n = pod_probes(pod, "", probes);
         const struct ynode *anonymous;
-        struct error unused;
 
-        if (ydocs_parse(text, size, file, &docs, &unused) < 0 || docs.n == 0 ||
+        if (ydocs_parse(text, size, file, &docs, NULL) < 0 || docs.n == 0 ||
             !(anonymous = ynode_get(docs.items[0], "anonymous")) || anonymous->kind != YNODE_MAP)
                 return 0;
         for (const struct pod_probe *p = probes; p < probes + n; p++) {

@@ -13,9 +13,8 @@ bool encryption_of_pod(const struct static_pod *api, struct key_state *ret) {
 
 bool encryption_running(const char *root, const struct config *c, struct key_state *ret) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
-        struct error unused;
 
-        if (static_pod_load(root, "kube-apiserver", &api, &unused) == 0)
+        if (static_pod_load(root, "kube-apiserver", &api, NULL) == 0)
                 return encryption_of_pod(&api, ret);
         *ret = key_state_of(c);
         return true;

@@ -6,10 +6,9 @@
 bool kubeconfig_server_is(const char *path, const char *url) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         CLEANUP(secret_freep) char *text = NULL;
-        struct error unused;
         char why[200];
 
-        return text_file_read(path, &text, &unused) == 0 && text &&
+        return text_file_read(path, &text, NULL) == 0 && text &&
                pki_kubeconfig_parse(text, strlen(text), &k, why) == 0 && !strcmp(k.server, url);
 }
 

@@ -83,10 +83,9 @@ static bool same(const struct ynode *a, const struct ynode *b) {
 
 bool live_config_same(const char *a, size_t n_a, const char *b, size_t n_b) {
         CLEANUP(ydocs_done) struct ydocs x = { 0 }, y = { 0 };
-        struct error unused;
 
-        return ydocs_parse(a, n_a, "", &x, &unused) == 0 && ydocs_parse(b, n_b, "", &y, &unused) == 0 &&
-               x.n == 1 && y.n == 1 && same(x.items[0], y.items[0]);
+        return ydocs_parse(a, n_a, "", &x, NULL) == 0 && ydocs_parse(b, n_b, "", &y, NULL) == 0 && x.n == 1 &&
+               y.n == 1 && same(x.items[0], y.items[0]);
 }
 
 /* ---- the ConfigMaps ---- */
@@ -255,9 +254,8 @@ static int replace(char **text, const char *value) {
 /* Gets the image of a local static pod, and tells whether its tag is newer than `than`. */
 static bool is_newer(const char *root, const char *pod_name, const char *than, struct static_pod_image *ret) {
         CLEANUP(static_pod_done) struct static_pod pod;
-        struct error unused;
 
-        return static_pod_load(root, pod_name, &pod, &unused) == 0 && static_pod_image(&pod, ret) == 0 &&
+        return static_pod_load(root, pod_name, &pod, NULL) == 0 && static_pod_image(&pod, ret) == 0 &&
                live_config_compare(ret->tag, than) > 0;
 }
 
@@ -321,10 +319,9 @@ int live_config(const struct config *c, const char *root, bool ask_api, struct c
                 struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         char conf[PATH_MAX], server[CONFIG_URL_SIZE];
-        struct error unused;
 
         if (ask_api && c->advertise_address && root_path(conf, root, KUBE_ADMIN_CONF) == 0 &&
-            kube_open(conf, config_api_url(c, server), &k, &unused) == 0)
+            kube_open(conf, config_api_url(c, server), &k, NULL) == 0)
                 kube_limits(k, API_TIMEOUT_MS, 0);
         return live_config_by(c, root, k, ret, e);
 }

@@ -217,9 +217,8 @@ void named_files_add_running(struct named_files *f) {
 
         for (size_t i = 0; (name = tmpl_pod(i)); i++) {
                 CLEANUP(static_pod_done) struct static_pod pod = { 0 };
-                struct error unused;
 
-                if (static_pod_load(f->root, name, &pod, &unused) == 0)
+                if (static_pod_load(f->root, name, &pod, NULL) == 0)
                         named_files_add_pod(f, name, &pod);
         }
         named_files_add_host(f);

@@ -88,9 +88,8 @@ static bool is_configured(const struct config *c) {
 static bool has_other_value(const char *root, const char *value) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         const struct ynode *envs;
-        struct error unused;
 
-        if (static_pod_load(root, "kube-apiserver", &pod, &unused) < 0)
+        if (static_pod_load(root, "kube-apiserver", &pod, NULL) < 0)
                 return false;
         envs = ynode_get(pod.container, "env");
         for (size_t i = 0; envs && i < envs->n; i++) {

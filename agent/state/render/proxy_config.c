@@ -35,8 +35,7 @@ static void prune(struct ynode *map) {
 }
 
 static int parse(const char *text, struct ydocs *ret) {
-        struct error unused;
-        int r = text ? ydocs_parse(text, strlen(text), "", ret, &unused) : -EINVAL;
+        int r = text ? ydocs_parse(text, strlen(text), "", ret, NULL) : -EINVAL;
 
         if (r < 0)
                 return r;

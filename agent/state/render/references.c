@@ -215,10 +215,9 @@ void references_of_kubelet(const struct config *c, reference_fn fn, void *userda
         };
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = c->kubelet_config_text;
-        struct error unused;
 
         if (text)
-                (void)ydocs_parse(text, strlen(text), "", &docs, &unused);
+                (void)ydocs_parse(text, strlen(text), "", &docs, NULL);
         for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
                 const char *by = rows[i].flag, *path = config_argument(&c->kubelet_extra_args, by + 2);
                 const struct ynode *n = docs.n ? docs.items[0] : NULL;

@@ -9,7 +9,7 @@
 
 static void expect_request(const char *call, const char *json, const void *bytes, size_t size) {
         CLEANUP(jread_decref) json_t *o = json_loads(json, 0, NULL);
-        CLEANUP(pb_out_donep) struct pb_out out = { 0 };
+        CLEANUP(pb_out_done) struct pb_out out = { 0 };
 
         assert_int_equal(etcd_pb_request(call, o, &out), 0);
         assert_int_equal(out.size, size);
@@ -75,7 +75,7 @@ static void test_status(void **state) {
 static void test_what_is_none(void **state) {
         static const char unknown[] = "{\"key\": \"L2E=\", \"revision\": 1}", text[] = "{\"key\": \"*\"}";
         CLEANUP(jread_decref) json_t *a = json_loads(unknown, 0, NULL), *b = json_loads(text, 0, NULL);
-        CLEANUP(pb_out_donep) struct pb_out out = { 0 };
+        CLEANUP(pb_out_done) struct pb_out out = { 0 };
         json_t *o = NULL;
 
         (void)state;

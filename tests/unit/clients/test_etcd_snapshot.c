@@ -28,7 +28,7 @@ static int on_data(void *userdata, const void *data, size_t size) {
 }
 
 static int send(struct etcd_transfer *t, uint64_t remaining, const uint8_t *blob, size_t size) {
-        CLEANUP(pb_out_donep) struct pb_out out = { 0 };
+        CLEANUP(pb_out_done) struct pb_out out = { 0 };
 
         pb_number(&out, 2, remaining);
         pb_bytes(&out, 3, blob, size);

@@ -14,7 +14,7 @@ static void assert_bytes(const struct pb_out *o, const char *expected, size_t si
 
 /* The first two are the examples of the format's own documentation: 150 in field 1, "testing" in 2. */
 static void test_written(void **state) {
-        CLEANUP(pb_out_donep) struct pb_out o = { 0 };
+        CLEANUP(pb_out_done) struct pb_out o = { 0 };
         struct pb_out sub = { 0 }, empty = { 0 };
 
         (void)state;
@@ -190,7 +190,7 @@ static void test_socket_path(void **state) {
 
 static void test_nobody_there(void **state) {
         CLEANUP(grpc_freep) struct grpc *g = NULL;
-        CLEANUP(pb_out_donep) struct pb_out q = { 0 };
+        CLEANUP(pb_out_done) struct pb_out q = { 0 };
         struct grpc_call c = { .method = "/x.Y/Z", .request = &q, .timeout_s = 1 };
         struct grpc_status s;
 

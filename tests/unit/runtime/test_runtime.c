@@ -440,7 +440,7 @@ static void test_plugins_that_lack(void **state) {
 
 static void test_image_spec_has_the_user_specified_name(void **state) {
         static const char expected[] = "\x12\x0b\x0a\x03x:1\x92\x01\x03x:1";
-        CLEANUP(pb_out_donep) struct pb_out q = { 0 };
+        CLEANUP(pb_out_done) struct pb_out q = { 0 };
 
         (void)state;
         cri_put_image(&q, 2, "x:1");

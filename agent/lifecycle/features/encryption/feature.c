@@ -117,9 +117,8 @@ static void check_manifest(const struct transition *t, const struct plan *plan,
         const char *text = plan->parts[PLAN_APISERVER].files[0].text[PLAN_NEW], *overrides;
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         struct key_state planned;
-        struct error unused;
 
-        if (!text || key_state_is_off(keys) || static_pod_parse(text, strlen(text), "", &api, &unused) < 0)
+        if (!text || key_state_is_off(keys) || static_pod_parse(text, strlen(text), "", &api, NULL) < 0)
                 return;
         if (!encryption_of_pod(&api, &planned) || !key_state_same(&planned, keys))
                 finding_add(t->findings, FINDING_ERROR,

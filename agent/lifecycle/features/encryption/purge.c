@@ -15,9 +15,8 @@ enum { SLICE_MS = 5000, SCAN_MS = 20000, COUNT_MS = 2000, COMPACT_MS = 300000 };
 
 void purge_prefix(const struct config *own, char out[SECRETS_PREFIX]) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
-        struct error unused;
 
-        secrets_prefix(static_pod_load("", "kube-apiserver", &api, &unused) == 0
+        secrets_prefix(static_pod_load("", "kube-apiserver", &api, NULL) == 0
                                ? static_pod_flag(&api, "etcd-prefix")
                                : config_argument(&own->api_server.extra_args, "etcd-prefix"),
                        out);

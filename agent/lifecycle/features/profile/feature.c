@@ -102,15 +102,13 @@ static bool kubelet_url(const json_t *node, char out[CONFIG_URL_SIZE]) {
         static const char *const types[] = { "InternalIP", "ExternalIP", "Hostname" };
         const json_t *endpoints = json_at(node, "status", "daemonEndpoints"), *found = NULL;
         json_int_t port = json_int(json_object_get(endpoints, "kubeletEndpoint"), "Port");
-        char address[PKI_SERVING_NAME_SIZE], at[CONFIG_HOST_PORT_SIZE];
+        char address[PKI_SERVING_NAME_SIZE];
 
         for (size_t i = 0; i < ARRAY_SIZE(types) && !found; i++)
                 found = json_find(json_at(node, "status", "addresses"), "type", types[i]);
         if (!pki_serving_name(json_text(found, "address"), address))
                 return false;
-        snprintf(out, CONFIG_URL_SIZE, "https://%s",
-                 config_host_port(address, port > 0 && port <= UINT16_MAX ? (unsigned)port : PORT_KUBELET,
-                                  at));
+        config_url(address, port > 0 && port <= UINT16_MAX ? (unsigned)port : PORT_KUBELET, out);
         return true;
 }
 

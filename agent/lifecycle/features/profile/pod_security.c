@@ -1,6 +1,7 @@
 #include "agent/lifecycle/features/profile/pod_security.h"
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/rollout/core/finding.h"
 #include "templates/words.h"
 #include <errno.h>
@@ -32,10 +33,8 @@ static bool has_word(const char *words, const char *word) {
 }
 
 static void note(const struct check *c, bool violates, const char *reason) {
-        size_t n = strlen(c->out);
-
         if (violates && !strstr(c->out, reason))
-                snprintf(c->out + n, POD_SECURITY_TEXT - n, "%s%s", n ? ", " : "", reason);
+                text_append(c->out, POD_SECURITY_TEXT, "%s%s", *c->out ? ", " : "", reason);
 }
 
 static bool is_unconfined(const json_t *context, const char *profile) {

@@ -12,13 +12,13 @@
 enum { METRICS_MS = 10000 };
 
 bool stale_tokens_seen(const struct config *own, const char *address) {
-        char url[CONFIG_URL_SIZE], at[CONFIG_HOST_PORT_SIZE];
+        char url[CONFIG_URL_SIZE];
         CLEANUP(kube_freep) struct kube *k = NULL;
         CLEANUP(freep) char *metrics = NULL;
         struct error unused;
         const char *line;
 
-        snprintf(url, sizeof url, "https://%s", config_host_port(address, own->bind_port, at));
+        config_url(address, own->bind_port, url);
         if (kube_open(KUBE_ADMIN_CONF, url, &k, &unused) < 0)
                 return false;
         kube_limits(k, METRICS_MS, 0);

@@ -78,10 +78,9 @@ static void check_flags(const struct transition *t, enum pki_kind kind) {
         for (const struct flag *f = flags; f < flags + ARRAY_SIZE(flags); f++) {
                 CLEANUP(static_pod_done) struct static_pod pod = { 0 };
                 char path[PATH_MAX];
-                struct error unused;
                 const char *value;
 
-                if (f->kind != kind || static_pod_load("", f->pod, &pod, &unused) < 0 ||
+                if (f->kind != kind || static_pod_load("", f->pod, &pod, NULL) < 0 ||
                     !(value = static_pod_flag(&pod, f->name)) || !*value)
                         continue;
                 snprintf(path, sizeof path, "%s/%s", t->own->cert_dir, f->file);
@@ -268,7 +267,7 @@ static void repair_if_due(const struct config *own) {
                 return;
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                 if (pki_install_is_damaged(&params, k)) {
-                        session_wake(UNIT_CERTS, 0);
+                        unit_wake(UNIT_CERTS, 0);
                         repair = wait_begin(REPAIR_MS * UINT64_C(1000) << repairs, 0);
                         repairs += repairs < REPAIR_DOUBLINGS;
                         return;

@@ -51,11 +51,9 @@ static void search_done(struct search *s) {
 
 static int add(const struct search *s, enum user_type type, const char *name) {
         struct users *u = s->found;
-        struct user *grown = reallocarray(u->v, u->n + 1, sizeof *grown);
 
-        if (!grown)
+        if (!ARRAY_RESIZE(u->v, u->n + 1))
                 return -ENOMEM;
-        u->v = grown;
         if (!(u->v[u->n].name = strdup(name)))
                 return -ENOMEM;
         u->v[u->n++].type = type;

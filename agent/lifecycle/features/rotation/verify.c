@@ -23,11 +23,6 @@ static const struct server {
         { PKI_KIND_ETCD, "etcd", "etcd-peer", "/version", false, false },
 };
 
-static size_t discard(char *data, size_t size, size_t n, void *userdata) {
-        (void)data, (void)userdata;
-        return size * n;
-}
-
 /* Returns the HTTP status, a negative errno, or 0 if the connection or the handshake was refused. The server
  * is not verified, because the request is about its own verification and reveals nothing. */
 static long status_for(const char *url, char *crt, char *key) {
@@ -46,7 +41,7 @@ static long status_for(const char *url, char *crt, char *key) {
         curl_set(easy, CURLOPT_SSLCERT_BLOB, &crt_blob);
         curl_set(easy, CURLOPT_SSLKEY_BLOB, &key_blob);
         curl_set(easy, CURLOPT_TIMEOUT_MS, (long)ASK_MS);
-        curl_set(easy, CURLOPT_WRITEFUNCTION, discard);
+        curl_set(easy, CURLOPT_WRITEFUNCTION, curl_discard);
         if ((code = curl_easy_perform(easy)) == CURLE_OK)
                 curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
         curl_easy_cleanup(easy);

@@ -34,11 +34,8 @@ static size_t place_of(const struct node_views *all, const char *name) {
 
 static int insert(struct node_views *all, size_t at) {
         if (all->n == all->room) {
-                struct node_view *grown = reallocarray(all->v, 2 * all->room + 16, sizeof *grown);
-
-                if (!grown)
+                if (!ARRAY_RESIZE(all->v, 2 * all->room + 16))
                         return -ENOMEM;
-                all->v = grown;
                 all->room = 2 * all->room + 16;
         }
         memmove(all->v + at + 1, all->v + at, (all->n++ - at) * sizeof *all->v);

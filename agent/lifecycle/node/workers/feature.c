@@ -76,7 +76,7 @@ json_t *workers_status_json(const struct workers_record *r) {
 /* ---- starting the coordinator ---- */
 
 void workers_wake(void) {
-        session_wake(UNIT_WORKERS, START_S);
+        unit_wake(UNIT_WORKERS, START_S);
 }
 
 static bool has_ready_worker(struct kube *k, const char *label) {

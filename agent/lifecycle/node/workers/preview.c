@@ -36,7 +36,7 @@ static void write_settings(FILE *f, const struct config *from, const struct conf
                 fprintf(f, "{ getent hosts %s || echo '%s %s' >>/etc/hosts; } && ", name, is.v, name);
         else if (*is.v && strcmp(was.v, is.v) != 0)
                 fprintf(f, "sed -i 's|^%s %s$|%s %s|' /etc/hosts && ", was.v, name, is.v, name);
-        if (strcmp(rendered_endpoint(from, old), rendered_endpoint(to, new)) != 0)
+        if (strcmp(config_endpoint_url(from, old), config_endpoint_url(to, new)) != 0)
                 fprintf(f, "sed -i 's|%s%s|%s|' /etc/kubernetes/kubelet.conf && ",
                         strchr(old, '[') ? "https://\\" : "https://", old + strlen("https://"), new);
         if (strcmp(kubelet_text(from, &before), kubelet_text(to, &after)) != 0)

@@ -153,7 +153,7 @@ static void roll(const struct run *x, json_t *next) {
         json_t *meta = json_at(json_object_get(next, "spec"), "template", "metadata");
         uint32_t hash = 2166136261; /* FNV-1a */
         char endpoint[CONFIG_URL_SIZE];
-        const char *texts[] = { rendered_endpoint(x->to.config, endpoint), x->to.config->kubernetes_version,
+        const char *texts[] = { config_endpoint_url(x->to.config, endpoint), x->to.config->kubernetes_version,
                                 x->to.config->kube_proxy_config_text };
 
         for (size_t i = 0; i < ARRAY_SIZE(texts); i++)

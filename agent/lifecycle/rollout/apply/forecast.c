@@ -127,11 +127,8 @@ static bool describe(struct record *rec, const json_t *listed, const struct fore
 /* ---- the list ---- */
 
 static int append(struct forecast *f, const struct forecast_step *step) {
-        struct forecast_step *v = reallocarray(f->v, f->n + 1, sizeof *v);
-
-        if (!v)
+        if (!ARRAY_RESIZE(f->v, f->n + 1))
                 return -ENOMEM;
-        f->v = v;
         f->v[f->n++] = *step;
         return 0;
 }

@@ -21,9 +21,8 @@ static bool has_pod_failed(const struct config *c, struct cri *cri, const struct
 
 static bool have_pods_failed(const struct config *c, const struct step *s, char why[RECORD_WHY]) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
-        struct error unused;
 
-        if (cri_new(c->cri_socket, &cri, &unused) < 0)
+        if (cri_new(c->cri_socket, &cri, NULL) < 0)
                 return false;
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
                 if (s->parts & PACE_PART(p) && has_pod_failed(c, cri, s, p, why))

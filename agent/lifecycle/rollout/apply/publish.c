@@ -63,7 +63,7 @@ static int put_objects(struct kube *k, const struct config *from, const struct c
         char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
         int r = phase_run(&ctx, "upload-config", e);
 
-        if (r == 0 && strcmp(rendered_endpoint(from, old), rendered_endpoint(to, new)) != 0)
+        if (r == 0 && strcmp(config_endpoint_url(from, old), config_endpoint_url(to, new)) != 0)
                 r = phase_run(&ctx, "bootstrap-token", e); /* cluster-info */
         return r < 0 ? r : addons_change(k, from, to, NULL, findings, e);
 }

@@ -10,11 +10,10 @@ unsigned readiness_baseline(const struct config *c, const char *name) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         struct pod_probe probes[POD_PROBES_MAX];
         struct kubelet_probe_result r;
-        struct error unused;
         unsigned failing = 0;
         size_t n;
 
-        if (static_pod_load("", name, &pod, &unused) < 0)
+        if (static_pod_load("", name, &pod, NULL) < 0)
                 return 0;
         n = pod_probes(&pod, c->advertise_address, probes);
         for (const struct pod_probe *p = probes; p < probes + n; p++) {

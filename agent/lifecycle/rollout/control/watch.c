@@ -102,12 +102,12 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
                 rest_ms = ROLLOUT_MS;
                 if (progress_concerns(rec, s->listed, s->own->node_name) ||
                     names_have(rec->observed, s->own->node_name)) {
-                        session_wake(UNIT_UPKEEP, START_S);
+                        unit_wake(UNIT_UPKEEP, START_S);
                         rest_ms = quiet ? ROLLOUT_MS : SOON_MS;
                 }
         }
         if (etcd_any(&s->etcd.client, SESSION_ADOPTION_KEY, e) > 0) {
-                session_wake(UNIT_ADOPT, START_S);
+                unit_wake(UNIT_ADOPT, START_S);
                 rest_ms = SOON_MS;
         }
         FEATURE_CALL(watch, s);

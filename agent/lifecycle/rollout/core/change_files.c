@@ -12,12 +12,11 @@ static void add_planned(struct named_files *f, const struct plan *plan, enum pla
         const char *text = plan->parts[p].files[0].text[PLAN_NEW];
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         const char *name = plan_part_name(p);
-        struct error unused;
 
         if (plan_part(plan, p) && !text)
                 return;
-        if ((text ? static_pod_parse(text, strlen(text), name, &pod, &unused)
-                  : static_pod_load(f->root, name, &pod, &unused)) == 0)
+        if ((text ? static_pod_parse(text, strlen(text), name, &pod, NULL)
+                  : static_pod_load(f->root, name, &pod, NULL)) == 0)
                 named_files_add_pod(f, name, &pod);
 }
 

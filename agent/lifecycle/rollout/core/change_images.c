@@ -3,24 +3,19 @@
 #include "agent/machine/runtime/images.h"
 #include <errno.h>
 
-static bool has(const struct str_list *list, const char *image) {
-        for (size_t i = 0; i < list->n; i++)
-                if (!strcmp(list->items[i], image))
-                        return true;
-        return false;
-}
-
 /* Keeps only the images that are neither in `known` nor in the runtime. With the configuration `repair`, an
  * image that remains damaged counts as missing. */
 static int keep_missing(struct cri *cri, const struct config *repair, const struct str_list *known,
                         struct str_list *list, struct error *e) {
         for (size_t i = list->n; i-- > 0;) {
                 struct cri_image unused;
-                int r = has(known, list->items[i]) ? 1 : cri_image_status(cri, list->items[i], &unused, e);
+                int r = str_list_has(known, list->items[i])
+                                ? 1
+                                : cri_image_status(cri, list->items[i], &unused, e);
 
                 if (r < 0)
                         return r;
-                if (r == 0 || (repair && !has(known, list->items[i]) &&
+                if (r == 0 || (repair && !str_list_has(known, list->items[i]) &&
                                images_verify(repair, list->items[i], false, e) < 0))
                         continue;
                 free(list->items[i]);

@@ -73,7 +73,6 @@ static int plan_certificates(const struct transition *t, const struct rendered *
 static int put_certificates(const struct plan_work *part, const struct config *c, const struct config *other,
                             struct error *e) {
         struct pki_params p = leaves_params("", c);
-        struct error unused;
         double back_s;
         int r;
 
@@ -84,7 +83,7 @@ static int put_certificates(const struct plan_work *part, const struct config *c
         for (size_t i = 0; i < ARRAY_SIZE(certificates) && r >= 0; i++)
                 if (plan_names_have(&part->certificates, certificates[i].name))
                         r = rename_to(&certificates[i], c, other, false, e);
-        (void)expiry_write(&p, &unused);
+        (void)expiry_write(&p, NULL);
         return r < 0 ? r : 0;
 }
 
@@ -102,7 +101,7 @@ int credentials_plan(const struct transition *t, const struct rendered *before, 
                      struct plan *plan, struct error *e) {
         char old[CONFIG_URL_SIZE], new[CONFIG_URL_SIZE];
 
-        if (strcmp(rendered_endpoint(before->config, old), rendered_endpoint(after->config, new)) != 0) {
+        if (strcmp(config_endpoint_url(before->config, old), config_endpoint_url(after->config, new)) != 0) {
                 if (!plan_keep(plan, old, &plan->endpoint[PLAN_OLD]) ||
                     !plan_keep(plan, new, &plan->endpoint[PLAN_NEW]))
                         return error_memory(e);

@@ -12,10 +12,7 @@
 enum { CHRONY_MS = 1000 };
 
 static bool is_skipped(const struct config *c, const char *phase, const char *part) {
-        for (size_t i = 0; i < c->skip_phases.n; i++)
-                if (!strcmp(c->skip_phases.items[i], phase) || !strcmp(c->skip_phases.items[i], part))
-                        return true;
-        return false;
+        return str_list_has(&c->skip_phases, phase) || str_list_has(&c->skip_phases, part);
 }
 
 static bool sandbox_differs(const struct config *a, const struct config *b) {

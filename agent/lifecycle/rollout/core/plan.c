@@ -92,9 +92,8 @@ int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error
 static bool file_is_at(const struct plan_file *file, enum plan_direction w) {
         CLEANUP(freep) char *now = NULL;
         const char *text = file->text[w];
-        struct error unused;
 
-        if (text_file_read(file->path, &now, &unused) < 0)
+        if (text_file_read(file->path, &now, NULL) < 0)
                 return false;
         return now && text ? !strcmp(now, text) : now == text;
 }

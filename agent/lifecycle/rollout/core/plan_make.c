@@ -62,9 +62,8 @@ static bool is_alike(const struct texts *x, const char *text, char lines[LINES])
 
 static bool tag_of(const char *text, struct static_pod_image *ret) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
-        struct error unused;
 
-        return text && static_pod_parse(text, strlen(text), "", &pod, &unused) == 0 &&
+        return text && static_pod_parse(text, strlen(text), "", &pod, NULL) == 0 &&
                static_pod_image(&pod, ret) == 0;
 }
 

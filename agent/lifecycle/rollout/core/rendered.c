@@ -170,7 +170,6 @@ int rendered_file(const struct config *c, const struct config *before, const cha
         struct tmpl_pair proxies[PROXIES];
         struct tmpl_error why = { 0 };
         struct tmpl_values values;
-        struct error unused;
         const char *state;
         size_t size;
         int r = render_values_new(&(struct phase_ctx){ .config = c, .root = "" }, &v, e);
@@ -179,10 +178,10 @@ int rendered_file(const struct config *c, const struct config *before, const cha
         if (r < 0 || !render_wanted(v, name))
                 return r;
         values = *render_values_get(v);
-        if (static_pod_load("", "etcd", &etcd, &unused) == 0 &&
+        if (static_pod_load("", "etcd", &etcd, NULL) == 0 &&
             (state = static_pod_flag(&etcd, "initial-cluster-state")) && !strcmp(state, "existing"))
                 values.initial_cluster = static_pod_flag(&etcd, "initial-cluster");
-        (void)static_pod_load("", "kube-apiserver", &api, &unused);
+        (void)static_pod_load("", "kube-apiserver", &api, NULL);
         values.proxy_envs = proxies;
         values.n_proxy_envs = render_pod_proxies(&api, before, proxies, PROXIES);
         if ((r = tmpl_render(name, &values, ret, &size, &why)) < 0)
@@ -203,14 +202,6 @@ unsigned rendered_minor(const char *version) {
         const char *dot = strchr(version, '.');
 
         return dot ? (unsigned)strtoul(dot + 1, NULL, 10) : 0;
-}
-
-const char *rendered_endpoint(const struct config *c, char out[CONFIG_URL_SIZE]) {
-        char at[CONFIG_HOST_PORT_SIZE];
-
-        snprintf(out, CONFIG_URL_SIZE, "https://%s",
-                 config_host_port(c->endpoint_host, c->endpoint_port, at));
-        return out;
 }
 
 int rendered_kube(const struct config *c, struct kube **ret, struct error *e) {

@@ -72,10 +72,3 @@ int session_check_adoption(const struct etcd_client *c, struct error *e) {
                           "the masters are switching from VRRP to the lease. Run `triarch adopt --finish` to "
                           "wait for the result");
 }
-
-void session_wake(const char *unit, unsigned wait_s) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-
-        if (unit_bus_open(&b, NULL) == 0)
-                (void)unit_start(b, unit, wait_s, NULL);
-}

@@ -28,7 +28,5 @@ int session_store(struct session *s, struct error *e);
 #define SESSION_ADOPTION_KEY RECORD_PREFIX "adoption" /* agent/lifecycle/adopt/finish_record.h */
 /* Returns -EBUSY while `adopt --finish` rewrites the masters' configuration, or an error of etcd. */
 int session_check_adoption(const struct etcd_client *c, struct error *e);
-/* Starts a service that acts on the record. A failure is ignored, because the watcher tries again. */
-void session_wake(const char *unit, unsigned wait_s);
 
 #endif

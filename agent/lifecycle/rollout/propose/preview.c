@@ -16,9 +16,8 @@ struct preview_generation preview_versions(const json_t *generation) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = generation_text(generation), *version, *etcd;
         const struct ynode *cluster;
-        struct error unused;
 
-        (void)ydocs_parse(text, strlen(text), "", &docs, &unused);
+        (void)ydocs_parse(text, strlen(text), "", &docs, NULL);
         cluster = fields_document(&docs, "ClusterConfiguration");
         version = field_text(fields_value(cluster, "kubernetesVersion"));
         etcd = field_text(fields_value(cluster, "etcd.local.imageTag"));
@@ -225,7 +224,7 @@ int preview_make(const struct session *s, const struct proposal *proposal,
                 if ((r = generation_files_attach(json_array_get(q.route, i), proposal->files, &s->record, "",
                                                  s->own, e)) < 0)
                         return r;
-        session_wake(UNIT_WATCH, START_S);
+        unit_wake(UNIT_WATCH, START_S);
         if ((r = preview_ask(&s->etcd.client, &q, s->listed, &ret->answers, e)) < 0)
                 return r;
         add_masters(ret, s->own->node_name);

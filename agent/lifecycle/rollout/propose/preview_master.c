@@ -21,8 +21,7 @@ static int ask_runtime(const struct config *c, struct cri_version *ret, struct e
 static json_t *tag_of(const char *name) {
         CLEANUP(static_pod_done) struct static_pod pod;
         struct static_pod_image image;
-        struct error unused;
-        bool known = static_pod_load("", name, &pod, &unused) == 0 && static_pod_image(&pod, &image) == 0;
+        bool known = static_pod_load("", name, &pod, NULL) == 0 && static_pod_image(&pod, &image) == 0;
 
         return finding_string(known ? image.tag : "");
 }
@@ -89,10 +88,9 @@ void preview_check_flags(const char *file, const char *text, const char *version
 static void check_pod(const struct config *next, const char *name, const char *text, json_t *findings) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         char flag[64], tag[RENDERED_TAG], why[WHY];
-        struct error unused;
         const char *value;
 
-        if (static_pod_parse(text, strlen(text), name, &pod, &unused) < 0)
+        if (static_pod_parse(text, strlen(text), name, &pod, NULL) < 0)
                 return;
         for (size_t i = 0; (value = static_pod_nth(&pod, i, flag)); i++) {
                 if (!*flag && !strncmp(value, "--", 2)) /* a patch may add a flag without a value */
@@ -108,10 +106,9 @@ void preview_check_gates(const char *where, const char *text, const char *versio
                          json_t *findings) {
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const struct ynode *gates = NULL;
-        struct error unused;
         char why[WHY];
 
-        if (text && ydocs_parse(text, strlen(text), "", &docs, &unused) == 0 && docs.n)
+        if (text && ydocs_parse(text, strlen(text), "", &docs, NULL) == 0 && docs.n)
                 gates = ynode_get(docs.items[0], "featureGates");
         for (size_t i = 0; gates && gates->kind == YNODE_MAP && i < gates->n; i++)
                 if (tmpl_gate_entry_refused(version, gates->keys[i]->value, gates->items[i], why, sizeof why))

@@ -297,10 +297,9 @@ static void warn_node_specific(const struct reading *x, json_t *findings) {
         };
         CLEANUP(ydocs_done) struct ydocs own = { 0 };
         CLEANUP(freep) char *text = NULL;
-        struct error unused;
         size_t size;
 
-        if (config_render(x->own, false, &text, &size) < 0 || ydocs_parse(text, size, "", &own, &unused) < 0)
+        if (config_render(x->own, false, &text, &size) < 0 || ydocs_parse(text, size, "", &own, NULL) < 0)
                 return;
         for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
                 const struct ynode *n = given(x, fields[i][0], fields[i][1]);

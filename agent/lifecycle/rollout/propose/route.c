@@ -31,19 +31,7 @@ bool route_changes(const json_t *from, const json_t *route, const char *field) {
 /* ---- changing the VIP or endpoint ---- */
 
 static int add_san(struct config *c, const char *name) {
-        struct str_list *l = &c->cert_sans;
-        char **grown;
-
-        for (size_t i = 0; i < l->n; i++)
-                if (!strcmp(l->items[i], name))
-                        return 0;
-        if (!(grown = reallocarray(l->items, l->n + 2, sizeof *grown)))
-                return -ENOMEM;
-        l->items = grown;
-        if (!(grown[l->n] = strdup(name)))
-                return -ENOMEM;
-        grown[++l->n] = NULL;
-        return 0;
+        return str_list_has(&c->cert_sans, name) ? 0 : str_list_add(&c->cert_sans, name);
 }
 
 static int add_address(struct vip_config *v, const struct vip_address *a) {

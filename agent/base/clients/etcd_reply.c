@@ -58,8 +58,7 @@ static int verdict_of(json_int_t code, const char *text) {
 }
 
 static int malformed(const char *call, const char *what, struct error *e) {
-        error_set(e, EXIT_FAILED, "etcd %s: malformed response: %s", call, what);
-        return -EBADMSG;
+        return error_file(e, -EBADMSG, NULL, "etcd %s: malformed response: %s", call, what);
 }
 
 /* Returns 0 if the response is not an error. */

@@ -8,8 +8,7 @@
 #include <stdarg.h>
 
 static int no_memory(const char *subject, struct error *e) {
-        error_set(e, EXIT_FAILED, "%s: out of memory", subject);
-        return -ENOMEM;
+        return error_file(e, -ENOMEM, NULL, "%s: out of memory", subject);
 }
 
 /* Parses the response as a JSON object. */

@@ -6,9 +6,8 @@
 static int sync_failed(const char *path, struct error *e) {
         int r = -errno;
 
-        error_set(e, EXIT_FAILED, "failed to sync %.700s to disk: %s. Check the disk and its free space",
-                  path, strerror(-r));
-        return r;
+        return error_file(e, r, NULL, "failed to sync %.700s to disk: %s. Check the disk and its free space",
+                          path, strerror(-r));
 }
 
 int disk_sync(const char *dir, struct error *e) {

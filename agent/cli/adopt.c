@@ -5,7 +5,6 @@
 #include "agent/lifecycle/adopt/finish.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "agent/setup/init/phase_kube.h"
-#include <errno.h>
 
 static bool describes_master(const struct adopt_input *in) {
         return in->kubeadm_config || in->keepalived_conf || in->unit || in->flags.node_name ||

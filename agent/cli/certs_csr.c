@@ -1,8 +1,6 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/setup/init/phase.h"
-#include <errno.h>
-#include <time.h>
 
 struct certs {
         struct common common;

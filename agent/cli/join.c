@@ -7,7 +7,6 @@
 #include "agent/lifecycle/remove/replace.h"
 #include "agent/setup/join/run.h"
 #include "agent/setup/join/token.h"
-#include <errno.h>
 #include <openssl/crypto.h>
 #include <signal.h>
 

@@ -11,7 +11,6 @@
 #include "agent/lifecycle/maintenance/node_state.h"
 #include "agent/lifecycle/maintenance/nospace_alarm.h"
 #include "agent/state/members/masters.h"
-#include <errno.h>
 
 /* Formats a time in whole seconds, which is the precision of the stored values. 0 becomes null. */
 static json_t *timestamp(int64_t s) {

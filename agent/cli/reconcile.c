@@ -7,7 +7,6 @@
 #include "agent/lifecycle/maintenance/reconcile_loop.h"
 #include "agent/machine/host/parts.h"
 #include "agent/setup/reset/retire.h"
-#include <errno.h>
 
 static void say(void *userdata, const char *text) {
         (void)userdata;

@@ -11,7 +11,6 @@
 #include "agent/setup/join/run.h"
 #include "agent/setup/reset/steps.h"
 #include "pki/kubelet.h"
-#include <errno.h>
 
 /* Asks for confirmation. Returns 0 to continue, or a negative value with *e set. Without a terminal,
  * --force is required. */

@@ -3,7 +3,6 @@
 #include "agent/base/common/paths.h"
 #include "agent/cli/snapshot_text.h"
 #include "agent/failover/health/summary.h"
-#include <errno.h>
 #include <time.h>
 
 json_t *status_snapshot_json(const struct config *c) {

@@ -1,7 +1,6 @@
 #include "agent/state/members/vip_rotate.h"
 #include "agent/base/config/settings.h"
 #include "agent/state/members/reconcile.h"
-#include <errno.h>
 
 static void print_line(void *userdata, const char *text) {
         (void)userdata;

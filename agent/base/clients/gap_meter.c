@@ -1,7 +1,6 @@
 #include "agent/base/clients/gap_meter.h"
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/monotonic.h"
-#include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <sys/socket.h>

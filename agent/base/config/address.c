@@ -1,7 +1,6 @@
 /* The YAML readers for IPv4 and IPv6 addresses and for member IDs. */
 #include "agent/base/common/decimal.h"
 #include "agent/base/config/fields.h"
-#include <errno.h>
 
 enum { ID_DIGITS = 16 };
 

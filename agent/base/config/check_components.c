@@ -5,7 +5,6 @@
 #include "templates/gates.h"
 #include "templates/manifest.h"
 #include "templates/removed.h"
-#include <errno.h>
 
 struct arguments {
         const char *field, *component, *version;

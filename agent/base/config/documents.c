@@ -1,7 +1,6 @@
 /* The documents of a configuration file: detection of their kinds, and reading of each one. */
 #include "agent/base/config/fields.h"
 #include "templates/types.h"
-#include <errno.h>
 
 /* ---- documents ---- */
 

@@ -4,7 +4,6 @@
 #include "agent/base/common/duration.h"
 #include "agent/base/config/fields.h"
 #include "templates/versions.h"
-#include <errno.h>
 #include <time.h>
 
 const char *config_parse_host_port(const char *text, char host[256], uint16_t *ret_port) {

@@ -2,7 +2,6 @@
 #include "agent/base/common/time_text.h"
 #include "agent/diagnostics/logs/journal_match.h"
 #include "agent/diagnostics/report/collect.h"
-#include <errno.h>
 #include <systemd/sd-journal.h>
 
 enum { US_PER_S = 1000000 };

@@ -1,7 +1,6 @@
 /* The control socket requests with which root changes the VIP owner, standby and the keys. */
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/daemon/services.h"
-#include <errno.h>
 #include <jansson.h>
 
 void agent_answer(struct control_page *ret, json_t *o) {

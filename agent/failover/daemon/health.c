@@ -1,7 +1,6 @@
 /* The glue that feeds probe results into the health state and passes the health status to the routers. */
 #include "agent/base/common/monotonic.h"
 #include "agent/failover/daemon/priv.h"
-#include <errno.h>
 
 enum {
         ACCURACY_US = 1,

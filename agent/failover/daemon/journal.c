@@ -1,6 +1,5 @@
 #include "agent/failover/daemon/journal.h"
 #include "agent/base/common/clean.h"
-#include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>

@@ -2,7 +2,6 @@
  * successor. Any other agent forwards the request to the owner, so the command works on every member. */
 #include "agent/failover/daemon/priv.h"
 #include "vrrp/link/clock.h"
-#include <errno.h>
 
 /* With the sealed transport, the owner receives a message from every member in each interval. */
 enum { REACHABLE_INTERVALS = 5, MOVE_WAIT_US = 1500000, MOVE_ACCURACY_US = 10000 };

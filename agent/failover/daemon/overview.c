@@ -3,7 +3,6 @@
 #include "agent/base/util/file.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/status/events_file.h"
-#include "agent/failover/status/report_cluster.h"
 #include "agent/failover/status/timeline_observe.h"
 #include "version.h"
 #include "vrrp/link/clock.h"

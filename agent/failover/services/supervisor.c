@@ -1,6 +1,5 @@
 #include "agent/failover/services/supervisor.h"
 #include "agent/base/clients/kube_watch.h"
-#include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"

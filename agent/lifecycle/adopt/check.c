@@ -3,7 +3,6 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "vrrp/link/address.h"

@@ -1,7 +1,6 @@
 /* The top level of keepalived.conf: global_defs and the blocks next to it. */
 #include "agent/base/common/decimal.h"
 #include "agent/lifecycle/adopt/keepalived_priv.h"
-#include <errno.h>
 #include <stdarg.h>
 
 /* Tells whether one of the first n notes is a refusal with this name. */

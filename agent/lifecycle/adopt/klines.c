@@ -1,6 +1,5 @@
 #include "agent/lifecycle/adopt/klines.h"
 #include "agent/base/util/macros.h"
-#include <errno.h>
 
 enum { MAX_DEPTH = 64, MAX_STEPS = 1 << 13, MAX_LINE = 1 << 16, STEP_BYTES = 64 };
 

@@ -2,7 +2,6 @@
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/adopt/pod.h"
 #include <dirent.h>
-#include <errno.h>
 #include <signal.h>
 
 #define POD_LOGS "/var/log/pods"

@@ -12,7 +12,6 @@
 #include "agent/lifecycle/adopt/master.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
-#include <signal.h>
 
 #define DROPIN_DIR "/run/systemd/system/triarch-agent.service.d"
 #define DROPIN     DROPIN_DIR "/50-adopt.conf"

@@ -8,7 +8,6 @@
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/maintenance/state.h"
-#include <errno.h>
 #include <sys/random.h>
 #include <time.h>
 

@@ -1,7 +1,6 @@
 #include "agent/lifecycle/maintenance/node_state.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/jread.h"
-#include <errno.h>
 
 #define NUMBER(field, member) JFIELD_INT((field), &(member), INT64_MIN, INT64_MAX)
 

@@ -7,7 +7,6 @@
 #include "agent/state/members/list.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/vip_record.h"
-#include <errno.h>
 #include <pthread.h>
 
 /* One request to one server. Each request has its own thread, because a dead machine never responds. */

@@ -6,7 +6,6 @@
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/state/render/static_pod.h"
-#include <errno.h>
 #include <sys/stat.h>
 #include <time.h>
 

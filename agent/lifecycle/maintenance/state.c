@@ -71,9 +71,12 @@ int state_note_load(struct state_note *ret, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         int64_t pid, started;
         const struct jread_field fields[] = {
-                JFIELD_ID("id", &ret->id),          JFIELD_STRING("boot", ret->boot),
-                JFIELD_INT("pid", &pid, 0, INT32_MAX), JFIELD_INT("started", &started, 0, INT64_MAX),
-                JFIELD_BOOL("ended", &ret->ended),     { 0 },
+                JFIELD_ID("id", &ret->id),
+                JFIELD_STRING("boot", ret->boot),
+                JFIELD_INT("pid", &pid, 0, INT32_MAX),
+                JFIELD_INT("started", &started, 0, INT64_MAX),
+                JFIELD_BOOL("ended", &ret->ended),
+                { 0 },
         };
         size_t size;
         int r = load(STATE_NOTE, NOTE_MAX, &text, &size, e);

@@ -3,7 +3,6 @@
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/runtime/log_tail.h"
-#include <errno.h>
 
 enum { RESTART_S = 90, PAUSE_MS = 1000, RENEWAL = 64 };
 /* A kubelet renews its Lease every 10 seconds. */

@@ -2,7 +2,6 @@
 #include "agent/base/common/ports.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
-#include <errno.h>
 #include <systemd/sd-bus.h>
 
 /* firewalld's D-Bus interface (firewalld.dbus(5)). The runtime and permanent configurations are changed

@@ -1,7 +1,6 @@
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <errno.h>
 #include <netdb.h>
 

@@ -1,8 +1,6 @@
 #include "agent/base/common/clean.h"
-#include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "templates/manifest.h"
-#include <errno.h>
 #include <stdarg.h>
 
 static const struct part {

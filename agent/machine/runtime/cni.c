@@ -4,7 +4,6 @@
 #include "agent/machine/runtime/cri.h"
 #include "agent/machine/runtime/files.h"
 #include "agent/state/render/addon.h"
-#include <errno.h>
 
 /* The CNI plugins that pods need. flannel's plugin calls bridge and host-local, its plugin list names
  * portmap, and containerd sets up each pod's lo interface with loopback. */

@@ -2,7 +2,6 @@
 #include "agent/base/util/macros.h"
 #include "agent/machine/runtime/files.h"
 #include "agent/machine/runtime/toml_scan.h"
-#include <errno.h>
 
 enum { NEWEST = 4 };
 

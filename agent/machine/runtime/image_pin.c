@@ -4,7 +4,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/runtime/images.h"
-#include <errno.h>
 
 #define LABEL_MANAGED "io.cri-containerd.image"
 #define LABEL_PINNED  "io.cri-containerd.pinned"

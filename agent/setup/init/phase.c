@@ -4,7 +4,6 @@
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/preflight/checks.h"
-#include <errno.h>
 #include <fcntl.h>
 #include <strings.h>
 #include <sys/file.h>

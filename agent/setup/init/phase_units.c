@@ -8,7 +8,6 @@
 #include "agent/setup/init/phase.h"
 #include "agent/setup/init/run_options.h"
 #include "agent/state/render/profile.h"
-#include <errno.h>
 
 enum { MAX_KUBELET_FILES = 8, MAX_UNITS = 3, START_S = 90 };
 

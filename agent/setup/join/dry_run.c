@@ -6,7 +6,6 @@
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/live_config.h"
 #include "pki/kubelet.h"
-#include <errno.h>
 
 static void would_make(struct join *j, const char *const *files, size_t n) {
         for (size_t i = 0; i < n; i++)

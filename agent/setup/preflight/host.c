@@ -4,14 +4,11 @@
 #include "agent/base/util/file.h"
 #include "agent/machine/host/parts.h"
 #include "agent/setup/preflight/checks.h"
-#include <ctype.h>
 #include <dirent.h>
-#include <errno.h>
 #include <grp.h>
 #include <sched.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <sys/un.h>
 

@@ -5,7 +5,6 @@
 #include "agent/setup/preflight/checks.h"
 #include "templates/manifest.h"
 #include "templates/versions.h"
-#include <errno.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
 

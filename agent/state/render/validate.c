@@ -7,7 +7,6 @@
 #include "agent/state/render/values.h"
 #include "templates/command.h"
 #include "vrrp/link/address.h"
-#include <errno.h>
 
 static const struct {
         const char *name;

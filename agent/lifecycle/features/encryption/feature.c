@@ -2,7 +2,6 @@
 #include "agent/base/clients/etcd_own.h"
 #include "agent/lifecycle/features/encryption/dry_run.h"
 #include "agent/lifecycle/features/encryption/purge.h"
-#include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/render/encryption.h"
 #include <inttypes.h>

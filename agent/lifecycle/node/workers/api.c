@@ -1,5 +1,4 @@
 #include "agent/lifecycle/node/workers/api.h"
-#include "agent/base/clients/kube_apply.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/text_file.h"
 #include "agent/base/common/wait.h"

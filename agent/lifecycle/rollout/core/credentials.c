@@ -8,7 +8,6 @@
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/kubeconfig_server.h"
 #include "pki/renew.h"
-#include <errno.h>
 
 enum { ASK_MS = 3000 };
 

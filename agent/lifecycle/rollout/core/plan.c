@@ -4,7 +4,6 @@
 #include "agent/base/util/file.h"
 #include <assert.h>
 #include <errno.h>
-#include <sys/stat.h>
 
 const char *plan_part_name(enum plan_part p) {
         static const char *const names[PLAN_PARTS] = {

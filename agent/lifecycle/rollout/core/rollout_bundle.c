@@ -6,7 +6,6 @@
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/state/render/live_config.h"
-#include <errno.h>
 
 #define PREFIX "bundle:"
 

@@ -1,7 +1,6 @@
 #include "agent/lifecycle/rollout/core/session.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
-#include "agent/base/clients/unit.h"
 #include "agent/state/members/masters.h"
 #include <errno.h>
 

@@ -7,7 +7,6 @@
 #include "agent/state/render/live_config.h"
 #include "vrrp/link/address.h"
 #include "vrrp/link/neighbour.h"
-#include <errno.h>
 
 enum { PROBE_MS = 1000 };
 

@@ -12,9 +12,11 @@ int maintenance_config(struct config **ret, struct error *e) {
                 return error_set(e, EXIT_FAILED, "this command must be run as root");
         if ((r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e)) < 0 || (r = config_resolve(c, e)) < 0)
                 return r;
-        if (!c->cluster)
-                return error_file(e, -ENOENT, NULL,
-                                  "this machine does not run Kubernetes, so there is no maintenance lock");
+        if (!c->cluster) {
+                error_set(e, EXIT_FAILED,
+                          "this machine does not run Kubernetes, so there is no maintenance lock");
+                return -ENOENT;
+        }
         *ret = TAKE_PTR(c);
         return 0;
 }

@@ -64,9 +64,10 @@ int etcd_member_add_learner(const struct etcd_client *c, const char *peer_url, u
 
         if (r < 0)
                 return r;
-        if (!id)
-                return error_file(e, -EBADMSG, NULL,
-                                  "etcd member/add: the response does not contain the new member");
+        if (!id) {
+                error_set(e, EXIT_FAILED, "etcd member/add: the response does not contain the new member");
+                return -EBADMSG;
+        }
         *ret_id = id;
         return 0;
 }

@@ -47,7 +47,8 @@ static int from_base64(const char *text, struct etcd_value *ret) {
 }
 
 static int malformed(const char *call, struct error *e) {
-        return error_file(e, -EBADMSG, NULL, "etcd %s: malformed response", call);
+        error_set(e, EXIT_FAILED, "etcd %s: malformed response", call);
+        return -EBADMSG;
 }
 
 static int read_value(const json_t *kv, struct etcd_value *v, struct error *e) {

@@ -40,8 +40,8 @@ int etcd_space_ask(const struct etcd_client *c, struct etcd_space *ret, struct e
         *ret = etcd_space_parse(reply, size);
         if (ret->size)
                 return 0;
-        return error_file(e, -EBADMSG, NULL, "%s/metrics does not report the size of the etcd database",
-                          c->endpoint);
+        error_set(e, EXIT_FAILED, "%s/metrics does not report the size of the etcd database", c->endpoint);
+        return -EBADMSG;
 }
 
 int etcd_move_leader(const struct etcd_client *c, uint64_t to, struct error *e) {

@@ -58,7 +58,8 @@ static int verdict_of(json_int_t code, const char *text) {
 }
 
 static int malformed(const char *call, const char *what, struct error *e) {
-        return error_file(e, -EBADMSG, NULL, "etcd %s: malformed response: %s", call, what);
+        error_set(e, EXIT_FAILED, "etcd %s: malformed response: %s", call, what);
+        return -EBADMSG;
 }
 
 /* Returns 0 if the response is not an error. */

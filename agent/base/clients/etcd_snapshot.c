@@ -26,8 +26,10 @@ int etcd_store_now(const struct etcd_client *c, struct etcd_store *ret, struct e
         if (etcd_reply_u64(json_object_get(header, "cluster_id"), &ret->cluster) < 0 ||
             etcd_reply_u64(json_object_get(header, "member_id"), &ret->member) < 0 ||
             etcd_reply_u64(json_object_get(header, "revision"), &ret->revision) < 0 ||
-            etcd_reply_u64(json_object_get(o, "count"), &ret->keys) < 0 || !ret->revision)
-                return error_file(e, -EBADMSG, NULL, "etcd %s: malformed response", call);
+            etcd_reply_u64(json_object_get(o, "count"), &ret->keys) < 0 || !ret->revision) {
+                error_set(e, EXIT_FAILED, "etcd %s: malformed response", call);
+                return -EBADMSG;
+        }
         return 0;
 }
 

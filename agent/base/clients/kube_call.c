@@ -198,9 +198,11 @@ static const struct cause {
 static int failed(const struct exchange *x, CURLcode code, struct error *e) {
         const char *server = x->k->server, *subject = x->q->subject;
 
-        if (x->too_large || code == CURLE_FILESIZE_EXCEEDED)
-                return error_file(e, -EMSGSIZE, NULL, "%s: the response from %s is larger than %d MiB",
-                                  subject, server, MAX_REPLY >> 20);
+        if (x->too_large || code == CURLE_FILESIZE_EXCEEDED) {
+                error_set(e, EXIT_FAILED, "%s: the response from %s is larger than %d MiB", subject, server,
+                          MAX_REPLY >> 20);
+                return -EMSGSIZE;
+        }
         for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
                 if (causes[i].code == code) {
                         error_set(e, EXIT_FAILED, "%s: request to %s failed: %s%s", subject, server,

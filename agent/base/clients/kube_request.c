@@ -8,7 +8,8 @@
 #include <stdarg.h>
 
 static int no_memory(const char *subject, struct error *e) {
-        return error_file(e, -ENOMEM, NULL, "%s: out of memory", subject);
+        error_set(e, EXIT_FAILED, "%s: out of memory", subject);
+        return -ENOMEM;
 }
 
 /* Parses the response as a JSON object. */

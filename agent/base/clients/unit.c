@@ -16,8 +16,9 @@ struct unit_bus {
 
 /* Sets the error for a failed bus call. `what` is a verb phrase that follows "failed to". */
 static int bus_failed(struct error *e, int r, const sd_bus_error *be, const char *what, const char *unit) {
-        return error_file(e, r, NULL, "systemd: failed to %s%s%s: %s", what, unit ? " " : "",
-                          unit ? unit : "", be && be->message ? be->message : strerror(-r));
+        error_set(e, EXIT_FAILED, "systemd: failed to %s%s%s: %s", what, unit ? " " : "", unit ? unit : "",
+                  be && be->message ? be->message : strerror(-r));
+        return r;
 }
 
 void unit_bus_free(struct unit_bus *b) {
@@ -184,9 +185,11 @@ static int job_begin(struct unit_bus *b, struct job *j, const char *method, stru
 static int job_end(struct unit_bus *b, const struct job *j, unsigned timeout_s, struct error *e) {
         int r = job_wait(b, j, timeout_s);
 
-        if (r == -ETIMEDOUT)
-                return error_file(e, r, NULL, "systemd: failed to %s %s within %u s. See `journalctl -u %s`",
-                                  j->verb, j->unit, timeout_s, j->unit);
+        if (r == -ETIMEDOUT) {
+                error_set(e, EXIT_FAILED, "systemd: failed to %s %s within %u s. See `journalctl -u %s`",
+                          j->verb, j->unit, timeout_s, j->unit);
+                return r;
+        }
         if (r < 0)
                 return bus_failed(e, r, NULL, j->verb, j->unit);
         return strcmp(j->result, "done") ? job_failed(b, j->verb, j->unit, j->result, e) : 0;

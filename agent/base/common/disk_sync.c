@@ -6,8 +6,9 @@
 static int sync_failed(const char *path, struct error *e) {
         int r = -errno;
 
-        return error_file(e, r, NULL, "failed to sync %.700s to disk: %s. Check the disk and its free space",
-                          path, strerror(-r));
+        error_set(e, EXIT_FAILED, "failed to sync %.700s to disk: %s. Check the disk and its free space",
+                  path, strerror(-r));
+        return r;
 }
 
 int disk_sync(const char *dir, struct error *e) {

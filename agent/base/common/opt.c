@@ -241,8 +241,10 @@ int opt_parse(int argc, char **argv, const char *command, const struct opt *tabl
         int r, o;
 
         memset(c, 0, sizeof *c);
-        if (parser_init(&p, table, &raw) < 0)
-                return error_file(e, -ENOMEM, NULL, "out of memory");
+        if (parser_init(&p, table, &raw) < 0) {
+                error_set(e, EXIT_FAILED, "out of memory");
+                return -ENOMEM;
+        }
         optind = 0; /* glibc: reset the state of an earlier call */
         opterr = 0;
         while ((o = getopt_long(argc, argv, p.shorts, p.longs, NULL)) != -1)

@@ -50,8 +50,10 @@ int opt_front(int argc, char **argv, char ***ret, int *ret_n, struct error *e) {
 
         if (r < 0)
                 return r;
-        if (!(out = calloc((size_t)argc + 1, sizeof(*out))))
-                return error_file(e, -ENOMEM, NULL, "out of memory");
+        if (!(out = calloc((size_t)argc + 1, sizeof(*out)))) {
+                error_set(e, EXIT_FAILED, "out of memory");
+                return -ENOMEM;
+        }
         out[n++] = argv[0];
         for (words = begin; words < argc && (argv[words][0] != '-' || is_flag(argv[words])); words++)
                 out[n++] = argv[words];

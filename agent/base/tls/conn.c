@@ -21,14 +21,17 @@ static int wait_for(struct tls_conn *c, int result, struct error *e) {
                 p.events = POLLOUT;
                 break;
         case SSL_ERROR_ZERO_RETURN:
-                return error_file(e, -ECONNRESET, NULL, "the peer closed the connection");
+                error_set(e, EXIT_FAILED, "the peer closed the connection");
+                return -ECONNRESET;
         default:
-                return error_file(e, -ECONNRESET, NULL, "the connection failed: %s",
-                                  ERR_peek_error() ? tls_take_error() : "closed by the peer");
+                error_set(e, EXIT_FAILED, "the connection failed: %s",
+                          ERR_peek_error() ? tls_take_error() : "closed by the peer");
+                return -ECONNRESET;
         }
         if (left_us > 0 && poll(&p, 1, (int)(left_us / 1000) + 1) != 0)
                 return 0;
-        return error_file(e, -ETIMEDOUT, NULL, "timed out waiting for the peer");
+        error_set(e, EXIT_FAILED, "timed out waiting for the peer");
+        return -ETIMEDOUT;
 }
 
 int tls_conn_open(struct tls_conn *c, SSL_CTX *ctx, int fd, bool server, unsigned timeout_ms,

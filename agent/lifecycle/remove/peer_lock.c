@@ -57,8 +57,9 @@ static int drop_from_lock(const struct etcd_client *c, const char *node, struct 
                 if ((r = etcd_put_if(c, LOCK_KEY, revision, text, (size_t)r, e)) != 0)
                         return r < 0 ? r : had;
         }
-        return error_file(e, -EAGAIN, NULL,
-                          "failed to update the maintenance lock, because it keeps changing. Try again");
+        error_set(e, EXIT_FAILED,
+                  "failed to update the maintenance lock, because it keeps changing. Try again");
+        return -EAGAIN;
 }
 
 int peer_lock_forget(const struct etcd_client *c, const char *node, struct error *e) {

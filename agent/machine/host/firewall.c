@@ -97,8 +97,8 @@ struct fw {
 };
 
 static int failed(struct error *e, int r, const sd_bus_error *be, const char *what) {
-        return error_file(e, r, NULL, "firewalld: %s: %s", what,
-                          be && be->message ? be->message : strerror(-r));
+        error_set(e, EXIT_FAILED, "firewalld: %s: %s", what, be && be->message ? be->message : strerror(-r));
+        return r;
 }
 
 /* Returns 1 if firewalld is running. */

@@ -42,11 +42,13 @@ bool containerd_has_code(int r, const struct grpc_status *s, unsigned code) {
 }
 
 int containerd_failed(struct containerd *c, int r, const struct grpc_status *s, struct error *e) {
-        if (r == -EREMOTEIO && strstr(s->message, "no space left on device"))
-                return error_file(e, -ENOSPC, NULL,
-                                  "containerd's disk is full (%.700s). Free up space in its root directory "
-                                  "(/var/lib/containerd by default), then run the command again",
-                                  s->message);
+        if (r == -EREMOTEIO && strstr(s->message, "no space left on device")) {
+                error_set(e, EXIT_FAILED,
+                          "containerd's disk is full (%.700s). Free up space in its root directory "
+                          "(/var/lib/containerd by default), then run the command again",
+                          s->message);
+                return -ENOSPC;
+        }
         if (r == -EREMOTEIO)
                 error_set(e, EXIT_FAILED, "containerd at %s returned an error: %.800s", grpc_socket(c->grpc),
                           s->message);
@@ -150,8 +152,10 @@ int containerd_get_image(struct containerd *c, const char *name, struct oci_blob
         *ret = (struct oci_blob){ 0 };
         pb_text(&q, 1, name);
         r = containerd_call(c, IMAGES "Get", &q, &(struct containerd_answer){ read_target, ret }, &s);
-        if (containerd_has_code(r, &s, GRPC_NOT_FOUND))
-                return error_file(e, -ENOENT, NULL, "image %s not found in containerd", name);
+        if (containerd_has_code(r, &s, GRPC_NOT_FOUND)) {
+                error_set(e, EXIT_FAILED, "image %s not found in containerd", name);
+                return -ENOENT;
+        }
         return r < 0 ? containerd_failed(c, r, &s, e) : 0;
 }
 

@@ -62,16 +62,17 @@ int containerd_read(struct containerd *c, const struct oci_blob *blob, container
         r = grpc_run(c->grpc, &read, &s);
         if (d.sink_failed)
                 return r;
-        if (containerd_has_code(r, &s, GRPC_NOT_FOUND))
-                return error_file(e, -ENOENT, NULL, "blob %s not found in containerd's content store",
-                                  blob->digest);
+        if (containerd_has_code(r, &s, GRPC_NOT_FOUND)) {
+                error_set(e, EXIT_FAILED, "blob %s not found in containerd's content store", blob->digest);
+                return -ENOENT;
+        }
         if (r < 0)
                 return containerd_failed(c, r, &s, e);
         if (d.offset == blob->size)
                 return 0;
-        return error_file(e, -EBADMSG, NULL,
-                          "blob %s in containerd has %llu bytes, but its descriptor specifies %llu",
-                          blob->digest, (unsigned long long)d.offset, (unsigned long long)blob->size);
+        error_set(e, EXIT_FAILED, "blob %s in containerd has %llu bytes, but its descriptor specifies %llu",
+                  blob->digest, (unsigned long long)d.offset, (unsigned long long)blob->size);
+        return -EBADMSG;
 }
 
 static int hash_data(void *userdata, const void *data, size_t size) {
@@ -125,15 +126,18 @@ int containerd_read_document(struct containerd *c, const struct oci_blob *blob, 
         CLEANUP(freep) char *text = NULL;
         int r;
 
-        if (blob->size > OCI_MAX_DOCUMENT || !(d.text = text = calloc(1, blob->size + 1)))
-                return error_file(e, -EMSGSIZE, NULL, "blob %s is too large for an index or manifest",
-                                  blob->digest);
+        if (blob->size > OCI_MAX_DOCUMENT || !(d.text = text = calloc(1, blob->size + 1))) {
+                error_set(e, EXIT_FAILED, "blob %s is too large for an index or manifest", blob->digest);
+                return -EMSGSIZE;
+        }
         if ((r = containerd_read(c, blob, append_data, &d, e)) < 0)
                 return r;
-        if (!oci_digest_matches(blob->digest, d.text, d.size))
-                return error_file(e, -EBADMSG, NULL,
-                                  "blob %s does not match its digest: containerd's content store is corrupt",
-                                  blob->digest);
+        if (!oci_digest_matches(blob->digest, d.text, d.size)) {
+                error_set(e, EXIT_FAILED,
+                          "blob %s does not match its digest: containerd's content store is corrupt",
+                          blob->digest);
+                return -EBADMSG;
+        }
         *ret = TAKE_PTR(text);
         *ret_size = d.size;
         return 0;

@@ -17,10 +17,11 @@ int cri_new(const char *uri, struct cri **ret, struct error *e) {
         CLEANUP(cri_freep) struct cri *c = calloc(1, sizeof *c);
         int r = c ? grpc_new(cri_socket_path(uri), &c->grpc) : -ENOMEM;
 
-        if (r < 0)
-                return error_file(e, r, NULL, "cannot use the container runtime socket %s: %s",
-                                  cri_socket_path(uri),
-                                  r == -ENAMETOOLONG ? "the path is too long" : strerror(-r));
+        if (r < 0) {
+                error_set(e, EXIT_FAILED, "cannot use the container runtime socket %s: %s",
+                          cri_socket_path(uri), r == -ENAMETOOLONG ? "the path is too long" : strerror(-r));
+                return r;
+        }
         *ret = TAKE_PTR(c);
         return 0;
 }
@@ -344,5 +345,6 @@ int cri_image_directory(struct cri *c, char ret[PATH_MAX], struct error *e) {
                 return cri_failed(c, r, &s, e);
         if (*ret)
                 return 0;
-        return error_file(e, -ENODATA, NULL, "the container runtime does not report its image directory");
+        error_set(e, EXIT_FAILED, "the container runtime does not report its image directory");
+        return -ENODATA;
 }

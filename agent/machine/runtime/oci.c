@@ -5,7 +5,8 @@
 #define DIGEST_KIND "sha256:"
 
 static int bad(struct error *e, const char *what, const char *why) {
-        return error_file(e, -EBADMSG, NULL, "%s: %s", what, why);
+        error_set(e, EXIT_FAILED, "%s: %s", what, why);
+        return -EBADMSG;
 }
 
 bool oci_is_index(const char *media_type) {

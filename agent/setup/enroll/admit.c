@@ -295,11 +295,12 @@ static int read_entries(const struct enroll_server *s, struct enroll_payload *b,
                         if ((r = vip_key_new_text(&b->entries[i], e)) < 0)
                                 return r;
                 } else if (r < 0) {
-                        return error_file(e, r, NULL, "failed to read %s for the joining node: %s%s", path,
-                                          strerror(-r),
-                                          r == -ENOENT && i == ENROLL_VIP_KEY
-                                                  ? ". Run `triarch init phase certs vip-key` to create it"
-                                                  : "");
+                        error_set(e, EXIT_FAILED, "failed to read %s for the joining node: %s%s", path,
+                                  strerror(-r),
+                                  r == -ENOENT && i == ENROLL_VIP_KEY
+                                          ? ". Run `triarch init phase certs vip-key` to create it"
+                                          : "");
+                        return r;
                 }
         }
         return 0;

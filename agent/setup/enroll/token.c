@@ -108,12 +108,16 @@ static int spent(const struct token *t, int r, const char *how, struct error *e)
 int token_usable(const struct token *t, int64_t now_s, const struct enroll_request *q, struct error *e) {
         if (now_s >= t->expires_s)
                 return spent(t, -EKEYEXPIRED, "has expired", e);
-        if (*t->node && strcmp(t->node, q->node_name) != 0)
-                return error_file(e, -EPERM, NULL, "the token %s is for the node %s, not for %s", t->id,
-                                  t->node, q->node_name);
-        if (*t->address && strcmp(t->address, q->node_address) != 0)
-                return error_file(e, -EPERM, NULL, "the token %s is for the address %s, not for %s", t->id,
-                                  t->address, q->node_address);
+        if (*t->node && strcmp(t->node, q->node_name) != 0) {
+                error_set(e, EXIT_FAILED, "the token %s is for the node %s, not for %s", t->id, t->node,
+                          q->node_name);
+                return -EPERM;
+        }
+        if (*t->address && strcmp(t->address, q->node_address) != 0) {
+                error_set(e, EXIT_FAILED, "the token %s is for the address %s, not for %s", t->id, t->address,
+                          q->node_address);
+                return -EPERM;
+        }
         if (token_was_used_by(t, q))
                 return 0;
         if (t->uses_left == 0 || t->n_bound == TOKEN_MAX_USES)

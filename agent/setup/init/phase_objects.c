@@ -14,7 +14,8 @@
 enum { HASH_TEXT = 7 + 2 * 32 + 1, CA_MAX = 1 << 16, NODE_WAIT_MS = 60000 };
 
 static int no_memory(const char *what, struct error *e) {
-        return error_file(e, -ENOMEM, NULL, "%s: out of memory", what);
+        error_set(e, EXIT_FAILED, "%s: out of memory", what);
+        return -ENOMEM;
 }
 
 static bool wants(const char *sub, const char *name) {

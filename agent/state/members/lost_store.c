@@ -68,8 +68,8 @@ int lost_forget(const struct etcd_client *client, const char *machine, struct er
                 if ((r = lost_write(client, &l, revision, e)) != 0)
                         return r;
         }
-        return error_file(e, -EAGAIN, NULL, "failed to update etcd key %s: too many concurrent changes",
-                          LOST_KEY);
+        error_set(e, EXIT_FAILED, "failed to update etcd key %s: too many concurrent changes", LOST_KEY);
+        return -EAGAIN;
 }
 
 static int take_newer(const char *path, struct vrrp_list *newest, struct error *e) {

@@ -114,8 +114,8 @@ static bool has(const struct etcd_members *m, const struct etcd_member *own) {
 }
 
 static int busy(struct error *e) {
-        return error_file(e, -EAGAIN, NULL, "failed to update etcd key %s: too many concurrent changes",
-                          MASTERS_KEY);
+        error_set(e, EXIT_FAILED, "failed to update etcd key %s: too many concurrent changes", MASTERS_KEY);
+        return -EAGAIN;
 }
 
 void masters_note_owner(const struct etcd_client *client) {

@@ -313,8 +313,10 @@ int reconcile_fetch(struct reconcile *x, struct error *e) {
         reconcile_pick(x);
         if ((r = reconcile_read(x, &now, e)) < 0)
                 return r;
-        if (now.revision == 0)
-                return error_file(e, -ENOENT, NULL, "etcd does not have a VIP member list yet");
+        if (now.revision == 0) {
+                error_set(e, EXIT_FAILED, "etcd does not have a VIP member list yet");
+                return -ENOENT;
+        }
         if ((r = write_file(x, &now.record.list, e)) < 0)
                 return r;
         return reconcile_keys(x, &keys, e);

@@ -15,8 +15,10 @@ int reconcile_note_id(struct reconcile *x, struct error *e) {
         reconcile_pick(x);
         if ((r = reconcile_masters(x, &members, e)) < 0)
                 return r;
-        if (!(own = vip_record_voter(&members, &x->self)))
-                return error_file(e, -EAGAIN, NULL, "this machine is not a voting etcd member");
+        if (!(own = vip_record_voter(&members, &x->self))) {
+                error_set(e, EXIT_FAILED, "this machine is not a voting etcd member");
+                return -EAGAIN;
+        }
         if (root_path(path, x->root, TRIARCH_MEMBER_ID) < 0)
                 return error_set(e, EXIT_FAILED, "--root: the path is too long");
         return members_id_store(path, own->id, e);

@@ -135,15 +135,15 @@ static int check_kubelet(const json_t *node, const char *ca_file, struct error *
         if (strcmp(json_text(kube_condition(node, "Ready"), "status"), "True") != 0 ||
             !kubelet_url(node, url) || (code = handshake(url, ca_file)) == CURLE_OK)
                 return 0;
-        return error_file(
-                e, -EAGAIN, NULL,
-                "waiting for the kubelet on %s to serve a certificate from the cluster's CA. %s", name,
-                code == CURLE_PEER_FAILED_VERIFICATION
-                        ? "Run `triarch node enable` there, or set `serverTLSBootstrap: true` in its "
-                          "/var/lib/kubelet/config.yaml and restart its kubelet"
-                : code == CURLE_SSL_CONNECT_ERROR
-                        ? "If this takes long, `triarch node approve` lists unapproved addresses"
-                        : "Its port is unreachable");
+        error_set(e, EXIT_FAILED,
+                  "waiting for the kubelet on %s to serve a certificate from the cluster's CA. %s", name,
+                  code == CURLE_PEER_FAILED_VERIFICATION
+                          ? "Run `triarch node enable` there, or set `serverTLSBootstrap: true` in its "
+                            "/var/lib/kubelet/config.yaml and restart its kubelet"
+                  : code == CURLE_SSL_CONNECT_ERROR
+                          ? "If this takes long, `triarch node approve` lists unapproved addresses"
+                          : "Its port is unreachable");
+        return -EAGAIN;
 }
 
 static int check_kubelets(const struct config *own, struct error *e) {

@@ -20,7 +20,7 @@ SOURCE = HERE.parents[2]
 Plant = collections.namedtuple("Plant", "invariant message nodes step edits")
 
 
-def step(operation, variant=None, **fault):
+def step(operation, variant=None, /, **fault):
     return {"operation": operation, "variant": variant, "node": "host1", "faults": [{"delay": 0, "seconds": 0} | fault] if fault else []}
 
 

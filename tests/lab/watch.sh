@@ -18,7 +18,7 @@ capture_start() { # [FILTER]
 
 watch_end() {
         kill $capture_pid $probe_pid 2>/dev/null || true
-        stalls_end
+        stalls_end || true # a test may have called this function already
         [ -z "$probe_pid" ] || cp "$probe_log" "$lab_out/" || true
 }
 

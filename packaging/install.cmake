@@ -5,8 +5,9 @@ install(TARGETS triarch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 set(units ${CMAKE_BINARY_DIR}/units)
 foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.service
              triarch-time.service triarch-certs.service triarch-snapshot.service triarch-adopt.service
+             triarch-readdress.service
              triarch-upkeep.service triarch-retire.service triarch-watch.service triarch-dns.service
-             triarch-workers.service triarch-node-sync.service
+             triarch-repair.service triarch-workers.service triarch-node-sync.service triarch-clock.service
              triarch-services.service triarch-approver.service triarch-bundle@.service triarch-logs@.service)
   configure_file(packaging/systemd/${unit}.in ${units}/${unit} @ONLY)
   install(FILES ${units}/${unit} DESTINATION lib/systemd/system)
@@ -16,11 +17,11 @@ install(FILES packaging/systemd/triarch-enroll.socket packaging/systemd/triarch-
   DESTINATION lib/systemd/system)
 # The maintenance units are wanted by units that every machine has, so that upgrading the package enables them on existing
 # clusters. Without a cluster they do nothing. Use `systemctl mask` to disable one.
-set(timers triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer)
+set(timers triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer triarch-clock.timer)
 list(TRANSFORM timers PREPEND packaging/systemd/ OUTPUT_VARIABLE files)
 install(FILES ${files} DESTINATION lib/systemd/system)
 list(TRANSFORM timers PREPEND timers.target/)
-foreach(wanted kubelet.service/triarch-certs.service ${timers})
+foreach(wanted kubelet.service/triarch-certs.service kubelet.service/triarch-clock.service ${timers})
   get_filename_component(by ${wanted} DIRECTORY)
   get_filename_component(unit ${wanted} NAME)
   file(MAKE_DIRECTORY ${units}/${by}.wants)
@@ -34,7 +35,7 @@ install(FILES packaging/triarch-vmac.nm.conf DESTINATION lib/NetworkManager/conf
 install(FILES packaging/triarch.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES packaging/completion/triarch.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME triarch)
 install(FILES packaging/completion/triarch.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
-install(FILES README.md README.zh-CN.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md README.zh-CN.md CHANGELOG.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.yaml" PATTERN "*.png")
 install(FILES packaging/triarch.schema.json packaging/monitoring/prometheus-alerts.yaml packaging/monitoring/grafana-dashboard.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/triarch)
@@ -74,7 +75,7 @@ set(CPACK_GENERATOR DEB)
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_SOURCE_DIR}/packaging/cpack.cmake) # sets the version and the component
 set(CPACK_TRIARCH_BUILD ${CMAKE_BINARY_DIR})
 set(CPACK_PACKAGE_NAME triarch)
-set(CPACK_PACKAGE_CONTACT "triarch developers <dev@triarch.dev>")
+set(CPACK_PACKAGE_CONTACT "triarch developers") # the project has no email address
 set(CPACK_PACKAGE_VENDOR "triarch developers")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "${PROJECT_DESCRIPTION}")
 set(description

@@ -52,7 +52,7 @@ int pki_load_key(const char *path, mode_t mode, EVP_PKEY **ret, struct pki_error
 }
 
 int pki_load_cert(const char *path, X509 **ret, struct pki_error *e) {
-        CLEANUP(freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL; /* the file may also contain the key */
         size_t n;
         int r = read_text(path, &text, &n, e);
 

@@ -49,7 +49,7 @@ step_unit() { # [CTEST-OPTION...]
 
 # --- sim
 
-simulations=(lease turn leaf key rotation)
+simulations=(lease turn leaf key rotation loss)
 mutants=(lease_mutants turn_mutants)
 
 sim_one() { # NAME
@@ -61,6 +61,7 @@ sim_one() { # NAME
 	leaf) command=(build/release/tests/leaf_sim "$TEST_SEED" "$count") ;;
 	key) command=(build/release/tests/key_sim "$TEST_SEED" "$((count / 10))") ;;
 	rotation) command=(build/release/tests/rotation_sim "$TEST_SEED" "$((count / 20))") ;;
+	loss) command=(build/release/tests/loss_sim "$TEST_SEED" "$((count / 5))") ;;
 	esac
 	one "sim/$1" "${priority[@]}" "${command[@]}"
 }
@@ -128,24 +129,28 @@ step_tools() {
 	each 1 tools_one "${names[@]}"
 }
 
-suites=(bullseye trixie sid arm64)
+suites=(bullseye trixie sid arm64 release)
 
 # The unit tests run without their long cases, which are too slow under qemu.
-suite_one() { # a Debian release, or arm64
-	if [ "$1" = arm64 ]; then one suites/arm64 env -u TEST_LONG tests/package/emulate arm64; else one "suites/$1" tests/package/suite "$1"; fi
+suite_one() { # a Debian release, arm64 or release
+	case $1 in
+	arm64) one suites/arm64 env -u TEST_LONG tests/package/emulate arm64 ;;
+	release) one suites/release tests/package/verify_release ;;
+	*) one "suites/$1" tests/package/suite "$1" ;;
+	esac
 }
 step_suites() { each 1 suite_one "${suites[@]}"; }
 
 # --- net
 
 # long: only --long runs them.
-# floods: they take all cores at a real-time priority, which stalls any other test for seconds.
+# floods: they take all cores, most at a real-time priority, which stalls any other test for seconds.
 # strict: timed tests whose bounds hold only on an idle machine.
 # timed: they use the hosts of hosts.sh or start an agent, and so depend on advertisement intervals of milliseconds.
 net_group_of() { # NAME
 	if [ -z "${TEST_LONG:-}" ] && grep -qx '# Runs only with TEST_LONG=1.' "tests/net/test_$1.sh"; then
 		echo long
-	elif [[ $1 = hostile_ip || $1 = hostile_sealed ]]; then
+	elif [[ $1 = hostile_ip || $1 = hostile_sealed || $1 = false_verdicts ]]; then
 		echo floods
 	elif [[ $1 = agent_sealed || $1 = timeliness ]]; then
 		echo strict
@@ -197,7 +202,8 @@ step_lab() { # [ARGUMENT...]
 bench_names() {
 	basename -a tests/bench/bench_* | sed 's/^bench_//; s/\..*//'
 	tests/bench/failover --list | sed 's/^/failover-/; s/ .*//' || return
-	printf '%s\n' bootstrap bare outage rollout rotation
+	tests/bench/outage --list | sed 's/^/outage-/' || return
+	printf '%s\n' bootstrap bare gaps rollout rotation watches site-power site-clock site-move
 }
 
 bench_one() { # NAME[-ARGUMENT]

@@ -1,4 +1,6 @@
 #include "agent/base/common/clean.h"
+#include "agent/base/util/file.h"
+#include "agent/cli/bundle_keys.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
@@ -9,13 +11,16 @@
 #include "agent/machine/bundle/serve.h"
 #include "agent/machine/bundle/tar.h"
 #include "agent/machine/runtime/images.h"
+#include "pki/text.h"
+
+enum { KEY_FILE_MAX = 64 * 1024 };
 
 /* The parsed command line. The strings point into argv. */
 struct input {
         struct common common;
         struct config_flags flags;
         struct bundle_recipe recipe;
-        const char *config_file;
+        const char *config_file, *key_file;
 };
 
 static void warn_ignored(const char *value, const char *option, const char *reason) {
@@ -43,13 +48,47 @@ static int create(struct input *in, const char *file, struct error *e) {
         return 0;
 }
 
-static void print_contents(const char *file, const struct bundle *b) {
+static int load_signer(const char *file, struct bundle_signer *ret, struct error *e) {
+        CLEANUP(secret_freep) char *pem = NULL;
+        size_t size;
+        int r = pki_text_read_given(file, KEY_FILE_MAX, &pem, &size);
+
+        if (r < 0)
+                return error_at(e, file, 0, 0, "failed to read the key: %s", pki_text_strerror(r));
+        if (pki_ed25519_from_pem(pem, &ret->key, ret->public_key) == 0)
+                return 0;
+        return error_at(e, file, 0, 0, "%s",
+                        strstr(pem, "ENCRYPTED")
+                                ? "the key is encrypted. Run `openssl pkey -in FILE | triarch bundle sign "
+                                  "--key - ...`"
+                                : "the file is not an Ed25519 private key in PEM format. Create one with "
+                                  "`openssl genpkey -algorithm ed25519 -out FILE`");
+}
+
+static int sign(const struct input *in, struct error *e) {
+        CLEANUP(bundle_signer_done) struct bundle_signer signer = { 0 };
+        CLEANUP(bundle_done) struct bundle b = { 0 };
+        const struct common *c = &in->common;
+        int r;
+
+        if (c->n_args != 3 || !in->key_file)
+                return error_set(e, EXIT_INPUT, "expected `bundle sign FILE OUTPUT --key FILE`; see --help");
+        if ((r = load_signer(in->key_file, &signer, e)) < 0 ||
+            (r = bundle_create_signed(c->args[1], &signer, c->args[2], &b, e)) < 0)
+                return r;
+        clean_line(stdout, "[bundle] wrote %s, signed by the public key %s", c->args[2], signer.public_key);
+        printf("[bundle] its ID is %s\n", b.id);
+        return 0;
+}
+
+static void print_contents(const char *file, const struct bundle *b, const char *signer) {
         struct table t = { .columns = 3 };
         char size[24];
 
         clean_line(stdout, "%s is intact: Kubernetes %s for linux/%s, %s", file, b->version, b->arch,
                    images_size(bundle_size(b), size));
-        printf("ID: %s\n\n", b->id);
+        printf("ID: %s\nSignature: %s%s\n\n", b->id,
+               *signer ? "verified with " : "not verified, because no bundleKeys were found", signer);
         TABLE_CELLS(&t, "FILE", "SIZE", "DIGEST");
         for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++) {
                 table_cell(&t, "%s/%s", f->component, f->name);
@@ -71,28 +110,63 @@ static int check_digests(const char *list, const char *file, const struct bundle
         return r;
 }
 
-/* Prints as warnings what `init` with the same options would say about the bundle. */
-static void compare_with_config(const struct input *in, const struct bundle *b) {
-        CLEANUP(config_freep) struct config *c = NULL;
+/* Loads the configuration for `check`. An invalid one is only a warning and leaves *ret NULL, unless it
+ * mentions bundleKeys: the exit status must not suggest that the signature was verified. */
+static int load_config(const struct input *in, const struct bundle *b, struct config **ret, struct error *e) {
+        const char *name = in->config_file ? config_file_name(in->config_file) : "";
+        CLEANUP(secret_freep) char *text = NULL;
         struct config_flags flags = in->flags;
-        struct error why;
+        size_t size = 0;
+        int r;
 
         flags.kubelet_version = b->version;
-        if (config_load(in->config_file, &flags, &c, &why) < 0)
-                clean_line(stderr,
-                           "triarch: warning: the images were not compared with the configuration: %s%s%s",
-                           why.file, *why.file ? ": " : "", why.message);
-        else if (strcmp(c->kubernetes_version, b->version) != 0)
+        if (!in->config_file || (r = config_read_file(in->config_file, &text, &size, e)) == 0)
+                r = config_parse(text ? text : "", size, name, &flags, ret, e);
+        if (r == 0 || (text && strcasestr(text, "bundleKey")))
+                return r;
+        clean_line(stderr, "triarch: warning: the images were not compared with the configuration: %s%s%s",
+                   e->file, *e->file ? ": " : "", e->message);
+        return 0;
+}
+
+/* Prints as warnings what `init` with the same options would say about the bundle. */
+static void compare_with_config(const struct config *c, const struct bundle *b) {
+        if (strcmp(c->kubernetes_version, b->version) != 0)
                 clean_line(stderr, "triarch: warning: the bundle is for Kubernetes %s, but %s is required",
                            b->version, c->kubernetes_version);
         else
                 claims_warn_images(b, c);
 }
 
+/* Verifies the signature with the keys of --config and with those of this machine's cluster, as `init` does.
+ * Leaves `ret` unchanged if there are none. */
+static int check_signature(const struct config *given, const char *file, const struct bundle *b,
+                           char ret[PKI_ED25519_PUBLIC], struct error *e) {
+        CLEANUP(config_freep) struct config *cluster = NULL;
+        struct error why;
+
+        if (bundle_keys_config("", &cluster, &why) < 0)
+                clean_line(stderr, "triarch: warning: this cluster's bundleKeys are unknown: %s: %s",
+                           why.file, why.message);
+        for (int i = 0; i < 2; i++) {
+                const struct config *c = i ? cluster : given;
+                const char *signer;
+
+                if (!c || c->bundle_keys.n == 0)
+                        continue;
+                if (!(signer = bundle_signed_by(b, &c->bundle_keys)))
+                        return bundle_verify(b, &c->bundle_keys, file, e);
+                snprintf(ret, PKI_ED25519_PUBLIC, "%s", signer);
+        }
+        return 0;
+}
+
 /* A bundle for another architecture is only a warning here, because it may be on its way to other machines.
  */
 static int check(const struct input *in, const char *file, struct error *e) {
         CLEANUP(bundle_done) struct bundle b = { 0 };
+        CLEANUP(config_freep) struct config *c = NULL;
+        char signer[PKI_ED25519_PUBLIC] = "";
         struct error other;
         json_t *o;
         int r;
@@ -100,19 +174,22 @@ static int check(const struct input *in, const char *file, struct error *e) {
         warn_ignored(in->recipe.mirror, "--mirror", "it applies only to `bundle create`");
         warn_ignored(in->recipe.from, "--from", "it applies only to `bundle create`");
         warn_ignored(in->recipe.images, "--images", "it applies only to `bundle create`");
-        if ((r = bundle_tar_manifest(file, &b, e)) < 0 ||
+        if ((r = bundle_tar_manifest(file, &b, e)) < 0 || (r = load_config(in, &b, &c, e)) < 0 ||
+            (r = check_signature(c, file, &b, signer, e)) < 0 ||
             (r = bundle_tar_read(file, &b, BUNDLE_USES_ALL, NULL, e)) < 0 ||
             (in->recipe.digests && (r = check_digests(in->recipe.digests, file, &b, e)) < 0))
                 return r;
-        compare_with_config(in, &b);
+        if (c)
+                compare_with_config(c, &b);
         if (bundle_check_arch(&b, file, &other) < 0)
                 clean_line(stderr, "triarch: warning: %s", other.message);
         if (!in->common.json) {
-                print_contents(file, &b);
+                print_contents(file, &b, signer);
                 return 0;
         }
         o = json_loads(b.text, 0, NULL);
         json_object_set_new(o, "id", json_string(b.id));
+        json_object_set_new(o, "signedBy", *signer ? json_string(signer) : json_null());
         return print_json(o, e);
 }
 
@@ -123,6 +200,10 @@ static int run(struct input *in, struct error *e) {
         if (!strcmp(c->args[0], "serve"))
                 return c->n_args > 1 ? error_set(e, EXIT_INPUT, "unexpected argument \"%s\"", c->args[1])
                                      : bundle_serve(c->root, STDIN_FILENO, e);
+        if (!strcmp(c->args[0], "sign"))
+                return sign(in, e);
+        if (in->key_file)
+                return error_set(e, EXIT_INPUT, "--key applies only to `triarch bundle sign`");
         if (c->n_args != 2)
                 return error_set(e, EXIT_INPUT, "expected `bundle %s FILE`; see --help", c->args[0]);
         return creates ? create(in, c->args[1], e) : check(in, c->args[1], e);
@@ -136,6 +217,7 @@ int cmd_bundle(int argc, char **argv) {
                 { "image-repository", &in.flags.image_repository },
                 { "mirror", &in.recipe.mirror },
                 { "digests", &in.recipe.digests },
+                { "key", &in.key_file },
                 { "from", &in.recipe.from },
                 { "images", &in.recipe.images },
                 { 0 },

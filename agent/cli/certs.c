@@ -1,64 +1,15 @@
-/* `triarch certs`: the dispatcher for its subcommands, which may appear anywhere among the options. */
-#include "agent/cli/command.h"
-#include "agent/cli/help.h"
+/* `triarch certs`: the dispatcher for its subcommands. */
+#include "agent/cli/verbs.h"
 
-static const struct verb {
-        const char *name;
-        command_fn run;
-} verbs[] = {
+static const struct verb verbs[] = {
         { "check-expiration", certs_check_expiration },
         { "renew", certs_renew },
         { "kubeconfig", certs_kubeconfig },
         { "rotate-ca", certs_rotate },
         { "generate-csr", certs_generate_csr },
+        { 0 },
 };
 
-static const struct verb *find(const char *word) {
-        for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
-                if (!strcmp(word, verbs[i].name))
-                        return &verbs[i];
-        return NULL;
-}
-
-/* Returns the index of the subcommand in argv, or 0 if there is none. A word after an option may be that
- * option's value, so a word in any other position takes precedence. */
-static int find_word(int argc, char **argv) {
-        int after_option = 0;
-
-        for (int i = 1; i < argc; i++) {
-                if (!find(argv[i]))
-                        continue;
-                if (i == 1 || argv[i - 1][0] != '-' || strchr(argv[i - 1], '='))
-                        return i;
-                if (!after_option)
-                        after_option = i;
-        }
-        return after_option;
-}
-
-static bool wants_help(int argc, char **argv) {
-        for (int i = 1; i < argc; i++)
-                if (!strcmp(argv[i], "--help") || !strcmp(argv[i], "-h"))
-                        return true;
-        return false;
-}
-
 int cmd_certs(int argc, char **argv) {
-        int at = find_word(argc, argv);
-        const struct verb *verb = at ? find(argv[at]) : NULL;
-        const struct command *certs = tree_find("certs");
-        struct error e;
-
-        if (verb) {
-                for (; at > 1; at--) /* the options keep their order */
-                        argv[at] = argv[at - 1];
-                argv[1] = argv[0];
-                return verb->run(argc - 1, argv + 1);
-        }
-        if (wants_help(argc, argv)) {
-                help_print(stdout, certs);
-                return EXIT_DONE;
-        }
-        tree_unknown(certs, tree_walk(certs, argv + 1, argc - 1).first_arg, &e);
-        return error_print(&e);
+        return verbs_dispatch("certs", verbs, argc, argv);
 }

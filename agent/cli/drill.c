@@ -78,6 +78,15 @@ static int choose_url(struct drill *d, struct error *e) {
 
 /* ---- health ---- */
 
+/* etcd does not answer while it elects a leader, so this is worth waiting for. */
+static int refuse_without_etcd(struct drill_plan *p, struct error *e) {
+        struct error cause = *e;
+
+        p->transient = true;
+        error_set(e, EXIT_PREFLIGHT, "the cluster is not healthy enough for a drill: %s", cause.message);
+        return -EPERM;
+}
+
 static int plan(struct drill *d, struct drill_plan *ret, struct error *e) {
         struct etcd_members members = { 0 };
         struct etcd_files files;
@@ -88,13 +97,16 @@ static int plan(struct drill *d, struct drill_plan *ret, struct error *e) {
 
         if ((r = agent_status(d->socket_path, &report, e)) < 0)
                 return r;
-        if (d->config->cluster && (r = etcd_own(d->config, "", &files, &endpoint)) == 0) {
+        /* The report comes first: it names the lost master that would make the request to etcd fail. */
+        r = drill_plan(report, NULL, (unsigned)d->vrid, ret, e);
+        if (r == 0 && d->config->cluster && (r = etcd_own(d->config, "", &files, &endpoint)) == 0) {
                 client = etcd_client_with(&files, endpoint, ETCD_MS);
                 etcd_own_pick(d->config, &client);
-                r = etcd_member_list(&client, &members, e);
+                if ((r = etcd_member_list(&client, &members, e)) == 0)
+                        r = drill_plan(report, &members, (unsigned)d->vrid, ret, e);
+                else
+                        r = refuse_without_etcd(ret, e);
         }
-        if (r == 0)
-                r = drill_plan(report, d->config->cluster ? &members : NULL, (unsigned)d->vrid, ret, e);
         json_decref(report);
         return r;
 }
@@ -110,7 +122,7 @@ static int wait_until_healthy(struct drill *d, struct error *e) {
         return r;
 }
 
-/* Makes the first plan. A master is degraded for some seconds after one slow response, which is no reason to
+/* Makes the plan. A master is degraded for some seconds after one slow response, which is no reason to
  * refuse. */
 static int plan_when_healthy(struct drill *d, struct error *e) {
         struct waiting w = wait_begin(FIRST_HEALTH_MS * UINT64_C(1000), 5 * POLL_MS);
@@ -235,6 +247,10 @@ static int measure_before(struct drill *d, struct error *e) {
                           *m.problem ? m.problem : "no response yet");
                 return -EPERM;
         }
+        /* A master that failed just before the first plan still had a fresh report then. */
+        if ((r = plan_when_healthy(d, e)) < 0)
+                return r;
+        snprintf(d->owner, sizeof d->owner, "%s", d->plan.owner);
         if (!d->common.json)
                 clean_line(stdout, "VIP %s is held by %s; %s responds, longest gap between responses %.1f ms",
                            d->plan.address, d->plan.owner, d->url, (double)m.gap_us / 1000);
@@ -273,7 +289,6 @@ static int drill(struct drill *d, struct error *e) {
         if ((r = config_load(d->config_file, NULL, &d->config, e)) < 0 || (r = plan_when_healthy(d, e)) < 0 ||
             (r = choose_url(d, e)) < 0)
                 return r;
-        snprintf(d->owner, sizeof d->owner, "%s", d->plan.owner);
         if ((r = measure_before(d, e)) < 0 || (r = run_rounds(d, e)) < 0)
                 return r;
         return print_end(d, e);

@@ -1,10 +1,13 @@
 #include "agent/machine/runtime/images.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
+#include "agent/cli/bundle_keys.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
+#include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/source.h"
+#include "agent/machine/bundle/tar.h"
 #include "agent/machine/runtime/oci.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/live_config.h"
@@ -162,6 +165,23 @@ static void warn_ignored(const struct images *in, const char *verb, bool named) 
                            in->flags.image_repository ? "--image-repository" : "--kubernetes-version");
 }
 
+/* Loads an image archive, or else a bundle. */
+static int load(const struct images *in, const struct config *c, const struct str_list *images,
+                struct error *e) {
+        CLEANUP(config_freep) struct config *cluster = NULL;
+        CLEANUP(bundle_done) struct bundle b = { 0 };
+        const char *file = in->common.args[1];
+        int r = images_load(c, images, file, e);
+        struct error unused;
+
+        if (r != -EBADMSG || bundle_tar_manifest(file, &b, &unused) < 0)
+                return r;
+        if ((r = bundle_keys_config(in->common.root, &cluster, e)) < 0 ||
+            (cluster && (r = bundle_verify(&b, &cluster->bundle_keys, file, e)) < 0))
+                return r;
+        return bundle_images_load(c, images, file, &b, e);
+}
+
 static int act(const struct images *in, const struct config *c, const char *verb, int first,
                struct error *e) {
         CLEANUP(images_list_done) struct str_list images = { 0 };
@@ -174,8 +194,7 @@ static int act(const struct images *in, const struct config *c, const char *verb
                 return list(&images, in->common.json);
         if (!strcmp(verb, "pull"))
                 return pull(c, &images, in->auth_file);
-        r = !strcmp(verb, "save") ? images_save(c, &images, in->common.args[1], e)
-                                  : bundle_images_load(c, &images, in->common.args[1], e);
+        r = !strcmp(verb, "save") ? images_save(c, &images, in->common.args[1], e) : load(in, c, &images, e);
         fflush(stdout);
         return r < 0 ? error_print(e) : EXIT_DONE;
 }

@@ -2,9 +2,11 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/suggest.h"
+#include "agent/base/config/automation.h"
 #include "agent/base/config/flannel.h"
 #include "agent/base/config/schedule.h"
 #include "agent/base/util/text.h"
+#include "agent/cli/bundle_keys.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/machine/bundle/install.h"
@@ -184,7 +186,25 @@ static int load_with_version(const struct init *in, struct config_flags *flags, 
                 return r;
         if (!stored && !in->bundle.file)
                 preflight_kubelet_print_fallback(*ret);
-        return bundle_source_check(&in->bundle, (*ret)->kubernetes_version, e);
+        return bundle_source_check(&in->bundle, *ret, e);
+}
+
+static int inherit_stored(const char *root, struct config *c) {
+        CLEANUP(config_freep) struct config *stored = NULL;
+        char path[PATH_MAX];
+        struct error unused;
+
+        if (root_path(path, root, TRIARCH_CONFIG_FILE) == 0)
+                (void)config_load(path, NULL, &stored, &unused);
+        config_inherit_automation(c, stored && stored->cluster ? stored : NULL);
+        return config_inherit_bundle_keys(c, stored);
+}
+
+static int verify_bundle(const struct init *in, struct error *e) {
+        CLEANUP(config_freep) struct config *cluster = NULL;
+        int r = bundle_source_given(&in->bundle) ? bundle_keys_config(in->common.root, &cluster, e) : 0;
+
+        return cluster ? bundle_source_verify(&in->bundle, cluster, e) : r;
 }
 
 /* Loads and validates the configuration, so that invalid input is rejected before anything is written. */
@@ -195,8 +215,10 @@ static int load(const struct init *in, bool placeless, struct config **ret, stru
 
         flags.any_address = placeless;
         flags.runs = in->config_file == in->own_file;
-        if ((r = load_with_version(in, &flags, &c, e)) < 0)
+        if ((r = load_with_version(in, &flags, &c, e)) < 0 || (r = verify_bundle(in, e)) < 0)
                 return r;
+        if (inherit_stored(in->common.root, c) < 0)
+                return error_memory(e);
         if (in->schedule_on_masters)
                 config_schedule_on_masters(c);
         if (placeless) {

@@ -1,13 +1,14 @@
-/* The internal command `maintenance`: the entry points of four systemd units, and the former name of some
+/* The internal command `maintenance`: the entry points of systemd units, and the former name of some
  * `maintenance` subcommands. */
 #include "agent/cli/command.h"
 #include "agent/cli/maintenance_common.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/tree.h"
-#include "agent/failover/dns/service.h"
+#include "agent/failover/nodes/service.h"
 #include "agent/lifecycle/maintenance/loop.h"
 #include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/lifecycle/rollout/control/watch.h"
+#include "agent/machine/host/clock_floor.h"
 #include "agent/setup/approver/service.h"
 #include <errno.h>
 
@@ -18,6 +19,17 @@ static int run_steps(const struct config *c, struct error *e) {
         return k < 0 ? k : loop_service(&r, e);
 }
 
+static int run_clock(struct error *e) {
+        time_t advanced_s;
+        int r = clock_floor_update(&advanced_s, e);
+
+        if (advanced_s > 0)
+                printf("advanced the clock by %lld s to the last known time. Check the battery of the "
+                       "hardware clock\n",
+                       (long long)advanced_s);
+        return r;
+}
+
 static int run_unit(const char *name, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         int r;
@@ -25,9 +37,11 @@ static int run_unit(const char *name, struct error *e) {
         if (!strcmp(name, "watch"))
                 return watch_run(e);
         if (!strcmp(name, "dns"))
-                return dns_service_run(peer_lock_holder_name, e);
+                return loss_service_run(peer_lock_holder_name, e);
         if (!strcmp(name, "approver"))
                 return approver_run(e);
+        if (!strcmp(name, "clock"))
+                return run_clock(e);
         if ((r = maintenance_config(&c, e)) == -ENOENT) /* the unit is installed on every machine */
                 return 0;
         return r < 0 ? r : run_steps(c, e);

@@ -8,6 +8,7 @@
 #include "agent/cli/print_json.h"
 #include "agent/cli/token.h"
 #include "agent/lifecycle/remove/target.h"
+#include "agent/lifecycle/repair/job.h"
 #include "agent/setup/enroll/token_command.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/named_files.h"
@@ -15,8 +16,8 @@
 
 struct master {
         struct common common;
-        const char *node, *ttl;
-        bool destroyed, dry_run;
+        const char *node, *ttl, *via;
+        bool destroyed, dry_run, force, automatic;
         unsigned ttl_s;
         struct removal r;
         struct lost lost;
@@ -131,16 +132,34 @@ static int replace(struct master *m, struct error *e) {
         return token_print_new("", m->r.x.config, &terms, "", true, e);
 }
 
+static int repair(const struct master *m, struct config *c, struct error *e) {
+        struct repair x = { .config = c, .via = m->via };
+        struct vrrp_ip unused;
+
+        if (m->via && vrrp_ip_parse(m->via, &unused) < 0)
+                return error_set(
+                        e, EXIT_INPUT,
+                        "--via: \"%s\" is not a valid IP address. Use the node IP of a healthy master",
+                        m->via);
+        if (m->force && m->automatic)
+                return error_set(e, EXIT_INPUT, "--force cannot be used with --automatic");
+        return repair_run(&x,
+                          m->automatic ? REPAIR_AUTOMATIC
+                          : m->force   ? REPAIR_FORCED
+                                       : REPAIR_BY_COMMAND,
+                          e);
+}
+
 static int run(struct master *m, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         const char *verb = m->common.args[0];
-        const bool lists = !strcmp(verb, "list");
+        const bool lists = !strcmp(verb, "list"), repairs = !strcmp(verb, "repair");
         struct error why = { 0 };
         int r;
 
-        if (m->common.n_args != (lists ? 1 : 2))
+        if (m->common.n_args != (lists || repairs ? 1 : 2))
                 return error_set(e, EXIT_INPUT, "master %s expects %s", verb,
-                                 lists ? "no arguments" : "one NODE");
+                                 lists || repairs ? "no arguments" : "one NODE");
         m->node = m->common.args[m->common.n_args - 1];
         if ((r = token_parse_ttl(m->ttl, &m->ttl_s, e)) < 0)
                 return r;
@@ -148,6 +167,8 @@ static int run(struct master *m, struct error *e) {
                 return error_set(e, EXIT_FAILED, "this machine is not a master. Run the command on a master");
         if ((r = maintenance_config(&c, e)) < 0 || (r = retired_refuse("", e)) < 0)
                 return r;
+        if (repairs)
+                return repair(m, c, e);
         if ((r = removal_probe(&m->r, c, NULL, &why)) < 0)
                 return error_file(e, r, *why.file ? why.file : NULL,
                                   "%.900s. Run the command on a master whose etcd member responds",
@@ -163,6 +184,9 @@ int cmd_master(int argc, char **argv) {
                 { "old-machine-destroyed", &m.destroyed },
                 { "ttl", &m.ttl },
                 { "dry-run", &m.dry_run },
+                { "force", &m.force },
+                { "via", &m.via },
+                { "automatic", &m.automatic },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

@@ -11,8 +11,10 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/workers_follow.h"
+#include "agent/failover/nodes/out_of_service.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/workers/run.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
 
 struct input {
         struct common common;
@@ -54,6 +56,35 @@ static int remove_worker(const struct input *in, struct error *e) {
                    "%s was removed. Run `triarch reset` on it, or its kubelet registers it again when it "
                    "restarts.",
                    q.name);
+        return 0;
+}
+
+static int out_of_service(const struct input *in, struct error *e) {
+        CLEANUP(config_freep) struct config *own = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        const char *name = in->common.args[1];
+        int r;
+
+        if ((r = maintenance_config(&own, e)) < 0 || (r = rendered_kube(own, &k, e)) < 0 ||
+            (r = out_of_service_check(k, name, e)) < 0)
+                return r;
+        if (r > 0) {
+                clean_line(stdout, "%s is already out of service; nothing was changed.", name);
+                return 0;
+        }
+        if (!in->yes)
+                clean_line(stdout,
+                           "%s does not answer. Make sure that it is powered off: if it is only "
+                           "disconnected, two pods may write to one volume.",
+                           name);
+        fflush(stdout);
+        if ((r = change_confirm(&(struct change_flags){ .yes = in->yes }, e)) < 0 ||
+            (r = out_of_service_set(k, name, own->node_name, e)) < 0)
+                return r;
+        clean_line(stdout,
+                   "%s is out of service. Kubernetes deletes its pods and detaches their volumes. triarch "
+                   "removes the taint when the node is back.",
+                   name);
         return 0;
 }
 
@@ -119,6 +150,7 @@ static const struct verb {
 } verbs[] = {
         { "list", list, NULL, true },
         { "remove", remove_worker, "the name of one worker", true },
+        { "out-of-service", out_of_service, "the name of one node", true },
         { "rollout", rollout, NULL, true },
         { "approve", approve, NULL, true },
         { "coordinate", coordinate, NULL, true },

@@ -5,6 +5,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/maintenance/reconcile_loop.h"
+#include "agent/lifecycle/repair/job.h"
 #include "agent/machine/host/parts.h"
 #include "agent/setup/reset/retire.h"
 
@@ -30,7 +31,7 @@ static int run(const struct common *common, bool forever, bool retire, struct er
         if (retire)
                 return retire_run(&x, e);
         if (forever)
-                reconcile_loop(&x);
+                reconcile_loop(&x, repair_wake);
         if ((r = reconcile_ask_others(&x, e)) >= 0 && (r = reconcile_once(&x, e)) == 0)
                 r = reconcile_return(&x, e);
         if (r == 1)

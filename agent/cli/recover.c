@@ -6,6 +6,7 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/snapshot_text.h"
+#include "agent/lifecycle/readdress/job.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/job.h"
 #include <errno.h>
@@ -184,6 +185,8 @@ static int recover(struct recover *x, struct error *e) {
         struct counts counts = { 0 };
         int r;
 
+        if (!*x->root && (r = readdress_refuse_recovery(e)) < 0)
+                return r;
         if ((r = phase_lock(x->root, &lock, e)) < 0 || (r = recover_plan(x, e)) < 0)
                 return r;
         if (x->source) {
@@ -195,6 +198,11 @@ static int recover(struct recover *x, struct error *e) {
         }
         if ((r = recover_run(x, e)) < 0)
                 return r;
+        if (!*x->root && readdress_restored(e) < 0)
+                clean_line(stderr,
+                           "triarch: warning: objects may have the addresses from before `triarch cluster "
+                           "readdress`: %s. To try again, repeat that command",
+                           e->message);
         print_next_steps(x->config);
         recover_warn_missing_pods(x);
         if (recover_in_standby(x))

@@ -7,6 +7,7 @@
 #include "agent/cli/parse.h"
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/adopt/master.h"
+#include "agent/lifecycle/readdress/job.h"
 #include "agent/setup/init/phase.h"
 #include "agent/setup/join/run.h"
 #include "agent/setup/reset/steps.h"
@@ -25,7 +26,8 @@ static int confirm(const struct reset *r, struct error *e) {
                 printf("This stops triarch on this machine%s%s and deletes its files.\n",
                        *r->root ? " under " : "", r->root);
         else if (r->worker)
-                printf("This takes this worker%s%s out of service: it stops the kubelet and deletes its "
+                printf("This takes this worker%s%s out of service: it stops all pods and the kubelet, and "
+                       "deletes its "
                        "key.\n",
                        *r->root ? " under " : "", r->root);
         else
@@ -159,7 +161,8 @@ static int reset_run(const struct common *common, const char *cert_dir, bool for
 
         if (k < 0 || (!force && (k = confirm(&r, e)) < 0))
                 return k;
-        if ((k = phase_lock(common->root, &lock, e)) < 0)
+        if ((!*common->root && (k = readdress_abandon(e)) < 0) ||
+            (k = phase_lock(common->root, &lock, e)) < 0)
                 return k;
         phase_sweep(common->root, r.cert_dir);
         if ((k = *common->root ? reset_tree(&r, e) : reset_live(&r, e)) < 0)

@@ -13,11 +13,14 @@
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_masters.h"
+#include "agent/cli/status_repair.h"
+#include "agent/cli/status_shutdown.h"
 #include "agent/cli/status_snapshot.h"
 #include "agent/cli/status_space.h"
 #include "agent/cli/status_text.h"
 #include "agent/cli/status_voters.h"
 #include "agent/failover/health/summary.h"
+#include "agent/lifecycle/readdress/job.h"
 #include "agent/state/members/retired.h"
 #include <errno.h>
 
@@ -120,6 +123,7 @@ static void print_text(const json_t *report, const struct config *c, bool verbos
                 options.lock_holder = summary.lock_holder;
                 options.lock_halted = summary.lock_halted;
         }
+        status_shutdown_text(stdout, json_object_get(report, "shutdown"));
         status_text(stdout, report, &options);
         fflush(stdout);
 }
@@ -133,6 +137,8 @@ static int print(json_t *report, const char *config_file, const struct common *c
 
         json_object_set_new(report, "etcdMembers", members);
         json_object_set_new(report, "quorumLost", json_boolean(status_quorum_lost(report)));
+        json_object_set_new(report, "etcdRepair",
+                            json_is_object(members) ? status_repair_json(report, c) : json_null());
         status_space_add(report, c);
         json_object_set_new(report, "certificates", cluster ? certificates(c) : json_null());
         json_object_set_new(report, "snapshot", cluster ? status_snapshot_json(c) : json_null());
@@ -147,6 +153,10 @@ static int print(json_t *report, const char *config_file, const struct common *c
                             cluster && config_resolve(c, &e) >= 0 ? status_capacity_json(report, c)
                                                                   : json_null());
         json_object_set_new(report, "addons", status_addons_json(report, c));
+        json_object_set_new(report, "shutdown",
+                            json_object_get(members, "members") && !status_quorum_lost(report)
+                                    ? status_shutdown_json(c)
+                                    : json_null());
         if (!common->json) {
                 print_text(report, c, common->verbose > 0);
                 return EXIT_DONE;
@@ -158,7 +168,7 @@ int cmd_status(int argc, char **argv) {
         const char *socket_path = TRIARCH_SOCKET, *config_file = TRIARCH_CONFIG_FILE;
         json_t *report = NULL;
         struct common common = { .without = OPT_NO_ROOT };
-        struct error e;
+        struct error e, moved;
         int r;
         const struct binding table[] = {
                 { "socket", &socket_path },
@@ -170,6 +180,11 @@ int cmd_status(int argc, char **argv) {
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         r = agent_status(socket_path, &report, &e);
+        if (readdress_diagnose(config_file, &moved) < 0) {
+                error_print(&moved);
+                if (r < 0) /* the advice to start the agent would not help */
+                        return EXIT_FAILED;
+        }
         if (r == -ENOENT && !common.json)
                 print_text(NULL, NULL, false);
         if (r < 0)

@@ -6,6 +6,8 @@
 
 enum { CALL_MS = 2000 };
 
+#define ENFORCER_ANNOTATION "triarch.dev/enforces-network-policies"
+
 /* A log line need not be valid UTF-8, which JSON requires. */
 static json_t *cause_json(char *cause) {
         json_t *valid = json_string(cause);
@@ -16,6 +18,44 @@ static json_t *cause_json(char *cause) {
         return valid ?: json_string(cause);
 }
 
+/* Looks at the containers, because a controller may also be part of flannel's own DaemonSet. */
+static bool enforces_policies(const json_t *daemon_set) {
+        static const char *const controllers[] = { "kube-network-policies", "kube-router", "calico", "cilium",
+                                                   "antrea" };
+        const json_t *container;
+        size_t i;
+
+        if (json_int(json_object_get(daemon_set, "status"), "desiredNumberScheduled") == 0)
+                return false;
+        if (!strcmp(json_text(json_at(daemon_set, "metadata", "annotations"), ENFORCER_ANNOTATION), "true"))
+                return true;
+        json_array_foreach(json_at(json_at(daemon_set, "spec", "template"), "spec", "containers"), i,
+                           container) {
+                for (size_t j = 0; j < ARRAY_SIZE(controllers); j++)
+                        if (strstr(json_text(container, "name"), controllers[j]) ||
+                            strstr(json_text(container, "image"), controllers[j]))
+                                return true;
+        }
+        return false;
+}
+
+/* Counts the NetworkPolicies that no controller enforces. Returns NULL if a request fails. */
+static json_t *ignored_policies_json(struct kube *k) {
+        CLEANUP(jread_decref) json_t *daemon_sets = NULL;
+        struct error e;
+        size_t n;
+
+        if (kube_count(k, &(struct kube_ref){ "networking.k8s.io/v1", "NetworkPolicy", NULL, NULL }, &n, &e) <
+                    0 ||
+            (n > 0 &&
+             kube_list(k, &(struct kube_ref){ "apps/v1", "DaemonSet", NULL, NULL }, &daemon_sets, &e) < 0))
+                return NULL;
+        for (size_t i = 0; i < json_array_size(daemon_sets); i++)
+                if (enforces_policies(json_array_get(daemon_sets, i)))
+                        return json_integer(0);
+        return json_integer((json_int_t)n);
+}
+
 json_t *status_addons_json(const json_t *report, const struct config *c) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         char server[CONFIG_URL_SIZE];
@@ -24,7 +64,6 @@ json_t *status_addons_json(const json_t *report, const struct config *c) {
         json_t *list;
 
         if (!json_is_object(json_object_get(report, "capacity")) ||
-
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &k, &e) < 0)
                 return json_null();
         kube_limits(k, CALL_MS, 0);
@@ -32,9 +71,11 @@ json_t *status_addons_json(const json_t *report, const struct config *c) {
                 return json_null();
         list = json_array();
         for (struct addon_health *h = all.v; h < all.v + all.n; h++)
-                json_array_append_new(list, json_pack("{s:s, s:s, s:i, s:i, s:o}", "name", h->name, "state",
-                                                      addon_state_name(h->state), "ready", h->ready,
-                                                      "desired", h->desired, "cause", cause_json(h->cause)));
+                json_array_append_new(
+                        list, json_pack("{s:s, s:s, s:i, s:i, s:o, s:o*}", "name", h->name, "state",
+                                        addon_state_name(h->state), "ready", h->ready, "desired", h->desired,
+                                        "cause", cause_json(h->cause), "ignoredPolicies",
+                                        strcmp(h->name, "flannel") ? NULL : ignored_policies_json(k)));
         return list;
 }
 
@@ -50,7 +91,16 @@ const char *status_addons_warning(const json_t *addons) {
         return failing > 1 ? "add-ons are failing" : failing ? "an add-on is failing" : NULL;
 }
 
+int status_addons_ignored_policies(const json_t *addons) {
+        int n = 0;
+
+        for (size_t i = 0; i < json_array_size(addons); i++)
+                n += (int)json_int(json_array_get(addons, i), "ignoredPolicies");
+        return n;
+}
+
 void status_addons_text(FILE *f, const json_t *addons, bool always) {
+        const int ignored = status_addons_ignored_policies(addons);
         const json_t *a;
         size_t i;
 
@@ -60,4 +110,9 @@ void status_addons_text(FILE *f, const json_t *addons, bool always) {
                                 json_text(a, "state"), (int)json_int(a, "ready"), (int)json_int(a, "desired"),
                                 *json_text(a, "cause") ? ": " : "", json_text(a, "cause"));
         }
+        if (ignored > 0)
+                fprintf(f,
+                        "warning  %d %s no effect, because flannel allows all traffic. Install a policy "
+                        "controller, such as kube-network-policies (docs/getting-started/cni.md)\n",
+                        ignored, ignored == 1 ? "NetworkPolicy has" : "NetworkPolicies have");
 }

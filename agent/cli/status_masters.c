@@ -4,6 +4,7 @@
 #include "agent/cli/status_addons.h"
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
+#include "agent/cli/status_nodes.h"
 #include "agent/cli/status_snapshot.h"
 #include "agent/cli/status_space.h"
 #include "agent/cli/status_voters.h"
@@ -187,8 +188,11 @@ static const char *find_warning(const json_t *report) {
                 return json_text(json_object_get(report, "services"), "warning");
         if (status_capacity_warning(json_object_get(report, "capacity")))
                 return status_capacity_warning(json_object_get(report, "capacity"));
-        return status_certs_ca_expires(json_object_get(report, "certificates")) ? "a CA expires within a year"
-                                                                                : NULL;
+        if (status_certs_ca_expires(json_object_get(report, "certificates")))
+                return "a CA expires within a year";
+        return status_addons_ignored_policies(json_object_get(report, "addons")) > 0
+                       ? "NetworkPolicies are not enforced"
+                       : NULL;
 }
 
 static int by_name(const void *a, const void *b) {
@@ -217,6 +221,7 @@ void status_masters_read(const json_t *report, bool external_etcd, struct status
         read_etcd(report, ret);
         read_vips(report, ret);
         read_certificates(report, ret);
+        status_nodes_warning(report, ret->nodes, sizeof ret->nodes);
         /* Without a local etcd member, only a majority election needs a quorum of masters. */
         ret->quorum_lost =
                 status_quorum_lost(report) &&

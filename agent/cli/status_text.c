@@ -6,6 +6,8 @@
 #include "agent/cli/status_capacity.h"
 #include "agent/cli/status_certs.h"
 #include "agent/cli/status_masters.h"
+#include "agent/cli/status_nodes.h"
+#include "agent/cli/status_repair.h"
 #include "agent/cli/status_services.h"
 #include "agent/cli/status_snapshot.h"
 #include "agent/cli/status_space.h"
@@ -161,6 +163,7 @@ static void print_details(FILE *f, const json_t *report, bool verbose, bool heal
         if (*json_text(members, "error"))
                 fprintf(f, "etcd     failed to list the members: %s\n", json_text(members, "error"));
         status_space_text(f, report, verbose);
+        status_nodes_text(f, report, verbose);
         status_addons_text(f, json_object_get(report, "addons"), verbose);
         status_capacity_text(f, json_object_get(report, "capacity"), verbose);
         status_certs_text(f, json_object_get(report, "certificates"));
@@ -184,7 +187,7 @@ void status_text(FILE *f, const json_t *report, const struct status_options *opt
         cluster.lock_halted = options->lock_halted;
         status_verdict(&cluster, &verdict);
         clean_line(f, "%s", verdict.line);
-        if (*verdict.note)
+        if (!status_repair_text(f, json_object_get(clean, "etcdRepair")) && *verdict.note)
                 clean_line(f, "%s", verdict.note);
         if (!report)
                 return;

@@ -13,6 +13,7 @@ const struct command_group tree_groups[] = {
         { "Operations", tree_operate },
         { "Configuration and upgrades", tree_config },
         { "Certificates, backup and recovery", tree_backup },
+        { "Shutting down and moving", tree_site },
         { "Troubleshooting", tree_diagnose },
         { "Other commands", tree_other },
         { 0 },

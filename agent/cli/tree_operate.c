@@ -26,9 +26,10 @@ const struct command tree_operate[] = {
         { .path = "master",
           .alias = "member",
           .run = cmd_master,
-          .summary = "list, remove or replace masters",
-          .description = "Lists, removes or replaces masters. Run it on a working master. A change that "
-                         "would lose the etcd quorum is refused. `member` is an alias of `master`.",
+          .summary = "list, remove, replace or repair masters",
+          .description = "Lists, removes, replaces or repairs masters. Except for a repair, run it on a "
+                         "working master. A change that would lose the etcd quorum is refused. `member` is "
+                         "an alias of `master`.",
           .examples = "# List the masters\ntriarch master list" },
         { .path = "master list",
           .summary = "list the masters and check the quorum",
@@ -55,6 +56,17 @@ const struct command tree_operate[] = {
                       "master replace cp3 --old-machine-destroyed",
           .options = OPTIONS(VALUE("ttl", "DURATION", "how long the join command is valid; default: 30m"),
                              DESTROYED) },
+        { .path = "master repair",
+          .summary = "rebuild this master's damaged etcd member from the others",
+          .usage = "[OPTIONS]",
+          .description = "Removes this machine's etcd member, moves its data aside, and adds it again with "
+                         "the data of the other members, which must be healthy. Run it on the damaged master "
+                         "or witness. The old data is kept. Run it again to complete an interrupted repair.",
+          .examples = "# Repair this master after a power cut\ntriarch master repair",
+          .options =
+                  OPTIONS(FLAG("force", "repair a failed member even without a known sign of damaged data"),
+                          VALUE("via", "IP", "the node IP of a healthy master, if this machine knows none"),
+                          FLAG("automatic", "repair only under the conditions of `etcdAutoRepair`")) },
         { .path = "node",
           .run = cmd_node,
           .summary = "list the nodes, and update or remove workers",
@@ -79,6 +91,17 @@ const struct command tree_operate[] = {
           .examples = "# Remove worker7\ntriarch node remove worker7",
           .options = OPTIONS(DISABLE_EVICTION,
                              VALUE("timeout", "DURATION", "how long the drain may take; default: 5m")) },
+        { .path = "node out-of-service",
+          .summary = "free the stateful pods of a machine that is powered off",
+          .usage = "NAME [OPTIONS]",
+          .description = "Sets the taint `node.kubernetes.io/out-of-service` on a master or worker, so that "
+                         "Kubernetes deletes its pods and detaches their volumes. Run it on a master, and "
+                         "only if you know that the machine is off. It refuses with exit status 1 while the "
+                         "machine answers or its kubelet renews its Lease, which takes about 15 seconds to "
+                         "check. triarch removes the taint when the node is back.",
+          .examples = "# Let the StatefulSet pods of worker7 start on other nodes\ntriarch node "
+                      "out-of-service worker7",
+          .options = OPTIONS(YES) },
         { .path = "node rollout",
           .summary = "continue or follow the rollout over the workers",
           .usage = "[OPTIONS]",
@@ -315,14 +338,19 @@ const struct command tree_operate[] = {
         { .path = "upkeep dns",
           .internal = true,
           .usage = "",
-          .description = "Keeps ready CoreDNS pods on at least two nodes, and removes the pods of a failed "
-                         "node from their Services. It does nothing if `dns.disabled` is set. "
-                         "triarch-dns.service runs it on every master." },
+          .description = "Removes the pods of a lost node from their Services, as far as `nodeFailover` "
+                         "allows, and keeps ready CoreDNS pods on at least two nodes. "
+                         "triarch-dns.service runs it on every master and witness." },
         { .path = "upkeep approver",
           .internal = true,
           .usage = "",
           .description = "Approves a kubelet's request for a serving certificate if it has only the name and "
                          "the verified addresses of that node. It exits unless the cluster signs these "
                          "certificates. triarch-approver.service runs it on every master." },
+        { .path = "upkeep clock",
+          .internal = true,
+          .usage = "",
+          .description = "Saves the time. At boot, it first advances a clock that is behind the saved time. "
+                         "triarch-clock.service runs it." },
         { 0 },
 };

@@ -2,6 +2,25 @@
 #include "agent/cli/tree_priv.h"
 
 const struct command tree_diagnose[] = {
+        { .path = "check",
+          .run = cmd_check,
+          .summary = "test the pod network, Services, DNS, ports and etcd's disk",
+          .usage = "[OPTIONS]",
+          .description = "Tests whether the cluster works for applications: traffic between pods on "
+                         "different nodes with full-size packets, a Service, DNS, the API from a pod, "
+                         "`kubectl logs`, the ports between the masters, and the fsync time of etcd's disk. "
+                         "Each failure names the nodes and the likely cause. Run it on a master.\n"
+                         "The command starts temporary pods in kube-system, on all masters and on up to 12 "
+                         "randomly chosen workers. It pulls no image. It deletes the pods when it completes "
+                         "or is interrupted.\n"
+                         "The exit status is 1 if a test failed, and 2 if nothing failed but something could "
+                         "not be tested.",
+          .examples = "# Test the cluster\ntriarch check\n# Test the masters and two new workers\ntriarch "
+                      "check --nodes host4,host5",
+          .options = OPTIONS(LIST("nodes", "NAMES", "test these workers instead of a random sample"),
+                             VALUE("timeout", "DURATION", "time that a pod may take to start; default: 30s"),
+                             VALUE("image", "NAME", "pause image that the nodes have; default: detected"),
+                             OUTPUT) },
         { .path = "drill",
           .run = cmd_drill,
           .summary = "test failover: move the VIP to each master and measure the downtime",
@@ -138,6 +157,14 @@ const struct command tree_other[] = {
                         "listen on this address (IPv6 in brackets) instead of systemd's socket"),
                   VALUE("idle-timeout", "SECONDS", "exit after this long without a client; default: 60"),
                   ROOT) },
+        { .path = "check-probe",
+          .internal = true,
+          .run = cmd_check_probe,
+          .usage = "[OPTIONS] [KIND TARGET PORT]...",
+          .description = "Makes the measurements of `triarch check` inside one of its pods.",
+          .options = OPTIONS(
+                  FLAG("serve", "accept the connections of the other pods"),
+                  VALUE("results", "FILE", "write the results to this file; default: standard output")) },
         { .path = "log-server",
           .internal = true,
           .run = cmd_log_server,

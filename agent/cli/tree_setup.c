@@ -166,7 +166,7 @@ const struct command tree_setup[] = {
           .options = OPTIONS(ROOT) },
         { .path = "bundle",
           .run = cmd_bundle,
-          .summary = "create and check bundles of the Kubernetes programs and images",
+          .summary = "create, sign and check bundles of the Kubernetes programs and images",
           .description = "Manages bundles. A bundle is one file with the kubelet, kubectl, containerd, runc, "
                          "the CNI plugins and all images for one Kubernetes version and one architecture. "
                          "`init` and `upgrade apply` install it with `--bundle`, and the other machines get "
@@ -201,12 +201,25 @@ const struct command tree_setup[] = {
                         "take the images from this archive of `config images save` instead of downloading "
                         "them")),
           .args = ARGS_FILE },
+        { .path = "bundle sign",
+          .summary = "write a signed copy of a bundle",
+          .usage = "FILE OUTPUT --key FILE",
+          .description = "Verifies the files in a bundle, and writes a signed copy to OUTPUT, which must not "
+                         "exist. The copy keeps the signatures of other keys. The command prints the public "
+                         "key. A cluster that has keys in `bundleKeys` accepts only bundles that one of them "
+                         "has signed.\n"
+                         "Create the key with `openssl genpkey -algorithm ed25519 -out bundle.key`.",
+          .examples = "# Sign a bundle\ntriarch bundle sign bundle.tar signed.tar --key bundle.key",
+          .options =
+                  OPTIONS(VALUE("key", "FILE", "Ed25519 private key in PEM format, or - for standard input")),
+          .args = ARGS_FILE },
         { .path = "bundle check",
           .summary = "verify a bundle and list its contents",
           .usage = "FILE [OPTIONS]",
           .description = "Verifies every file in a bundle against its digest, and prints the contents and "
                          "the bundle's ID. To detect a bundle that was replaced in transit, compare the ID "
-                         "with the one that `bundle create` printed.\n"
+                         "with the one that `bundle create` printed. If `--config` or this machine's cluster "
+                         "has `bundleKeys`, the command also verifies the signature.\n"
                          "It also checks the version and architecture of the contents, and warns about each "
                          "image that the cluster needs and the bundle lacks.",
           .examples = "# Verify a bundle after you have copied it\ntriarch bundle check bundle.tar",
@@ -267,7 +280,8 @@ const struct command tree_setup[] = {
           .usage = "[OPTIONS]",
           .description =
                   "Reverts the changes that `init` or `join` made to this machine. It removes the machine's "
-                  "etcd member and, on a master, its Node from the cluster. It stops the services and "
+                  "etcd member and, on a master, its Node from the cluster. It stops the services and all "
+                  "pods, and "
                   "deletes everything that triarch created here, including keys and data.\n"
                   "Snapshots are deleted if the cluster continues without this machine. They are kept on the "
                   "last master.",

@@ -37,6 +37,38 @@ groups:
     annotations:
       summary: "No other master can reach {{ $labels.member }}."
       description: "Check its power, network and triarch-agent.service."
+  - alert: TriarchNodeUnreachable
+    expr: max by (job, node, evidence, action) (triarch_node_failure_info{evidence=~"probe.*"})
+    for: 30s
+    labels: {severity: warning}
+    annotations:
+      summary: "The node {{ $labels.node }} does not answer. Evidence: {{ $labels.evidence }}. Action: {{ $labels.action }}."
+      description: "Check its power and network, and run `triarch status` on any master."
+  - alert: TriarchNodeNotReady
+    expr: |
+      max by (job, node) (triarch_node_failure_info{evidence="condition"})
+      unless on (job, node) triarch_node_failure_info{evidence=~"probe.*"}
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "The node {{ $labels.node }} is not ready."
+      description: "Run `kubectl describe node {{ $labels.node }}`."
+  - alert: TriarchNodesNotWatched
+    expr: triarch_nodes_watched == 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} does not watch the nodes, so it cannot vote on a failure."
+      description: "Read `journalctl -u triarch-dns` there."
+  - alert: TriarchServiceAddressWithoutOwner
+    expr: |
+      max by (job, address, service) (triarch_service_address_info{service!="",owner=""})
+      unless on (job, address) triarch_service_address_active == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "No master holds the address {{ $labels.address }} of the Service {{ $labels.service }}."
+      description: "Run `triarch services` on any master."
   - alert: TriarchAgentDown
     expr: up{job=~"triarch.*"} == 0
     for: 2m

@@ -3,6 +3,7 @@
 set(glibc_least 2.28)
 set(systemd_least 239)
 
+target_compile_options(triarch-flags INTERFACE -ffile-prefix-map=${CMAKE_SOURCE_DIR}=.) # __FILE__ must not name the checkout
 target_sources(triarch PRIVATE ${CMAKE_CURRENT_LIST_DIR}/compat.c)
 target_link_options(triarch PRIVATE LINKER:--wrap=curl_easy_init,--wrap=curl_easy_reset,--gc-sections,--as-needed)
 # libkmod and libarchive load the system's OpenSSL, and must not bind to the functions of the static one.
@@ -23,4 +24,9 @@ string(APPEND CPACK_DEBIAN_PACKAGE_RECOMMENDS ", ca-certificates")
 set(CPACK_RPM_PACKAGE_ARCHITECTURE ${CMAKE_SYSTEM_PROCESSOR})
 set(CPACK_RPM_PACKAGE_REQUIRES "(dbus or dbus-1), systemd >= ${systemd_least}") # SUSE's name is dbus-1
 set(CPACK_RPM_PACKAGE_LICENSE "Apache-2.0 AND MIT AND curl AND LGPL-2.1-or-later")
-set(CPACK_RPM_SPEC_INSTALL_POST /bin/true) # the build machine's strip may not know the architecture
+# Give every file the time of the commit; rpm's own clamping would keep the older times of a checkout. This also replaces the
+# default step, whose strip may not know the architecture.
+set(CPACK_RPM_SPEC_INSTALL_POST "find %{buildroot} -exec touch -h -d @$SOURCE_DATE_EPOCH {} +")
+string(APPEND CPACK_RPM_SPEC_MORE_DEFINE "
+%global use_source_date_epoch_as_buildtime 1
+%global _buildhost reproducible")

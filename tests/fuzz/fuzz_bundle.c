@@ -4,6 +4,7 @@
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/bundle/mirror.h"
+#include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -33,6 +34,16 @@ static void check_as_kubelet(struct input in) {
         (void)claims_check_file(&b, b.files, &content, &e);
 }
 
+/* The corpus names this key, but has no valid signature of it. */
+static void check_signature(const struct bundle *b) {
+        char key[] = "MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=";
+        const struct str_list keys = { (char *[]){ key, NULL }, 1 };
+        struct error e;
+
+        if (bundle_verify(b, &keys, "x", &e) == 0)
+                abort();
+}
+
 static void check_name(const char *name) {
         if (!*name || *name == '.' || strchr(name, '/'))
                 abort();
@@ -54,6 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         challenge_parse(text, &c);
         free(challenge_token_url(&c, text));
         if (bundle_parse((const char *)data, size, "x", &b, &e) == 0) {
+                check_signature(&b);
                 check_name(b.version);
                 for (size_t i = 0; i < b.n_files; i++) {
                         check_name(b.files[i].name);

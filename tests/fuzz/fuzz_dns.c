@@ -1,8 +1,6 @@
-/* Reads any JSON as the pods, nodes, ReplicaSet and EndpointSlices of CoreDNS, and plans with them. No plan
+/* Reads any JSON as the pods, nodes and ReplicaSet of CoreDNS, and plans with them. No plan
  * may evict the last ready pod. */
 #include "agent/base/common/jread.h"
-#include "agent/failover/dns/failover.h"
-#include "agent/failover/dns/monitor.h"
 #include "agent/failover/dns/move.h"
 #include "tests/fuzz/exact.h"
 
@@ -20,16 +18,13 @@ static void check(const struct dns_pods *pods, struct dns_plan plan, const json_
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-        CLEANUP(jread_decref) json_t *input = jread_parse(data, size), *patch = NULL;
+        CLEANUP(jread_decref) json_t *input = jread_parse(data, size);
         CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
-        const json_t *nodes = json_object_get(input, "nodes"), *slices = json_object_get(input, "slices");
-        struct dns_monitor monitor = { 0 };
+        const json_t *nodes = json_object_get(input, "nodes");
 
         if (!input || dns_pods_parse(json_object_get(input, "pods"), &pods) < 0)
                 return 0;
         check(&pods, dns_plan_spread(&pods, nodes, "", NOW), json_object_get(input, "replicaSet"));
         check(&pods, dns_plan_evacuate(&pods, nodes, "a", NOW), json_object_get(input, "replicaSet"));
-        dns_monitor_update(&monitor, &pods);
-        dns_slice_patch(&pods, slices, json_array_get(slices, 0), "a", &patch);
         return 0;
 }

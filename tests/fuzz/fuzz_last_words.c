@@ -1,5 +1,6 @@
 /* Whatever a container wrote, one line comes of it, and nothing that a terminal obeys. */
 #include "agent/base/util/macros.h"
+#include "agent/lifecycle/repair/damage.h"
 #include "agent/machine/runtime/log_tail.h"
 #include "agent/machine/runtime/pod_reason.h"
 #include <stdint.h>
@@ -9,7 +10,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         char out[LOG_TAIL_SIZE];
 
-        log_tail_pick((const char *)data, size, out);
+        if (damage_in_log((const char *)data, size, out) && !log_tail_pick((const char *)data, size, out))
+                abort();
         if (strpbrk(out, "\n\r\033"))
                 abort();
         if (pod_reason_of_line("etcd", (const char *)data, size, out) != POD_REASON_NONE &&

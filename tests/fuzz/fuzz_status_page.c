@@ -1,5 +1,6 @@
-/* Reads any bytes as an INFO message, as the summary and as the file of events, and renders the status page
- * with whatever was accepted. No input may add markup to the page. */
+/* Reads any bytes as an INFO message, as the summary, as the state of the nodes and as the file of events,
+ * and renders the status page with whatever was accepted. No input may add markup to the page. */
+#include "agent/base/common/jread.h"
 #include "agent/failover/status/events_file.h"
 #include "agent/failover/status/html_page.h"
 #include "agent/failover/status/timeline_observe.h"
@@ -10,6 +11,7 @@ struct world {
         struct history history;
         struct timeline timeline;
         struct summary summary;
+        struct loss_state nodes;
         struct member_info info;
         struct report_transport transport;
 };
@@ -45,6 +47,7 @@ static void render(struct world *w) {
                                   .health = &w->health,
                                   .history = &w->history,
                                   .timeline = &w->timeline,
+                                  .nodes = &w->nodes,
                                   .summary = &w->summary };
         CLEANUP(freep) char *page = NULL;
         size_t size;
@@ -67,6 +70,7 @@ static void render(struct world *w) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(freep) struct world *w = calloc(1, sizeof *w);
+        CLEANUP(jread_decref) json_t *object = jread_parse(data, size);
 
         if (!w)
                 return 0;
@@ -81,6 +85,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 return 0;
         }
         w->summary = (struct summary){ 0 };
+        if (loss_state_read(object, &w->nodes) == 0) {
+                render(w);
+                return 0;
+        }
+        w->nodes = (struct loss_state){ 0 };
         if (events_parse((const char *)data, size, &w->history, &w->timeline) == 0)
                 render(w);
         return 0;

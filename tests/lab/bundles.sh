@@ -29,9 +29,20 @@ bundle_ensure() { # MINOR
                 die "bundle create failed: $(cat "$dir.log")"
 }
 
+# From now on, bundle_give signs the bundles, and the cluster that this machine creates accepts no others.
+use_signed_bundles() { # MACHINE
+        bundle_key=$lab_state/bundle.key
+        openssl genpkey -algorithm ed25519 -out "$bundle_key"
+        on "$1" sed -i "/^kind: AgentConfiguration/a bundleKeys: [$(openssl pkey -in "$bundle_key" -pubout | sed -n 2p)]" /root/lab/cluster.yaml
+}
+
 bundle_give() { # MACHINE MINOR PATH
         bundle_ensure "$2"
-        cp "$lab_state/bundles/$2.tar" "$lab_state/$1/root$3"
+        if [ -n "${bundle_key:-}" ]; then
+                workstation_triarch bundle sign "$lab_state/bundles/$2.tar" "$lab_state/$1/root$3" --key "$bundle_key" >/dev/null
+        else
+                cp "$lab_state/bundles/$2.tar" "$lab_state/$1/root$3"
+        fi
 }
 
 # Prints the version of the kubelet or kubectl that triarch installed.

@@ -458,6 +458,15 @@ enable_forwarding() { # MACHINE
         on "$1" sh -c 'echo net.ipv4.ip_forward = 1 >/etc/sysctl.d/k8s.conf && sysctl -q -p /etc/sysctl.d/k8s.conf'
 }
 
+# The package only recommends this library, and the lab installs the package with dpkg.
+install_libnftables() { # MACHINE...
+        local name
+
+        for name; do
+                on "$name" sh -c 'dpkg --force-unsafe-io -i /var/cache/triarch-lab/libnftables1_*.deb' >/dev/null
+        done
+}
+
 # Run in the client's network.
 on_client() {
         nsenter --net=/run/netns/client -- "$@"

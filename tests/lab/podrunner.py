@@ -242,11 +242,11 @@ class Pod(threading.Thread):
         while not self.wait_ended(3600):
             pass
 
-    def keep_log(self):
+    def keep_log(self, began_ns):
         """The output of a container that has ended, where and how a runtime keeps it."""
         name = self.container.name
         directory = f"/var/log/pods/kube-system_{name}-{socket.gethostname()}_{self.digest}/{name}"
-        lines = subprocess.run(["journalctl", "-b", "-o", "cat", "-n", "400", "-t", self.unit], stdout=subprocess.PIPE,
+        lines = subprocess.run(["journalctl", "-b", "-o", "cat", "-n", "400", "-t", self.unit, f"--since=@{began_ns / 1e9:.6f}"], stdout=subprocess.PIPE,
                                text=True, errors="replace", check=False).stdout.splitlines()
         os.makedirs(directory, exist_ok=True)
         with open(f"{directory}/{self.restarts}.log", "w") as file:
@@ -274,7 +274,7 @@ class Pod(threading.Thread):
             if not self.ending.is_set():
                 log(f"{self.container.name}: ended; again in {pause} s")
                 if self.container.name == "etcd" or os.path.exists(RUNTIME):  # else nobody reads it
-                    self.keep_log()
+                    self.keep_log(began_ns)
                 os.makedirs(ENDED, exist_ok=True)
                 with open(f"{ENDED}/{self.container.name}", "w") as file:
                     file.write(str(began_ns))

@@ -8,9 +8,9 @@ rotate() { # MASTER WORD...
         run "$1" certs rotate-ca "${@:2}"
 }
 
-# rotation_is EXPRESSION: of Python, about s, which is the status on host1.
+# rotation_is EXPRESSION: of Python, about s, which is the status on the first master.
 rotation_is() {
-        on host1 triarch certs rotate-ca status -o json | python3 -c '
+        on "${machines[0]}" triarch certs rotate-ca status -o json | python3 -c '
 import json, sys
 sys.exit(not eval(sys.argv[1], {"s": json.load(sys.stdin)}))' "$1"
 }

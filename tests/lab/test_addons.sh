@@ -51,6 +51,26 @@ expect "and everything is kept" [ "$(grep -c '^\[addon\] kept ' "$log")" = "${#o
 versions >"$lab_out/addons.after"
 expect "no object was written" cmp "$lab_out/addons.before" "$lab_out/addons.after"
 
+warns_of_policy() {
+        [[ $(on host1 triarch status) == *"1 NetworkPolicy has no effect"* ]]
+}
+ignores_no_policy() {
+        on host1 triarch status -o json | grep '"ignoredPolicies": *0'
+}
+flannel=/apis/apps/v1/namespaces/kube-flannel/daemonsets/kube-flannel-ds
+policies=/apis/networking.k8s.io/v1/namespaces/kube-flannel/networkpolicies
+expect "status has no warning without a NetworkPolicy" wait_until 60 ignores_no_policy
+api POST $policies '{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"}, "spec": {"podSelector": {}}}' >/dev/null
+expect "it warns that flannel does not enforce one" wait_until 60 warns_of_policy
+api PATCH $flannel '{"metadata": {"annotations": {"triarch.dev/enforces-network-policies": "true"}}}' >/dev/null
+expect "unless a DaemonSet is declared a policy controller" wait_until 60 ignores_no_policy
+api PATCH $flannel '{"metadata": {"annotations": {"triarch.dev/enforces-network-policies": "false"}}}' >/dev/null
+expect "the warning returns without the declaration" wait_until 60 warns_of_policy
+on host1 kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-flannel patch daemonset kube-flannel-ds >/dev/null \
+        -p '{"spec": {"template": {"spec": {"containers": [{"name": "policies", "image": "lab.invalid/kube-network-policies:1"}]}}}}'
+expect "a known controller needs no declaration" wait_until 60 ignores_no_policy
+api DELETE $policies/deny >/dev/null
+
 corefile=/api/v1/namespaces/kube-system/configmaps/coredns
 proxy=/api/v1/namespaces/kube-system/configmaps/kube-proxy
 deployment=/apis/apps/v1/namespaces/kube-system/deployments/coredns
@@ -79,6 +99,6 @@ addon coredns
 expect "one of them alone: CoreDNS, not kube-proxy" [ "$(api GET $daemonset 2>&1 | grep -c 'HTTP 404')" = 1 ]
 addon kube-proxy
 expect "kube-proxy alone" api GET $daemonset
-api DELETE /apis/apps/v1/namespaces/kube-flannel/daemonsets/kube-flannel-ds >/dev/null
+api DELETE $flannel >/dev/null
 api PATCH "$deployment?fieldManager=operator" '{"spec": {"replicas": 2}}' >/dev/null
 finish

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Bare machines without a route out, and a bundle on the first only: init, two joins and a worker end with a running pod. The first
+# Bare machines without a route out, and a signed bundle on the first only: init, two joins and a worker end with a running pod. The first
 # master is then destroyed and replaced from another master, and reset removes what was installed.
 # The cluster has the hardened profile. With TEST_LONG=1, it has the default profile, is also upgraded from a second bundle, and the
 # upgrade is undone.
@@ -140,13 +140,20 @@ first=$([ "${TEST_LONG:-0}" = 1 ] && echo "$kube_old_minor" || echo "$kube_minor
 old=$(kube_version_of "$first")
 machines_fresh "${machines[@]}" "$worker"
 programs_of "$worker" >"$lab_out/before"
+use_signed_bundles host1
 create_cluster
 replace_first_master
 [ "$profile" = default ] || expect_approval host2
 expect_hardened "${machines[@]}"
+poll 120 dns_is_spread || fail "CoreDNS runs only on $(dns_nodes)"
+shown=30 run host2 check --timeout 2m
+expect "check passes with the bundle's images and the $profile profile" exited 0 '^The check passed'
 bundle_give "$worker" "$kube_minor" /root/next.tar
 must "$worker" config images load /root/next.tar
 expect "a worker loads the images of a bundle file" said "(loaded|kept) registry.k8s.io/kube-proxy:$kube_version"
+bundle_key='' bundle_give "$worker" "$kube_minor" /root/next.tar
+run "$worker" config images load /root/next.tar
+expect "but not those of an unsigned one" exited 1 'is not signed'
 reset_is_complete "$worker"
 install_unusable_runc "$worker"
 if [ "$first" != "$kube_minor" ]; then

@@ -88,7 +88,7 @@ grep -E 'add-on|wait-addons' "$log" | sed 's/^/    /' || true
 expect_no_noise init
 masters=host1
 cluster_settle 120 host1
-probe_start 50 # for as long as all of this takes
+probe_start 100 # for as long as all of this takes
 once=$(join_words host1 --uses 1)
 # shellcheck disable=SC2086 # words
 join_watched host2 $once

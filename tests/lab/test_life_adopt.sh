@@ -45,7 +45,7 @@ workload_start
 expect "kubeadm leaves both CoreDNS pods on the first master" [ "$(dns_nodes)" = host1 ]
 processes=$(control_plane)
 capture_start
-probe_start 50
+probe_start 100
 mark
 for name in host2 host1; do
         shown=12 run $name adopt

@@ -59,7 +59,7 @@ crash_on_each() {
 workload_ensure
 files=$(files_of "${machines[@]}") processes=$(processes_of host2 host3)
 capture_start
-probe_start 50
+probe_start 100
 mark
 
 run host1 config accept

@@ -33,7 +33,7 @@ deploy_on "$active"
 expect "an application pod runs on $active" [ "$(nodes_of default place=master)" = "$active" ]
 : >"$lab_state/reboots"
 capture_start
-probe_start 50
+probe_start 100
 mark
 shown=8 run "$active" maintenance run --drain -- systemctl reboot
 expect "the steps are listed, and the first three are shown" said '^4 steps, about 2 min' "^$active: step 1 of 4: acquire" \

@@ -35,13 +35,16 @@ proxy_gets() { # MASTER DIRECTORY STATUS
 
 # All commands of `certs rotate-ca`. test_life_rotate.sh has three masters, and faults.
 rotate_all_keys() {
-        local machines=("$survivor")
+        local machines=("$survivor") patience_s=0
 
         worker_syncs_often
         old_pod_start
         steal_disk "$survivor"
         rotate "$survivor" "${quickly[@]}"
         exited 0 'the new keys issue' || give_up "the rotation reaches the issue stage"
+        # After the quick restarts of secrets-encrypt, the controller manager's watches can back off until it marks all Nodes as not ready.
+        ! said "$worker is not Ready, and is updated when it returns" || patience_s=300
+        expect "the worker has the new CA" poll "$patience_s" workers_synced
         expect "kubectl logs works with the old kubeconfig" poll 60 old_kubeconfig_works
         expect "the API server still accepts the old front proxy certificate" poll 30 proxy_gets "$survivor" "$stolen/pki" 200
         shown=0 rotate "$survivor" status

@@ -11,7 +11,7 @@ serves_its_file() { # MASTER
 
 workload_ensure
 capture_start
-probe_start 50
+probe_start 100
 mark
 for name in "${machines[@]}"; do
         before=$(on "$name" cat /etc/kubernetes/pki/apiserver.crt)
@@ -41,7 +41,7 @@ config images save /root/pause.tar registry.k8s.io/pause:3.10|
 config images load /root/pause.tar registry.k8s.io/pause:3.10|
 token create --ttl 5m|^[a-z0-9]{6}\.
 token list|[a-z0-9]{6}
-report --output /root/report.tar.gz|report.tar.gz
+report --output /root/renewal.tar.gz|renewal.tar.gz
 END
 expect "all nodes are Ready, and the cordon of an earlier maintenance is lifted" poll 240 nodes_ready "${machines[@]}" "$worker"
 finish

@@ -23,7 +23,7 @@ old=$active
 mapfile -t others < <(printf '%s\n' "${machines[@]}" | grep -vx "$old")
 kubectl_on=${others[0]}
 capture_start
-probe_start 50
+probe_start 100
 cluster_ca=$lab_state/ca.crt
 mark
 offer "${others[0]}" "$old"

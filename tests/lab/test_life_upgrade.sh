@@ -72,7 +72,7 @@ expect "the plan fits a screen of 80 by 24" [ "$(fold -w 80 "$log" | wc -l)" -le
 install_from_bundle
 wait "$copying"
 capture_start
-probe_start 50
+probe_start 100
 mark
 timed follow host1 upgrade apply --bundle /root/bundle.tar "${quickly[@]}"
 grep -Ev '^ +[-+ @]' "$log" | cut -c1-200 | sed 's/^/    /'

@@ -4,6 +4,8 @@
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
+# shellcheck source=/dev/null
+[ -z "$(flavor=moved left_by)" ] || source "$lab_state/host1/moved" # the addresses after test_life_move.sh
 workload_ensure
 masters= # no other test starts with a witness
 mark
@@ -25,7 +27,7 @@ expect "the witness runs no pod but etcd and kube-proxy" \
 expect_pods_undisturbed
 
 capture_start
-probe_start 50
+probe_start 100
 active=$(vip_holders)
 mark
 machine_kill "$active"
@@ -33,6 +35,8 @@ expect "without $active, the API accepts a write" poll 60 k --request-timeout 2s
 expect "the VIP is on the other master" [ "$(vip_holders)" = "host$((3 - ${active#host}))" ]
 measure
 say "  longest gap at the VIP: $gap_ms ms"
+is_withdrawn() { [ -n "$(k get node "$active" -o 'jsonpath={.metadata.annotations.triarch\.dev/withdrawn}')" ]; }
+expect "the witness's vote withdraws the endpoints of $active" poll 60 is_withdrawn
 expect "a new pod starts" poll 120 k run witnessed --image lab.invalid/workload:1 -- serve
 expect "and becomes ready" k wait --for condition=Ready pod/witnessed --timeout 90s
 finish

@@ -29,7 +29,10 @@ power_loss() {
 }
 
 dns_survives() {
-        poll 120 node_is_lost "$active" || fail "Kubernetes does not mark $active NotReady"
+        poll 120 node_is_lost "$active" || fail "$active is not marked NotReady"
+        until [ $(($(now_ns) - mark_ns)) -gt 40000000000 ]; do # triarch may mark the Node before the 25 s below are over
+                sleep 1
+        done
         clients_report
         experienced dns
         expect "no lookup failed" [ "$failed" = 0 ]

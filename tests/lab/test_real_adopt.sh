@@ -15,6 +15,13 @@ containers() {
         done
 }
 
+# A kubelet of another version may restart its containers, some of them after a back-off.
+containers_stay() {
+        local before
+
+        before=$(containers) && [ "$(wc -l <<<"$before")" = 8 ] && sleep 20 && [ "$(containers)" = "$before" ]
+}
+
 real_cluster
 kubeadm host1 apply "$next" --yes --force
 kubeadm host2 node
@@ -23,7 +30,7 @@ for name in host1 host2; do
         on $name systemctl restart kubelet
 done
 wait_until 120 kubelets_are "$next" host1 host2 || die "the new kubelets do not report"
-sleep 20 # a kubelet of another version may start its containers anew
+wait_until 240 containers_stay || die "the new kubelets keep restarting the control plane"
 
 edit host1 'argument("scheduler", "v", "3")'
 shown=8 run host1 config apply -f /root/F "${quickly[@]}"

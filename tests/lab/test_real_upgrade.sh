@@ -37,7 +37,8 @@ expect "containerd has the mirror" eval '[ $status = 0 ] && on host3 grep -q 127
 expect "the worker's line works" on host4 sh -ec "$(sed -n 's/^ *host4 ([^)]*): //p' "$log" | tail -n 1)"
 edit host1 "agent['vip']['address'] = '$new/$prefix'; agent['registryMirrors'] = {}"
 shown=6 run host1 config apply -f /root/F "${quickly[@]}"
-expect "the mirror is gone" eval '[ $status = 0 ] && ! on host3 grep -rq 127.0.0.1:5000 /etc/containerd/certs.d'
+expect "the mirror is gone" eval '[ $status = 0 ] && on host3 test ! -e /etc/containerd/certs.d/registry.k8s.io/hosts.toml'
+expect "so are the copy for a rollback and its directory" wait_until 60 on host3 test ! -e /etc/containerd/certs.d/registry.k8s.io
 expect "so is the old address" eval '! livez && livez $new'
 renewed=$(k -n kube-node-lease get lease host4 -o jsonpath='{.spec.renewTime}')
 expect "the worker's kubelet goes on" wait_until 60 eval '[ "$(k -n kube-node-lease get lease host4 -o jsonpath={.spec.renewTime})" != "$renewed" ]'

@@ -54,6 +54,7 @@ part_adopted() {
         begin_rotation
         on host1 kubeadm certs renew all >/dev/null || fail "kubeadm renews the certificates"
         expect "triarch adds the cross certificate that kubeadm has removed" wait_until 60 has_cross host1
+        expect "etcd accepts its clients again within seconds" wait_until 15 etcd host1 --command-timeout 1s --dial-timeout 1s member list
         expect "the old kubeconfig works again" poll 90 old_kubeconfig_works
         finish_rotation
         expect "kubeadm upgrade plan accepts the cluster" poll 60 kubeadm_accepts host1

@@ -42,7 +42,7 @@ install_nftables() { # MACHINE...
         local name
 
         for name; do
-                on "$name" sh -c 'dpkg --force-unsafe-io -i /var/cache/triarch-lab/libnftables1_*.deb' >/dev/null
+                install_libnftables "$name"
                 [ "${TEST_LONG:-0}" != 1 ] || install "$(command -v nft)" "$lab_state/$name/root/usr/sbin/"
         done
 }
@@ -153,6 +153,10 @@ partition "$owner" -I
 check "the address leaves a master that is cut off from the others" wait_until 10 left $local_ip "$owner"
 observed partition
 partition "$owner" -D
+if [ "${TEST_LONG:-0}" = 1 ]; then
+        sleep 35 # longer than the delay of serviceFailback
+        check "and does not return to it" left $local_ip "$owner"
+fi
 
 if [ "${TEST_LONG:-0}" != 1 ]; then
         helm uninstall front >/dev/null

@@ -88,7 +88,7 @@ create_full_cluster() {
         use_profile hardened
         machines_with_release "${machines[@]}" "$worker"
         for name in "${machines[@]}"; do
-                on "$name" sh -c 'dpkg --force-unsafe-io -i /var/cache/triarch-lab/libnftables1_*.deb' >/dev/null
+                install_libnftables "$name"
         done
         dpkg-deb -x "$released" "$workstation"
         rm -rf "$lab_state/bundles" # the release creates this bundle, and no other test uses it

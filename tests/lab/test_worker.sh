@@ -106,7 +106,9 @@ fi
 machine_boot "$holder"
 cluster_settle
 
+expect "the worker runs kube-proxy" wait_until 60 on "$worker" pgrep -x kube-proxy
 timed on "$worker" triarch reset --force
+expect "reset stops its containers" [ -z "$(on "$worker" ctr -n k8s.io tasks list -q 2>&1)" ]
 say "  reset: status $status: $(tail -n 1 "$log")"
 expect "reset takes it back" [ "$status" = 0 ]
 expect "and names the node to delete" grep -q "kubectl delete node $worker" "$log"

@@ -8,7 +8,7 @@ runtime_start() { # MACHINE
 
         # A pod may start in the second in which init wrote its kubeconfig. That counts as a file that it has not read.
         for file in /etc/kubernetes/{controller-manager,scheduler}.conf; do
-                on "$1" touch -r $file -d '-1 second' $file
+                on "$1" test ! -e $file || on "$1" touch -r $file -d '-1 second' $file # a witness has none
         done
         on "$1" mkdir -p /run/containerd /etc/triarch-lab
         on "$1" systemd-run --quiet --unit=lab-cri /usr/lib/triarch-lab/standin-cri /run/containerd/containerd.sock /usr/lib/triarch-lab/cri.py

@@ -140,6 +140,15 @@ power_cycle() { # MACHINE
         machine_boot "$1"
 }
 
+# Prints a kernel argument with which the machine starts five years in the past, as if its clock had no battery.
+clock_in_the_past() {
+        echo "systemd.clock_usec=$(date -d '5 years ago' +%s)000000"
+}
+
+clock_was_advanced() { # MACHINE
+        on "$1" journalctl -q -b -u triarch-clock | grep -E 'advanced the clock by [0-9]{9} s'
+}
+
 # Creates the DaemonSet and the Service "on-NODE".
 start_pod() { # NODE
         sed "s/NODE/$1/" "$lab_dir/vm/web.yaml" | k apply -f - >/dev/null

@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
-"""The lab's application and its clients. Both run in pods.
+"""The lab's application and its clients.
 
-usage: workload.py serve          an HTTP server on port 8080 that answers with its pod's name and the client's address
-       workload.py clients DIR    three clients, each with a log in DIR:
+usage: workload.py serve                       an HTTP server on port 8080 that answers with its pod's name and the client's address
+       workload.py outside DIR ADDRESS RATE    a client of the application outside the cluster, with its log in DIR
+       workload.py clients DIR [SERVICE RATE]  three clients in a pod, each with a log in DIR:
 
     dns          looks up the application's Service with the C library's resolver and its default timeout and retries
     application  sends a request to the application's Service
     kubernetes   requests /livez from the "kubernetes" Service
 
-Each client starts a request five times a second, on a new socket, whether or not earlier ones have completed. A line of a log
-is "NUMBER STARTED_NS DONE_NS ok|failed" (CLOCK_MONOTONIC); experience.py reads it.
+Each client starts RATE (5) requests a second, on a new socket, whether or not earlier ones have completed. A line of a log
+is "NUMBER STARTED_NS DONE_NS ok|failed" (CLOCK_MONOTONIC); experience.py reads it. LOG.errors has the cause of each failure.
 """
 import http.client
 import itertools
@@ -21,23 +22,25 @@ import sys
 import threading
 import time
 
-PERIOD_S = 0.2
 TIMEOUT_S = 3
-SERVICE = "web.default.svc.cluster.local."
 CA = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt"
+
+
+def answer(connection, client):
+    with connection:
+        try:
+            connection.settimeout(2 * TIMEOUT_S)  # only the client decides that a request is too slow
+            connection.recv(4096)
+            connection.sendall(f"HTTP/1.0 200 OK\r\n\r\n{socket.gethostname()} {client}\n".encode())
+        except OSError:
+            pass
 
 
 def serve():
     listener = socket.create_server(("", 8080))
     while True:
         connection, (client, _) = listener.accept()
-        with connection:
-            try:
-                connection.settimeout(1)
-                connection.recv(4096)
-                connection.sendall(f"HTTP/1.0 200 OK\r\n\r\n{socket.gethostname()} {client}\n".encode())
-            except OSError:
-                pass
+        threading.Thread(target=answer, args=(connection, client), daemon=True).start()
 
 
 def get(connection, path):
@@ -48,29 +51,42 @@ def get(connection, path):
         connection.close()
 
 
-def attempt(log, number, request):
+def attempt(log, errors, number, request):
     started = time.monotonic_ns()
     try:
         ok = request()
-    except (OSError, http.client.HTTPException):
+    except (OSError, http.client.HTTPException) as error:
+        os.write(errors, f"{number} {error!r}\n".encode())
         ok = False
     os.write(log, f"{number} {started} {time.monotonic_ns()} {'ok' if ok else 'failed'}\n".encode())
 
 
-def clients(directory):
-    web, api = os.environ["WEB_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_HOST"]
-    context = ssl.create_default_context(cafile=CA)
-    requests = {
-        "dns": lambda: socket.getaddrinfo(SERVICE, 80, socket.AF_INET)[0][4][0] == web,
-        "application": lambda: get(http.client.HTTPConnection(web, 80, timeout=TIMEOUT_S), "/"),
-        "kubernetes": lambda: get(http.client.HTTPSConnection(api, 443, timeout=TIMEOUT_S, context=context), "/livez"),
-    }
-    logs = {name: os.open(f"{directory}/{name}", os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND, 0o644) for name in requests}
+def repeat(directory, rate, requests):
+    flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+    logs = {name: [os.open(f"{directory}/{name}{suffix}", flags, 0o644) for suffix in ("", ".errors")] for name in requests}
     for number in itertools.count():
         for name, request in requests.items():
-            threading.Thread(target=attempt, args=(logs[name], number, request), daemon=True).start()
-        time.sleep(PERIOD_S)
+            threading.Thread(target=attempt, args=(*logs[name], number, request), daemon=True).start()
+        time.sleep(1 / int(rate))
+
+
+def get_page(address):
+    return get(http.client.HTTPConnection(address, 80, timeout=TIMEOUT_S), "/")
+
+
+def outside(directory, address, rate):
+    repeat(directory, rate, {"outside": lambda: get_page(address)})
+
+
+def clients(directory, service="web", rate=5):
+    address, api = os.environ[f"{service.upper()}_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_HOST"]
+    context = ssl.create_default_context(cafile=CA)
+    repeat(directory, rate, {
+        "dns": lambda: socket.getaddrinfo(f"{service}.default.svc.cluster.local.", 80, socket.AF_INET)[0][4][0] == address,
+        "application": lambda: get_page(address),
+        "kubernetes": lambda: get(http.client.HTTPSConnection(api, 443, timeout=TIMEOUT_S, context=context), "/livez"),
+    })
 
 
 signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # PID 1 has no default action
-{"serve": serve, "clients": clients}[sys.argv[1]](*sys.argv[2:])
+{"serve": serve, "outside": outside, "clients": clients}[sys.argv[1]](*sys.argv[2:])

@@ -103,17 +103,21 @@ clients_report() {
         done
 }
 
+move_vip() { # MASTER
+        if ! holder_is "$1"; then
+                poll 60 on "$1" triarch vip move "$1" || die "the VIP does not move to $1"
+                wait_until 10 holder_is "$1"
+        fi
+}
+
 # Moves the VIP to a master that runs CoreDNS, whose loss is the worst case. Sets `active`.
 vip_to_dns_master() {
         active=$(dns_nodes | cut -d' ' -f1)
-        if ! holder_is "$active"; then
-                poll 60 on "$active" triarch vip move "$active" || die "the VIP does not move to $active"
-                wait_until 10 holder_is "$active"
-        fi
+        move_vip "$active"
         sleep 5 # until the clients have reconnected after any move, and the holder has listed them (docs/dns.md)
 }
 
-# Kubernetes itself has noticed the loss, after about 50 s.
+# The Node is not ready. Kubernetes alone needs about 50 s for that.
 node_is_lost() { # NODE
         k --request-timeout 5s get node "$1" --no-headers | grep -q NotReady
 }
@@ -157,6 +161,17 @@ dns_report() {
         k get events -A -o custom-columns=:lastTimestamp,:reason,:involvedObject.name,:message | grep -E 'coredns|NodeNotReady' | sort | tail -n 30 || true
 }
 
+# Prints which requests to the application failed since `mark`, and what happened to its pods and their node.
+application_report() {
+        on "$worker" journalctl -q -n 10 --since "@${mark_wall%.*}" -t systemd -t triarch --grep 'kubelet|containerd' || true
+        k get events -o custom-columns=:lastTimestamp,:reason,:involvedObject.name,:message | grep -E " (web|$worker)" | sort | tail -n 10 || true
+        k get pods -l app=web --no-headers \
+                -o 'custom-columns=:metadata.name,:spec.nodeName,:status.conditions[?(@.type=="Ready")].lastTransitionTime' || true
+        say "    failed requests, as start+duration in seconds since $(date -u -d "@$mark_wall" +%T):$(awk -v from="$mark_ns" '
+                $2 >= from && $4 != "ok" { printf " %.1f+%.1f", ($2 - from) / 1e9, ($3 - $2) / 1e9 }' "$client_logs/application")"
+        tail -n 1 "$client_logs/application.errors"
+}
+
 # Since `mark`: no DNS query was lost, and no request to the application failed.
 expect_pods_undisturbed() {
         clients_report
@@ -164,6 +179,7 @@ expect_pods_undisturbed() {
         expect "no DNS query was lost" [ "$lost" = 0 ]
         [ "$lost" = 0 ] || dns_report
         experienced application
+        [ "$failed" = 0 ] || application_report
         expect "no request to the application failed" [ "$failed" = 0 ]
 }
 

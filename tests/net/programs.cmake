@@ -23,6 +23,10 @@ set_target_properties(clockshift PROPERTIES PREFIX "")
 add_executable(flood net/flood.c)
 target_link_libraries(flood PRIVATE triarch-flags)
 
+# New peer URLs in the files of a real etcd, through agent/lifecycle/readdress/member.h.
+add_executable(etcdmove net/etcdmove.c)
+target_link_libraries(etcdmove PRIVATE triarch-agent-cli)
+
 # A full etcd, through agent/base/clients/etcd_maintenance.h.
 add_executable(etcdcare net/etcdcare.c)
 target_link_libraries(etcdcare PRIVATE triarch-agent-remove)

@@ -246,7 +246,8 @@ check "a file that is not a program is refused" exited 3 'kubectl is not a progr
 
 # --- bad bundles
 repack() { # FILE COMMAND [TAR OPTION...]: COMMAND changes the unpacked bundle
-        rm -rf unpacked && mkdir unpacked && tar -C unpacked -xf origin.tar && (cd unpacked && eval "$2") && tar -C unpacked -cPf "$1" "${@:3}" .
+        rm -rf unpacked && mkdir unpacked && tar -C unpacked -xf "${packed:-origin.tar}" &&
+                (cd unpacked && eval "$2") && tar -C unpacked -cPf "$1" "${@:3}" .
 }
 repack again.tar.gz true -z
 run bundle check again.tar.gz -o json
@@ -302,6 +303,69 @@ head -c 900k /dev/zero >small/filler
 create '' small/full.tar
 check "create reports a full disk" exited 1 'No space left on device. Free up space'
 check "and leaves no bundle" [ ! -e small/full.tar ]
+
+# --- signatures
+trust() { # FILE KEYS
+        { head -2 registries.yaml && echo "bundleKeys: [$2]"; } >"$1"
+}
+for name in old new; do
+        openssl genpkey -algorithm ed25519 -out $name.key && openssl pkey -in $name.key -pubout -out $name.pub
+        trust $name.yaml "$(sed -n 2p $name.pub)"
+done
+run bundle sign origin.tar old.tar --key old.key
+check "sign prints the public key as openssl does" grep -F "public key $(sed -n 2p old.pub)" <<<"$out"
+check "and leaves no temporary store" [ ! -e old.tar.partial ]
+tar -xOf old.tar bundle.json | python3 -c '
+import base64, json, sys
+manifest = json.load(sys.stdin)
+open("signature", "wb").write(base64.b64decode(*manifest.pop("signatures").values()))
+open("message", "w").write("triarch bundle 1\n" + json.dumps(manifest, sort_keys=True, separators=(",", ":")))'
+check "openssl verifies the signature" openssl pkeyutl -verify -pubin -inkey old.pub -rawin -in message -sigfile signature
+run bundle sign origin.tar new.tar --key new.key
+run bundle sign old.tar both-keys.tar --key - < <(printf '\xef\xbb\xbf' && sed 's/$/\r/' new.key)
+for name in old new; do
+        run bundle check both-keys.tar --config $name.yaml
+        check "a bundle with two signatures verifies with the $name key" exited 0 '^Signature: verified with MCow'
+done
+run bundle check old.tar
+check "without keys, check claims nothing" exited 0 '^Signature: not verified'
+run bundle check old.tar --config new.yaml
+check "check refuses another key's bundle" exited 1 'not by a key in bundleKeys'
+trust typo.yaml old.pub
+run bundle check old.tar --config typo.yaml
+check "an invalid public key is an error" exited 3 'typo.yaml:3:.*Ed25519 public key'
+openssl pkey -in old.key -aes256 -passout pass:example -out encrypted.key
+for name in 'old.pub: .*not an Ed25519 private' 'site.key: .*not an Ed25519 private' 'encrypted.key: .*is encrypted' 'nowhere: failed to read'; do
+        run bundle sign origin.tar unsigned.tar --key "${name%%:*}"
+        check "sign refuses the key ${name%%:*}" exited 3 "$name"
+done
+run bundle sign altered.tar unsigned.tar --key old.key
+check "a corrupt bundle is not signed" exited 1 'does not match its digest'
+check "and nothing is left" [ -z "$(ls -d unsigned.tar* 2>/dev/null)" ]
+run bundle sign origin.tar old.tar --key new.key
+check "sign overwrites nothing" exited 3 'already exists'
+
+packed=old.tar repack edited.tar "sed -i '1a \"future\": 1,' bundle.json"
+packed=old.tar repack swapped.tar 'cp cni/bridge runc/runc'
+mkdir signed
+init=(init --root signed --vip 192.0.2.10/24 --apiserver-advertise-address 192.0.2.11 --interface eth0 --node-name host1)
+for name in 'origin.tar: .*is not signed' 'new.tar: .*not by a key' 'edited.tar: .*altered after it was signed' 'swapped.tar: .*its digest'; do
+        run "${init[@]}" --config old.yaml --bundle "${name%%:*}"
+        check "init with bundleKeys refuses ${name%%:*}" exited 1 "$name"
+done
+run "${init[@]}" --config old.yaml --download --mirror $mirror
+check "and a download" exited 3 'bundleKeys requires a signed bundle'
+check "and writes no file" [ -z "$(find signed -type f ! -name triarch.lock)" ]
+run "${init[@]}" --config old.yaml --bundle old.tar
+check "init installs the signed bundle" cmp signed/usr/local/bin/kubelet own/kubelet
+run "${init[@]}" --bundle old.tar
+check "a second init without the file keeps the keys" exited 0 'nothing was changed'
+run "${init[@]}" phase install --config new.yaml --bundle new.tar
+check "the cluster's keys apply in spite of --config" exited 1 'not by a key'
+run init phase install --root signed --bundle both-keys.tar
+check "a master takes a bundle that was signed again" grep -F "$(sed -n 2p new.pub)" signed/var/lib/triarch/bundles/$version.json
+run init phase install --root bare --bundle old.tar
+check "a machine without keys accepts a signed bundle" exited 0 'created .*kubelet'
 
 [ $failed = 0 ] || cat server.log
 exit $failed

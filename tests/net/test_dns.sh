@@ -1,62 +1,20 @@
 #!/bin/bash
-# `triarch upkeep dns` with a real API server, controller-manager and scheduler on host 1: it spreads CoreDNS without
-# losing a ready pod, and withdraws the endpoint of a machine that is down, but of no other. Hosts 2 and 3 are the nodes.
-# The test writes the status of nodes and pods in place of a kubelet, so that it decides when a pod becomes ready.
-# shellcheck disable=SC2154,SC2317 # the sourced files set dir and triarch; wait_for calls functions
+# `triarch upkeep dns` with real API servers, a controller-manager and a scheduler. With `nodeFailover: report`, it spreads CoreDNS
+# without losing a ready pod, and withdraws only CoreDNS. With `enabled`, two masters and a witness (hosts 1 to 3) vote on each other
+# and on four workers. The test writes the status of nodes and pods in place of the kubelets.
+# shellcheck disable=SC2016,SC2034,SC2154,SC2317 # the sourced files set dir and triarch, and read bin; wait_for calls functions
 set -u
 here=$(dirname "$0")
 [ "$(id -u)" != 0 ] || bin=$("$here/../lab/programs" 1.33) || exit 1
 # shellcheck source=/dev/null
-for library in hosts agents; do . "$here/$library.sh"; done
-needs nft
+for library in hosts agents node_loss; do . "$here/$library.sh"; done
+needs nft curl
 own_namespaces "$@"
 trap 'remove_hosts 2>/dev/null; umount -l /etc; rm -rf "$dir"' EXIT
 export KEEP=1 # until /etc is unmounted
-build_hosts 3
-failed=0
+build_hosts 7
+failed=0 pod_count=0
 
-k() { in_ns 1 "$bin/kubectl" --kubeconfig /etc/kubernetes/admin.conf --cache-dir "$dir/cache" -n kube-system "$@"; }
-must() { "$@" >"$dir/out" 2>&1 || { bad "$*" "$(tail -n 5 "$dir/out" "$dir"/*.log)"; exit 1; }; }
-expect() { # WHAT COMMAND...
-	if wait_for 60 "${@:2}"; then ok "$1"; else bad "$1" "$(k get pods -o wide; cat "$dir/dns.log")"; exit 1; fi
-}
-serve() { # PROGRAM ARGUMENT...
-	ip netns exec h1 "$bin/$1" "${@:2}" >"$dir/$1.log" 2>&1 &
-}
-
-start_control_plane() {
-	local pki=/etc/kubernetes/pki phase
-	mkdir -p "$dir/root/etc/triarch"
-	cat >"$dir/root/etc/triarch/config.yaml" <<-END
-		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, kubernetesVersion: v1.33.4, controlPlaneEndpoint: 10.77.0.1, encryptionAlgorithm: ECDSA-P256 }
-		---
-		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, localAPIEndpoint: { advertiseAddress: 10.77.0.1 }, nodeRegistration: { name: n1 } }
-	END
-	for phase in certs kubeconfig; do
-		must in_ns 1 "$triarch" init phase "$phase" all --root "$dir/root" --config "$dir/root/etc/triarch/config.yaml"
-	done
-	must mount -t overlay -o "lowerdir=$dir/root/etc:/etc" over /etc
-	serve etcd --data-dir "$dir/etcd" --unsafe-no-fsync --listen-client-urls https://127.0.0.1:2379,https://10.77.0.1:2379 \
-		--advertise-client-urls https://10.77.0.1:2379 --cert-file $pki/etcd/server.crt --key-file $pki/etcd/server.key
-	serve kube-apiserver --advertise-address 10.77.0.1 --service-cluster-ip-range 10.96.0.0/12 --etcd-servers https://127.0.0.1:2379 \
-		--etcd-cafile $pki/etcd/ca.crt --client-ca-file $pki/ca.crt --tls-cert-file $pki/apiserver.crt --tls-private-key-file $pki/apiserver.key \
-		--service-account-issuer https://kubernetes.default.svc --service-account-key-file $pki/sa.pub \
-		--service-account-signing-key-file $pki/sa.key --disable-admission-plugins TaintNodesByCondition
-	must wait_for 180 k get --raw /readyz
-	serve kube-scheduler --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0
-	serve kube-controller-manager --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0 \
-		--controllers deployment,replicaset,endpointslice
-	controller_manager=$!
-}
-add_node() { # I
-	ip -n "h$1" addr add "10.77.0.2$1/24" dev eth0 # the address of its pods
-	must k create -f - <<-END
-		apiVersion: v1
-		kind: Node
-		metadata: { name: n$1, labels: { kubernetes.io/os: linux, kubernetes.io/hostname: n$1 } }
-		status: { capacity: { cpu: "2", memory: 2Gi, pods: "10" }, conditions: [{ type: Ready, status: "True" }] }
-	END
-}
 pods_on() { k get pods --field-selector "spec.nodeName=n$1" -o name; }
 has_pods() { [ "$(pods_on "$1" | wc -l)" = "$2" ]; } # I COUNT
 make_ready() { # I
@@ -68,52 +26,188 @@ make_ready() { # I
 }
 terminating() { k get pods -o 'jsonpath={.items[?(@.metadata.deletionTimestamp)].spec.nodeName}'; }
 is_terminating() { [ "$(terminating)" = "$1" ]; } # NODE
-serving() { # NODES
-	[ "$(k get endpointslices -o 'jsonpath={.items[*].endpoints[?(@.conditions.ready==true)].nodeName}' | xargs -n 1 | sort -u | xargs)" = "$1" ]
+count_probes() { # I MEMBER
+	in_ns "$1" nft "add table inet probes; delete table inet probes; add table inet probes; add chain inet probes input { type filter hook input priority -1; };
+		add rule inet probes input ip saddr 10.77.0.$2 tcp dport 10250 tcp flags syn counter"
 }
-count_probes() { # I PORT
-	in_ns "$1" nft "add table inet port$2; add chain inet port$2 input { type filter hook input priority 0; };
-		add rule inet port$2 input tcp dport $2 tcp flags syn counter"
+was_probed() { [ "$(in_ns "$1" nft list table inet probes | grep -oP 'packets \K\d+')" -ge "$2" ]; } # I TIMES
+await_rounds() { # I MEMBER ROUNDS
+	count_probes "$1" "$2"
+	must wait_for 90 was_probed "$1" "$3"
 }
-was_probed() { in_ns "$1" nft list table inet "port$2" | grep -q 'packets [1-9]'; } # I PORT
+block() { # I ADDRESSES: drops everything from them
+	in_ns "$1" nft "add table inet block; add chain inet block input { type filter hook input priority 0; }; add rule inet block input ip saddr $2 drop"
+}
+unblock() { in_ns "$1" nft delete table inet block; }
+power_off() { # I...
+	local i
+	for i; do rm -f "$dir/kubelets/n$i"; done
+	printf 'link set port%s down\n' "$@" | ip -n h0 -batch -
+}
+power_on() { # I...
+	local i
+	for i; do ip -n h0 link set "port$i" up && touch "$dir/kubelets/n$i"; done
+}
+is() { [ "$("${@:2}")" = "$1" ]; } # OUTPUT COMMAND...
+serving() { # SERVICE: the nodes with a ready endpoint
+	k get endpointslices -A -l "kubernetes.io/service-name=$1" -o 'jsonpath={.items[*].endpoints[?(@.conditions.ready==true)].nodeName}' | xargs -n 1 | sort -u | xargs
+}
+api_servers() { k -n default get endpointslice kubernetes -o 'jsonpath={.endpoints[?(@.conditions.ready==true)].addresses[0]}'; }
+marked() { # NAMESPACE
+	k -n "$1" get pods -o 'custom-columns=:metadata.name,:status.conditions[*].reason' | awk '/NodeUnreachable/ { print $1 }' | xargs
+}
+of_node() { k get node "n$1" -o "jsonpath={$2}"; }
+recorded() { k get nodes -o 'jsonpath={.items[?(@.metadata.annotations.triarch\.dev/withdrawn)].metadata.name}'; }
+events() { k -n default get events --field-selector "involvedObject.name=n$1,source=triarch-node-loss" -o 'jsonpath={.items[*].reason}' | xargs -n 1 | sort | xargs; }
+logged() { grep -q "$1" "$dir"/member*.log; }
+may() { k auth can-i --as system:serviceaccount:kube-system:triarch-node-loss "$@" 2>/dev/null; }
+add_pod() { # SERVICE I
+	local pods=api/v1/namespaces/default/pods
+	must api POST $pods "{metadata: {name: $1$2, labels: {app: $1}}, spec: {nodeName: n$2, containers: [{name: c, image: i}]}}"
+	must api PATCH "$pods/$1$2/status" '{"status": {"phase": "Running", "podIP": "10.244.'"$2.$((++pod_count))"'",
+		"conditions": [{"type": "Ready", "status": "True"}, {"type": "ContainersReady", "status": "True"}]}}'
+}
+add_service() { # NAME SELECTOR [FIELD]
+	must api POST api/v1/namespaces/default/services "{metadata: {name: $1}, spec: {selector: {app: $2}, ports: [{port: 80}], ${3:-}}}"
+}
 
 start_control_plane
+start_api_server 2
+serve kube-scheduler --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0
+scheduler=$!
 add_node 2
 must k apply -f "$here/../unit/golden/addon/coredns.yaml" -f "$here/../unit/golden/addon/coredns-deployment.yaml"
 must k expose service kube-dns --name kube-dns-upstream # as NodeLocal DNSCache has it
 expect "both pods start on the only node" has_pods 2 2
 make_ready 2
-ip netns exec h1 "$triarch" upkeep dns >"$dir/dns.log" 2>&1 &
+start_member 1 report
 
 add_node 3
 expect "a surge pod is scheduled on the new node" has_pods 3 1
 expect "no pod terminates before it is ready" is_terminating ""
-count_probes 3 53
 make_ready 3
 expect "then one old pod terminates" is_terminating n2
-expect "both nodes serve" serving "n2 n3"
+expect "both nodes serve" is "n2 n3" serving kube-dns
 expect "the ReplicaSet controls the new pod, and the Deployment is unchanged" \
 	test "$(k get "$(pods_on 3)" -o 'jsonpath={.metadata.ownerReferences[*].controller}') $(k get deployment coredns -o 'jsonpath={.metadata.generation}')" = "true 1"
 
-# No process listens on host 3, which is like a machine whose agent and kubelet are stopped.
-expect "the new pod is probed" was_probed 3 53
-count_probes 3 10250
-ip -n h3 addr del 10.77.0.23/24 dev eth0
-expect "when it is silent, its machine is probed" was_probed 3 10250
-expect "a machine that answers keeps its endpoint" serving "n2 n3"
+kill "$scheduler"
 
+# ---- nodeFailover: report. No kubelet listens on any host, so all answers are refused connections.
+
+await_rounds 3 1 2
+add_service web web
+for i in 2 3; do add_pod web $i; done
+expect "an application runs on both nodes" is "n2 n3" serving web
+expect "the account cannot change its endpoints" is no may patch endpointslices -n default
 kill -STOP "$controller_manager" # as if its leader had run on the failed machine
-begun=$(now)
-ip -n h0 link set port2 down
-expect "a machine that is down loses its endpoint without the controller-manager" serving n3
-ok "that took at most" "$(since "$begun") ms"
-is_marked() { k get pods -o 'jsonpath={.items[*].status.conditions[*].reason}' | grep -q NodeUnreachable; }
-expect "its pod is marked as not ready" is_marked
-expect "the journal has this failover and no other" eval "[ \"\$(grep ' is down: ' '$dir/dns.log' | cut -d ' ' -f 1)\" = n2 ]"
-expect "and names both Services" grep -q "from the Services kube-dns kube-dns-upstream$" "$dir/dns.log"
-
+power_off 3
+expect "a lost node leaves kube-dns without the controller-manager" is n2 serving kube-dns
+expect "and every other Service of CoreDNS" is n2 serving kube-dns-upstream
+expect "its CoreDNS pod is marked as not ready" is "$(basename "$(pods_on 3)")" marked kube-system
+expect "an event reports the loss" is NodeUnreachable events 3
+expect "the application keeps its endpoints" is "n2 n3" serving web
 kill -CONT "$controller_manager"
-ip -n h0 link set port2 up
-make_ready 2
-expect "the endpoint returns when the kubelet reports the pod as ready" serving "n2 n3"
+power_on 3
+expect "the member notices its return" logged "n3 answers again" # a kubelet would repeat an earlier report, but this test does not
+make_ready 3
+expect "the endpoint returns when the kubelet reports the pod as ready" is "n2 n3" serving kube-dns
+
+# ---- nodeFailover: enabled
+
+for i in 1 4 5 6 7; do add_node $i; done
+for i in 4 5 6 7; do add_pod web $i; done
+add_pod single 4
+add_pod job 4
+add_service single single
+add_service peers web "publishNotReadyAddresses: true"
+must api POST apis/discovery.k8s.io/v1/namespaces/default/endpointslices "{metadata: {name: manual, labels: {kubernetes.io/service-name: manual}}, addressType: IPv4,
+	endpoints: [{addresses: [10.9.0.4], nodeName: n4, conditions: {ready: true}}, {addresses: [10.9.0.5], nodeName: n5, conditions: {ready: true}}]}"
+must k label node n1 n2 node-role.kubernetes.io/control-plane=
+must k label node n3 node-role.kubernetes.io/witness=
+all="n2 n3 n4 n5 n6 n7"
+expect "the application runs on six nodes" is "$all" serving web
+expect "both API servers are endpoints" is "10.77.0.1 10.77.0.2" api_servers
+configure_member 1 enabled
+expect "the running service widens the account's permissions" is yes may patch endpointslices -n default
+expect "but not to Secrets, or to the spec of pods and nodes" test "$(may get secrets) $(may patch pods) $(may patch nodes)" = "no no no"
+start_member 2 enabled
+start_member 3 enabled "witness: true"
+
+ip netns exec h5 python3 -c 'import socket; s = socket.create_server(("", 10250))
+while s.accept(): print(flush=True)' >"$dir/accepted" &
+for i in 1 2 3; do await_rounds 5 $i 4; done
+expect "a listening kubelet does not see the probes" test "$(wc -l <"$dir/accepted")" -lt 4 # a stalled prober completes the handshake
+
+rm "$dir/kubelets/n5"
+block 5 10.77.0.1
+await_rounds 5 1 12
+expect "one member's vote is not enough, even if the kubelet is stopped" is "" recorded
+unblock 5
+power_on 5
+
+power_off 6 7
+expect "half of the workers are cut off: the members only report it" logged "n7 is down: . of 3 members .* too many nodes"
+power_on 6
+await_rounds 6 1 10
+expect "also when only one of them is still cut off" is "" recorded
+power_on 7
+expect "all their endpoints have stayed" is "$all" serving web
+
+for i in 1 2 3; do await_rounds 7 $i 2; done
+kill -STOP "$controller_manager"
+begun=$(now)
+power_off 4
+expect "a lost worker loses its endpoint without the controller-manager" is "n2 n3 n5 n6 n7" serving web
+ok "that took at most" "$(since "$begun") ms"
+expect "then the Node is marked as not ready" is NodeUnreachable of_node 4 '.status.conditions[?(@.type=="Ready")].reason'
+expect "and its pods, except the last endpoint of a Service" is "job4 web4" marked default
+expect "that endpoint, published ones and a foreign slice stay" test "$(serving single), $(serving peers), $(serving manual)" = "n4, $all, n4 n5"
+expect "three members create one event for each step" is "EndpointsWithdrawn NodeMarkedNotReady" events 4
+kill -CONT "$controller_manager"
+api PATCH api/v1/nodes/n4/status '{"status": {"conditions": [{"type": "Ready", "lastTransitionTime": "2020-01-01T00:00:00Z"}]}}' >/dev/null
+expect "the last pod is marked when the grace period of Kubernetes is over" is "job4 single4 web4" marked default
+
+must k taint node n4 n5 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute other=x:NoSchedule
+must k annotate node n4 triarch.dev/out-of-service=true
+must k -n default delete pod job4 --wait=false
+must api PATCH api/v1/namespaces/default/pods/single4/status '{"status": {"conditions": [{"type": "ContainersReady", "status": "False"}]}}'
+kill "${member[1]}" "${member[2]}"
+for i in 1 2; do start_member $i enabled; done
+power_on 4
+must api PATCH api/v1/nodes/n4/status '{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}]}}'
+expect "restarted masters restore a pod that its kubelet has missed" is "$all" serving web
+expect "and remove the record" is "" recorded
+expect "no pod stays marked" is "" marked default
+expect "a pod whose containers are not ready gets no traffic" is "" serving single
+expect "the out-of-service taint stays while a pod is terminating" is nodeshutdown of_node 4 '.spec.taints[?(@.effect=="NoExecute")].value'
+must k -n default delete pod job4 --force
+expect "then only that taint is removed" is other of_node 4 '.spec.taints[*].key'
+expect "an operator's own taint stays" is nodeshutdown of_node 5 '.spec.taints[?(@.effect=="NoExecute")].value'
+
+rm "$dir/kubelets/n2"
+block 2 "{ 10.77.0.1, 10.77.0.3 }"
+expect "a master is cut off from the others: a master and a witness decide" logged "n2 is down: 2 of 3 members .* withdrawn"
+expect "it leaves the kubernetes Service" logged "n2 is down: removed .*default/kubernetes"
+expect "its master lease is deleted" eval 'etcd_has_deleted && is 1 master_leases && is 10.77.0.1 api_servers'
+expect "it cannot vote itself" grep -q "cannot vote" "$dir/member2.log"
+unblock 2
+power_on 2
+expect "its API server returns" is "10.77.0.1 10.77.0.2" api_servers
+expect "it has withdrawn no other node" eval "! recorded | grep -q 'n[^2]' && ! grep -q 'is down' '$dir/member2.log'"
+
+for i in 1 2 3; do await_rounds 6 $i 2; done
+must api PATCH api/v1/nodes/n2/status '{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}]}}'
+rm "$dir/kubelets/n6"
+block 6 10.77.0.0/24
+expect "a new firewall makes a node look lost" logged "n6 is down: .* withdrawn"
+power_on 6
+expect "its renewed Lease undoes the verdict" logged "n6 is running"
+
+# ---- nodeFailover: disabled
+
+kill "${member[2]}" "${member[3]}"
+configure_member 1 disabled
+expect "the account loses its permission to write" is no may patch endpointslices
+expect "the endpoints still return" eval '[[ $(serving web) = "$all" && -z $(recorded) ]]'
 exit "$failed"

@@ -94,13 +94,18 @@ wait_for 5 standing || bad standby "not told"
 refused "one stands by" "n$elsewhere is in standby"
 ctl $elsewhere vip standby off >/dev/null
 wait_for 5 field_is $home '[m["standby"] for m in s["members"]].count(True)' 0 || bad standby "not told that it is off"
-stop_agent $elsewhere
-sleep 1.2
+stop_agent $elsewhere KILL
+refused "one has just failed" "n$elsewhere is unreachable"
 refused "one is down" "n$elsewhere is unreachable"
 start_agent $elsewhere
 wait_for 20 ready
 echo 0.04 >"$dir/s$elsewhere/overloaded" # a quarter of the drill's rate
 drill $home && ok "and again when all are healthy, and one is slow" "$(said)" || bad "again" "$(cat "$dir/out")"
+rm "$dir/s$elsewhere/overloaded"
+for i in $hosts; do echo 0.2 >"$dir/s$i/slow"; done
+began=$SECONDS
+drill $home && responses=$(awk '/ -> / { n += $(NF - 1) } END { print n }' "$dir/out") && [ $responses -le $((8 * (SECONDS - began + 1))) ] &&
+	ok "a slow server gets one request at a time" "$responses responses in $((SECONDS - began)) s" || bad "slow servers" "$(cat "$dir/out")"
 drill $home --group 7
 [ $? = 3 ] && ok "no such group" "$(said)" || bad "no such group" "$(cat "$dir/out")"
 in_ns $home "$triarch" drill --config "$dir/a$home/config.yaml" --socket "$dir/a$home/agent.sock" --url https://10.77.0.100:6443/ >"$dir/out" 2>&1

@@ -50,7 +50,7 @@ status_with() { # NODES
 	must "status counts $1 nodes" "\"nodes\": ?$1," "$triarch" status -o json
 	out=$("$triarch" status 2>&1)
 }
-no_warning() { if grep -q "^warning\|^nodes" <<<"$out"; then bad "$1" "$out"; else ok "$1"; fi; }
+no_warning() { if grep -q "^warning\|^nodes *[0-9]" <<<"$out"; then bad "$1" "$out"; else ok "$1"; fi; }
 
 shows() { out=$(grep -E "$2" <<<"$out" || echo "$out"); expect "$@"; } # WHAT PATTERN
 # The manifests of every example find the certificates in /etc.

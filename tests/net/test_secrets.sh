@@ -28,6 +28,12 @@ route_length() { ctl get --print-value-only /triarch/declared/state | python3 -c
 overwrites() { run "$triarch" config apply -f "$dir/plain.yaml" --overwrite --yes --no-wait; ! grep -Eq 'did not respond|failed to check' <<<"$out"; }
 enter() { for stage; do must keystage enter "$stage"; done; }
 
+create_master() { # without the fields that the older release below rejects
+	printf '%s\n' --- 'apiVersion: triarch.dev/v1alpha1' 'kind: AgentConfiguration' 'nodeFailover: report' 'etcdAutoRepair: false' |
+		cat "$dir/config.yaml" - >"$dir/init.yaml"
+	must env -i "$triarch" init --root "$tree" --config "$dir/init.yaml" --ignore-preflight-errors all
+}
+
 start_master
 create_secrets a 24 20
 create_secrets immutable 1 20 immutable

@@ -26,11 +26,19 @@ has_events() { # PATTERN...
 	for one; do grep -Eq -- "^$one" <<<"$all" || return 1; done
 }
 is_placed() { [ "$(placement "${2:-}")" = "$1" ]; } # OWNERS [I]
-# Counts the handovers, except for a return to the preferred master. A lease that expires, because this machine stood still,
-# may go to any master and then be handed over, so such a time says nothing.
-releases() { cat "$dir"/agent?.log | grep 'Service address .* active -> backup' | grep -c "$@"; } # GREP_ARGUMENT...
-mark() { moves=$(releases -v 'higher priority is available') expiries=$(releases 'could not be renewed'); }
-unmoved() { [ "$(releases -v 'higher priority is available')" = "$moves" ] || [ "$(releases 'could not be renewed')" != "$expiries" ]; }
+# Counts the handovers. A lease that expires, because this machine stood still, may go to any master and then be handed over,
+# so such a time says nothing.
+releases() { cat "$dir"/agent?.log | grep 'Service address .* active -> backup' | grep -c "$1"; } # REASON
+mark() { moves=$(releases .) expiries=$(releases 'could not be renewed'); }
+unmoved() { [ "$(releases .)" = "$moves" ] || [ "$(releases 'could not be renewed')" != "$expiries" ]; }
+reconfigure() { # POOL [LINE]
+	for i in 1 2 3; do
+		stop_master $i
+		write_config $i "$@"
+		start_master $i
+		expect "n$i restarts" one_owner 10.77.0.100
+	done
+}
 a=10.77.0.200 b=10.77.0.201 c=10.77.0.202 d=10.77.0.203 six=fd77::200
 pool="$a-$d, \"$six\""
 
@@ -146,10 +154,13 @@ expect "the standby for a static pod's restart moves none" unmoved
 must post "$owner" /v1/vip/standby '{"on": false, "upkeep": true}'
 must post "$owner" /v1/upkeep '{"on": true, "services": true}'
 expect "a maintenance that may stop the machine moves all" holds_only "$owner" ""
+mark
 must post "$owner" /v1/upkeep '{"on": false}'
+if long; then sleep 35; else sleep 2; fi # serviceFailback would wait 30 s, and an unassigned address 0.5 s
+expect "they stay where they are afterwards" unmoved
 if long; then
-	expect "they return to their preferred masters" owner_is 3 $c
-	expect "also after the drain" owner_is 1 $a
+	reconfigure "$pool" "serviceFailback: true"
+	expect "with serviceFailback, they return to their preferred masters" is_placed "n1 n3 n3 n1 n2"
 	mark
 	kill "${proxy[1]}"
 	sleep 3
@@ -192,14 +203,6 @@ ip -n h0 link set "port$second" up
 start_api_server
 start_master "$second"
 must wait_for 180 api_answers
-reconfigure() { # POOL [LINE]
-	for i in 1 2 3; do
-		stop_master $i
-		write_config $i "$@"
-		start_master $i
-		expect "n$i restarts" one_owner 10.77.0.100
-	done
-}
 k -n kube-system delete configmap triarch-services >/dev/null
 reconfigure "10.77.0.190-10.77.0.191, $pool" "serviceClassOnly: true"
 expect "the claims are restored from the Services" says "$b.*default/local" k -n kube-system get configmap triarch-services -o yaml

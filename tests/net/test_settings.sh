@@ -38,6 +38,15 @@ HTTPS_PROXY=http://192.0.2.3:3128 init proxy-only
 out=$(grep -A1 'name: NO_PROXY' "$dir/proxy-only/$manifests/kube-apiserver.yaml")
 expect "NO_PROXY is added if the shell has none" "value: 192.0.2.11,"
 
+# ---- the settings that are on only in new clusters
+
+init automation
+out=$(xargs <"$dir/automation/etc/triarch/config.yaml")
+expect "a new cluster fails over and repairs" "nodeFailover: enabled etcdAutoRepair: true"
+sed -i '/^nodeFailover:/d; /^etcdAutoRepair:/d' "$dir/automation/etc/triarch/config.yaml"
+init automation
+expect "init does not turn that on in an upgraded cluster" "nothing was changed"
+
 # ---- a read-only /usr
 
 mkdir -p "$dir/immutable/usr"

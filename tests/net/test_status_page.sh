@@ -36,7 +36,7 @@ see() { # STATE [SELECTOR PATTERN]...: see browser.py
 
 install_host() { # I
 	local root=$dir/a$1
-	mkdir -p "$root"/{etc/{triarch,kubernetes},pki/etcd,run/triarch-watch,var/lib/triarch/snapshots}
+	mkdir -p "$root"/{etc/{triarch,kubernetes},pki/etcd,run/triarch-{watch,dns},var/lib/triarch/snapshots}
 	[ "$1" = 1 ] || cp "$dir/a1/pki/etcd/"ca.* "$root/pki/etcd/"
 	"$client" certs "$root" "host$1" "10.77.0.$1" || exit 1
 	make_certificate "$1"
@@ -91,6 +91,15 @@ move_to() { # I
 	done
 }
 status() { on 1 status --socket "$dir/a1/agent.sock"; }
+# No API server runs here, so this publishes host1's state of the nodes. test_node_status.sh runs the real service.
+publish_nodes() { # NUMBER ITEMS: of the failed nodes
+	local file=$dir/a1/run/triarch-dns/nodes.json
+	[ -z "${publisher:-}" ] || kill "$publisher"
+	while printf '{"updated": %d, "failover": "enabled", "members": 3, "total": 5, "notReady": %d, "unreachable": %d, "tooLarge": false, "failures": [%s]}' \
+		"$EPOCHSECONDS" "$1" "$1" "$2" >"$file.new" && mv "$file.new" "$file"; do sleep 5; done &
+	publisher=$!
+	disown
+}
 
 coproc browser { ip netns exec h1 python3 "$here/browser.py" http://127.0.0.1:7645/ "${TRIARCH_LOG:-build/log}/status-page" 2>"$dir/browser"; }
 make_key "$dir/vip.key"
@@ -99,6 +108,7 @@ members=$(for i in $hosts; do printf '{"id": "%016d", "name": "host%d", "address
 echo "{\"gen\": 1, \"members\": [${members%,}]}" >"$dir/members.json"
 for i in $hosts; do install_host "$i"; start_etcd "$i"; start_service "$i"; done
 wait_for 60 kv get none || bad "etcd starts" "$(tail -n 3 "$dir/a1/etcd")"
+publish_nodes 0 ''
 for i in $hosts; do start_watch "$i"; start_agent "$i"; done
 wait_for 60 all_healthy || bad "three healthy masters" "$(classes)"
 for i in 1 3; do move_to $i; done
@@ -108,6 +118,9 @@ see healthy h1 'Control plane is healthy and can tolerate the failure of 1 maste
 	.master '^(host[123] healthy .*?API server ok etcd ok .*?of 2 GiB .*?valid for 36[45] days Snapshot 5 h ago Kubernetes v1\.\S+ triarch \d.*?){3}$' \
 	'#rollout' 'No rollout is in progress' '#timeline .move' 'host1 → host3' '#events' 'active → backup'
 see rebinding
+publish_nodes 1 '{"name": "host4", "ready": false, "outOfService": false, "action": "marked-not-ready", "since": '"$EPOCHSECONDS"', "votes": 3, "leaseStale": true}'
+see worker-down '#verdict' 'Node host4 is unreachable' '#nodes' 'host4 unreachable, not ready.*3 of 3 members get no answer.*its endpoints are withdrawn'
+publish_nodes 0 ''
 
 for address in 10.77.0.1 '[fd77::1]'; do
 	must "another machine reads the metrics at $address" 'triarch_failure_tolerance 1.*triarch_snapshot_age_seconds 18[0-9]{3}.*200$' \

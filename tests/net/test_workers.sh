@@ -59,7 +59,8 @@ expect "w2 has not changed" '^w2 +worker +Ready +.* 1 +prepared$'
 
 # --- the next generation; the coordinator and w1 are killed in the middle
 rm "$dir/w1/broken"
-begin 3 '' $'maxPods: 60\npodPidsLimit: 100'
+begin 3 "/^kind: AgentConfiguration/a bundleKeys: [$(openssl genpkey -algorithm ed25519 | openssl pkey -pubout | sed -n 2p)]" \
+	$'maxPods: 60\npodPidsLimit: 100'
 sync_now w2
 "$triarch" node sync --root "$dir/w1" --wait >>"$dir/w1.log" 2>&1 &
 first=$!
@@ -87,6 +88,8 @@ expect "and is not a failure" '^status 0$'
 out=$(config_of w2 | grep -E 'maxPods|podPids' | xargs)
 expect "a worker keeps its own value" '^maxPods: 60 podPidsLimit: 500$'
 await "and says so" '^w2: keeps its own podPidsLimit$'
+run init phase install --root "$dir/w2" --download --dry-run
+expect "a worker has received bundleKeys" 'requires a signed bundle'
 
 # --- w3 returns
 wait $coordinator

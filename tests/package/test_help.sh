@@ -30,6 +30,7 @@ refuses() { # COMMAND OPTION [VALUE]
 	"snapshot save --daily") words=(snapshot save) ;;
 	"recover --output" | "recover -o") words+=(--check) ;;
 	"join "*) words+=(--help) ;; # join cannot be confined with --root, so only its parser is tested
+	"check-probe --serve") words+=(--help) ;; # it would never exit; net/check_probe runs it
 	"init "* | "reset "*) words+=(--root empty) ;;
 	esac
 	output=$(setpriv --reuid nobody --regid nogroup --clear-groups ./triarch "${words[@]}" "${@:2}" 2>&1 >/dev/null </dev/null) &&
@@ -71,7 +72,7 @@ check_command() { # COMMAND [internal]
 while read -r command; do
 	check_command "$command"
 done < <(./triarch --help | sed -En 's/^  ([a-z-]+)  .*/\1/p')
-for command in enroll log-server reconcile "bundle serve" "node coordinate" "services "{run,allocate} "upkeep "{run,watch,dns,approver}; do
+for command in enroll check-probe log-server reconcile "bundle serve" "node coordinate" "services "{run,allocate} "upkeep "{run,watch,dns,approver}; do
 	check_command "$command" internal
 done
 holds "$checked options were checked" test "$checked" -gt 200

@@ -53,6 +53,11 @@ add_executable(rotation_sim sim/rotation_sim.c sim/rotation_history.c sim/rotati
 target_compile_definitions(rotation_sim PRIVATE ROTATION_SWITCHES KEY_SWITCHES)
 target_link_libraries(rotation_sim PRIVATE triarch-agent-generation)
 
+# The loss of a node (agent/failover/nodes/verdict.h), likewise.
+add_executable(loss_sim sim/loss_sim.c sim/loss_world.c ../agent/failover/nodes/verdict.c ../agent/failover/nodes/selection.c)
+target_compile_definitions(loss_sim PRIVATE LOSS_SWITCHES)
+target_link_libraries(loss_sim PRIVATE triarch-agent-nodes)
+
 # The simulations check the state machines' assertions even in a release build, so they compile their own copies.
 target_sources(lease_sim PRIVATE ${lease_sources})
 target_sources(turn_sim PRIVATE ${turn_sources})

@@ -208,3 +208,47 @@ tests:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchMaintenanceHalted",alertstate="firing"})
     eval_time: 7m
     exp_samples: [{labels: '{job="triarch"}', value: 1}]
+- interval: 1m
+  input_series:
+  - {series: 'triarch_node_failure_info{job="triarch",instance="host1",node="w1",evidence="probe-and-lease",action="marked-not-ready"}', values: _x4 1x5}
+  - {series: 'triarch_node_failure_info{job="triarch",instance="host2",node="w1",evidence="probe-and-lease",action="marked-not-ready"}', values: _x4 1x5}
+  - {series: 'triarch_node_failure_info{job="triarch",instance="host1",node="w2",evidence="condition",action="none"}', values: 1x10}
+  alert_rule_test:
+  - {alertname: TriarchNodeUnreachable, eval_time: 4m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchNodeUnreachable",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{job="triarch",node="w1",evidence="probe-and-lease",action="marked-not-ready"}', value: 1}]
+- interval: 1m
+  input_series:
+  - {series: 'triarch_node_failure_info{job="triarch",instance="host1",node="w1",evidence="probe-and-lease",action="marked-not-ready"}', values: 1x10}
+  - {series: 'triarch_node_failure_info{job="triarch",instance="host2",node="w1",evidence="condition",action="none"}', values: 1x10}
+  - {series: 'triarch_node_failure_info{job="triarch",instance="host1",node="w2",evidence="condition",action="none"}', values: 1x10}
+  alert_rule_test:
+  - {alertname: TriarchNodeNotReady, eval_time: 4m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchNodeNotReady",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{job="triarch",node="w2"}', value: 1}]
+- interval: 1m
+  input_series:
+  - {series: 'triarch_nodes_watched{job="triarch",instance="host1"}', values: 1x15}
+  - {series: 'triarch_nodes_watched{job="triarch",instance="host2"}', values: 1 0x14}
+  alert_rule_test:
+  - {alertname: TriarchNodesNotWatched, eval_time: 9m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchNodesNotWatched",alertstate="firing"})
+    eval_time: 12m
+    exp_samples: [{labels: '{job="triarch",instance="host2"}', value: 1}]
+- interval: 1m
+  input_series:
+  - {series: 'triarch_service_address_info{job="triarch",instance="host1",address="10.0.0.20",service="ns/a"}', values: 1x10}
+  - {series: 'triarch_service_address_info{job="triarch",instance="host1",address="10.0.0.21"}', values: 1x10}
+  - {series: 'triarch_service_address_info{job="triarch",instance="host1",address="10.0.0.22",service="ns/b",owner="host3"}', values: 1x10}
+  - {series: 'triarch_service_address_active{job="triarch",instance="host2",address="10.0.0.20"}', values: 1x4 0x5}
+  alert_rule_test:
+  - {alertname: TriarchServiceAddressWithoutOwner, eval_time: 4m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchServiceAddressWithoutOwner",alertstate="firing"})
+    eval_time: 7m
+    exp_samples: [{labels: '{job="triarch",address="10.0.0.20",service="ns/a"}', value: 1}]

@@ -35,11 +35,23 @@ def down(t, until, node):
     return event(t, "etcd", node=node, running=False), event(until, "etcd", node=node, running=True)
 
 
+def off(t, until, node):
+    return event(t, "power", node=node, on=False), event(until, "power", node=node, on=True)
+
+
+def withdrawn(t, node, after=None):
+    return event(t, "withdrawn", node=node, service="default/shop", after=after or t - 1)
+
+
+def ready(t, *nodes, began=None):
+    return event(t, "endpoints", began=began or t - 0.1, ready={"default/shop": list(nodes)})
+
+
 GOOD = [*(event(0, "etcd", node=name, running=True) for name in MASTERS), owners(0, 100, "host1"),
         event(1, "step", number=1, operation="config", faults=1, stops=True), event(3, "command", node="host1", text="config apply"),
         *fault(4, 5, "kill", "host2"), request("write", 10, 11, value=5), request("read", 12, 13, value=5), stop(80, "host1", "maintenance"),
         event(90, "exit", status=0), event(91, "settled", problem=None), event(92, "claim", problems=[]),
-        event(100, "final"), request("read", 101, 102, value=5)]
+        ready(2, *MASTERS), event(99, "marked", pods=[]), event(100, "final"), request("read", 101, 102, value=5)]
 FROZEN = fault(20, 30, "freeze", "host1", agent=True)
 
 # The name of a case, the invariant that it violates, and the events that it adds to GOOD.
@@ -70,6 +82,25 @@ CASES = [
     ("two stops at once", "quorum_kept", stop(39, "host2"), *down(41, 50, "host2"), stop(40, "host1")),
     ("two stops in turn", None, stop(30, "host2"), *down(31, 39, "host2"), stop(40, "host1")),
     ("a manifest that was put back", None, stop(30, "host2"), stop(40, "host1")),
+    ("a withdrawal after triarch was killed", "reachable_kept", withdrawn(7, "host2")),
+    ("a withdrawal of a dead node", None, *off(20, 30, "host4"), withdrawn(22, "host4")),
+    ("a withdrawal of another node", "reachable_kept", *off(20, 30, "host4"), withdrawn(22, "host1")),
+    ("a withdrawal before the loss", "reachable_kept", *off(20, 30, "host4"), withdrawn(19, "host4")),
+    ("a withdrawal long after the return", "reachable_kept", *off(20, 30, "host4"), withdrawn(60, "host4")),
+    ("a withdrawal that was observed late", None, *off(20, 30, "host4"), withdrawn(60, "host4", after=22)),
+    ("a withdrawal of an isolated master", None, *fault(20, 30, "partition", "host3", isolates=True), withdrawn(22, "host3")),
+    ("a withdrawal by an isolated master", "reachable_kept", *fault(20, 30, "partition", "host3", isolates=True), withdrawn(22, "host4")),
+    ("a withdrawal after one cut link", "reachable_kept", *fault(20, 30, "partition", "host3", isolates=False), withdrawn(22, "host3")),
+    ("a withdrawal after two", None, *fault(20, 30, "partition", "host2"), *fault(21, 30, "partition", "host3"), withdrawn(23, "host1")),
+    ("a dead endpoint stays", "dead_withdrawn", *fault(70, 90, "power", "host4"), *off(70, 90, "host4"), ready(86, "host1", "host4")),
+    ("a dead master stays", "dead_withdrawn", *off(70, 90, "host1"), *down(70, 95, "host1"), ready(86, *MASTERS)),
+    ("a dead endpoint leaves and returns", None, *off(70, 90, "host4"), ready(86, *MASTERS), ready(95, "host1", "host4")),
+    ("a slow list", None, *off(70, 90, "host4"), ready(86, "host1", "host4", began=71)),
+    ("the last endpoint", None, *off(70, 90, "host4"), ready(86, "host4")),
+    ("two dead nodes", None, *off(70, 90, "host4"), *off(71, 90, "host2"), ready(87, "host1", "host2", "host4")),
+    ("a loss while a master is frozen", None, *off(70, 90, "host4"), *fault(69, 84, "freeze", "host1", agent=False), ready(86, "host1", "host4")),
+    ("a loss without a quorum", None, *off(70, 90, "host1"), *down(69, 84, "host2"), ready(86, *MASTERS)),
+    ("a pod stays marked", "no_pod_marked", event(99, "marked", pods=["default/shop-1"])),
     ("a false success", "commands_truthful", event(93, "claim", problems=["the file is old"])),
     ("no recovery", "recovers", event(93, "settled", problem="halted")),
     ("a refusal without faults", "recovers", event(93, "refused", problem="busy")),
@@ -119,6 +150,7 @@ class Schedules(unittest.TestCase):
 
     def test_the_long_tests_have_every_operation_and_fault(self):
         steps = sum(schedules_of("test_chaos_seeds*.sh"), [])
+        steps += [step for path in HERE.glob("*.schedule") for step in schedule.parse(path.read_text())]
         self.assertGreaterEqual(len(steps), 60)
         self.assertEqual({step["operation"] for step in steps}, set(OPERATIONS))
         self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, set(FAULTS))

@@ -151,6 +151,11 @@ static inline void expect_registries(const struct config *a, const struct config
         assert_int_equal(a->pool.n, b->pool.n);
         assert_memory_equal(a->pool.v, b->pool.v, sizeof a->pool.v);
         assert_int_equal(a->service_class_only, b->service_class_only);
+        assert_int_equal(a->service_failback, b->service_failback);
+        assert_int_equal(a->api_service_on_vip, b->api_service_on_vip);
+        assert_int_equal(a->node_failover, b->node_failover);
+        assert_int_equal(a->etcd_auto_repair, b->etcd_auto_repair);
+        expect_strings(&a->bundle_keys, &b->bundle_keys);
         expect_text(a->files_dir, b->files_dir);
         expect_text(a->encryption_keys.active, b->encryption_keys.active);
         for (size_t i = 0; i < ARRAY_SIZE(a->rotation.records); i++)

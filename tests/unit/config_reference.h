@@ -51,6 +51,7 @@ static const struct syntax {
         { syntax_key_id, .text = "a key ID or `identity`" },
         { syntax_rotation, .text = "`STAGE:ID:ID:N`" },
         { syntax_cluster_id, .text = "32 hex digits" },
+        { syntax_bundle_key, .text = "`MCow...`" },
         { syntax_seal_key, .text = "`seal-...`" },
         { syntax_socket_path, .text = "absolute path" },
         { syntax_taint_effect, WORDS("NoSchedule", "PreferNoSchedule", "NoExecute") },

@@ -3,6 +3,7 @@
 #include "agent/base/common/monotonic.h"
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 enum { MAX_PENDING = 256 };
@@ -18,6 +19,7 @@ struct gap_meter {
         CURLM *multi;
         struct request requests[MAX_PENDING];
         size_t n_requests;
+        int64_t served_us; /* how long the server took for the last response, from the connection on */
         pthread_t thread;
         bool running;
         atomic_bool stopping;
@@ -66,15 +68,17 @@ static bool is_connected(const struct request *r) {
                getpeername(r->socket, (struct sockaddr *)&peer, &size) == 0;
 }
 
-/* Returns the time between two requests, which grows with the server's backlog. At a fixed rate, a server
- * that is slower than the meter falls further and further behind, until every request times out. Requests
- * without a connection cost the server nothing, so the end of an outage is still measured precisely. */
+/* Returns the time between two requests. At a fixed rate, a server that is slower than the meter falls
+ * behind until its health checks time out. The response time keeps a slow server's backlog at about one
+ * request, and the backlog slows the meter when no response comes. Requests without a connection cost the
+ * server nothing, so the end of an outage is still measured precisely. */
 static int64_t interval_us(const struct gap_meter *p) {
         int64_t backlog = 0;
 
         for (size_t i = 0; i < p->n_requests; i++)
                 backlog += is_connected(&p->requests[i]);
-        return (int64_t)p->question.interval_ms * 1000 * (backlog > 2 ? backlog - 1 : 1);
+        return MAX((int64_t)p->question.interval_ms * 1000 * (backlog > 2 ? backlog - 1 : 1),
+                   backlog > 0 ? p->served_us : 0);
 }
 
 static struct request *idle_request(struct gap_meter *p) {
@@ -121,6 +125,15 @@ static void record_result(struct gap_meter *p, CURLcode code, long status) {
         pthread_mutex_unlock(&p->lock);
 }
 
+/* Leaves out the time to connect, which includes a repeated SYN after a failover. */
+static int64_t served_us(CURL *c) {
+        curl_off_t total = 0, connected = 0;
+
+        curl_easy_getinfo(c, CURLINFO_TOTAL_TIME_T, &total);
+        curl_easy_getinfo(c, CURLINFO_CONNECT_TIME_T, &connected);
+        return total - connected;
+}
+
 static void collect(struct gap_meter *p) {
         CURLMsg *m;
         int left;
@@ -132,6 +145,8 @@ static void collect(struct gap_meter *p) {
 
                 curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
                 record_result(p, code, status);
+                if (code == CURLE_OK)
+                        p->served_us = served_us(c);
                 curl_multi_remove_handle(p->multi, c);
                 for (size_t i = 0; i < p->n_requests; i++)
                         p->requests[i].pending &= p->requests[i].easy != c;

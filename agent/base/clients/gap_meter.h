@@ -17,7 +17,7 @@ struct gap_meter_measure {
         char problem[256];        /* error of the last failed request, or "" */
 };
 /* Starts the meter. It opens a new, verified TLS connection every `interval_ms`, even while earlier requests
- * are pending, and less often while the server has a backlog of accepted connections. Any HTTP status below
+ * are pending, and less often while the server takes longer than that to respond. Any HTTP status below
  * 500 counts as a response, because anonymous requests may be forbidden. curl_global_init() must have been
  * called. */
 int gap_meter_new(const struct gap_meter_request *q, struct gap_meter **ret, struct error *e);

@@ -36,6 +36,7 @@ static const struct kind {
         { "certificates.k8s.io/v1", "CertificateSigningRequest", "certificatesigningrequests", false },
         { "coordination.k8s.io/v1", "Lease", "leases", true },
         { "discovery.k8s.io/v1", "EndpointSlice", "endpointslices", true },
+        { "networking.k8s.io/v1", "NetworkPolicy", "networkpolicies", true },
         { "policy/v1", "PodDisruptionBudget", "poddisruptionbudgets", true },
         { "rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles", false },
         { "rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "clusterrolebindings", false },

@@ -187,6 +187,14 @@ int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error 
         return list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Pod" }, filter, ret, e);
 }
 
+int kube_list_pods_cached(struct kube *k, const char *namespace, const char *node, json_t **ret,
+                          struct error *e) {
+        char filter[320];
+
+        snprintf(filter, sizeof filter, "&resourceVersion=0&fieldSelector=spec.nodeName%%3D%s", node);
+        return list(k, &(struct kube_ref){ "v1", "Pod", namespace, NULL }, filter, ret, e);
+}
+
 int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *label, const char *value,
                      json_t **ret, struct error *e) {
         char filter[320];
@@ -267,7 +275,7 @@ int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e) {
 
 int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e) {
         struct target to = { .method = "DELETE" };
-        int r = address(ref, false, "?gracePeriodSeconds=0", &to, e);
+        int r = address(ref, false, "?gracePeriodSeconds=0&propagationPolicy=Background", &to, e);
 
         return r < 0 ? r : send_to(k, &to, NULL, NULL, NULL, e);
 }

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 enum {
-        STREAMS = 2,
+        STREAMS = 3,
         EVENT_MAX = 16 << 20, /* as for any other response */
         BUFFER_KEPT = 65536,
         CONNECT_MS = 5000,

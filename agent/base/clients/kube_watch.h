@@ -15,6 +15,10 @@ typedef int (*kube_object_fn)(void *userdata, const json_t *object, bool deleted
 int kube_each(struct kube *k, const struct kube_ref *ref, kube_object_fn fn, void *userdata,
               char ret_version[KUBE_VERSION_SIZE], struct error *e);
 
+/* Lists the pods of one node from the API server's cache. `namespace` may be NULL. */
+int kube_list_pods_cached(struct kube *k, const char *namespace, const char *node, json_t **ret,
+                          struct error *e);
+
 /* Requests a token that expires after `seconds`. *ret is malloc'ed and secret. */
 int kube_request_token(struct kube *k, const struct kube_ref *account, unsigned seconds, char **ret,
                        struct error *e);
@@ -25,7 +29,7 @@ int kube_approve(struct kube *k, const json_t *csr, const char *reason, const ch
 /* Sends an empty patch as a server-side dry run, which passes admission but stores nothing. */
 int kube_try_rewrite(struct kube *k, const struct kube_ref *ref, struct error *e);
 
-/* A set of up to two watches, each on a connection of its own. */
+/* A set of up to three watches, each on a connection of its own. */
 struct kube_watch;
 /* `who` is borrowed until kube_watch_free(). */
 int kube_watch_new(const struct kube_identity *who, void *userdata, struct kube_watch **ret, struct error *e);

@@ -156,6 +156,24 @@ static int check_registries(struct config_reader *r) {
         return 0;
 }
 
+/* Without the reset of connections, the VIP is a worse endpoint than the masters: all watches would hang. */
+static int check_api_service(struct config_reader *r) {
+        const struct config *c = r->c;
+        const struct vip_config *vip = config_vip(c);
+        const char *why = NULL;
+
+        if (!vip || !vip->accept || vip->transport != VIP_TRANSPORT_SEALED)
+                why = "requires a VIP with the defaults `transport: sealed` and `accept: true`";
+        else if (c->api_load_balancing)
+                why = "cannot be combined with apiServerLoadBalancing, whose connections are not reset after "
+                      "a "
+                      "power loss. Remove one of the two";
+        else if ((vip->addresses[0].ip.family == AF_INET6) != !!strchr(c->service_ip, ':'))
+                why = "the first VIP and the first network in networking.serviceSubnet must have the same "
+                      "address family";
+        return why ? config_blame(r, BLAME(&c->api_service_on_vip), "kubernetesServiceOnVIP: %s", why) : 0;
+}
+
 int config_check_kubeadm(struct config_reader *r) {
         const struct config *c = r->c;
         int k;
@@ -176,5 +194,5 @@ int config_check_kubeadm(struct config_reader *r) {
                 return config_blame(r, BLAME(&c->api_load_balancing),
                                     "apiServerLoadBalancing: requires vip.transport: sealed, which the "
                                     "masters use to exchange their health status");
-        return 0;
+        return c->api_service_on_vip ? check_api_service(r) : 0;
 }

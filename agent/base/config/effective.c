@@ -144,6 +144,9 @@ static bool api_address(const struct config *c, const char *value) {
 static bool api_bind_address(const struct config *c, const char *value) {
         return is_wildcard(value) || !c->vips.n || c->api_load_balancing;
 }
+static bool api_reconciler(const struct config *c, const char *value) {
+        return !c->api_service_on_vip || !strcmp(value, "none");
+}
 static bool service_networks(const struct config *c, const char *value) {
         return same_networks(value, c->service_subnet);
 }
@@ -228,6 +231,8 @@ static const struct rule {
         { PART_API_SERVER, "bind-address", api_bind_address,
           "the API server must also listen on the VIP. Remove the flag, so that it listens on all "
           "addresses" },
+        { PART_API_SERVER, "endpoint-reconciler-type", api_reconciler,
+          "triarch writes the endpoints itself with kubernetesServiceOnVIP. Remove the flag" },
         { PART_API_SERVER, "anonymous-auth", anonymous,
           "the kubelet's probes of /livez and /readyz are anonymous, so the kubelet would keep restarting "
           "the API server. Remove the flag, or use --authentication-config to allow anonymous access to "

@@ -373,8 +373,11 @@ int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
         less.kube_proxy_config_text = less.files_dir = NULL;
         less.encryption_keys = (struct key_ids){ 0 };
         less.rotation = (struct rotation_texts){ 0 };
-        less.pool.n = 0; /* a worker of an older release would reject these three */
-        less.service_class_only = false;
+        /* A worker of an older release would reject the following fields. */
+        less.pool.n = 0;
+        less.service_class_only = less.service_failback = less.api_service_on_vip = false;
+        less.node_failover = NODE_FAILOVER_REPORT;
+        less.etcd_auto_repair = false;
         less.metrics_family = 0;
         return config_render(&less, true, ret, ret_size);
 }

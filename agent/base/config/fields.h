@@ -262,6 +262,7 @@ const char *syntax_key_id(const char *s);
 const char *syntax_rotation(const char *s);
 const char *syntax_cluster_id(const char *s);
 const char *syntax_seal_key(const char *s); /* a public key of pki/seal.h */
+const char *syntax_bundle_key(const char *s);
 
 struct network {
         struct vrrp_ip address;

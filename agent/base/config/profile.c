@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #define KUBELET_CA_FLAG "kubelet-certificate-authority"
+#define RECONCILER_FLAG "endpoint-reconciler-type"
 #define ADMISSION_FLAG  "admission-control-config-file"
 
 /* The TLS 1.2 suites with forward secrecy and authenticated encryption. TLS 1.3 has only such suites. */
@@ -124,7 +125,7 @@ static bool applies(const struct config *c, const struct argument *a) {
 
 static int add_arguments(const struct config *c, enum part part, struct profiled *p) {
         struct name_values *args = &component_of(&p->config, part)->extra_args;
-        struct name_value *v = p->args[part] = calloc(args->n + ARRAY_SIZE(arguments) + 1, sizeof *v);
+        struct name_value *v = p->args[part] = calloc(args->n + ARRAY_SIZE(arguments) + 2, sizeof *v);
 
         if (!v)
                 return -ENOMEM;
@@ -134,6 +135,8 @@ static int add_arguments(const struct config *c, enum part part, struct profiled
         for (const struct argument *a = arguments; a < arguments + ARRAY_SIZE(arguments); a++)
                 if (a->part == part && applies(c, a) && !config_argument(args, a->name))
                         v[args->n++] = (struct name_value){ (char *)a->name, (char *)a->value };
+        if (part == API_SERVER && c->api_service_on_vip && !config_argument(args, RECONCILER_FLAG))
+                v[args->n++] = (struct name_value){ (char *)RECONCILER_FLAG, (char *)"none" };
         if (part != API_SERVER || !profile_verifies_kubelets(c))
                 return 0;
         if (asprintf(&p->kubelet_ca, "%s/ca.crt", c->cert_dir) < 0)
@@ -226,7 +229,7 @@ int profile_expand(const struct config *c, struct profiled *ret) {
 
         *ret = (struct profiled){ .config = *c };
         if (c->profile == PROFILE_DEFAULT && !profile_signs_kubelets(c))
-                return 0;
+                return c->api_service_on_vip ? add_arguments(c, API_SERVER, ret) : 0;
         for (enum part p = API_SERVER; p <= ETCD && r == 0; p++)
                 r = add_arguments(c, p, ret);
         if (r == 0 && c->profile == PROFILE_HARDENED)

@@ -1,6 +1,7 @@
-/* The settings that `profile` and `kubeletServingCertificates` add to a configuration. They are never stored
- * in it: they are added when files and ConfigMaps are rendered, and only where the operator has set no value.
- * A release that changed them would report the files of existing clusters as drift. Pure. */
+/* The settings that `profile`, `kubeletServingCertificates` and `kubernetesServiceOnVIP` add to a
+ * configuration. They are never stored in it: they are added when files and ConfigMaps are rendered, and only
+ * where the operator has set no value. A release that changed them would report the files of existing
+ * clusters as drift. Pure. */
 #ifndef AGENT_CONFIG_PROFILE_H
 #define AGENT_CONFIG_PROFILE_H
 

@@ -182,6 +182,7 @@ enum kubelet_certs {
         KUBELET_CERTS_SIGNED,
         KUBELET_CERTS_VERIFIED
 };
+enum node_failover { NODE_FAILOVER_REPORT, NODE_FAILOVER_ENABLED, NODE_FAILOVER_DISABLED };
 enum image_pull { IMAGE_PULL_IF_NOT_PRESENT, IMAGE_PULL_ALWAYS, IMAGE_PULL_NEVER };
 
 /* The discovery settings of a JoinConfiguration. They apply to one run and are never written. */
@@ -258,6 +259,8 @@ struct config {
         bool api_load_balancing;        /* apiServerLoadBalancing */
         struct pool pool;               /* serviceAddresses; empty: Services get no addresses */
         bool service_class_only;        /* serviceClassOnly */
+        bool service_failback;          /* serviceFailback */
+        bool api_service_on_vip;        /* kubernetesServiceOnVIP */
         char *snapshot_copies;          /* snapshotCopies: a directory, or NULL: no copies are made */
         char *snapshot_seal_to;         /* the public key that encrypts the copies */
         char *files_dir;                /* files.directory: agent/state/render/file_set.h; NULL: none */
@@ -269,6 +272,11 @@ struct config {
         char *socket_path;              /* /run/triarch/agent.sock */
         char *state_dir; /* stateDir: the agent's own files; default TRIARCH_AGENT_DIR, or the socket's
                             directory if a standalone agent sets the socket */
+        enum node_failover node_failover;
+        bool etcd_auto_repair;
+        bool node_failover_given, etcd_auto_repair_given; /* see automation.h; never written */
+        struct str_list bundle_keys; /* bundleKeys (pki/ed25519.h); empty: bundles need no signature */
+        bool bundle_keys_given;      /* if true, an empty list removes the keys; never written */
 };
 
 #define CONFIG_DEFAULT_VERSION "v1.36.4" /* of Kubernetes */

@@ -4,6 +4,7 @@
 #include "agent/base/config/fields.h"
 #include "agent/base/config/key_state.h"
 #include "agent/base/config/rotation_state.h"
+#include "pki/ed25519.h"
 #include "pki/seal.h"
 #include <arpa/inet.h>
 #include <net/if.h>
@@ -58,6 +59,12 @@ const char *syntax_seal_key(const char *s) {
         return pki_seal_key_parse(s, true, unused) == 0
                        ? NULL
                        : "must be the public key (seal-...) that `triarch snapshot new-key` prints";
+}
+
+const char *syntax_bundle_key(const char *s) {
+        return pki_ed25519_is_public(s)
+                       ? NULL
+                       : "must be the Ed25519 public key (MCow...) that `triarch bundle sign` prints";
 }
 
 const char *syntax_key_id(const char *s) {

@@ -119,6 +119,11 @@ static const struct choice kubelet_certs[] = { { "unmanaged", KUBELET_CERTS_UNMA
                                                { "signed", KUBELET_CERTS_SIGNED },
                                                { "verified", KUBELET_CERTS_VERIFIED },
                                                { 0 } };
+/* Not "on" and "off", which tools for YAML 1.1 turn into booleans. */
+static const struct choice node_failovers[] = { { "enabled", NODE_FAILOVER_ENABLED },
+                                                { "report", NODE_FAILOVER_REPORT },
+                                                { "disabled", NODE_FAILOVER_DISABLED },
+                                                { 0 } };
 static const struct choice cnis[] = { { "flannel", CNI_FLANNEL }, { "none", CNI_NONE }, { 0 } };
 static const struct choice flannel_backends[] = {
         { "vxlan", FLANNEL_VXLAN }, { "host-gw", FLANNEL_HOST_GW }, { "wireguard", FLANNEL_WIREGUARD }, { 0 }
@@ -167,6 +172,12 @@ const struct field fields_agent[] = {
         { "apiServerLoadBalancing", &op_bool, AT(api_load_balancing), .def = "false", .cluster = true },
         { "serviceAddresses", &op_pool, AT(pool), .cluster = true },
         { "serviceClassOnly", &op_bool, AT(service_class_only), .cluster = true, .if_true = true },
+        { "serviceFailback", &op_bool, AT(service_failback), .cluster = true, .if_true = true },
+        { "kubernetesServiceOnVIP", &op_bool, AT(api_service_on_vip), .cluster = true, .if_true = true },
+        { "nodeFailover", &op_choice, AT(node_failover), .choices = node_failovers, .cluster = true,
+          .if_true = true },
+        { "etcdAutoRepair", &op_bool, AT(etcd_auto_repair), .cluster = true, .if_true = true },
+        { "bundleKeys", &op_strings, AT(bundle_keys), .check = syntax_bundle_key, .cluster = true },
         GROUP("files", { "directory", &op_string, AT(files_dir), .check = syntax_path, .cluster = true }),
         GROUP("keys",
               GROUP("encryption", { "active", &op_string, AT(encryption_keys.active), KEY_ID },

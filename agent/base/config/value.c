@@ -175,7 +175,7 @@ int config_read_seconds(struct config_reader *r, const struct field *f, const st
 
 int config_read_choice(struct config_reader *r, const struct field *f, const struct ynode *n, void *target) {
         char names[160] = "";
-        int k = config_want_string(r, n);
+        int k = want_scalar(r, n, "a string"); /* quotes would not make `on` or 1 a valid choice */
 
         if (k < 0)
                 return k;

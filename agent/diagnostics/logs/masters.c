@@ -190,7 +190,7 @@ int log_masters_find(const char *root, const char *config_file, const char *node
         qsort(ret->v, ret->n, sizeof *ret->v, compare_names);
         cert_dir_of(c, ret->cert_dir);
         ret->complete = complete;
-        if (!complete && !nodes)
+        if (!complete && !nodes && notes)
                 log_note(notes, false,
                          "masters may be missing, because this machine has no member list and etcd did not "
                          "provide one. To read another master's logs, use `triarch logs --node ADDRESS`");

@@ -24,7 +24,8 @@ struct log_masters {
 
 /* Lists this machine and the other masters, or only those in `nodes` (NULL: all), which has comma-separated
  * names or IP addresses. An address need not be in any list. An invalid configuration is no obstacle, and a
- * list that may be incomplete gets a note. Returns -EINVAL with *e (EXIT_INPUT) for an unknown name. */
+ * list that may be incomplete gets a note, unless `notes` is NULL. Returns -EINVAL with *e (EXIT_INPUT) for
+ * an unknown name. */
 int log_masters_find(const char *root, const char *config_file, const char *nodes, struct log_masters *ret,
                      struct log_notes *notes, struct error *e);
 /* Gets certificatesDir, or its default if the configuration cannot be read. */

@@ -1,4 +1,5 @@
 #include "agent/diagnostics/logs/server.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/diagnostics/logs/local.h"
 #include "agent/diagnostics/logs/masters.h"
 #include "agent/diagnostics/logs/tls.h"
@@ -26,6 +27,16 @@ static int put_lines(const char *root, const struct log_query *q, FILE *out, str
         return r < 0 ? error_memory(e) : 0;
 }
 
+static int put_move(const char *root, FILE *out, struct error *e) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+        int r = root_load(root, LOG_MOVE_FILE, LOG_FRAME_MAX, &text, &size);
+
+        if (r == 0)
+                log_put_frame(out, LOG_FRAME_MOVE, "", 0, text, size);
+        return r == 0 || r == -ENOENT ? 0 : error_errno(e, r, NULL, "failed to read " LOG_MOVE_FILE);
+}
+
 static int respond(const char *root, const struct log_frame *frame, log_report_fn report, FILE *out,
                    struct error *e) {
         CLEANUP(log_notes_done) struct log_notes notes = { 0 };
@@ -39,6 +50,8 @@ static int respond(const char *root, const struct log_frame *frame, log_report_f
                 error_set(e, EXIT_FAILED, "%s",
                           r == -EPROTO ? "the request needs a newer release of triarch on this master"
                                        : "the request is invalid");
+        else if (request.move)
+                r = put_move(root, out, e);
         else
                 r = request.report_lines ? report(root, request.report_lines, out, e)
                                          : put_lines(root, &request.query, out, e);

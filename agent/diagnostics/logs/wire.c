@@ -49,7 +49,8 @@ static json_t *query_json(const struct log_query *q) {
 
 int log_put_request(FILE *out, const struct log_request *request) {
         CLEANUP(jread_decref)
-        json_t *o = request->report_lines
+        json_t *o = request->move ? json_pack("{s:s}", "type", "move")
+                    : request->report_lines
                             ? json_pack("{s:s, s:i}", "type", "report", "lines", (int)request->report_lines)
                             : query_json(&request->query);
         char text[LOG_REQUEST_MAX];
@@ -151,6 +152,8 @@ int log_get_request(const struct log_frame *f, struct log_request *ret, struct l
                 return -EBADMSG;
         if (!strcmp(json_text(o, "type"), "logs"))
                 return get_query(o, &ret->query, notes);
+        if ((ret->move = !strcmp(json_text(o, "type"), "move")))
+                return 0;
         if (strcmp(json_text(o, "type"), "report") != 0)
                 return -EPROTO;
         if ((r = jread_object(o, report, NULL)) == 0)

@@ -6,10 +6,12 @@
  *
  *   REQUEST  {"type": "logs", "sinceNs", "untilNs", "components": [NAME], "grep": HEX, "scan"}
  *            {"type": "report", "lines"}
+ *            {"type": "move"}
  *   HELLO    the server's wall clock (8 bytes, nanoseconds)
  *   LINE     the time (8 bytes), the component, NUL, the text. Lines are in time order
  *   NOTE     one byte that is 1 if a log could not be read, and a sentence
  *   ITEM     the name of a file in the report, NUL, its content
+ *   MOVE     the journal of `triarch cluster readdress`, if there is one
  *   END      nothing; for a report, the number of items that could not be collected (8 bytes)
  *   ERROR    a sentence */
 #ifndef AGENT_LOGS_WIRE_H
@@ -17,12 +19,15 @@
 
 #include "agent/diagnostics/logs/query.h"
 
+#define LOG_MOVE_FILE "/var/lib/triarch/readdress/journal.json"
+
 enum log_frame_type {
         LOG_FRAME_REQUEST = 'Q',
         LOG_FRAME_HELLO = 'H',
         LOG_FRAME_LINE = 'L',
         LOG_FRAME_NOTE = 'N',
         LOG_FRAME_ITEM = 'I',
+        LOG_FRAME_MOVE = 'M',
         LOG_FRAME_END = 'E',
         LOG_FRAME_ERROR = 'X',
 };
@@ -43,6 +48,7 @@ struct log_frame {
 struct log_request {
         unsigned report_lines; /* asks for a report with this many lines of each log; 0: asks for the query */
         struct log_query query;
+        bool move; /* asks for LOG_MOVE_FILE instead */
 };
 
 /* Write one frame. The caller checks the stream for errors. */

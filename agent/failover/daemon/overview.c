@@ -29,7 +29,8 @@ struct agent_overview {
         struct member_info own;
         uint64_t send_us; /* when the next INFO is due */
         struct summary summary;
-        bool has_summary, reading, storing, store_failed, stopping;
+        struct loss_state nodes;
+        bool has_summary, has_nodes, reading, storing, store_failed, stopping;
         uint64_t stored, stored_us; /* the count of events and edits in the file, and its time */
         struct timeline timeline;
         struct peer peers[VRRP_LIST_MEMBERS];
@@ -93,11 +94,13 @@ static void send_info(struct agent *a) {
         a->overview->send_us = agent_now_us(a) + SEND_US - EVERY_US / 2;
 }
 
-/* ---- the summary ---- */
+/* ---- the summary and the state of the nodes ---- */
 
 struct reading {
         struct agent_overview *overview;
         struct summary summary;
+        struct loss_state nodes;
+        bool has_nodes;
 };
 
 static int read_work(void *arg) {
@@ -106,6 +109,7 @@ static int read_work(void *arg) {
         size_t size;
         int r = file_read(SUMMARY_FILE, SUMMARY_FILE_MAX, &text, &size);
 
+        x->has_nodes = loss_state_load(&x->nodes) == 0;
         return r < 0 ? r : summary_parse(text, size, &x->summary);
 }
 
@@ -115,6 +119,8 @@ static void read_done(void *arg, int r) {
         x->overview->reading = false;
         x->overview->has_summary = r == 0;
         x->overview->summary = x->summary;
+        x->overview->has_nodes = x->has_nodes;
+        x->overview->nodes = x->nodes;
 }
 
 static void read_summary(struct agent *a) {
@@ -278,6 +284,7 @@ int agent_overview_init(struct agent *a) {
 void agent_overview_fill(const struct agent *a, struct report *r) {
         r->timeline = &a->overview->timeline;
         r->summary = a->overview->has_summary ? &a->overview->summary : NULL;
+        r->nodes = a->overview->has_nodes ? &a->overview->nodes : NULL;
         r->info = &a->overview->own;
 }
 

@@ -76,8 +76,8 @@ static void set_health(struct service_group *g, enum placement_health health) {
         vrrp_router_set_class(g->router, placement_class(health), placement_health_text(health));
 }
 
-/* Hands the address to a healthier master at once, and to its preferred master after a delay. The lease's own
- * preemption has one delay for both. */
+/* Hands the address to a healthier master at once, and to its preferred master when placement_returns()
+ * allows it. The lease's own preemption has one delay for both. */
 static void hand_over(struct service_group *g) {
         const enum vrrp_class own = placement_class(g->health);
         const uint64_t now_us = vrrp_now_us();
@@ -92,8 +92,8 @@ static void hand_over(struct service_group *g) {
                 (void)vrrp_router_give_up(g->router, better->id, placement_health_text(g->health));
         else if (!g->outranked_us)
                 g->outranked_us = now_us;
-        else if (now_us - g->outranked_us >=
-                 (g->assigned ? PLACEMENT_RETURN_US : PLACEMENT_RETURN_UNASSIGNED_US))
+        else if (placement_returns(g->assigned, g->services->agent->config->service_failback,
+                                   now_us - g->outranked_us))
                 (void)vrrp_router_give_up(g->router, better->id,
                                           "a master with a higher priority is available");
 }

@@ -13,12 +13,6 @@ json_t *dns_timestamp(time_t t) {
         return json_sprintf("%.*sZ", (int)strcspn(text, "."), text);
 }
 
-static struct vrrp_ip address(const json_t *status, const char *key) {
-        struct vrrp_ip ip;
-
-        return vrrp_ip_parse(json_text(status, key), &ip) == 0 ? ip : (struct vrrp_ip){ 0 };
-}
-
 bool dns_pod_parse(const json_t *object, struct dns_pod *ret) {
         const json_t *meta = json_object_get(object, "metadata"), *status = json_object_get(object, "status");
         const json_t *labels = json_object_get(meta, "labels"), *notes = json_object_get(meta, "annotations");
@@ -35,8 +29,6 @@ bool dns_pod_parse(const json_t *object, struct dns_pod *ret) {
                 .replica_set_uid = json_text(owner, "uid"),
                 .replaces = json_text(surge, DNS_REPLACES),
                 .surge_hash = json_text(surge, DNS_SURGE_HASH),
-                .ip = address(status, "podIP"),
-                .node_ip = address(status, "hostIP"),
                 .terminating = *json_text(meta, "deletionTimestamp") != '\0',
                 .unschedulable =
                         !strcmp(json_text(kube_condition(object, "PodScheduled"), "status"), "False"),

@@ -3,7 +3,6 @@
 #define AGENT_DNS_PODS_H
 
 #include "agent/base/clients/kube.h"
-#include "vrrp/protocol/ip.h"
 #include <time.h>
 
 #define DNS_NAMESPACE "kube-system"
@@ -19,7 +18,6 @@ struct dns_pod {
         const char *replica_set, *replica_set_uid; /* the owner; "" if triarch cannot move the pod */
         const char *replaces, *surge_hash;         /* set only until the ReplicaSet adopts a surge pod */
         const json_t *spec;
-        struct vrrp_ip ip, node_ip;
         bool ready; /* false for a terminating pod */
         bool terminating, unschedulable;
         time_t created, move_failed; /* move_failed 0: never */

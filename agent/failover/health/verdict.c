@@ -403,7 +403,7 @@ static bool healthy(const struct status_cluster *c, struct status_verdict *v) {
         else if (c->rollout_running)
                 append(v->line, ". A rollout is in progress; wait for it to finish.");
         else if (tolerance(c, false) > 0)
-                append(v->line, ". No action is needed.");
+                append(v->line, ".%s", *c->nodes ? "" : " No action is needed.");
         else if (unchecked(c) && tolerance_is_unknown(c))
                 append(v->line, ": the %s check is disabled on %s. Run `triarch master list` to check.",
                        unchecked(c) == has_etcd_unchecked ? "etcd" : "apiServer",
@@ -412,7 +412,9 @@ static bool healthy(const struct status_cluster *c, struct status_verdict *v) {
                 append(v->line, ". For high availability, add masters with `triarch join`.");
         else
                 append(v->line, ". For high availability, add nodes.");
-        v->healthy = !c->warning && !tolerance_is_unknown(c);
+        if (*c->nodes)
+                append(v->line, " %s.%s", c->nodes, c->warning ? "" : " See below.");
+        v->healthy = !c->warning && !*c->nodes && !tolerance_is_unknown(c);
         return true;
 }
 

@@ -40,13 +40,14 @@ struct status_cluster {
         bool unprivileged;  /* etcd, certificates and rollouts could not be checked */
         bool has_vip, majority_election;
         bool quorum_lost, nospace, rollout_halted, rollout_running, cert_expired, ca_expired;
-        bool no_agent;           /* the agent is not running; only `retired` is known */
-        const char *retired;     /* why this master is retired, or NULL */
-        const char *unowned_vip; /* a VIP without a known owner, or NULL */
-        const char *vip_problem; /* why a virtual router is not running here, or NULL */
-        const char *lock_holder; /* who holds the maintenance lock; NULL or "" if free or unknown */
-        bool lock_halted;        /* the holder waits for the operator */
-        const char *warning;     /* a lesser problem that is printed below the table, or NULL */
+        bool no_agent;                    /* the agent is not running; only `retired` is known */
+        const char *retired;              /* why this master is retired, or NULL */
+        const char *unowned_vip;          /* a VIP without a known owner, or NULL */
+        const char *vip_problem;          /* why a virtual router is not running here, or NULL */
+        const char *lock_holder;          /* who holds the maintenance lock; NULL or "" if free or unknown */
+        bool lock_halted;                 /* the holder waits for the operator */
+        const char *warning;              /* a lesser problem that is printed below the table, or NULL */
+        char nodes[STATUS_LINE_SIZE / 4]; /* a sentence about the nodes that need attention, or "" */
 };
 
 struct status_verdict {

@@ -7,6 +7,7 @@ enum {
         SYNC_US = 500000, /* kube-proxy updates its health port first, and the Services' ports afterwards */
         CURRENT_US = 10000000, /* a port can also fail by itself */
 };
+enum { RETURN_US = 30000000, RETURN_UNASSIGNED_US = 500000 };
 enum { PRIORITY_STEP = 20, PRIORITY_LEAST = 10, REACHABLE_INTERVALS = 2 };
 
 /* ---- this master's health ---- */
@@ -109,6 +110,10 @@ uint8_t placement_effective_priority(uint8_t priority, enum placement_health h) 
 bool placement_is_urgent(const struct vrrp_peer *better, enum placement_health own) {
         return better->class < placement_class(own) ||
                (may_miss_rules(own) && better->priority >= PRIORITY_LEAST);
+}
+
+bool placement_returns(bool assigned, bool failback, uint64_t outranked_us) {
+        return assigned ? failback && outranked_us >= RETURN_US : outranked_us >= RETURN_UNASSIGNED_US;
 }
 
 static bool outranks(const struct vrrp_peer *a, const struct vrrp_peer *b) {

@@ -9,10 +9,6 @@
 enum {
         /* kube-proxy's rules stay in place while it restarts. */
         PLACEMENT_SILENT_US = 10000000,
-        /* How long the preferred master must be healthy before an address returns, which breaks connections.
-         */
-        PLACEMENT_RETURN_US = 30000000,
-        PLACEMENT_RETURN_UNASSIGNED_US = 500000,
         PLACEMENT_PREFERRED = 250, /* the priority of an address's preferred master */
 };
 
@@ -70,6 +66,10 @@ uint8_t placement_priority(const struct vrrp_list *list, uint64_t self, size_t p
 uint8_t placement_effective_priority(uint8_t priority, enum placement_health h);
 /* Tells whether a better peer must get the address at once, because this master serves it less well. */
 bool placement_is_urgent(const struct vrrp_peer *better, enum placement_health own);
+/* Tells whether an address returns to a peer that has been preferred, but not healthier, for `outranked_us`.
+ * A move breaks connections, so the address of a Service returns only with `failback`. The owner decides
+ * alone, so the masters need not agree on that setting. */
+bool placement_returns(bool assigned, bool failback, uint64_t outranked_us);
 /* Returns the reachable peer that is a better owner than this master with class `own`, or NULL. */
 const struct vrrp_peer *placement_better_peer(const struct vrrp_router_status *s,
                                               const struct vrrp_list *list, enum vrrp_class own,

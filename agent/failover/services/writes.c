@@ -1,9 +1,8 @@
 #include "agent/failover/services/writes.h"
+#include "agent/base/clients/kube_event.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
-#include "agent/base/common/time_text.h"
 #include <errno.h>
-#include <openssl/sha.h>
 
 static const struct kube_ref claims_ref = { "v1", "ConfigMap", SERVICES_NAMESPACE, SERVICES_OBJECT };
 
@@ -70,37 +69,21 @@ struct event {
         const char *type, *reason, *message;
 };
 
-static json_t *event_object(const char *node, const struct service *s, const struct event *event) {
-        char namespace[SERVICE_NAME_SIZE], now[TIME_TEXT_SIZE], text[SERVICE_UID_SIZE + REFUSAL_TEXT_SIZE];
-        const struct kube_ref ref = service_ref(s->name, namespace);
-        unsigned char digest[SHA256_DIGEST_LENGTH];
-        char suffix[2 * 8 + 1];
-
-        snprintf(text, sizeof text, "%s%s", s->uid, event->message);
-        SHA256((const unsigned char *)text, strlen(text), digest);
-        hex_encode(digest, sizeof suffix / 2, suffix);
-        time_text((struct timespec){ .tv_sec = time(NULL) }, now);
-        return json_pack("{s:s, s:s, s:{s:s, s:o}, s:{s:s, s:s, s:s, s:s, s:s}, s:{s:s, s:s}, s:s, s:s, s:s, "
-                         "s:s, s:s, s:i}",
-                         "apiVersion", "v1", "kind", "Event", "metadata", "namespace", namespace, "name",
-                         json_sprintf("%s.%s", ref.name, suffix), "involvedObject", "apiVersion", "v1",
-                         "kind", "Service", "namespace", namespace, "name", ref.name, "uid", s->uid, "source",
-                         "component", SERVICES_OBJECT, "host", node, "type", event->type, "reason",
-                         event->reason, "message", event->message, "firstTimestamp", now, "lastTimestamp",
-                         now, "count", 1);
-}
-
-/* Creates the event, or renews it, because the API server deletes an event an hour after its last change. */
 static int write_event(struct kube *k, const char *node, const struct service *s, const struct event *event,
                        struct error *e) {
-        CLEANUP(jread_decref) json_t *object = event_object(node, s, event), *patch = NULL;
-        struct kube_ref ref;
-        int r = object ? kube_create(k, object, NULL, e) : error_memory(e);
+        char namespace[SERVICE_NAME_SIZE];
 
-        if (r != -EEXIST || (r = kube_ref_of(object, &ref, e)) < 0)
-                return r;
-        patch = json_pack("{s:O}", "lastTimestamp", json_object_get(object, "lastTimestamp"));
-        return patch ? kube_patch(k, &ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
+        return kube_event_write(k,
+                                &(struct kube_event){ .object = service_ref(s->name, namespace),
+                                                      .uid = s->uid,
+                                                      .component = SERVICES_OBJECT,
+                                                      .host = node,
+                                                      .type = event->type,
+                                                      .reason = event->reason,
+                                                      .message = event->message,
+                                                      .occasion = event->message,
+                                                      .renew = true },
+                                e);
 }
 
 int write_refusal(struct kube *k, const char *node, const struct service *s, const struct refusal *refusal,

@@ -1,7 +1,7 @@
 /* The metrics of the whole control plane: its failure tolerance, snapshots and rollouts. */
 #include "agent/failover/status/report_cluster.h"
 
-static void gauge(FILE *f, const char *name, const char *help, int64_t value) {
+void report_metric_gauge(FILE *f, const char *name, const char *help, int64_t value) {
         report_metric_head(f, name, "gauge", help);
         fprintf(f, "triarch_%s %lld\n", name, (long long)value);
 }
@@ -13,19 +13,21 @@ static void tolerance_metric(FILE *f, const struct report *r) {
         report_cluster(r, &c);
         status_verdict(&c.status, &verdict);
         if (verdict.tolerance >= 0)
-                gauge(f, "failure_tolerance",
-                      "Number of further masters that can fail, as this node sees it.", verdict.tolerance);
+                report_metric_gauge(f, "failure_tolerance",
+                                    "Number of further masters that can fail, as this node sees it.",
+                                    verdict.tolerance);
 }
 
 static void snapshot_metrics(FILE *f, const struct report *r) {
         const struct summary *s = r->summary;
 
-        gauge(f, "snapshot_timestamp_seconds",
-              "Time of this master's newest daily snapshot, in seconds since 1970; 0 if there is none.",
-              s->snapshot_s);
+        report_metric_gauge(
+                f, "snapshot_timestamp_seconds",
+                "Time of this master's newest daily snapshot, in seconds since 1970; 0 if there is none.",
+                s->snapshot_s);
         if (s->snapshot_s)
-                gauge(f, "snapshot_age_seconds", "Age of this master's newest daily snapshot.",
-                      r->wall.tv_sec - s->snapshot_s);
+                report_metric_gauge(f, "snapshot_age_seconds", "Age of this master's newest daily snapshot.",
+                                    r->wall.tv_sec - s->snapshot_s);
 }
 
 static void rollout_metrics(FILE *f, const struct summary *s) {
@@ -35,20 +37,22 @@ static void rollout_metrics(FILE *f, const struct summary *s) {
                            "State of the rollout or upgrade: 1 for the current state, otherwise 0.");
         for (enum summary_rollout k = 0; k < SUMMARY_ROLLOUTS; k++)
                 fprintf(f, "triarch_rollout_state{state=\"%s\"} %d\n", states[k], summary_rollout(s) == k);
-        gauge(f, "rollout_current_generation", "The generation of the configuration that all masters have.",
-              s->current);
-        gauge(f, "rollout_desired_generation", "The generation that is being rolled out; 0 if there is none.",
-              s->desired);
-        gauge(f, "rollout_failed", "1 if the current or last rollout failed on a master.",
-              *s->failed_on != '\0');
-        gauge(f, "rollout_checked_timestamp_seconds",
-              "Time at which the rollout and the maintenance lock were last read from etcd, in seconds since "
-              "1970.",
-              s->checked_s);
-        gauge(f, "maintenance_lock_held", "1 if any master holds the maintenance lock.",
-              *s->lock_holder != '\0');
-        gauge(f, "maintenance_halted", "1 if the holder of the maintenance lock waits for the operator.",
-              s->lock_halted);
+        report_metric_gauge(f, "rollout_current_generation",
+                            "The generation of the configuration that all masters have.", s->current);
+        report_metric_gauge(f, "rollout_desired_generation",
+                            "The generation that is being rolled out; 0 if there is none.", s->desired);
+        report_metric_gauge(f, "rollout_failed", "1 if the current or last rollout failed on a master.",
+                            *s->failed_on != '\0');
+        report_metric_gauge(f, "rollout_checked_timestamp_seconds",
+                            "Time at which the rollout and the maintenance lock were last read from etcd, in "
+                            "seconds since "
+                            "1970.",
+                            s->checked_s);
+        report_metric_gauge(f, "maintenance_lock_held", "1 if any master holds the maintenance lock.",
+                            *s->lock_holder != '\0');
+        report_metric_gauge(f, "maintenance_halted",
+                            "1 if the holder of the maintenance lock waits for the operator.",
+                            s->lock_halted);
 }
 
 void report_cluster_metrics(FILE *f, const struct report *r) {
@@ -57,4 +61,6 @@ void report_cluster_metrics(FILE *f, const struct report *r) {
                 snapshot_metrics(f, r);
         if (r->summary && r->summary->checked_s)
                 rollout_metrics(f, r->summary);
+        if (r->config->cluster)
+                report_nodes_metrics(f, r->nodes);
 }

@@ -12,6 +12,7 @@
 #include "agent/failover/health/summary.h"
 #include "agent/failover/status/history.h"
 #include "agent/failover/status/info_wire.h"
+#include "agent/failover/status/report_nodes.h"
 #include "agent/failover/status/report_services.h"
 #include "agent/failover/status/timeline.h"
 #include "vrrp/protocol/keyring.h"
@@ -82,6 +83,7 @@ struct report { /* all pointers are borrowed */
         const char *balance_problem;     /* "" if there is none */
         uint64_t class_changes;          /* since the agent started */
         const struct report_services *services; /* NULL without serviceAddresses */
+        const struct loss_state *nodes;         /* NULL: unknown */
 };
 
 /* These set *ret to malloc'ed, NUL-terminated text. They return 0 or -ENOMEM. */
@@ -104,6 +106,7 @@ json_t *report_transports_json(const struct report *r);
 /* Helpers of report_metrics(), in metrics.c and metrics_vip.c. Label values come from a fixed set or from
  * the configuration, because free text would create a new series with every change. */
 void report_metric_head(FILE *f, const char *name, const char *type, const char *help);
+void report_metric_gauge(FILE *f, const char *name, const char *help, int64_t value); /* without labels */
 void report_metric_label(FILE *f, const char *text); /* writes an escaped label value */
 void report_vip_metrics(FILE *f, const struct report *r);
 void report_cluster_metrics(FILE *f, const struct report *r); /* metrics_cluster.c */

@@ -170,4 +170,6 @@ void report_cluster(const struct report *r, struct report_cluster *ret) {
         read_certificates(r, &ret->status);
         ret->status.quorum_lost = quorum_is_lost(r, &ret->status);
         ret->status.warning = find_warning(r, ret);
+        if (r->config->cluster)
+                report_nodes_warning(r->nodes, ret->status.nodes, sizeof ret->status.nodes);
 }

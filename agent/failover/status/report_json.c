@@ -135,6 +135,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "etcdSpace", space_json(r)) == 0 && add(root, "peers", report_peers_json(r)) == 0 &&
             add(root, "loadBalancing", balance_json(r)) == 0 &&
             add(root, "services", report_services_json(r->services)) == 0 &&
+            add(root, "nodes", report_nodes_json(r->nodes)) == 0 &&
             add(root, "history", history_json(r)) == 0)
                 text = json_dumps(root, JSON_INDENT(2));
         json_decref(root);

@@ -25,7 +25,8 @@ int maintenance_pause(const struct config *c, struct error *e) {
                 return r;
         if (!text)
                 return error_memory(e);
-        if (v.revision == 0 && (r = etcd_put_if(&x.client, FACTS_PAUSED_KEY, 0, text, strlen(text), e)) < 0)
+        if ((!v.data || !strcmp(v.data, FACTS_PAUSED_BY_SHUTDOWN)) &&
+            (r = etcd_put_if(&x.client, FACTS_PAUSED_KEY, v.revision, text, strlen(text), e)) < 0)
                 return r;
         return 0;
 }

@@ -10,6 +10,8 @@
 #include "agent/lifecycle/maintenance/probe.h"
 
 #define FACTS_PAUSED_KEY "/triarch/upkeep/paused" /* exists while paused; says by whom and when */
+/* The value of a pause that ends with the cluster shutdown. */
+#define FACTS_PAUSED_BY_SHUTDOWN "{\"format\":1,\"shutdown\":true}"
 /* Returns the key's value for this machine and the current time. It is malloc'ed, or NULL if out of
  * memory. */
 char *facts_paused_text(const struct config *c);

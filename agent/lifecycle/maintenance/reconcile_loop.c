@@ -31,11 +31,11 @@ static void ask_others(struct reconcile *x, struct query_schedule *a) {
         a->next = wait_begin(a->every_ms * UINT64_C(1000), 0);
 }
 
-_Noreturn void reconcile_loop(struct reconcile *x) {
+_Noreturn void reconcile_loop(struct reconcile *x, void (*watch)(uint64_t *due_us)) {
         char last[sizeof((struct error *)0)->message] = "";
         struct query_schedule schedule = { wait_begin(0, 0), PAUSE_MS };
         struct kept_connection connections = { 0 };
-        uint64_t alarm_us = 0;
+        uint64_t alarm_us = 0, watch_us = 0;
         struct error e;
 
         x->client.kept = &connections;
@@ -55,7 +55,9 @@ _Noreturn void reconcile_loop(struct reconcile *x) {
                         print_new_error(last, &e);
                         wait_pause(RETRY_MS);
                 }
-                if (!*x->root)
+                if (!*x->root) {
                         nospace_alarm_wake(x->config, &connections, &alarm_us);
+                        watch(&watch_us);
+                }
         }
 }

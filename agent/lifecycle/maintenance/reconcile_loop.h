@@ -5,7 +5,8 @@
 
 #include "agent/state/members/reconcile.h"
 
-/* Runs until the process is killed. Prints errors and retries. */
-_Noreturn void reconcile_loop(struct reconcile *x);
+/* Runs until the process is killed. Prints errors and retries. `watch` runs after each pass, with a
+ * time that starts as 0 and belongs to it. */
+_Noreturn void reconcile_loop(struct reconcile *x, void (*watch)(uint64_t *due_us));
 
 #endif

@@ -49,8 +49,7 @@ int drain_cordon(struct kube *k, const struct drain *d, struct error *e) {
         return cordon(k, d, since, e);
 }
 
-/* Returns the kind of the controller that recreates the pod, or "" if there is none. */
-static const char *controller_of(const json_t *pod) {
+const char *drain_controller_of(const json_t *pod) {
         const json_t *owner;
         size_t i;
 
@@ -67,8 +66,9 @@ static bool stays(const json_t *pod, const char *since) {
         const char *phase = json_text(json_object_get(pod, "status"), "phase");
 
         return strncmp(made, since, strlen("2000-01-01T00:00:00")) > 0 ||
-               mark_of(pod, "kubernetes.io/config.mirror") || !strcmp(controller_of(pod), "DaemonSet") ||
-               !strcmp(phase, "Succeeded") || !strcmp(phase, "Failed");
+               mark_of(pod, "kubernetes.io/config.mirror") ||
+               !strcmp(drain_controller_of(pod), "DaemonSet") || !strcmp(phase, "Succeeded") ||
+               !strcmp(phase, "Failed");
 }
 
 /* Evicts or deletes a pod. Returns true if it is terminating or gone. Otherwise *e says what blocks it. */
@@ -82,7 +82,7 @@ static bool evict(struct kube *k, const json_t *pod, bool no_eviction, struct er
         error_set(e, EXIT_FAILED, "pod %s/%s has not terminated yet", ref.namespace, ref.name);
         if (json_is_string(json_object_get(meta, "deletionTimestamp")))
                 return true;
-        if (!no_eviction && !*controller_of(pod)) {
+        if (!no_eviction && !*drain_controller_of(pod)) {
                 error_set(e, EXIT_FAILED,
                           "pod %s/%s has no controller to recreate it. Delete it manually, or repeat the "
                           "command with --disable-eviction",

@@ -24,4 +24,7 @@ int drain_node(struct kube *k, const struct drain *d, struct error *e);
 /* Uncordons the node, unless the operator cordoned it. */
 int drain_end(struct kube *k, const char *name, struct error *e);
 
+/* Returns the kind of the controller that recreates the pod, or "" if there is none. */
+const char *drain_controller_of(const json_t *pod);
+
 #endif

@@ -3,6 +3,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
 #include "agent/base/util/file.h"
+#include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/setup/journal/join.h"
 #include "pki/cert.h"
@@ -94,6 +95,16 @@ static void load_joined(struct sync *s) {
 
         if (join_file_get(s->root, JOIN_CONFIG, &text, &size, &unused) == 0)
                 (void)config_parse(text, size, JOIN_CONFIG, NULL, &s->joined, &unused);
+}
+
+int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, struct error *e) {
+        struct sync s = { .root = "" };
+        int r = read_name(&s, e);
+
+        load_joined(&s);
+        memcpy(ret_name, s.name, NODE_NAME_SIZE);
+        *ret_joined = s.joined;
+        return r;
 }
 
 int sync_open(const char *root, struct sync *s, struct error *e) {

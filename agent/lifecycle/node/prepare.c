@@ -47,11 +47,12 @@ static int find_missing(const struct sync *s, const struct sync_plan *p, const s
         return r < 0 ? r : 0;
 }
 
-static bool load_bundle(const char *version, struct bundle *ret) {
+static bool load_bundle(const struct config *c, struct bundle *ret) {
         struct error unused;
 
         bundle_done(ret);
-        return store_load(&store, version, ret, &unused) == 0 && !store_missing_bytes(&store, ret);
+        return store_load(&store, c->kubernetes_version, ret, &unused) == 0 &&
+               !store_missing_bytes(&store, ret) && bundle_verify(ret, &c->bundle_keys, NULL, &unused) == 0;
 }
 
 /* Begins with a random master, so that the masters share the transfers. */
@@ -75,7 +76,7 @@ static int fetch_bundle(const struct sync *s, const char *version, struct bundle
                         continue;
                 bundle_done(ret);
                 if ((k = bundle_fetch_as_node(s->joined ? s->joined->cert_dir : KUBE_PKI_DIR, d->ca.accepted,
-                                              host, version, ret, &why)) == 0)
+                                              host, version, &d->spec.config->bundle_keys, ret, &why)) == 0)
                         return 0;
                 if (k != -ENOENT) {
                         *e = why;
@@ -116,7 +117,7 @@ static int pull_images(const struct config *c, const struct missing *m, struct e
 static int download(struct sync *s, const struct sync_plan *p, const struct config *c, struct error *e) {
         bool needs_kubelet = p->owns_kubelet && p->changes & NODE_CHANGE_VERSION;
         CLEANUP(bundle_done) struct bundle b = { 0 };
-        bool has_bundle = load_bundle(c->kubernetes_version, &b);
+        bool has_bundle = load_bundle(c, &b);
         struct missing m;
         int r = find_missing(s, p, c, &m, e);
 

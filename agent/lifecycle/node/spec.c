@@ -18,6 +18,7 @@ static const struct shared_field {
         { "AgentConfiguration", NULL, "profile", false }, /* for the file modes */
         { "AgentConfiguration", NULL, "registryMirrors", false },
         { "AgentConfiguration", NULL, "registries", false },
+        { "AgentConfiguration", NULL, "bundleKeys", true },
         { "AgentConfiguration", "timeSync", "servers", false },
         { "ClusterConfiguration", NULL, "kubernetesVersion", true },
         { "ClusterConfiguration", NULL, "imageRepository", true },

@@ -9,6 +9,7 @@
 #define AGENT_NODE_SYNC_H
 
 #include "agent/base/common/error.h"
+#include "agent/base/common/node_name.h"
 #include <stdbool.h>
 
 enum sync_mode {
@@ -16,6 +17,11 @@ enum sync_mode {
         SYNC_ONCE,
         SYNC_WAIT, /* during a rollout, keep running until the signal comes */
 };
+/* Reads this worker's name, and the configuration of its join, which the caller owns and which may be NULL.
+ */
+struct config;
+int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, struct error *e);
+
 /* Returns -EBUSY if another process is running it. */
 int node_sync(const char *root, enum sync_mode mode, struct error *e);
 

@@ -17,6 +17,9 @@ static inline struct span span_of(const char *text) {
 }
 /* Compares in key order: byte by byte, with a prefix sorting first. */
 int span_compare(struct span a, struct span b);
+static inline bool span_is(struct span s, const char *text) {
+        return span_compare(s, span_of(text)) == 0;
+}
 bool span_begins(struct span s, const char *text);
 
 /* ---- reading: -EBADMSG means that the file is damaged. Any other errno is a failure of the machine ---- */

@@ -5,7 +5,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 
@@ -64,32 +63,6 @@ int recover_data_make(struct recover *x, struct error *e) {
         return 0;
 }
 
-/* Tests the lock that etcd holds on its database for as long as it runs. */
-bool recover_data_in_use(const struct recover *x) {
-        CLEANUP(closep) int fd = -1;
-        char path[PATH_MAX];
-
-        return root_path(path, x->data_dir, "/member/snap/db") == 0 && (fd = file_open(path)) >= 0 &&
-               flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
-}
-
-/* Renames NAME to NAME.before-TIME, without replacing an existing file. */
-static int rename_old(int dir, const char *path, const char *name) {
-        char renamed[NAME_MAX + 48], when[32];
-        time_t now = time(NULL);
-        struct tm tm;
-
-        do {
-                strftime(when, sizeof when, "%Y%m%dT%H%M%SZ", gmtime_r(&now, &tm));
-                snprintf(renamed, sizeof renamed, "%s.before-%s", name, when);
-                now++;
-        } while (faccessat(dir, renamed, F_OK, AT_SYMLINK_NOFOLLOW) == 0);
-        if (renameat(dir, name, dir, renamed) < 0)
-                return errno == ENOENT ? 0 : -errno;
-        recover_log("moved the old data to %s/%s", path, renamed);
-        return fsync(dir) < 0 ? -errno : 0;
-}
-
 /* Replaces the WAL in a separate --wal-dir. etcd reads every file there whose name ends in .wal. */
 static int swap_log(const struct recover *x) {
         CLEANUP(closedirp) DIR *dir = NULL;
@@ -107,7 +80,7 @@ static int swap_log(const struct recover *x) {
                 return -errno;
         for (const struct dirent *d; r == 0 && (d = readdir(dir));)
                 if (!strcmp(strchrnul(d->d_name, '.'), ".wal"))
-                        r = rename_old(dirfd(dir), x->wal_dir, d->d_name);
+                        r = data_dir_keep("recover", x->wal_dir, d->d_name);
         if (r < 0 || (r = root_path(path, x->wal_dir, "/" MEMBER_DIR_WAL)) < 0 ||
             (r = file_write(path, 0600, (gid_t)-1, log, size, FILE_EXCL)) < 0)
                 return r;
@@ -122,9 +95,10 @@ static int swap(const struct recover *x, int dir) {
 
         if (faccessat(dir, FRESH, F_OK, 0) < 0)
                 return errno == ENOENT ? 0 : -errno; /* an earlier run has swapped the data */
-        if (recover_data_in_use(x))
+        if (data_dir_in_use(x->data_dir))
                 return -EBUSY;
-        if ((separate_wal && (r = swap_log(x)) < 0) || (r = rename_old(dir, x->data_dir, "member")) < 0)
+        if ((separate_wal && (r = swap_log(x)) < 0) ||
+            (r = data_dir_keep("recover", x->data_dir, "member")) < 0)
                 return r;
         if (renameat(dir, FRESH, dir, "member") < 0)
                 return -errno;

@@ -35,6 +35,8 @@ struct database { /* borrows the file */
 int database_read(int fd, struct database *ret);
 void database_done(struct database *d);
 
+/* Splits an entry of the bucket "key". Returns 0 or -EBADMSG. */
+int database_key_parse(struct span revision, struct span record, struct database_key *ret);
 /* Visits the newest revision of each key that is not deleted and not under /triarch/, in revision order.
  * The key is valid only during the call. A result other than 0 stops the walk and is returned. */
 typedef int (*database_key_fn)(void *userdata, const struct database_key *key);

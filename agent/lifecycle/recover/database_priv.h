@@ -13,13 +13,7 @@ enum { KV_KEY = 1, KV_CREATED, KV_CHANGED, KV_VERSION, KV_VALUE };
 /* Term and index of the only entry in a new log. */
 enum { FIRST = 1 };
 
-/* Splits an entry of the bucket "key". Returns 0 or -EBADMSG. */
-int database_key_parse(struct span revision, struct span record, struct database_key *ret);
 /* Fills in `live` and `n_keys`. Tracks at most max_names key names in one scan of the file. */
 int database_find_live(struct database *d, size_t max_names);
-
-static inline bool span_is(struct span s, const char *text) {
-        return span_compare(s, span_of(text)) == 0;
-}
 
 #endif

@@ -63,8 +63,10 @@ static int list_masters(const struct recover *x, struct vrrp_list *ret, struct e
         int r;
 
         if ((f && (r = members_parse(f->text, f->size, f->path, &theirs, e)) < 0) ||
-            (r = lost_last_list(x->root, x->config, &theirs, ret, e)) < 0)
+            (r = lost_last_list(x->root, x->config, NULL, ret, e)) < 0)
                 return r;
+        if (theirs.gen > ret->gen) /* the same generation may have the addresses from before a move */
+                *ret = theirs;
         add_voters(ret, &x->own_members);
         if (!x->from || (x->source->db.revision > x->own_revision && ret->gen == theirs.gen))
                 add_voters(ret, &x->source->db.members);

@@ -140,27 +140,15 @@ static int read_config(struct recover *x, struct error *e) {
         return *x->root ? 0 : config_resolve(x->config, e);
 }
 
-static int read_dir(const struct recover *x, const struct static_pod *pod, const char *flag,
-                    char out[PATH_MAX], struct error *e) {
-        const char *value = static_pod_flag(pod, flag);
-        char path[PATH_MAX];
-
-        if (!value || !snapshot_files_on_host(pod, value, path) || root_path(out, x->root, path) < 0)
-                return error_file(
-                        e, -EINVAL, KUBE_ETCD_MANIFEST,
-                        "the etcd command must have --%s=DIR, with a directory inside a hostPath volume",
-                        flag);
-        return 0;
-}
-
 /* Reads etcd's settings from its manifest, which includes patches and manual changes. */
 static int read_etcd(struct recover *x, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         const char *name, *url;
         int r = recover_pod(x, "etcd", &pod, e);
 
-        if (r < 0 || (r = read_dir(x, &pod, "data-dir", x->data_dir, e)) < 0 ||
-            (static_pod_flag(&pod, "wal-dir") && (r = read_dir(x, &pod, "wal-dir", x->wal_dir, e)) < 0))
+        if (r < 0 || (r = data_dir_of_flag(x->root, &pod, "data-dir", x->data_dir, e)) < 0 ||
+            (static_pod_flag(&pod, "wal-dir") &&
+             (r = data_dir_of_flag(x->root, &pod, "wal-dir", x->wal_dir, e)) < 0))
                 return r;
         if (!(name = static_pod_flag(&pod, "name")) ||
             !(url = static_pod_flag(&pod, "initial-advertise-peer-urls")))

@@ -6,13 +6,11 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/recover/database_priv.h"
+#include "agent/lifecycle/recover/wal.h"
 #include <endian.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
-
-enum record { METADATA = 1, ENTRY, STATE, CRC, SNAPSHOT };
-enum { CHANGES_MEMBERS = 1 }; /* the entry type EntryConfChange */
 
 static char *text_of(json_t *o) {
         char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
@@ -24,16 +22,6 @@ static char *text_of(json_t *o) {
 char *member_dir_json(const struct database_fresh *f) {
         return text_of(json_pack("{s:I, s:[s], s:s}", "id", (json_int_t)f->member, "peerURLs", f->peer_url,
                                  "name", f->name));
-}
-
-static uint32_t crc32c(uint32_t crc, const struct pb_out *data) {
-        crc = ~crc;
-        for (size_t i = 0; i < data->size; i++) {
-                crc ^= data->data[i];
-                for (unsigned bit = 0; bit < 8; bit++)
-                        crc = crc >> 1 ^ (crc & 1 ? 0x82f63b78 : 0);
-        }
-        return ~crc;
 }
 
 /* Builds a message whose first three fields are these numbers. */
@@ -53,26 +41,11 @@ static struct pb_out with(struct pb_out o, unsigned field, struct pb_out sub) {
 
 /* ---- the WAL ---- */
 
-struct wal {
-        FILE *file;
-        uint32_t crc; /* of all data so far */
-        bool failed;
-};
-
-/* Appends a record, and consumes `data`. A record is padded to a multiple of eight bytes; the top byte of
- * its length gives the amount of padding. */
-static void append(struct wal *w, enum record type, struct pb_out data) {
-        CLEANUP(pb_out_done) struct pb_out record = numbers(type, w->crc = crc32c(w->crc, &data), 0);
-        uint64_t padding, length, zeroes = 0;
-
-        pb_sub(&record, 3, &data);
-        if ((w->failed |= record.failed))
-                return;
-        padding = -record.size & 7;
-        length = htole64(record.size | (padding ? (0x80 | padding) << 56 : 0));
-        fwrite(&length, sizeof length, 1, w->file);
-        fwrite(record.data, 1, record.size, w->file);
-        fwrite(&zeroes, 1, (size_t)padding, w->file);
+/* Consumes `data`. */
+static void append(struct wal *w, enum wal_record type, struct pb_out data) {
+        w->failed |= data.failed;
+        wal_append(w, type, data.data, data.size);
+        pb_out_done(&data);
 }
 
 static int write_wal(FILE *file, const struct database *d, const struct database_fresh *f) {
@@ -82,12 +55,12 @@ static int write_wal(FILE *file, const struct database *d, const struct database
 
         (void)d;
         pb_text(&add, 4, member);
-        append(&w, CRC, numbers(0, 0, 0));
-        append(&w, METADATA, numbers(f->member, f->cluster, 0));
-        append(&w, SNAPSHOT, numbers(0, 0, 0));
-        append(&w, ENTRY, with(numbers(CHANGES_MEMBERS, FIRST, FIRST), 4, add));
-        append(&w, STATE, numbers(FIRST, f->member, FIRST));
-        append(&w, SNAPSHOT, with(numbers(FIRST, FIRST, 0), 3, numbers(f->member, 0, 0)));
+        append(&w, WAL_CRC, numbers(0, 0, 0));
+        append(&w, WAL_METADATA, numbers(f->member, f->cluster, 0));
+        append(&w, WAL_SNAPSHOT, numbers(0, 0, 0));
+        append(&w, WAL_ENTRY, with(numbers(WAL_CHANGES_MEMBERS, FIRST, FIRST), 4, add));
+        append(&w, WAL_STATE, numbers(FIRST, f->member, FIRST));
+        append(&w, WAL_SNAPSHOT, with(numbers(FIRST, FIRST, 0), 3, numbers(f->member, 0, 0)));
         return w.failed ? -ENOMEM : 0;
 }
 
@@ -125,16 +98,15 @@ static int write_snap(FILE *file, const struct database *d, const struct databas
         (void)d;
         pb_text(&snapshot, 1, tree);
         snapshot = with(snapshot, 2, with(numbers(0, FIRST, FIRST), 1, numbers(f->member, 0, 0)));
-        framed = with(numbers(crc32c(0, &snapshot), 0, 0), 2, snapshot);
+        framed = with(numbers(wal_crc(0, snapshot.data, snapshot.size), 0, 0), 2, snapshot);
         if (!tree || framed.failed)
                 return -ENOMEM;
         fwrite(framed.data, 1, framed.size, file);
         return 0;
 }
 
-/* A frame is a little-endian length, whose top byte gives the padding, and a walpb.Record. */
 uint64_t member_dir_wal_owner(struct span head) {
-        enum { RECORD_TYPE = 1, RECORD_DATA = 3, TYPE_METADATA = 1, METADATA_NODE = 1 };
+        enum { METADATA_NODE = 1 };
 
         for (size_t at = 0; at + sizeof(uint64_t) <= head.size;) {
                 struct pb_value type = { 0 }, data = { 0 }, node = { 0 };
@@ -146,9 +118,9 @@ uint64_t member_dir_wal_owner(struct span head) {
                 at += sizeof frame;
                 if (size > head.size - at)
                         break;
-                if (pb_find(pb_in(head.data + at, size), RECORD_TYPE, &type) > 0 &&
-                    type.number == TYPE_METADATA &&
-                    pb_find(pb_in(head.data + at, size), RECORD_DATA, &data) > 0)
+                if (pb_find(pb_in(head.data + at, size), WAL_FIELD_TYPE, &type) > 0 &&
+                    type.number == WAL_METADATA &&
+                    pb_find(pb_in(head.data + at, size), WAL_FIELD_DATA, &data) > 0)
                         return pb_find(pb_within(&data), METADATA_NODE, &node) > 0 ? node.number : 0;
                 at += size + (frame >> 56 & 7);
         }

@@ -77,7 +77,7 @@ static bool has_exited(const struct recover *x, const struct pod *p) {
         if (r < 0)
                 r = preflight_try_listen((uint16_t)(p->port ? p->port : x->config->bind_port),
                                          (struct in_addr){ INADDR_ANY }) == -EADDRINUSE;
-        return r == 0 && (p != &pods[ETCD] || !recover_data_in_use(x));
+        return r == 0 && (p != &pods[ETCD] || !data_dir_in_use(x->data_dir));
 }
 
 static int wait_for_exit(const struct recover *x, const struct pod *p, const struct waiting *w,

@@ -5,6 +5,7 @@
 
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/recover/job.h"
+#include "agent/lifecycle/repair/data_dir.h"
 #include "agent/state/render/static_pod.h"
 
 #define RECOVER_BARE RECOVER_DIR "/bare" /* exists once a run has begun to restore this machine's files */
@@ -48,7 +49,6 @@ void recover_ring_rewrite(const struct recover *x, struct kube *k);
 /* data.c */
 int recover_data_make(struct recover *x, struct error *e);
 int recover_data_swap(struct recover *x, struct error *e);
-bool recover_data_in_use(const struct recover *x);
 
 /* lock.c: ends a maintenance step that the loss of the other masters interrupted, and its standby. */
 int recover_lock_reset(const struct recover *x, struct error *e);

@@ -5,6 +5,7 @@
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/features/rotation/resume.h"
 #include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/repair/journal.h"
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/state/members/lost.h"
 #include "agent/state/members/reconcile.h"
@@ -70,6 +71,7 @@ static int remove_lost(struct recover *x, struct error *e) {
 
         if ((r = units_stop(x, e)) < 0 || (r = lost_recover(x->root, x->config, &x->journal.masters, e)) < 0)
                 return r;
+        repair_journal_remove(x->root); /* an open repair refers to the old cluster */
         return remove_all(x, TRIARCH_TOKEN_DIR, e);
 }
 

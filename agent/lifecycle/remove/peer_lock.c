@@ -42,7 +42,12 @@ int peer_lock_holder_name(const struct config *c, unsigned timeout_ms, char *out
         return r;
 }
 
-static int drop_from_lock(const struct etcd_client *c, const char *node, struct error *e) {
+static bool release(struct lock_record *record, const char *node, const char *step) {
+        return step ? !strcmp(record->step, step) && lock_record_clear(record, node, 0) == 0
+                    : lock_record_drop(record, node);
+}
+
+int peer_lock_release(const struct etcd_client *c, const char *node, const char *step, struct error *e) {
         for (unsigned i = 0; i < TRIES; i++) {
                 char text[LOCK_RECORD_MAX];
                 struct lock_record record;
@@ -50,7 +55,7 @@ static int drop_from_lock(const struct etcd_client *c, const char *node, struct 
                 int r = peer_lock_read(c, &record, &revision, e);
                 bool had = !strcmp(record.node, node);
 
-                if (r < 0 || !lock_record_drop(&record, node))
+                if (r < 0 || !release(&record, node, step))
                         return r;
                 if ((r = lock_record_render(&record, text, sizeof text)) < 0)
                         return error_memory(e);
@@ -71,5 +76,5 @@ int peer_lock_forget(const struct etcd_client *c, const char *node, struct error
                 snprintf(key, sizeof key, "%s%s", prefixes[i], node);
                 r = etcd_delete(c, key, e);
         }
-        return r < 0 ? r : drop_from_lock(c, node, e);
+        return r < 0 ? r : peer_lock_release(c, node, NULL, e);
 }

@@ -16,6 +16,9 @@ int peer_lock_holder(const struct etcd_client *c, struct lock_record *ret, struc
 int peer_lock_holder_name(const struct config *c, unsigned timeout_ms, char *out, size_t size,
                           struct error *e);
 
+/* Releases the lock if `node` holds it for `step`, and then returns 1. A NULL step stands for any, and also
+ * drops the node's failed changes. */
+int peer_lock_release(const struct etcd_client *c, const char *node, const char *step, struct error *e);
 /* Deletes the state of a master that is no longer a member: its lock, its failed changes, its maintenance
  * status and its certificate status. Another master's lock is kept. Idempotent. Returns 1 if that master
  * held the lock, or 0. */

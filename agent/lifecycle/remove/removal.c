@@ -16,7 +16,6 @@
 #include <inttypes.h>
 #include <time.h>
 
-#define STEP "remove"
 enum { LIMIT_S = 60, PAUSE_MS = 200, KEY_SIZE = 64 };
 
 #define say(...) (clean_line(stdout, "[remove] " __VA_ARGS__), (void)fflush(stdout))
@@ -75,7 +74,7 @@ int removal_check_lock(const struct removal *r, const struct master_ref *old, st
 
         if (!*holder || !strcmp(holder, old->name))
                 return 0;
-        if (!strcmp(r->lock.step, STEP))
+        if (!strcmp(r->lock.step, REMOVAL_STEP))
                 return error_file(e, -EBUSY, NULL,
                                   "%s is being removed. Wait for that to finish. If the removal was "
                                   "interrupted, run `triarch master remove %s` to complete it",
@@ -88,7 +87,7 @@ int removal_check_lock(const struct removal *r, const struct master_ref *old, st
                 holder, r->lock.step, holder);
 }
 
-static int acquire_lock(struct removal *r, const struct master_ref *old, struct error *e) {
+int removal_acquire_lock(struct removal *r, const struct master_ref *old, const char *step, struct error *e) {
         struct lock_record t = r->lock;
         char text[LOCK_RECORD_MAX];
         int k = removal_check_lock(r, old, e);
@@ -102,7 +101,7 @@ static int acquire_lock(struct removal *r, const struct master_ref *old, struct 
         t.held = false;
         *t.boot = '\0';
         memcpy(t.node, old->name, sizeof t.node);
-        memcpy(t.step, STEP, sizeof STEP);
+        snprintf(t.step, sizeof t.step, "%s", step);
         if ((k = lock_record_render(&t, text, sizeof text)) < 0)
                 return error_memory(e);
         if ((k = etcd_put_if(&r->x.client, LOCK_KEY, r->lock_revision, text, (size_t)k, e)) == 0)
@@ -152,7 +151,7 @@ int removal_remove_member(struct removal *r, const struct master_ref *old, struc
 
         if (!m)
                 return 0;
-        if ((k = acquire_lock(r, old, e)) < 0 || (k = mark(r, old, e)) < 0)
+        if ((k = removal_acquire_lock(r, old, REMOVAL_STEP, e)) < 0 || (k = mark(r, old, e)) < 0)
                 return k;
         say("removing %s; maintenance on the other masters is blocked until this finishes", old->name);
         if (m->answers && !r->x.config->dns_disabled)

@@ -13,6 +13,7 @@
 #include "agent/lifecycle/remove/membership.h"
 #include "agent/state/members/reconcile.h"
 
+#define REMOVAL_STEP   "remove"            /* in the lock record */
 #define REMOVAL_PREFIX "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/master_ref.h */
 
 struct removal {
@@ -31,6 +32,8 @@ int removal_probe(struct removal *r, const struct config *c, const char *endpoin
 void removal_print_quorum(const struct removal *r, const struct membership_master *old, FILE *to);
 /* Returns -EBUSY with *e if another master holds the lock. */
 int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e);
+/* Acquires the lock in the name of `old`. Returns -EBUSY if the lock has changed since the probe. */
+int removal_acquire_lock(struct removal *r, const struct master_ref *old, const char *step, struct error *e);
 
 /* Removes the master from the VIP's member list, then from etcd. The caller has checked the membership.
  * -EBUSY means that nothing was changed, because another master holds the lock or has held it since the

@@ -1,6 +1,7 @@
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/snapshot/store.h"
 #include "agent/state/keys/cluster_id.h"
 #include "agent/state/render/hidden_manifest.h"
@@ -9,7 +10,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-enum { PREFIX = 264 };
+enum { PREFIX = 280 };
 
 /* Returns the reason why this machine takes no daily snapshot, or NULL if it takes one. */
 static const char *skip_reason(const char *root, const struct config *c) {
@@ -55,8 +56,9 @@ static uint64_t size_of_database(const char *root, const struct config *c) {
 
 /* Deletes old snapshots, except during a CORRUPT alarm: a week of corrupt snapshots must not replace the
  * last good one. */
-static int prune(const struct snapshot_store *s, const struct snapshot_day *day, struct error *e) {
-        return day->verdict.corrupt_alarm ? 0 : snapshot_store_prune(s, SNAPSHOT_KEPT, e);
+static int prune(const struct snapshot_store *s, const struct snapshot_day *day, const char *saved,
+                 struct error *e) {
+        return day->verdict.corrupt_alarm ? 0 : snapshot_store_prune(s, s->kept, strrchr(saved, '/') + 1, e);
 }
 
 static int save(const char *root, const struct config *c, const struct snapshot_store *s,
@@ -75,7 +77,7 @@ static int save(const char *root, const struct config *c, const struct snapshot_
             (r = snapshot_save(&job, &ret->verdict, e)) < 0)
                 return r;
         snprintf(ret->file, sizeof ret->file, "%s", path);
-        return prune(s, ret, e);
+        return prune(s, ret, path, e);
 }
 
 /* ---- the encrypted copy ---- */
@@ -116,7 +118,7 @@ static int copy(const struct config *c, const struct snapshot_store *s, struct s
             (r = snapshot_out_open(&out, &to, e)) < 0 || (r = copy_bytes(ret->file, &out, e)) < 0)
                 return r;
         snprintf(ret->copy, sizeof ret->copy, "%s", path);
-        return prune(s, ret, e);
+        return prune(s, ret, path, e);
 }
 
 /* Formats the prefix of the file names, e.g. "host1-7f3a90c2". */
@@ -130,11 +132,13 @@ static int make_prefix(const char *root, const struct config *c, char out[PREFIX
         return 0;
 }
 
-int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
-                   const char **ret_why, struct error *e) {
+/* Adds a snapshot to the series whose prefix ends with `suffix`. */
+static int add_to_series(const char *root, const struct config *c, const char *suffix, size_t kept,
+                         snapshot_warn_fn warn, struct snapshot_day *ret, const char **ret_why,
+                         struct error *e) {
         char dir[PATH_MAX], copies[PATH_MAX], prefix[PREFIX];
-        const struct snapshot_store own = { dir, prefix, .free_percent = SNAPSHOT_FREE };
-        const struct snapshot_store other = { copies, prefix, true, SNAPSHOT_FREE_COPY };
+        const struct snapshot_store own = { dir, prefix, false, SNAPSHOT_FREE, kept };
+        const struct snapshot_store other = { copies, prefix, true, SNAPSHOT_FREE_COPY, kept };
         CLEANUP(closep) int lock = -1;
         int r;
 
@@ -146,11 +150,22 @@ int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn wa
                 return error_set(e, EXIT_INPUT, "the path of the snapshot directory is too long");
         if ((r = make_prefix(root, c, prefix, e)) < 0)
                 return r;
+        text_append(prefix, sizeof prefix, "%s", suffix);
         if ((lock = open_dir(dir, e)) < 0)
                 return lock;
         if ((r = save(root, c, &own, warn, ret, e)) < 0)
                 return r;
         return c->snapshot_copies && (r = copy(c, &other, ret, e)) < 0 ? r : 1;
+}
+
+int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
+                   const char **ret_why, struct error *e) {
+        return add_to_series(root, c, "", SNAPSHOT_KEPT, warn, ret, ret_why, e);
+}
+
+int snapshot_for_shutdown(const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
+                          const char **ret_why, struct error *e) {
+        return add_to_series("", c, "-shutdown", SNAPSHOT_KEPT_SHUTDOWN, warn, ret, ret_why, e);
 }
 
 int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn_fn warn,

@@ -7,6 +7,7 @@
 
 enum {
         SNAPSHOT_KEPT = 7,
+        SNAPSHOT_KEPT_SHUTDOWN = 2,
         SNAPSHOT_FREE = 20,     /* % of the file system; the kubelet evicts images and pods below 15% */
         SNAPSHOT_FREE_COPY = 5, /* the same for the directory of the copies */
 };
@@ -21,6 +22,10 @@ struct snapshot_day {
  * snapshot itself was saved. */
 int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
                    const char **ret_why, struct error *e);
+/* Does the same in a separate series, so that a day of power failures does not replace a week of snapshots.
+ */
+int snapshot_for_shutdown(const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
+                          const char **ret_why, struct error *e);
 /* Takes an additional snapshot in the same directory, without a copy and without deleting older snapshots.
  * Returns 0, or a negative errno with *e. */
 int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn_fn warn,

@@ -120,12 +120,13 @@ int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, stru
         return 0;
 }
 
-int snapshot_store_prune(const struct snapshot_store *s, size_t keep, struct error *e) {
+int snapshot_store_prune(const struct snapshot_store *s, size_t keep, const char *spared, struct error *e) {
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
         int r = snapshot_store_list(s, &l, e);
 
         while (r == 0 && l.n > keep)
-                r = remove_one(s, &l.v[--l.n], e);
+                if (strcmp(l.v[--l.n].name, spared) != 0)
+                        r = remove_one(s, &l.v[l.n], e);
         return r;
 }
 

@@ -12,6 +12,7 @@ struct snapshot_store {
         const char *prefix; /* "NODE-CLUSTER", with 8 digits of the cluster ID */
         bool sealed;
         unsigned free_percent; /* share of the file system that must stay free */
+        size_t kept;           /* how many snapshots daily.h keeps */
 };
 struct snapshot_entry {
         char name[NAME_MAX + 1];
@@ -32,7 +33,9 @@ int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *re
 /* Deletes the oldest snapshots until `need` bytes fit, but never the newest one. If that cannot free
  * enough space, deletes nothing and returns -ENOSPC. */
 int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, struct error *e);
-int snapshot_store_prune(const struct snapshot_store *s, size_t keep, struct error *e);
+/* Deletes all but the newest `keep` snapshots. The file named `spared` stays too: a snapshot that was just
+ * saved looks older than those that were taken while the clock was ahead. */
+int snapshot_store_prune(const struct snapshot_store *s, size_t keep, const char *spared, struct error *e);
 /* Removes the temporary files that killed writers have left behind. */
 void snapshot_store_sweep(const struct snapshot_store *s);
 

@@ -328,23 +328,44 @@ static int check_workspace(const struct store *s, struct error *e) {
                                "the directory has files that triarch did not download. Move it away");
 }
 
-int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
-                  struct error *e) {
-        static const char *const nothing[] = { NULL };
+static const char *const nothing[] = { NULL };
+
+/* Checks that the file can be created, and locates its temporary store. */
+static int prepare_output(const char *file, struct store *ret, struct error *e) {
         const char *slash = strrchr(file, '/');
         char parent[PATH_MAX];
-        struct store s;
-        int k;
 
-        *ret = (struct bundle){ 0 };
         snprintf(parent, sizeof parent, "%.*s.", slash ? (int)(slash + 1 - file) : 0, file);
         if (access(file, F_OK) == 0)
                 return error_at(e, file, 0, 0, "the file already exists. Remove it, or specify another file");
         if (access(parent, W_OK) < 0)
                 return error_at(e, file, 0, 0, "cannot create the file: %s", strerror(errno));
-        if (snprintf(s.dir, sizeof s.dir, "%s.partial", file) >= (int)sizeof s.dir)
+        if (snprintf(ret->dir, sizeof ret->dir, "%s.partial", file) >= (int)sizeof ret->dir)
                 return error_set(e, EXIT_INPUT, "the path of the bundle is too long");
-        if ((k = check_workspace(&s, e)) < 0)
+        return check_workspace(ret, e);
+}
+
+int bundle_create_signed(const char *from, const struct bundle_signer *signer, const char *file,
+                         struct bundle *ret, struct error *e) {
+        struct store s;
+        int r;
+
+        if ((r = bundle_tar_manifest(from, ret, e)) < 0 || (r = prepare_output(file, &s, e)) < 0 ||
+            (r = bundle_tar_read(from, ret, BUNDLE_USES_ALL, &s, e)) < 0)
+                return r;
+        if ((r = bundle_sign(ret, signer, e)) == 0)
+                r = bundle_tar_write(file, ret, &s, e);
+        store_prune(&s, nothing);
+        return r;
+}
+
+int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
+                  struct error *e) {
+        struct store s;
+        int k;
+
+        *ret = (struct bundle){ 0 };
+        if ((k = prepare_output(file, &s, e)) < 0)
                 return k;
         if ((k = bundle_assemble(r, "", c, &s, ret, e)) == 0)
                 k = bundle_tar_write(file, ret, &s, e);

@@ -4,6 +4,7 @@
 #define AGENT_BUNDLE_CREATE_H
 
 #include "agent/base/config/settings.h"
+#include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/store.h"
 
 struct bundle_recipe { /* the options of `bundle create`; borrowed, and NULL if not given */
@@ -26,5 +27,8 @@ int bundle_assemble(const struct bundle_recipe *r, const char *root, const struc
 /* Writes a bundle to a new file, with the directory FILE.partial as a temporary store. */
 int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
                   struct error *e);
+/* Verifies the bundle in the file `from`, and writes a signed copy in the same way. */
+int bundle_create_signed(const char *from, const struct bundle_signer *signer, const char *file,
+                         struct bundle *ret, struct error *e);
 
 #endif

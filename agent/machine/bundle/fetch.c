@@ -72,7 +72,8 @@ static int get_manifest(struct fetch *f, struct error *e) {
                 return r;
         if (strcmp(f->wanted, b->id) != 0 && strcmp(f->wanted, b->version) != 0)
                 return error_file(e, -EBADMSG, NULL, "that master sent the manifest of another bundle");
-        return bundle_check_arch(b, NULL, e);
+        r = bundle_verify(b, f->from->bundle_keys, NULL, e);
+        return r < 0 ? r : bundle_check_arch(b, NULL, e);
 }
 
 static int get_rest(struct fetch *f, const struct bundle_file *file, struct store_part *part,

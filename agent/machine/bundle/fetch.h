@@ -5,12 +5,14 @@
 #define AGENT_BUNDLE_FETCH_H
 
 #include "agent/base/tls/pins.h"
+#include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/store.h"
 
 struct bundle_peer { /* borrowed */
         const char *host;
         uint16_t port;
         const struct tls_pins *pins;
+        const struct str_list *bundle_keys;
         bool optional; /* the node can do without the bundle, so it does not wait long for a busy master */
         const char *certificate, *key; /* this node's, as PEM; both may be the same text */
 };
@@ -19,8 +21,8 @@ struct bundle_peer { /* borrowed */
  */
 bool bundle_is_served(const char *host, uint16_t port);
 /* Fetches the bundle with this Kubernetes version or ID. Returns 0; -ENOENT if the master does not have it;
- * -ENOEXEC if it is for another architecture; or another negative errno. *ret needs bundle_done() in every
- * case. */
+ * -ENOEXEC if it is for another architecture; -EKEYREJECTED if the master or the signature is not trusted; or
+ * another negative errno. *ret needs bundle_done() in every case. */
 int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, const struct store *into,
                  struct bundle *ret, struct error *e);
 

@@ -3,6 +3,7 @@
 #include "agent/base/common/program.h"
 #include "agent/base/common/progress.h"
 #include "agent/machine/bundle/installed.h"
+#include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/units.h"
 #include "agent/machine/host/software.h"
 #include "agent/machine/runtime/containerd_config.h"
@@ -302,7 +303,8 @@ int bundle_install_images(const struct phase_ctx *ctx, struct error *e) {
         if (*ctx->root || phase_is_dry(ctx) || !runtime_is_containerd(ctx->config))
                 return 0;
         if ((r = store_of_machine("", &store, e)) < 0 ||
-            (r = store_load(&store, ctx->config->kubernetes_version, &b, e)) < 0)
+            (r = store_load(&store, ctx->config->kubernetes_version, &b, e)) < 0 ||
+            (r = bundle_verify(&b, &ctx->config->bundle_keys, NULL, e)) < 0)
                 return r == -ENOENT ? 0 : r;
         for (size_t i = 0; i < json_array_size(b.images); i++) {
                 const char *image = json_string_value(json_array_get(b.images, i));

@@ -5,7 +5,8 @@
  *       "files": [{"component": "kubelet", "name": "kubelet", "size": N, "digest": "sha256:HEX"}, ...]}
  *
  * Each file is the member COMPONENT/NAME. A newer release may add fields and components; files of an unknown
- * component are verified and distributed, but not installed. Pure. */
+ * component are verified and distributed, but not installed. signature.h describes the optional signatures.
+ * Pure. */
 #ifndef AGENT_BUNDLE_MANIFEST_H
 #define AGENT_BUNDLE_MANIFEST_H
 

@@ -16,7 +16,8 @@ static void add_pin(struct tls_pins *pins, const char *pem) {
 }
 
 int bundle_fetch_as_node(const char *cert_dir, const char *newer_ca, const char *host,
-                         const char *version_or_id, struct bundle *ret, struct error *e) {
+                         const char *version_or_id, const struct str_list *bundle_keys, struct bundle *ret,
+                         struct error *e) {
         static const struct store store = { BUNDLE_STORE };
         struct tls_pins pins = { .n = 1 };
         CLEANUP(secret_freep) char *pem = NULL;
@@ -30,8 +31,11 @@ int bundle_fetch_as_node(const char *cert_dir, const char *newer_ca, const char 
         if ((r = file_read(PKI_KUBELET_CURRENT, PEM_MAX, &pem, NULL)) < 0)
                 return error_errno(e, r, PKI_KUBELET_CURRENT,
                                    "failed to read the certificate for fetching the bundle");
-        return bundle_fetch(
-                &(struct bundle_peer){
-                        .host = host, .port = PORT_BUNDLE, .pins = &pins, .certificate = pem, .key = pem },
-                version_or_id, &store, ret, e);
+        return bundle_fetch(&(struct bundle_peer){ .host = host,
+                                                   .port = PORT_BUNDLE,
+                                                   .pins = &pins,
+                                                   .bundle_keys = bundle_keys,
+                                                   .certificate = pem,
+                                                   .key = pem },
+                            version_or_id, &store, ret, e);
 }

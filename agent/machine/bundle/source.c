@@ -4,6 +4,7 @@
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/bundle/install.h"
+#include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/tar.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/machine/runtime/images.h"
@@ -23,9 +24,19 @@ int bundle_source_open(struct bundle_source *s, struct error *e) {
         return r < 0 ? r : bundle_check_arch(&s->bundle, s->file, e);
 }
 
-int bundle_source_check(const struct bundle_source *s, const char *version, struct error *e) {
+int bundle_source_verify(const struct bundle_source *s, const struct config *c, struct error *e) {
+        if (s->download && c->bundle_keys.n > 0)
+                return error_set(e, EXIT_INPUT,
+                                 "--download cannot be used, because bundleKeys requires a signed bundle. "
+                                 "Run `triarch bundle create` and `triarch bundle sign`, then use --bundle");
+        return s->file ? bundle_verify(&s->bundle, &c->bundle_keys, s->file, e) : 0;
+}
+
+int bundle_source_check(const struct bundle_source *s, const struct config *c, struct error *e) {
+        const char *version = c->kubernetes_version;
+
         if (!s->file || !strcmp(s->bundle.version, version))
-                return 0;
+                return bundle_source_verify(s, c, e);
         return error_at(e, s->file, 0, 0,
                         "the bundle is for Kubernetes %s, but %s is required. Specify the bundle's version, "
                         "or create a bundle "
@@ -85,20 +96,16 @@ int bundle_source_store(const struct bundle_source *s, const char *root, const s
 }
 
 int bundle_images_load(const struct config *c, const struct str_list *images, const char *file,
-                       struct error *e) {
+                       const struct bundle *b, struct error *e) {
         static const struct store temporary = { BUNDLE_STORE ".load" };
         static const char *const nothing[] = { NULL };
-        CLEANUP(bundle_done) struct bundle b = { 0 };
-        int r = images_load(c, images, file, e);
         char path[PATH_MAX];
-        struct error unused;
+        int r;
 
-        if (r != -EBADMSG || bundle_tar_manifest(file, &b, &unused) < 0)
+        if ((r = bundle_check_arch(b, file, e)) < 0 || (r = bundle_verify(b, &c->bundle_keys, file, e)) < 0 ||
+            (r = bundle_tar_read(file, b, PHASE_GETS_IMAGES, &temporary, e)) < 0)
                 return r;
-        if ((r = bundle_check_arch(&b, file, e)) < 0 ||
-            (r = bundle_tar_read(file, &b, PHASE_GETS_IMAGES, &temporary, e)) < 0)
-                return r;
-        store_path(&temporary, bundle_find(&b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR)->digest, path);
+        store_path(&temporary, bundle_find(b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR)->digest, path);
         r = images_load(c, images, path, e);
         store_prune(&temporary, nothing);
         return r;

@@ -21,8 +21,10 @@ static inline bool bundle_source_given(const struct bundle_source *s) {
 
 /* Validates the options, and reads the file's manifest. Changes nothing. */
 int bundle_source_open(struct bundle_source *s, struct error *e);
-/* Fails if the file is for another Kubernetes version. */
-int bundle_source_check(const struct bundle_source *s, const char *version, struct error *e);
+/* Fails if `c` has bundleKeys and none has signed the file. A download is never signed. */
+int bundle_source_verify(const struct bundle_source *s, const struct config *c, struct error *e);
+/* Also fails if the file is for another Kubernetes version. */
+int bundle_source_check(const struct bundle_source *s, const struct config *c, struct error *e);
 /* Warns if the bundle will not supply all images of `c`. */
 void bundle_source_warn(const struct bundle_source *s, const struct config *c);
 /* Adds the bundle to the machine's store, and loads its manifest from there. A download gets the version and
@@ -30,9 +32,9 @@ void bundle_source_warn(const struct bundle_source *s, const struct config *c);
 int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,
                         struct bundle *ret, struct error *e);
 
-/* Works like images_load(), but also accepts a bundle in place of an image archive. */
+/* Works like images_load() for a bundle file with the manifest `b`. */
 int bundle_images_load(const struct config *c, const struct str_list *images, const char *file,
-                       struct error *e);
+                       const struct bundle *b, struct error *e);
 
 /* The phase `install` of init. It stores and installs ctx->bundle, and does nothing if that is NULL. */
 int phase_install(struct phase_ctx *ctx, const char *sub, struct error *e);

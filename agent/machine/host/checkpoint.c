@@ -133,11 +133,24 @@ static int restore_file(const char *root, const struct managed_entry *x) {
         return sync_dir(&l);
 }
 
+/* Removes a directory that triarch created for one of the files, if it is empty. An empty directory of a
+ * registry would hide containerd's default hosts.toml. */
+static bool remove_dir(const struct checkpoint *c, const struct managed_entry *dir) {
+        size_t n = strlen(dir->key);
+        char real[PATH_MAX];
+
+        for (size_t i = 0; i < c->list.n && !strcmp(dir->kind, MANAGED_SUBDIR); i++)
+                if (!strncmp(c->list.v[i].key, dir->key, n) && c->list.v[i].key[n] == '/')
+                        return root_path(real, c->root, dir->key) == 0 && rmdir(real) == 0;
+        return false;
+}
+
 /* ---- the change ---- */
 
 /* The list goes last, so that no link is forgotten. */
 static void discard(const char *root, const char *name) {
         CLEANUP(checkpoint_done) struct checkpoint c = checkpoint_of(root, name);
+        CLEANUP(managed_journal_done) struct managed_journal managed = { 0 };
         struct location l;
 
         if (!root_has(root, c.file))
@@ -146,6 +159,9 @@ static void discard(const char *root, const char *name) {
         for (size_t i = 0; i < c.list.n; i++)
                 if (is_linked(&c.list.v[i]) && locate(root, c.list.v[i].key, &l) == 0)
                         (void)file_remove(l.old);
+        (void)managed_journal_load(root, &managed, NULL);
+        for (size_t i = managed.n; i-- > 0;)
+                (void)remove_dir(&c, &managed.v[i]);
         if (locate(root, c.file, &l) == 0)
                 (void)file_remove(l.file);
 }
@@ -235,18 +251,6 @@ int checkpoint_restore(const char *root, const char *name, struct error *e) {
                 if (is_file(&c.list.v[i]) && (k = restore_file(root, &c.list.v[i])) < 0)
                         r = error_errno(e, k, c.list.v[i].key, "failed to restore");
         return r < 0 ? r : c.list.n ? CHECKPOINT_RESTORED : CHECKPOINT_EMPTY;
-}
-
-/* Removes a directory that triarch created for one of the files, if it is empty. An empty directory of a
- * registry would hide containerd's default hosts.toml. */
-static bool remove_dir(const struct checkpoint *c, const struct managed_entry *dir) {
-        size_t n = strlen(dir->key);
-        char real[PATH_MAX];
-
-        for (size_t i = 0; i < c->list.n && !strcmp(dir->kind, MANAGED_SUBDIR); i++)
-                if (!strncmp(c->list.v[i].key, dir->key, n) && c->list.v[i].key[n] == '/')
-                        return root_path(real, c->root, dir->key) == 0 && rmdir(real) == 0;
-        return false;
 }
 
 int checkpoint_restore_journal(const char *root, const char *name, struct error *e) {

@@ -10,7 +10,7 @@
 
 enum { MAX_NAMES = 40 };
 
-static const char *find_block(const char *hosts, const char **ret_end) {
+const char *host_names_block(const char *hosts, const char **ret_end) {
         const char *begin = strstr(hosts, BEGIN), *end = begin ? strstr(begin, END) : NULL;
 
         *ret_end = end ? end + strlen(END) : NULL;
@@ -18,7 +18,7 @@ static const char *find_block(const char *hosts, const char **ret_end) {
 }
 
 char *host_names_text(const char *hosts, const struct host_name *names, size_t n) {
-        const char *end, *begin = find_block(hosts, &end);
+        const char *end, *begin = host_names_block(hosts, &end);
         size_t head = begin ? (size_t)(begin - hosts) : strlen(hosts), size;
         char *text = NULL;
         FILE *f = open_memstream(&text, &size);
@@ -42,7 +42,7 @@ char *host_names_text(const char *hosts, const struct host_name *names, size_t n
 }
 
 bool host_names_ours(const char *hosts, const char *name) {
-        const char *end, *s = find_block(hosts, &end);
+        const char *end, *s = host_names_block(hosts, &end);
         size_t k = strlen(name);
 
         for (; s && s < end; s += strcspn(s, "\n") + 1) {

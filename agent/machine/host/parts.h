@@ -58,6 +58,8 @@ struct host_name {
 /* Returns the text of /etc/hosts with exactly these names in triarch's block at the end, or without the
  * block if there are no names. The result is malloc'ed; NULL means out of memory. */
 char *host_names_text(const char *hosts, const struct host_name *names, size_t n);
+/* Returns the start of triarch's block and sets its end, or returns NULL. */
+const char *host_names_block(const char *hosts, const char **ret_end);
 /* Returns true if `name` is in triarch's block. */
 bool host_names_ours(const char *hosts, const char *name);
 
@@ -75,6 +77,8 @@ bool host_sysctl_line(const char *line, char key[128], char value[128]);
 /* Updates chrony's peers after TRIARCH_MEMBERS_FILE has changed (triarch-time.service), so that the
  * masters' clocks follow one another. Does nothing unless the phase configured chrony. */
 int host_time_members(const char *root, const struct config *c, struct error *e);
+/* Restarts chrony, without waiting for it to synchronize. */
+int host_time_restart(struct phase_ctx *ctx, struct error *e);
 /* Returns chrony to the host's own configuration after timeSync.servers has become empty. */
 int host_time_end(struct phase_ctx *ctx, struct error *e);
 /* Undoes all changes that the phases host and runtime made on this machine; *ret receives their number. b

@@ -243,6 +243,13 @@ int host_time(struct phase_ctx *ctx, struct error *e) {
         return restart_chrony(ctx, changed, e);
 }
 
+int host_time_restart(struct phase_ctx *ctx, struct error *e) {
+        const char *unit = NULL;
+        int r = find_unit(&unit, e);
+
+        return r < 0 ? r : host_converge_unit(ctx, "host", unit, NULL, true, e);
+}
+
 int host_time_end(struct phase_ctx *ctx, struct error *e) {
         int r = managed_drop(ctx, "host", HOST_CHRONY_FILE, e);
 
@@ -259,5 +266,6 @@ int host_time_members(const char *root, const struct config *c, struct error *e)
                 return 0;
         if ((r = put_file(&ctx, e)) <= 0 || *root)
                 return r < 0 ? r : 0;
-        return restart_chrony(&ctx, true, e);
+        /* Nothing is signed next, so do not hold the lock until chrony has synchronized. */
+        return host_time_restart(&ctx, e);
 }

@@ -56,7 +56,7 @@ static void put(struct line l, char out[LOG_TAIL_SIZE]) {
         clean_blank(out);
 }
 
-void log_tail_pick(const char *log, size_t size, char out[LOG_TAIL_SIZE]) {
+bool log_tail_pick(const char *log, size_t size, char out[LOG_TAIL_SIZE]) {
         struct line last = { "", 0 };
         bool fatal = false;
 
@@ -73,31 +73,46 @@ void log_tail_pick(const char *log, size_t size, char out[LOG_TAIL_SIZE]) {
                 at += n + 1;
         }
         put(last, out);
+        return fatal;
 }
 
-static void pick_from_file(const char *path, off_t size, char out[LOG_TAIL_SIZE]) {
+static char *read_tail(const char *path, off_t size, size_t *ret_size) {
         CLEANUP(closep) int fd = file_open(path);
         CLEANUP(freep) char *tail = malloc(TAIL);
         ssize_t n = fd >= 0 && tail ? pread(fd, tail, TAIL, size > TAIL ? size - TAIL : 0) : 0;
 
-        if (n > 0)
-                log_tail_pick(tail, (size_t)n, out);
+        if (n <= 0)
+                return NULL;
+        *ret_size = (size_t)n;
+        return TAKE_PTR(tail);
 }
 
-void log_tail_of_pod(const char *root, const char *name, time_t since, char out[LOG_TAIL_SIZE]) {
-        char pattern[PATH_MAX];
+char *log_tail_read(const char *root, const char *name, time_t since, time_t until, size_t *ret_size) {
+        char pattern[PATH_MAX], *tail = NULL;
         glob_t g = { 0 };
         struct stat st;
 
-        *out = '\0';
+        *ret_size = 0;
         snprintf(pattern, sizeof pattern, "%s/var/log/pods/kube-system_%s-*/%s/*.log", root, name, name);
         glob(pattern, 0, NULL, &g);
         for (size_t i = 0; i < g.gl_pathc; i++)
-                if (stat(g.gl_pathv[i], &st) == 0 && st.st_size > 0 && st.st_mtime >= since) {
+                if (stat(g.gl_pathv[i], &st) == 0 && st.st_size > 0 && st.st_mtime >= since &&
+                    st.st_mtime <= until) {
                         since = st.st_mtime;
-                        pick_from_file(g.gl_pathv[i], st.st_size, out);
+                        free(tail);
+                        tail = read_tail(g.gl_pathv[i], st.st_size, ret_size);
                 }
         globfree(&g);
+        return tail;
+}
+
+void log_tail_of_pod(const char *root, const char *name, time_t since, char out[LOG_TAIL_SIZE]) {
+        size_t size;
+        CLEANUP(freep) char *tail = log_tail_read(root, name, since, LONG_MAX, &size);
+
+        *out = '\0';
+        if (tail)
+                log_tail_pick(tail, size, out);
 }
 
 void log_tail_of_kubelet(time_t since, char out[LOG_TAIL_SIZE]) {

@@ -42,7 +42,7 @@ static int check_kubelet(struct crash_watch *w, struct error *e) {
         log_tail_of_kubelet(time(NULL) - KUBELET_LOG_S, line);
         return error_set(e, EXIT_FAILED, "%s%s%s. See `journalctl -u kubelet`. %s",
                          failed ? "the kubelet is not running" : "the kubelet keeps exiting",
-                         *line ? ": " : "", line, crash_watch_remedy(w->ctx));
+                         *line ? ": " : "", line, w->remedy ?: crash_watch_remedy(w->ctx));
 }
 
 static int fail_pod(const struct crash_watch *w, const char *name, const struct cri_exited *last,
@@ -55,7 +55,7 @@ static int fail_pod(const struct crash_watch *w, const char *name, const struct 
                 pod_reason_find(name, since, line);
         return error_set(e, EXIT_FAILED,
                          "%s keeps exiting with status %d%s%s. See its log in /var/log/pods. %s", name,
-                         last->status, *line ? ": " : "", line, crash_watch_remedy(w->ctx));
+                         last->status, *line ? ": " : "", line, w->remedy ?: crash_watch_remedy(w->ctx));
 }
 
 /* Samples the pods that are not awaited yet too, so that their first exits are known when they are. */

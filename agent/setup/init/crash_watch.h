@@ -12,6 +12,7 @@ enum crash_pod { CRASH_ETCD, CRASH_API_SERVER, CRASH_CONTROLLER_MANAGER, CRASH_S
 
 struct crash_watch {
         const struct phase_ctx *ctx;
+        const char *remedy; /* NULL: crash_watch_remedy() */
         struct waiting waiting;
         double next_s;
         struct kubelet_exits kubelet;

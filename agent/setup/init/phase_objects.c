@@ -5,6 +5,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
+#include "agent/setup/init/api_service.h"
 #include "agent/setup/init/phase_kube.h"
 #include "pki/base64.h"
 #include <errno.h>
@@ -79,6 +80,8 @@ int phase_upload_config(struct phase_ctx *ctx, const char *sub, struct error *e)
         if (wants(sub, "kubeadm") &&
             ((!k && (r = phase_kube_apply(ctx, "upload-config", k, "cluster-admins", NULL, e)) < 0) ||
              (r = upload_kubeadm(ctx, k, e)) < 0))
+                return r;
+        if (wants(sub, "kubeadm") && ctx->config->api_service_on_vip && (r = api_service_put(ctx, k, e)) < 0)
                 return r;
         return wants(sub, "kubelet") ? upload_kubelet(ctx, k, e) : 0;
 }

@@ -61,10 +61,11 @@ bool join_etcd_list(struct join_etcd *x) {
 
 int join_etcd_pause(struct join_etcd *x, struct error *e) {
         if (wait_is_over(&x->waiting))
-                return error_file(e, -ETIMEDOUT, NULL,
-                                  "timed out after %.0f s waiting %s: %.800s. Run `triarch join` again to "
-                                  "resume, or `triarch join --undo` to undo the join",
-                                  wait_seconds(&x->waiting), x->what, x->why.message);
+                return error_file(e, -ETIMEDOUT, NULL, "timed out after %.0f s waiting %s: %.800s. %s",
+                                  wait_seconds(&x->waiting), x->what, x->why.message,
+                                  x->join->remedy
+                                          ?: "Run `triarch join` again to resume, or `triarch join --undo` "
+                                             "to undo the join");
         progress_update(&x->progress, &x->waiting, x->what, x->why.message);
         wait_pause(wait_seconds(&x->waiting) < BRISK_S ? PAUSE_MS : LATE_PAUSE_MS);
         return 0;

@@ -46,6 +46,7 @@ static int probe(struct join_etcd *x, struct probe_state *s) {
 static int pause_unless_crashing(struct join_etcd *x, struct crash_watch *crashes, struct error *e) {
         int r;
 
+        crashes->remedy = x->join->remedy;
         crash_watch_await(crashes, "etcd", true);
         if ((r = crash_watch_check(crashes, e)) == 0)
                 return join_etcd_pause(x, e);
@@ -68,9 +69,11 @@ static int until(struct join_etcd *x, int (*try)(struct join_etcd *x), struct er
                 if (r == -ECANCELED || probe(x, &s) == -ECANCELED)
                         return error_file(e, -ECANCELED, NULL,
                                           "this machine's learner was removed from etcd, either by another "
-                                          "joining machine or by an operator%s%s. Run `triarch join` to add "
-                                          "it again, or `triarch join --undo` to undo the join",
-                                          *s.cause ? ". It had not caught up: " : "", s.cause);
+                                          "joining machine or by an operator%s%s. %s",
+                                          *s.cause ? ". It had not caught up: " : "", s.cause,
+                                          x->join->remedy
+                                                  ?: "Run `triarch join` to add it again, or `triarch join "
+                                                     "--undo` to undo the join");
                 if (*s.cause && !s.caught_up)
                         error_set(&x->why, EXIT_FAILED, "%s", s.cause);
         } while ((r = pause_unless_crashing(x, &crashes, e)) == 0);
@@ -89,6 +92,19 @@ int join_etcd_started(struct join *j, struct error *e) {
                                 j->config->timeouts.control_plane_us, e);
 
         return r < 0 || join_etcd_is_external(j) ? r : until(&x, has_started, e);
+}
+
+static int responds(struct join_etcd *x) {
+        return learner_behind(&x->client, x->own) != LEARNER_SILENT
+                       ? 0
+                       : error_set(&x->why, EXIT_FAILED, "the learner does not respond to clients yet");
+}
+
+int join_etcd_responds(struct join *j, struct error *e) {
+        struct join_etcd x;
+        int r = join_etcd_begin(&x, j, "for the cluster's data", j->config->timeouts.control_plane_us, e);
+
+        return r < 0 ? r : until(&x, responds, e);
 }
 
 /* Registers this master in an external etcd, instead of adding a member. */
@@ -122,8 +138,8 @@ static int promote(struct join_etcd *x) {
         int r;
 
         if (x->own->learner) {
-                if (learner_behind(&x->client, x->own) == LEARNER_SILENT)
-                        return error_set(&x->why, EXIT_FAILED, "the learner does not respond to clients yet");
+                if ((r = responds(x)) < 0)
+                        return r;
                 if (!learner_is_called())
                         return error_set(&x->why, EXIT_FAILED,
                                          "the other members have not connected to the learner yet");

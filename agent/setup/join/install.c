@@ -77,7 +77,10 @@ static bool candidate(const struct join *j, size_t i, char out[HOST_SIZE]) {
  * the master on the command line. */
 static int fetch(struct join *j, bool needed, struct bundle *ret, struct error *e) {
         CLEANUP(credentials_done) struct credentials c = { 0 };
-        struct bundle_peer peer = { .port = PORT_BUNDLE, .pins = &c.pins, .optional = !needed };
+        struct bundle_peer peer = { .port = PORT_BUNDLE,
+                                    .pins = &c.pins,
+                                    .bundle_keys = &j->config->bundle_keys,
+                                    .optional = !needed };
         char host[HOST_SIZE];
         struct store store;
         int r = store_of_machine(j->root, &store, e), last = 0;

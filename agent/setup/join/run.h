@@ -19,6 +19,7 @@ struct join {
                 *overlay; /* a JoinConfiguration without its discovery (agent/base/config/join.h), or NULL */
         bool worker;      /* --worker, or the journal's role once it exists */
         unsigned verbose;
+        const char *remedy; /* the advice after a failure, if another command uses the etcd steps; or NULL */
         /* Called if the token replaces a master: once before the new member is added, and once after this
          * machine has joined. */
         int (*replace)(struct join *j, const struct master_ref *old, bool joined, struct error *e);
@@ -92,6 +93,8 @@ int join_etcd_add(struct join *j, struct error *e);
  * cannot start. */
 int join_etcd_resume(struct join *j, struct error *e);
 int join_etcd_started(struct join *j, struct error *e);
+/* Waits until the learner has the data and responds to clients. */
+int join_etcd_responds(struct join *j, struct error *e);
 int join_etcd_promote(struct join *j, struct error *e);
 /* Waits until this machine's etcd serves clients. */
 int join_etcd_serves(struct join *j, struct error *e);

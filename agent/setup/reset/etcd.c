@@ -9,6 +9,7 @@
 #include "agent/state/members/masters.h"
 #include "agent/state/members/vip_record.h"
 #include "agent/state/render/static_pod.h"
+#include "vrrp/link/address.h"
 #include <arpa/inet.h>
 #include <errno.h>
 
@@ -126,9 +127,17 @@ static int find_files(const struct reset *r, const struct reset_etcd *m, struct 
         return 0;
 }
 
+/* A move that left this master out may have given its old address to another master. */
+static bool took_address(const struct etcd_member *listed, const struct reset_etcd *m) {
+        struct vrrp_ip ip;
+
+        return *listed->name && strcmp(listed->name, m->name) != 0 && vip_record_address(listed, &ip) == 0 &&
+               !vrrp_address_is_here(&ip);
+}
+
 static const struct etcd_member *find_self(const struct etcd_members *list, const struct reset_etcd *m) {
         for (size_t i = 0; i < list->n; i++)
-                if (!strcmp(list->v[i].peer_url, m->peer_url))
+                if (!strcmp(list->v[i].peer_url, m->peer_url) && !took_address(&list->v[i], m))
                         return &list->v[i];
         for (size_t i = 0; i < list->n; i++)
                 if (*list->v[i].name && !strcmp(list->v[i].name, m->name))

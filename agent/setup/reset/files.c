@@ -3,6 +3,8 @@
 #include "agent/base/config/key_state.h"
 #include "agent/base/config/profile.h"
 #include "agent/base/util/file.h"
+#include "agent/machine/host/clock_floor.h"
+#include "agent/machine/host/parts.h"
 #include "agent/setup/init/provided.h"
 #include "agent/setup/journal/join.h"
 #include "agent/setup/reset/steps.h"
@@ -16,13 +18,26 @@
 #include <fcntl.h>
 #include <glob.h>
 
+/* Removes the copy that an interrupted move has left (agent/lifecycle/readdress/staged.h). */
+static int remove_staged(const struct reset *r, const char *path, struct error *e) {
+        const char *name = strrchr(path, '/') + 1;
+        char staged[PATH_MAX];
+        int k;
+
+        if (snprintf(staged, sizeof staged, "%s%.*s.%s.readdress", r->root, (int)(name - path), path, name) >=
+                    (int)sizeof staged ||
+            access(staged, F_OK) < 0)
+                return 0;
+        return (k = file_remove(staged)) < 0 ? error_errno(e, k, staged, "failed to remove") : 0;
+}
+
 int reset_remove_file(struct reset *r, const char *path, struct error *e) {
         char real[PATH_MAX], temp[PATH_MAX];
         const char *name = strrchr(path, '/') + 1;
         int k;
 
-        if (reset_keeps(r, path))
-                return 0;
+        if ((k = remove_staged(r, path, e)) < 0 || reset_keeps(r, path))
+                return k;
         if (root_path(real, r->root, path) < 0 ||
             snprintf(temp, sizeof temp, "%s%.*s.%s.triarch", r->root, (int)(name - path), path, name) >=
                     (int)sizeof temp)
@@ -82,6 +97,9 @@ int reset_manifests(struct reset *r, bool etcd, struct error *e) {
                     (k = reset_remove_file(r, hidden, e)) < 0)
                         return k;
         }
+        snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, "etcd");
+        if ((k = remove_staged(r, hidden, e)) < 0)
+                return k;
         return etcd && r->own_etcd ? move_etcd_manifest(r, e) : 0;
 }
 
@@ -244,6 +262,7 @@ static int empty_state(struct reset *r, struct error *e) {
                 "node",
                 "positions.json",
                 ".positions.lock",
+                "readdress",
                 "recover",
                 "snapshots",
                 "tokens",
@@ -262,12 +281,19 @@ static int empty_state(struct reset *r, struct error *e) {
 
 /* A repeated reset needs the last two files to find what to delete and what to keep. */
 static const char *const own_files[] = {
-        TRIARCH_ENROLL_DROPIN,    TRIARCH_MEMBERS_FILE,
-        TRIARCH_MEMBER_ID,        TRIARCH_VIP_KEY,
-        TRIARCH_VIP_ENVELOPE_KEY, TRIARCH_LOST_FILE,
-        TRIARCH_MASTER_ID,        TRIARCH_RETIRED_FILE,
-        TRIARCH_SERVICES_FILE,    (TRIARCH_CONFIG_FILE ".before-recovery"),
-        TRIARCH_CONFIG_FILE,      (GENERATED_KEYS_FILE),
+        CLOCK_STAMP_FILE,
+        TRIARCH_ENROLL_DROPIN,
+        TRIARCH_MEMBERS_FILE,
+        TRIARCH_MEMBER_ID,
+        TRIARCH_VIP_KEY,
+        TRIARCH_VIP_ENVELOPE_KEY,
+        TRIARCH_LOST_FILE,
+        TRIARCH_MASTER_ID,
+        TRIARCH_RETIRED_FILE,
+        TRIARCH_SERVICES_FILE,
+        (TRIARCH_CONFIG_FILE ".before-recovery"),
+        TRIARCH_CONFIG_FILE,
+        (GENERATED_KEYS_FILE),
 };
 static const char *const own_dirs[] = {
         (PKI_KUBELET_DIR), PKI_KUBELET_HOME,  KUBE_MANIFESTS_DIR,        KUBE_RETIRED_DIR,    KUBE_DIR,
@@ -278,7 +304,8 @@ int reset_files(struct reset *r, struct error *e) {
         char path[PATH_MAX];
         int k;
 
-        if ((k = find_provided(r, e)) < 0)
+        if ((k = find_provided(r, e)) < 0 || (k = remove_staged(r, "/etc/hosts", e)) < 0 ||
+            (k = remove_staged(r, HOST_CHRONY_FILE, e)) < 0)
                 return k;
         if (r->config && r->found && join_has(r->root, JOIN_FOUND) && (k = remove_external(r, e)) < 0)
                 return k;

@@ -1,8 +1,10 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/ports.h"
+#include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/bundle/install.h"
+#include "agent/machine/runtime/run.h"
 #include "agent/setup/journal/join.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/setup/reset/steps.h"
@@ -19,10 +21,11 @@ static const struct {
         const char *name;
         bool agent; /* false for the kubelet, which is stopped later */
 } units[] = {
-        { UNIT_UPKEEP, true },          { UNIT_RECONCILE, true },     { UNIT_RETIRE, true },
-        { UNIT_AGENT, true },           { UNIT_ENROLL_SOCKET, true }, { UNIT_ENROLL, true },
-        { UNIT_BUNDLE_SOCKET, true },   { UNIT_LOGS_SOCKET, true },   { UNIT_WORKERS, true },
-        { UNIT_NODE_SYNC_TIMER, true }, { UNIT_NODE_SYNC, true },     { UNIT_KUBELET, false },
+        { UNIT_READDRESS, true }, { UNIT_UPKEEP, true },          { UNIT_RECONCILE, true },
+        { UNIT_RETIRE, true },    { UNIT_AGENT, true },           { UNIT_ENROLL_SOCKET, true },
+        { UNIT_ENROLL, true },    { UNIT_BUNDLE_SOCKET, true },   { UNIT_LOGS_SOCKET, true },
+        { UNIT_WORKERS, true },   { UNIT_NODE_SYNC_TIMER, true }, { UNIT_NODE_SYNC, true },
+        { UNIT_REPAIR, true },    { UNIT_KUBELET, false },
 };
 
 /* Stops and optionally disables a unit. A static unit (the enrollment service) is never enabled, and a
@@ -118,19 +121,26 @@ static bool kubelet_runs(struct unit_bus *b) {
         return unit_state(b, UNIT_KUBELET, state, NULL) == 0 && !strcmp(state, "active");
 }
 
-static void warn_leftovers(struct reset *r, unsigned port) {
+/* Removes the pods that outlive the kubelet, as `kubeadm reset` does. They would keep writing to their
+ * volumes while the cluster replaces them. The runtime is left alone if it may have pods that are not this
+ * cluster's: the operator's own static pods, or those from before a join that is undone. */
+static void remove_other_pods(struct reset *r) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
         unsigned others = reset_count_pods(KUBELET_PODS, false);
+        struct error why;
 
-        if (port)
-                reset_warn(r,
-                           "port %u is still in use. Stop the remaining containers through the container "
-                           "runtime",
-                           port);
-        if (others && !bundle_owns(r->root, BUNDLE_CONTAINERD)) /* else reset_machine() stops them */
+        if (!others || bundle_owns(r->root, BUNDLE_CONTAINERD)) /* then reset_machine() stops them */
+                return;
+        if (r->found || !r->config || !r->config->cri_socket || reset_count_pods(KUBELET_PODS, true) > 0) {
                 reset_warn(r,
                            "%u other pods were running on this machine (" KUBELET_PODS
                            "). Stop their containers through the container runtime",
                            others);
+                return;
+        }
+        progress_print("[reset] stopping the remaining pods");
+        if (cri_new(r->config->cri_socket, &cri, &why) < 0 || run_remove_all(cri, &why) < 0)
+                reset_warn(r, "failed to stop all pods: %s. Reboot the machine to stop them", why.message);
 }
 
 /* The kubelet stops a static pod when its manifest is deleted, so the kubelet must still be running here.
@@ -156,8 +166,11 @@ void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
                 fflush(stdout);
                 wait_pause(100);
         }
-        if (etcd)
-                warn_leftovers(r, port);
+        if (etcd && port)
+                reset_warn(r,
+                           "port %u is still in use. Stop the remaining containers through the container "
+                           "runtime",
+                           port);
 }
 
 int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {
@@ -179,5 +192,7 @@ int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e) {
                 reset_warn(r, "the external etcd in " KUBE_ETCD_MANIFEST
                               " needs the kubelet, which is now stopped. Set up a kubelet for it before you "
                               "reboot");
-        return units_off(r, b, false, e);
+        if ((k = units_off(r, b, false, e)) >= 0)
+                remove_other_pods(r);
+        return k;
 }

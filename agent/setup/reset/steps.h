@@ -57,7 +57,7 @@ void reset_vip_member(struct reset *r);
 /* Stops the agent and the enrollment service, removes the VIP from the interface, and stops all static
  * pods except etcd. With --root, b is NULL here and below. */
 int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e);
-/* Stops etcd and then the kubelet. This is the next step. */
+/* Stops etcd, then the kubelet, and then the other pods. This is the next step. */
 int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
 /* Restores the host's settings and calls reset_files(). This is the last step. */
 int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);

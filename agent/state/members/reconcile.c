@@ -71,9 +71,8 @@ int reconcile_read(struct reconcile *x, struct reconcile_current *ret, struct er
         return 0;
 }
 
-/* Returns 1 if the record was written, and 0 after a concurrent change. */
-static int write_record(struct reconcile *x, const struct vip_record *record, uint64_t revision,
-                        struct error *e) {
+int reconcile_write(struct reconcile *x, const struct vip_record *record, uint64_t revision,
+                    struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         int r = vip_record_render(record, &text, &size);
@@ -174,7 +173,7 @@ int reconcile_publish(struct reconcile *x, const struct reconcile_current *now, 
         }
         pause_settling(
                 x); /* also for the first change, because a newly started agent does not vote before D */
-        r = write_record(x, next, now->revision, e);
+        r = reconcile_write(x, next, now->revision, e);
         if (r == 0)
                 error_set(e, EXIT_FAILED, "another master changed the member list at the same time");
         return r;
@@ -227,7 +226,7 @@ static int push_file(struct reconcile *x, const struct etcd_members *members, st
         if (r < 0 || file.gen <= now->record.list.gen)
                 return r;
         vip_record_first(&file, members, &record);
-        if ((r = write_record(x, &record, now->revision, e)) < 0)
+        if ((r = reconcile_write(x, &record, now->revision, e)) < 0)
                 return r;
         if (r == 1)
                 reconcile_log(x, "copied member list generation %llu from this machine to etcd",
@@ -252,6 +251,8 @@ static int drop_removed(struct reconcile *x, const struct etcd_members *members,
             !vip_record_spares_one(&now->record, &later) ||
             vip_record_without(&now->record, (size_t)removed, &next) < 0)
                 return 0;
+        if ((r = reconcile_is_reserved(x, &now->record.list.v[removed].address, e)) != 0)
+                return r < 0 ? r : 0;
         if ((r = reconcile_publish(x, now, &next, e)) <= 0)
                 return r < 0 ? r : 1;
         reconcile_log(x, "removed %s from the member list because it is no longer a voting etcd member",
@@ -292,7 +293,8 @@ int reconcile_once(struct reconcile *x, struct error *e) {
         if (now.revision == 0)
                 return 0; /* there is no list, so the VIP is not elected by majority */
         if (vip_record_identify(&now.record, &members) &&
-            ((r = write_record(x, &now.record, now.revision, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0))
+            ((r = reconcile_write(x, &now.record, now.revision, e)) < 0 ||
+             (r = reconcile_read(x, &now, e)) < 0))
                 return r;
         if ((waits = drop_removed(x, &members, &now, e)) < 0)
                 return waits;

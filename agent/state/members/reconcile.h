@@ -61,6 +61,15 @@ int reconcile_expel(struct reconcile *x, uint64_t master, struct error *e);
  * or reset is running here. Returns the same values as reconcile_once(). */
 int reconcile_return(struct reconcile *x, struct error *e);
 
+/* Keeps this machine's entry in the list while a repair replaces its etcd member. The reservation expires
+ * after 15 minutes, and older releases ignore it; reconcile_return() then restores the entry. */
+int reconcile_reserve(struct reconcile *x, struct error *e);
+int reconcile_unreserve(struct reconcile *x, struct error *e);
+/* Assigns this machine's entry, if it has one, to a new etcd member. The generation does not change. */
+int reconcile_rebind(struct reconcile *x, uint64_t member, struct error *e);
+
+/* Returns 1 if the operator has marked the master with this ID for removal. */
+int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error *e);
 /* Asks the other masters' etcd members whether the cluster continues without this machine. The local
  * member may be down, or may belong to an abandoned cluster. If so, writes TRIARCH_RETIRED_FILE and
  * returns -EOWNERDEAD with the reason, as reconcile_once() does from then on. Returns 0 if all of them

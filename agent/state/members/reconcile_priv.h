@@ -11,6 +11,8 @@ struct reconcile_current {
         uint64_t revision; /* 0: etcd has no record */
 };
 int reconcile_read(struct reconcile *x, struct reconcile_current *ret, struct error *e);
+/* Returns 1 if the record was written, and 0 after a concurrent change. */
+int reconcile_write(struct reconcile *x, const struct vip_record *record, uint64_t revision, struct error *e);
 /* Reads what a member has on disk. *ret is all zero if the member has never reported it. */
 int reconcile_seen(struct reconcile *x, uint64_t id, struct vip_seen *ret, uint64_t *ret_revision,
                    struct error *e);
@@ -36,8 +38,9 @@ int reconcile_settle(struct reconcile *x, const struct vip_record *record, struc
 /* Lists the masters. With an external etcd, adds this machine to them. Returns -EOWNERDEAD as
  * reconcile_ask_others() does. */
 int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e);
-/* Returns 1 if the operator has marked the master with this ID for removal. */
-int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error *e);
+
+/* reconcile_reserve.c: returns 1 if the entry with this address is reserved. */
+int reconcile_is_reserved(struct reconcile *x, const struct vrrp_ip *address, struct error *e);
 
 /* reconcile_lost.c: synchronizes the list of lost machines between etcd and the disk, and rotates the VIP
  * key once the list is empty. */

@@ -15,6 +15,16 @@ bool hidden_manifest_find(const char *root, const char *pod, char out[PATH_MAX])
         return root_has(root, out) && !root_has(root, shown);
 }
 
+int hidden_manifest_hide(const char *pod, struct error *e) {
+        char hidden[PATH_MAX], shown[PATH_MAX];
+
+        snprintf(shown, sizeof shown, SHOWN_FORMAT, pod);
+        snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, pod);
+        return rename(shown, hidden) < 0 && errno != ENOENT
+                       ? error_errno(e, -errno, shown, "failed to rename")
+                       : 0;
+}
+
 /* A journal may be on another file system, and must not record the end of a step before this is on disk. */
 static int restore(const char *root, const char *hidden, const char *shown) {
         char from[PATH_MAX], to[PATH_MAX], dir[PATH_MAX];

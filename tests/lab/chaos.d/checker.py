@@ -12,6 +12,9 @@ MASTERS = 3
 FROZEN_VIP_S, FROZEN_SEVERAL_S = 2.6, 3.6  # docs/lease.md
 PROBE_VALID_S = 15                         # rule 6 of the maintenance lock
 EXIT_S = 30                                # a static pod's grace period
+WITHDRAW_S = 15                            # three times the target, because the lab is busy
+RETURN_S = 20                              # a machine boots, and a write that was under way arrives
+CALM_S = 60                                # after another failure, the masters may not judge a node yet
 UNREADABLE = re.compile("transform|decrypt|no matching (prefix|key)|StorageReadError|corrupt|decod", re.IGNORECASE)
 
 Violation = collections.namedtuple("Violation", "invariant t message")
@@ -97,6 +100,42 @@ def quorum_kept(events):
             yield stop["t"], f"triarch stopped {stop['node']} ({stop['cause']}) while {' and '.join(sorted(known))} was down"
 
 
+def power_outages(events):
+    return [(event["node"], event["t"], next_time(events, event["t"], "power", node=event["node"], on=True)) for event in select(events, "power", on=False)]
+
+
+def reachable_kept(events):
+    """One cut link leaves a node reachable for a majority. Two at once may not."""
+    faults = fault_spans(events)
+    outages = power_outages(events) + [(node, fault["began"], healed) for fault, healed in faults if fault.get("isolates") for node in fault["nodes"]]
+    for event in select(events, "withdrawn"):
+        start, end = event["after"] - RETURN_S, event["t"]
+        cuts = sum(fault["kind"] == "partition" and fault["began"] <= end and start <= healed for fault, healed in faults)
+        if cuts < 2 and not any(node == event["node"] and since <= end and start <= until for node, since, until in outages):
+            yield event["t"], f"triarch withdrew {event['node']} from {event['service']}, although the node was reachable"
+
+
+def dead_withdrawn(events):
+    """This holds for a loss that is the only failure. The last ready endpoints of a Service stay."""
+    outages = power_outages(events)
+    faults = [(fault["began"], healed) for fault, healed in fault_spans(events) if fault["kind"] != "power"]
+    for node, since, until in outages:
+        others = faults + [outage[1:] for outage in outages if outage != (node, since, until)]
+        others += [(event["t"], next_time(events, event["t"], "etcd", node=event["node"], running=True))
+                   for event in select(events, "etcd", running=False) if event["node"] != node]
+        alone_until = min([until] + [start for start, end in others if end > since - CALM_S])
+        for sample in select(events, "endpoints"):
+            for service, nodes in sample["ready"].items():
+                if since + WITHDRAW_S <= sample["began"] and sample["t"] < alone_until and node in nodes and len(nodes) > 1:
+                    yield sample["t"], f"{service} has a ready endpoint on {node}, which lost power {sample['began'] - since:.0f} s ago"
+
+
+def no_pod_marked(events):
+    for event in select(events, "marked"):
+        if event["pods"]:
+            yield event["t"], f"the cluster is healthy, but these pods are still marked as not ready: {', '.join(event['pods'])}"
+
+
 def commands_truthful(events):
     for claim in select(events, "claim"):
         for problem in claim["problems"]:
@@ -131,11 +170,14 @@ def enough_evidence(events):
         yield 0, "the history has no step, or lacks the final reads"
     if len({event["node"] for event in select(events, "etcd", running=True)}) < MASTERS:
         yield 0, "not every etcd member was observed"
+    if not select(events, "endpoints") or not select(events, "marked"):
+        yield 0, "the endpoints or the pods were not observed"
     if 2 * len(landed(events)) < sum(step["faults"] for step in steps):
         yield 0, "most faults missed their operation"
 
 
-INVARIANTS = (no_lost_write, secrets_readable, one_owner, quorum_kept, commands_truthful, recovers, no_test_error)
+INVARIANTS = (no_lost_write, secrets_readable, one_owner, quorum_kept, reachable_kept, dead_withdrawn, no_pod_marked,
+              commands_truthful, recovers, no_test_error)
 
 
 def check(events, complete=True):

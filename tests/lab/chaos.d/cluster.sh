@@ -4,6 +4,8 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../changes.sh"
 # shellcheck source=tests/lab/bundles.sh
 source "$lab_dir/bundles.sh"
+# shellcheck source=tests/lab/damage.sh
+source "$lab_dir/damage.sh"
 
 describe() {
         local name
@@ -28,9 +30,7 @@ machines_install() { # MACHINE...
                 ln -s "$disk"/{upper,work} "$lab_state/$name/"
         done
         machine_boot "$@"
-        for name; do
-                on "$name" sh -c 'dpkg --force-unsafe-io -i /var/cache/triarch-lab/libnftables1_*.deb'
-        done
+        install_libnftables "$@"
 }
 
 # The cluster starts one minor version behind. triarch owns the kubelets of host3 and the worker, and packages own the others.
@@ -53,6 +53,7 @@ cluster_create() {
         read -ra words <<<"$(join_line host3 --worker)"
         on "$worker" "${words[@]}"
         worker_syncs_often
+        sed '/type: LoadBalancer/d' "$lab_dir/node/shop.yaml" | k apply -f - # an endpoint on each node
 }
 
 # Replaces the program, and restarts the services that run it.

@@ -38,6 +38,8 @@ def agent_problems(name, status, timers):
         yield f"the agent of {name} does not reach exactly the three masters"
     if sorted((member["name"], member["role"]) for member in (status["etcdMembers"] or {}).get("members", [])) != [(master, "voter") for master in MASTERS]:
         yield f"{name} does not see three etcd voters"
+    if status.get("shutdown"):
+        yield "the shutdown is in the state {state}, and {restarted} nodes have restarted".format(**status["shutdown"])
     if timers and status["vip"]["standby"]:
         yield f"{name} is in standby"
     yield from (f"{addon['name']} is {addon['state']}" for addon in status["addons"] or () if timers and addon["state"] != "ready")
@@ -73,6 +75,6 @@ def advice(lab):
     for master in lab.masters:
         with contextlib.suppress(Unavailable):
             for command in re.findall("`triarch ([^`]+)`", master.ask("status")):
-                if not {"status", "list", "logs", "diff"} & set(command.split()):
+                if not {"status", "list", "logs", "diff", "out-of-service"} & set(command.split()):  # every machine is on
                     return master, command.split()
     return None

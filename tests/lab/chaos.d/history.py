@@ -8,6 +8,10 @@
     owners     address, nodes, until, samples    these nodes answered the same ARP requests from t to `until`
     etcd       node, running         the member's process has appeared or exited
     stop       node, cause, after    between `after` and t, triarch began to stop the member or granted maintenance
+    power      node, on              the machine has stopped or started
+    endpoints  began, ready          the nodes on which each Service has a ready endpoint
+    withdrawn  node, service, after  between `after` and t, triarch withdrew the node's endpoints
+    marked     pods                  at the end, these pods still get no traffic, although their containers are ready
     claim      problems              the effect of a command that exited 0 was inspected
     settled    problem               the wait for a healthy cluster is over
     refused    problem               a command failed on a healthy cluster without faults
@@ -52,11 +56,15 @@ def load(path):
 
 
 def timeline(events):
-    """Yields a line for each event. A client appears only when its server starts or stops answering."""
-    served = {}
+    """Yields a line for each event. A client appears only when its server starts or stops answering, and endpoints when they change."""
+    served, ready = {}, None
     for event in sorted(events, key=lambda event: event["t"]):
         if event["type"] == "write":
             continue
+        if event["type"] == "endpoints":
+            before, ready = ready, event["ready"]
+            if before == ready:
+                continue
         if event["type"] == "read":
             before, served[event["server"]] = served.get(event["server"], True), event["status"] == 200
             if before == served[event["server"]]:

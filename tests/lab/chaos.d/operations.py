@@ -280,6 +280,34 @@ class Replace(Operation):
             yield f"etcd's members are {new}, and were {self.old}"
 
 
+class Repair(Replace):
+    """Damages a master's etcd data, and repairs it. The automatic repair must complete an interrupted command. Only repair.schedule has it."""
+    weight, variants = 0, ("wal", "database")
+
+    def prepare(self):
+        self.helper = next(master for master in self.lab.masters if master is not self.node)
+        self.old, self.manifest, self.copies = self.members(), self.node.manifest("etcd"), int(shell("kept_copies", self.node.name))
+        self.run.members[self.node.name].voter = False
+        shell("damage", self.node.name, self.variant)
+        shell("poll", 120, "status_says", self.node.name, "is damaged.*triarch master repair")
+
+    def perform(self):
+        return self.triarch("master", "repair")
+
+    def resume(self):
+        pass
+
+    def on_disk(self):
+        if self.node.manifest("etcd") != self.manifest:
+            yield f"the etcd manifest of {self.node.name} has changed"
+
+    def in_effect(self):
+        self.run.members[self.node.name].voter = True
+        yield from super().in_effect()
+        if int(shell("kept_copies", self.node.name)) <= self.copies:
+            yield f"{self.node.name} has not kept its old data"
+
+
 class Maintenance(Operation):
     weight, stops, faults, cues = 1, True, (1,), (BEFORE, "step [23] of")
 
@@ -292,6 +320,46 @@ class Maintenance(Operation):
     def on_disk(self):
         if self.mark not in self.node.file(MAINTENANCE_MARK):
             yield "the maintenance command has not run"
+
+
+class Shutdown(Operation):
+    """Shuts the cluster down. Whether or not that succeeds, it then restarts all machines, or cancels. Only shutdown.schedule has it."""
+    variants, locks = ("restart", "cancel"), False
+    MARK = "chaos-shutdown"
+
+    def application_runs(self):
+        return any(self.MARK in process.words for process in self.lab.worker.processes("sh"))
+
+    def prepare(self):
+        labels = {"app": self.MARK}
+        container = {"name": "slow", "image": "lab.invalid/workload:1", "command": ["sh", "-c", "trap 'sleep 5; exit' TERM; sleep 1d & wait", self.MARK]}
+        template = {"metadata": {"labels": labels}, "spec": {"hostNetwork": True, "containers": [container]}}
+        deployment = {"metadata": {"name": self.MARK}, "spec": {"selector": {"matchLabels": labels}, "template": template}}
+        self.lab.api.call("POST", "/apis/apps/v1/namespaces/default/deployments", deployment, accept=[409])
+        shell("poll", 120, "on", WORKER, "pgrep", "-f", f"^sh .*{self.MARK}")
+        self.succeeded = False
+
+    def perform(self):
+        self.succeeded = self.triarch("cluster", "shutdown", "--yes", "--timeout", "2m")
+        if self.succeeded and self.application_runs() and not any(f"Not stopped: pod default/{self.MARK}" in line for line in self.run.last.lines):
+            self.run.claim(["the application still runs"])
+        for injection in self.run.injections:
+            injection.finish()
+        if self.variant == "cancel":
+            return self.triarch("cluster", "shutdown", "--cancel") and self.succeeded
+        shell("machines_kill", *self.lab.nodes)
+        shell("machine_boot", *self.lab.nodes)
+        return self.succeeded
+
+    def on_disk(self):
+        if not self.succeeded or not any((self.node.root / "var/lib/triarch/snapshots").glob(f"{self.node.name}-*")):
+            yield "no shutdown has completed with a snapshot"
+
+    def in_effect(self):
+        if not self.application_runs():
+            yield "the application has not started again"
+        if "triarch.dev/shutdown" in self.lab.api.call("GET", "/api/v1/nodes") or self.node.json("maintenance", "status")["paused"]:
+            yield "a node is still tainted, or automatic maintenance is still paused"
 
 
 class Brief(Operation):
@@ -358,4 +426,4 @@ class Renew(Brief):
 
 
 OPERATIONS = {"config": Config, "undo": Undo, "pool": Pool, "upgrade": Upgrade, "encrypt": Encrypt, "rotate-ca": RotateCa, "finish-ca": FinishCa,
-              "replace": Replace, "maintenance": Maintenance, "snapshot": Snapshot, "renew": Renew}
+              "replace": Replace, "repair": Repair, "maintenance": Maintenance, "snapshot": Snapshot, "renew": Renew, "shutdown": Shutdown}

@@ -11,6 +11,7 @@ import time
 import traceback
 
 import checker
+import endpoints
 import health
 import observers
 from faults import FAULTS
@@ -177,7 +178,7 @@ class Run:
             for injection in self.injections:
                 if injection.cued.is_set():
                     injection.thread.join()
-            if self.fault_pending():
+            if self.fault_pending() and self.members[master.name].voter:  # after a failed join, it is not a master yet
                 shell("poll", 180, "on", master.name, "triarch", "maintenance", "status")
                 self.command(master, "rollout", "status", "--watch")
 
@@ -227,6 +228,12 @@ class Run:
                 raise Violated
             self.pause(0.2)
 
+    def await_pods(self):
+        end = time.monotonic() + EFFECT_S
+        while (pods := list(endpoints.marked_pods(self.lab.api))) and time.monotonic() < end:
+            self.pause(1)
+        self.history.add("marked", pods=pods)
+
     def play(self, steps):
         history, lab, threads, operation = self.history, self.lab, [], None
         history.add("start", text=f"{datetime.datetime.now().isoformat()} {lab.worker.ask('version').strip()}")
@@ -235,10 +242,12 @@ class Run:
             observers.Client(history, "vip", lab.api).create_all()
             threads = [history.thread(observer.run, self.stop) for observer in (self.owners, *observers.clients(lab, history))]
             threads += [history.thread(observers.watch_members, self.members.values(), self.stop), history.thread(self.watch_history)]
+            threads += [history.thread(endpoints.Endpoints(lab, history).run, self.stop), history.thread(endpoints.watch_power, lab, history, self.stop)]
             self.await_clients(0)
             for number, step in enumerate(steps, 1):
                 operation = self.step(number, step, operation)
             self.settle(timers=True)
+            self.await_pods()
             self.end(threads)
             history.add("final")
             for name, api in lab.apis.items():

@@ -10,13 +10,16 @@
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/bundle/mirror.h"
 #include "agent/machine/bundle/serve.h"
+#include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/tar.h"
 #include "agent/machine/bundle/web_failure.h"
 #include "agent/machine/bundle/wire.h"
+#include "pki/key.h"
 #include "pki/kubelet.h"
 #include "tests/unit/program.h"
 #include <arpa/inet.h>
 #include <errno.h>
+#include <openssl/pem.h>
 #include <signal.h>
 
 #define OLD "v1.35.1"
@@ -264,12 +267,82 @@ static void make_master(void *state, char root[PATH_MAX], struct tls_pins *ret) 
         ret->n = 1;
 }
 
+static void make_signer(struct bundle_signer *ret) {
+        CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
+        CLEANUP(BIO_free_allp) BIO *bio = BIO_new(BIO_s_mem());
+        CLEANUP(freep) char *pem = NULL;
+
+        assert_int_equal(PEM_write_bio_PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL), 1);
+        assert_int_equal(pki_bio_text(bio, &pem), 0);
+        assert_int_equal(pki_ed25519_from_pem(pem, &ret->key, ret->public_key), 0);
+}
+
+static void test_signature_covers_the_manifest(void **state) {
+        CLEANUP(bundle_signer_done) struct bundle_signer signer = { 0 };
+        const struct str_list keys = { (char *[]){ signer.public_key, NULL }, 1 };
+        CLEANUP(bundle_done) struct bundle b = { 0 };
+        char file[PATH_MAX];
+        unsigned parsed = 0;
+        struct error e;
+
+        make_signer(&signer);
+        assert_int_equal(bundle_tar_manifest(make_bundle(*state, OLD, file), &b, &e), 0);
+        assert_int_equal(bundle_sign(&b, &signer, &e), 0);
+        assert_ptr_equal(bundle_signed_by(&b, &keys), signer.public_key);
+        for (size_t i = 0, size = strlen(b.text); i < size; i++) {
+                CLEANUP(bundle_done) struct bundle changed = { 0 };
+
+                b.text[i] ^= 1;
+                if (bundle_parse(b.text, size, NULL, &changed, &e) == 0) {
+                        assert_int_equal(bundle_verify(&changed, &keys, file, &e), -EKEYREJECTED);
+                        parsed++;
+                }
+                b.text[i] ^= 1;
+        }
+        assert_true(parsed > 500);
+}
+
+static void test_transfer_needs_a_trusted_signature(void **state) {
+        static const char *const refusals[] = { "is not signed", "not by a key in bundleKeys" };
+        CLEANUP(bundle_signer_done) struct bundle_signer trusted = { 0 }, other = { 0 };
+        const struct str_list keys = { (char *[]){ trusted.public_key, NULL }, 1 };
+        CLEANUP(bundle_done) struct bundle theirs = { 0 }, b = { 0 };
+        CLEANUP(freep) char *pem = NULL;
+        struct tls_pins pins;
+        struct bundle_peer peer = { .host = "127.0.0.1", .pins = &pins, .bundle_keys = &keys };
+        struct store master, node;
+        char root[PATH_MAX];
+        struct error e;
+        pid_t server;
+
+        make_signer(&trusted);
+        make_signer(&other);
+        make_master(*state, root, &pins);
+        peer.certificate = peer.key = pem = get(root, PKI_KUBELET_CURRENT);
+        assert_int_equal(store_of_machine(root, &master, &e) + store_of_machine(*state, &node, &e), 0);
+        assert_int_equal(store_load(&master, OLD, &theirs, &e), 0);
+        server = start_server(root, false, &peer.port);
+        for (size_t i = 0; i < ARRAY_SIZE(refusals); i++) {
+                assert_int_equal(bundle_fetch(&peer, OLD, &node, &b, &e), -EKEYREJECTED);
+                assert_non_null(strstr(e.message, refusals[i]));
+                assert_int_equal(access(node.dir, F_OK), -1);
+                bundle_done(&b);
+                assert_int_equal(bundle_sign(&theirs, i ? &trusted : &other, &e), 0);
+                assert_int_equal(store_commit(&master, &theirs, &e), 0);
+        }
+        assert_int_equal(bundle_fetch(&peer, OLD, &node, &b, &e), 0);
+        assert_string_equal(b.id, theirs.id);
+        stop_server(server);
+}
+
 static void test_transfer(void **state) {
         CLEANUP(bundle_done) struct bundle theirs = { 0 }, b = { 0 };
         char root[PATH_MAX], path[PATH_MAX], name[OCI_DIGEST + 8];
         CLEANUP(freep) char *pem = NULL;
         struct tls_pins pins;
-        struct bundle_peer peer = { .host = "127.0.0.1", .pins = &pins };
+        struct bundle_peer peer = { .host = "127.0.0.1",
+                                    .pins = &pins,
+                                    .bundle_keys = &(struct str_list){ 0 } };
         struct store master, node;
         struct error e;
         pid_t server;
@@ -502,6 +575,8 @@ int main(void) {
                 tmp_test(test_the_files_of_packages_stay),
                 tmp_test(test_switch_and_back),
                 tmp_test(test_transfer),
+                tmp_test(test_transfer_needs_a_trusted_signature),
+                tmp_test(test_signature_covers_the_manifest),
                 tmp_test(test_version_of_a_go_program),
                 tmp_test(test_only_nodes_are_served),
                 cmocka_unit_test(test_request_names),

@@ -34,7 +34,7 @@ static void test_at_two_thirds_and_one_master_after_the_other(void **state) {
         for (unsigned place = 0; place < 9; place++) {
                 long days = days_before(&l, &(struct due){ .place = place });
 
-                assert_in_range(days, 40, last - 1);
+                assert_uint_in_range(days, 40, last - 1);
                 last = days;
         }
         assert_int_equal(days_before(&l, &(struct due){ .place = 15 }), last);

@@ -57,7 +57,7 @@ static void start(struct master *m, void *state, enum habit habit, time_t left_s
         SSL_CTX_free(s.tls);
 }
 
-static void stop(const struct master *m) {
+static void stop_server(const struct master *m) {
         kill(m->server, SIGKILL);
         waitpid(m->server, NULL, 0);
 }
@@ -107,7 +107,7 @@ static void test_taken(void **state) {
         assert_string_equal(run(&m), "");
         assert_false(has_old(&m) || others_wait(&m) || wants_restart(&m));
         assert_null(state_file_load(*state, "trial-" NAME ".json"));
-        stop(&m);
+        stop_server(&m);
 }
 
 static void test_kept_until_the_last_weeks(void **state) {
@@ -119,7 +119,7 @@ static void test_kept_until_the_last_weeks(void **state) {
         m.p.now += DAY_S;
         assert_non_null(strstr(run(&m), "The new certificate is kept"));
         assert_true(!has_old(&m) && wants_restart(&m));
-        stop(&m); /* and it does not start with it */
+        stop_server(&m); /* and it does not start with it */
         begin_run(&m);
         assert_true(serving_is_starting(&m.t));
         assert_non_null(strstr(run(&m), "has been closed since the renewal. The previous certificate was "
@@ -135,7 +135,7 @@ static void test_broken_until_the_last_day(void **state) {
                                         "certificate was restored and is being served"));
         m.p.now += DAY_S;
         assert_non_null(strstr(run(&m), "The new certificate is kept"));
-        stop(&m);
+        stop_server(&m);
 }
 
 /* At a boot there is nobody who could prove or refute anything. */
@@ -143,7 +143,7 @@ static void test_nobody_listens(void **state) {
         struct master m;
 
         start(&m, *state, TAKES, 100 * DAY_S);
-        stop(&m);
+        stop_server(&m);
         assert_string_equal(run(&m), "");
         assert_false(has_old(&m));
 }
@@ -159,7 +159,7 @@ static void test_port_serves_another_file(void **state) {
         m.p.now += 60;
         assert_string_equal(run(&m), "");
         assert_false(has_old(&m) || others_wait(&m) || wants_restart(&m));
-        stop(&m);
+        stop_server(&m);
 }
 
 static void test_what_another_wrote_meanwhile_stays(void **state) {
@@ -175,7 +175,7 @@ static void test_what_another_wrote_meanwhile_stays(void **state) {
         assert_string_equal(end_run(&m), "");
         assert_int_equal(fixture_leaf(&m.p, NAME).ends, m.p.now + 365 * DAY_S);
         assert_true(wants_restart(&m) && !others_wait(&m));
-        stop(&m);
+        stop_server(&m);
 }
 
 static void test_renewed_again_in_the_middle_of_a_trial(void **state) {
@@ -189,7 +189,7 @@ static void test_renewed_again_in_the_middle_of_a_trial(void **state) {
         }
         end_run(&m);
         assert_true(has_old(&m));
-        stop(&m);
+        stop_server(&m);
 }
 
 /* False: the run has fewer points. */
@@ -224,7 +224,7 @@ static void stop_everywhere(void *state, bool full) {
         }
         print_message("%ld points\n", point - 1);
         assert_uint_in_range(point, 20, 199);
-        stop(&m);
+        stop_server(&m);
 }
 
 static void test_killed_at_each_write(void **state) {

@@ -131,9 +131,9 @@ static void test_kubeconfig(void **state) {
         CLEANUP(freep) char *ca = NULL, *other = NULL, *both = NULL, *commented = NULL;
 
         make_master(*state);
-        assert_in_range(new_kubeconfig(*state, NULL, &k), 365 * DAY, 365 * DAY + SLACK);
+        assert_uint_in_range(new_kubeconfig(*state, NULL, &k), 365 * DAY, 365 * DAY + SLACK);
         assert_string_equal(k.server, "https://172.18.0.192:6443");
-        assert_in_range(new_kubeconfig(*state, "--ttl=30d", &second), 30 * DAY, 30 * DAY + SLACK);
+        assert_uint_in_range(new_kubeconfig(*state, "--ttl=30d", &second), 30 * DAY, 30 * DAY + SLACK);
         assert_string_not_equal(k.key_pem, second.key_pem);
 
         ca = slurp(*state, CERT_DIR "/ca.crt");
@@ -141,7 +141,7 @@ static void test_kubeconfig(void **state) {
         assert_true(asprintf(&both, "%s%s", ca, other) > 0);
         assert_true(asprintf(&commented, "%s# a second CA\n%s", ca, other) > 0);
         put(*state, CERT_DIR "/ca.crt", commented, 0644);
-        assert_in_range(new_kubeconfig(*state, "--ttl=8h", &k), 8 * HOUR, 8 * HOUR + SLACK);
+        assert_uint_in_range(new_kubeconfig(*state, "--ttl=8h", &k), 8 * HOUR, 8 * HOUR + SLACK);
         assert_string_equal(k.ca_pem, both);
         assert_null(strstr(out, "CA expires"));
 }

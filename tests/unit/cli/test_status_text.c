@@ -180,6 +180,14 @@ static void test_problems_reach_the_summary(void **state) {
                   "an add-on is failing", "flannel is failing (0 of 3 pods ready): why" },
                 { "{'addons': [{'name': 'CoreDNS', 'state': 'waiting'}]}", "is healthy",
                   "CoreDNS is waiting" },
+                { "{'addons': [{'name': 'flannel', 'state': 'ready', 'ignoredPolicies': 2}]}",
+                  "NetworkPolicies are not enforced", "2 NetworkPolicies have no effect" },
+                { "{'nodes': null}", "1 master. The state of the nodes is unknown. See below.\n",
+                  "journalctl -u triarch-dns" },
+                { "{'nodes': {'updated': 1, 'failover': 'disabled', 'members': 3, 'total': 4, 'notReady': 1, "
+                  "'unreachable': 0, 'tooLarge': false, 'failures': [{'name': 'w1', 'ready': false, "
+                  "'outOfService': false, 'action': 'none', 'since': 0, 'votes': 0, 'leaseStale': false}]}}",
+                  "1 master. Node w1 is not ready. See below.\n", "\nnode     w1 is not ready" },
                 { "{'members': []}", "the health of n2, n3 is unknown", "10.0.0.2  unknown  10.0.0.9" },
                 { "{'members': [], 'reason': 'etcd: slow (withheld)'}", "n1 is degraded",
                   "this node, etcd: slow" },

@@ -161,7 +161,7 @@ static void test_too_much_is_not_taken(void **state) {
                 const char *says;
         } cases[] = {
                 { "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n{", -EMSGSIZE, "larger than 16 MiB" },
-                { "HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n{", -EAGAIN, "failed: transfer closed" },
+                { "HTTP/1.1 200 OK\r\nContent-Length: 9999\r\n\r\n{", -EAGAIN, "with 9998 bytes" },
         };
 
         server_make_pki(*state);

@@ -182,7 +182,7 @@ static void test_types(void **state) {
                   "unknown value \"sometimes\": expected one of health, always, never" },
                 { AGENT "vip: {transport: udp}\n", 4, 18,
                   "unknown value \"udp\": expected one of sealed, ip" },
-                { VIP "  preempt: yes\n", 7, 12, "must be a string, but yes is a boolean" },
+                { VIP "  preempt: yes\n", 7, 12, "unknown value \"yes\": expected one of health" },
                 { VIP "  members: {n1: 10.0.0.1}\n", 7, 12, "vip.members: must be a list, not a map" },
                 { AGENT "vip: 10.0.0.9/24\n", 4, 6, "vip: must be a map, not a string" },
                 { VIP "health: on\n", 7, 9, "health: must be a map, not a boolean" },

@@ -149,12 +149,39 @@ static void test_a_joiners_file(void **state) {
         EXPECT(t);
 }
 
+static void test_the_kubernetes_service_needs_a_vip_that_resets_connections(void **state) {
+        static const struct {
+                const char *agent, *cluster, *message;
+        } t[] = {
+                { "", "controlPlaneEndpoint: api.example.org", "requires a VIP" },
+                { "vip: {address: 10.0.0.9/24, transport: ip}", "", "requires a VIP with" },
+                { "vip: {address: 10.0.0.9/24}\napiServerLoadBalancing: true", "", "cannot be combined" },
+                { "vip: {address: 10.0.0.9/24}",
+                  "apiServer: {extraArgs: [{name: endpoint-reconciler-type, value: lease}]}",
+                  "triarch writes the endpoints itself" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(t); i++) {
+                struct config *c = NULL;
+                struct error e = { 0 };
+                char text[1024];
+
+                snprintf(text, sizeof text, AGENT "kubernetesServiceOnVIP: true\n%s\n---\n" CLUSTER "%s\n",
+                         t[i].agent, t[i].cluster);
+                assert_int_equal(read_cluster(text, true, &c, &e), -EINVAL);
+                if (!strstr(e.message, t[i].message) || !e.line)
+                        fail_msg("%s, expected %s with a line", e.message, t[i].message);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_contradictions),
                 cmocka_unit_test(test_what_fits),
                 cmocka_unit_test(test_the_agent_follows),
                 cmocka_unit_test(test_a_joiners_file),
+                cmocka_unit_test(test_the_kubernetes_service_needs_a_vip_that_resets_connections),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -85,7 +85,8 @@ static void print_default(FILE *out, const struct field *f) {
                 fputs("required", out);
         else if (f->def && *f->def)
                 fprintf(out, "`%s`", f->def);
-        else if (f->ops == &op_bool && strcmp(f->key, "enabled") != 0) /* that of a health check is derived */
+        else if (f->ops == &op_bool && strcmp(f->key, "enabled") != 0 &&
+                 strcmp(f->key, "etcdAutoRepair") != 0) /* their defaults are derived */
                 fputs("`false`", out);
 }
 

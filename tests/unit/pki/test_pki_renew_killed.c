@@ -58,7 +58,7 @@ static void stop_everywhere(void *state, bool full) {
                 p.now += 60;
         }
         print_message("about %ld points, in steps of %ld\n", n - 1, step);
-        assert_in_range(n, 20, MAX_POINTS - 1);
+        assert_uint_in_range(n, 20, MAX_POINTS - 1);
 }
 
 static void test_killed_at_each_write(void **state) {

@@ -39,7 +39,7 @@ static void stop_everywhere(void *state, bool full, bool boots) {
                 assert_whole(&p);
         }
         print_message("about %ld points, in steps of %ld\n", n - 1, step);
-        assert_in_range(n, 40, MAX_POINTS - 1);
+        assert_uint_in_range(n, 40, MAX_POINTS - 1);
 }
 
 static void test_power_loss_then_boot(void **state) {

@@ -51,7 +51,7 @@ static void test_any_number_of_passes(void **state) {
         assert_int_equal(bolt_out_end(o), 0);
         for (size_t i = 0; i < NAMES; i++)
                 live += m.newest[i] != 0;
-        assert_in_range(live, 10, NAMES - 10);
+        assert_uint_in_range(live, 10, NAMES - 10);
         assert_int_equal(database_read(fd, &d), 0);
         for (size_t i = 0; i < ARRAY_SIZE(limits); i++) {
                 m.visited = 0;

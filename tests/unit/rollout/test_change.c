@@ -104,6 +104,24 @@ static void test_what_stays_has_a_say_in_the_rest(void **state) {
         assert_has(c.e.message, "podSubnet cannot be changed");
 }
 
+static void test_automation_changes_only_if_given(void **state) {
+        CLEANUP(cluster_done)
+        struct cluster c = cluster_with("nodeFailover: enabled\netcdAutoRepair: true\n", "", "");
+        CLEANUP(cluster_done) struct cluster upgraded = cluster_with("", "", "");
+
+        (void)state;
+        assert_int_equal(apply(&c, AGENT), 0);
+        assert_int_equal(apply(&upgraded, AGENT), 0);
+        assert_int_equal(json_array_size(c.route) + json_array_size(upgraded.route), 0);
+        assert_int_equal(apply(&c, AGENT "nodeFailover: report"), 0);
+        assert_has(hop(&c, 0), "etcdAutoRepair: true");
+        assert_null(strstr(hop(&c, 0), "nodeFailover"));
+        assert_int_equal(apply(&upgraded, AGENT "nodeFailover: enabled"), 0);
+        assert_has(hop(&upgraded, 0), "nodeFailover: enabled");
+        assert_int_equal(apply(&c, AGENT "nodeFailover: off"), -EINVAL);
+        assert_has(c.e.message, "expected one of enabled, report, disabled");
+}
+
 static void test_a_field_of_one_master_is_not_dropped_in_silence(void **state) {
         CLEANUP(cluster_done) struct cluster c = cluster("v1.33.4", "");
 
@@ -376,6 +394,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_what_a_file_leaves_out_stays),
                 cmocka_unit_test(test_what_stays_has_a_say_in_the_rest),
+                cmocka_unit_test(test_automation_changes_only_if_given),
                 cmocka_unit_test(test_a_field_of_one_master_is_not_dropped_in_silence),
                 cmocka_unit_test(test_another_external_etcd),
                 cmocka_unit_test(test_refusals),

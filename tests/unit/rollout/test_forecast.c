@@ -169,7 +169,7 @@ static void test_every_step_is_reached_and_the_time_decreases(void **state) {
                 struct step_progress p = progress_of(&w, &(struct node_state){ 0 }, 0);
 
                 assert_int_equal(p.steps, 12);
-                assert_in_range(p.step, last.step, last.step + 1);
+                assert_uint_in_range(p.step, last.step, last.step + 1);
                 assert_true(p.left_s > 0 && p.left_s <= last.left_s);
                 last = p;
         }

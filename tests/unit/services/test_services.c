@@ -567,6 +567,17 @@ static void test_a_master_without_rules_hands_over_at_once(void **state) {
         assert_false(placement_is_urgent(&peer, PLACEMENT_NO_PROXY));
 }
 
+static void test_the_address_of_a_service_returns_only_with_failback(void **state) {
+        const uint64_t second = 1000000;
+
+        (void)state;
+        assert_false(placement_returns(true, false, UINT64_MAX));
+        assert_false(placement_returns(true, true, 29 * second));
+        assert_true(placement_returns(true, true, 30 * second));
+        assert_false(placement_returns(false, false, 0));
+        assert_true(placement_returns(false, false, second));
+}
+
 /* Member 2 is a witness. */
 static const struct vrrp_list members = {
         .gen = 1, .n = 4, .v = { { .id = 3 }, { .id = 1 }, { .id = 2, .witness = true }, { .id = 4 } }
@@ -640,6 +651,7 @@ int main(void) {
                 cmocka_unit_test(test_syncs_of_kube_proxy),
                 cmocka_unit_test(test_a_port_is_queried_when_its_answer_may_have_changed),
                 cmocka_unit_test(test_a_master_without_rules_hands_over_at_once),
+                cmocka_unit_test(test_the_address_of_a_service_returns_only_with_failback),
                 cmocka_unit_test(test_addresses_are_spread),
                 cmocka_unit_test(test_better_peer),
         };

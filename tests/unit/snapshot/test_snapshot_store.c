@@ -49,7 +49,7 @@ static void test_names(void **state) {
         snapshot_list_done(&l);
         assert_int_equal(snapshot_store_list(&all, &l, &e), 0);
         assert_int_equal(l.n, 5);
-        assert_int_equal(snapshot_store_prune(&s, 0, &e), 0);
+        assert_int_equal(snapshot_store_prune(&s, 0, "", &e), 0);
         assert_int_equal(tmp_count(*state), ARRAY_SIZE(others));
 }
 
@@ -60,10 +60,17 @@ static void test_the_newest_are_kept(void **state) {
 
         for (int day = 0; day < 10; day++)
                 put_day(&s, day, 1);
-        assert_int_equal(snapshot_store_prune(&s, 7, &e), 0);
+        assert_int_equal(snapshot_store_prune(&s, 7, "", &e), 0);
         assert_int_equal(snapshot_store_list(&s, &l, &e), 0);
         assert_int_equal(l.n, 7);
         assert_int_equal(l.v[6].time_s, T0 + 3 * DAY);
+
+        put_day(&s, 0, 1); /* the clock was ahead, and has been corrected */
+        assert_int_equal(snapshot_store_prune(&s, 2, "host1-20261223T042640Z.tar.zst", &e), 0);
+        snapshot_list_done(&l);
+        assert_int_equal(snapshot_store_list(&s, &l, &e), 0);
+        assert_int_equal(l.n, 3);
+        assert_int_equal(l.v[2].time_s, T0);
 }
 
 /* Three that say that they have 1 GiB each. Others use the same disk meanwhile. */

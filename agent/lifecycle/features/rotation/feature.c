@@ -258,13 +258,17 @@ static int finish(const struct feature_context *c, struct error *e) {
  * watcher cannot write them. It looks every second, because the API server loads a new file at once. */
 static void repair_if_due(const struct config *own) {
         static struct waiting repair; /* until the certificates may be repaired again */
-        static unsigned repairs;      /* attempts since the certificates were last intact */
+        static unsigned repairs;      /* attempts since the certificates last changed */
+        static uint64_t attempted;    /* pki_install_stamp() at the last attempt */
         static uint64_t intact;       /* pki_install_stamp() when they last needed no repair */
         const struct pki_params params = leaves_params("", own);
         const uint64_t stamp = own->rotation.cluster_id ? pki_install_stamp(&params) : intact;
 
         if (stamp == intact || !wait_is_over(&repair))
                 return;
+        if (stamp != attempted) /* kubeadm writes its files over several seconds; do not back off then */
+                repairs = 0;
+        attempted = stamp;
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                 if (pki_install_is_damaged(&params, k)) {
                         unit_wake(UNIT_CERTS, 0);
@@ -273,7 +277,6 @@ static void repair_if_due(const struct config *own) {
                         return;
                 }
         intact = stamp;
-        repairs = 0;
 }
 
 static int keep(struct config *c, const json_t *generation, const struct config *own, struct error *e) {

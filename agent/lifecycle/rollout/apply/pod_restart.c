@@ -179,11 +179,8 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
 enum { NEW_KUBELET_S = 300, OUTAGE_S = 60, SAMPLE_MS = 400 };
 
 void pod_restart_hide_all(void) {
-        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++) {
-                struct paths x = paths_of(p);
-
-                (void)rename(x.shown, x.hidden); /* a witness has only etcd */
-        }
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
+                (void)hidden_manifest_hide(plan_part_name(p), NULL);
 }
 
 bool pod_restart_waits(struct pod_restart_wait *o, unsigned running, double elapsed_s) {

@@ -10,6 +10,7 @@
 #include "agent/lifecycle/rollout/core/feature.h"
 #include "agent/lifecycle/rollout/core/session.h"
 #include "agent/lifecycle/rollout/propose/preview_wire.h"
+#include "agent/lifecycle/shutdown/resume.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/render/file_set.h"
 
@@ -23,6 +24,7 @@ struct probing {
         int64_t due_us;
         struct kubelet_prober prober;
         struct summary summary;
+        struct shutdown_watch shutdown;
 };
 
 static void probing_done(struct probing *p) {
@@ -86,7 +88,7 @@ static int restore(struct session *s, struct error *e) {
  * after a wait without one; `quiet` says that the previous call returned 0. */
 static int watch_once(struct session *s, struct probing *probing, bool quiet, struct error *e) {
         const struct record *rec = &s->record;
-        unsigned rest_ms = IDLE_MS;
+        unsigned rest_ms = IDLE_MS, shutdown_ms;
         int r;
 
         if ((r = facts_etcd_init(&s->etcd, s->own, e)) < 0)
@@ -111,7 +113,8 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
                 rest_ms = SOON_MS;
         }
         FEATURE_CALL(watch, s);
-        return rest(s, rest_ms, probing, e);
+        shutdown_ms = shutdown_watch_step(&probing->shutdown, s->own, &s->etcd.client);
+        return rest(s, shutdown_ms < rest_ms ? shutdown_ms : rest_ms, probing, e);
 }
 
 /* The configuration is read again in each iteration, because a rollout may have rewritten it. */
@@ -131,6 +134,7 @@ int watch_run(struct error *e) {
                         r = watch_once(&s, &probing, quiet, e);
                 if (r < 0) { /* `status` and other services report the reason */
                         watch_summary_publish(&s, false, &probing.summary);
+                        probing.shutdown.swept = false; /* etcd may return with the data of a snapshot */
                         wait_pause(RETRY_MS);
                 }
                 quiet = r == 0;

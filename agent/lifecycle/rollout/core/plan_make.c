@@ -152,6 +152,7 @@ static int plan_settings(const struct making *m, struct error *e) {
                                                  "etcd.external",
                                                  "serviceAddresses",
                                                  "serviceClassOnly",
+                                                 "serviceFailback",
                                                  NULL };
         CLEANUP(texts_done) struct texts x = { .path = TRIARCH_CONFIG_FILE, .mode = 0640 };
         CLEANUP(freep) char *now = NULL;

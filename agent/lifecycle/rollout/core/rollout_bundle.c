@@ -36,12 +36,13 @@ int rollout_bundle_offer(const struct bundle_source *s, const struct config *own
         int r;
 
         *ret = '\0';
-        if ((r = generation_config(goal, own, &c, e)) < 0 ||
-            (r = bundle_source_check(s, c->kubernetes_version, e)) < 0)
+        if ((r = generation_config(goal, own, &c, e)) < 0 || (r = bundle_source_check(s, c, e)) < 0)
                 return r;
         bundle_source_warn(s, c);
         if (!bundle_source_given(s) && !load_complete(c->kubernetes_version, &b))
                 return 0;
+        if (b.text && (r = bundle_verify(&b, &c->bundle_keys, NULL, e)) < 0)
+                return r;
         if (share && ((bundle_source_given(s) && (r = bundle_source_store(s, "", c, &b, e)) < 0) ||
                       (r = bundle_service_start(e)) < 0))
                 return r;
@@ -59,12 +60,11 @@ static int obtain(const struct config *own, const char *reference, char ret_imag
         snprintf(id, sizeof id, "%.*s", (int)(at - name), name);
         if (!*at || !oci_digest_valid(id))
                 return error_set(e, EXIT_FAILED, "\"%s\" is not a valid reference to a bundle", reference);
-        if (load_complete(id, &b))
-                r = store_commit(&store, &b, e); /* another bundle of its version may have replaced it */
-        else {
+        if (!load_complete(id, &b)) {
                 bundle_done(&b);
-                r = bundle_fetch_as_node(own->cert_dir, NULL, at + 1, id, &b, e);
-        }
+                r = bundle_fetch_as_node(own->cert_dir, NULL, at + 1, id, &own->bundle_keys, &b, e);
+        } else if ((r = bundle_verify(&b, &own->bundle_keys, NULL, e)) == 0)
+                r = store_commit(&store, &b, e); /* another bundle of its version may have replaced it */
         if (r < 0)
                 return r;
         store_path(&store, bundle_find(&b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR)->digest, ret_images);
@@ -89,6 +89,25 @@ static void check_kubelet(const struct transition *t, const json_t *route) {
                 c->kubernetes_version);
 }
 
+/* A stored bundle may be older than the keys. That must block neither the removal of a stolen key nor a
+ * rollback, but only an upgrade that would take its kubelet. */
+static void check_stored(const struct transition *t, const json_t *route) {
+        const json_t *goal = json_array_get(route, json_array_size(route) - 1);
+        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(bundle_done) struct bundle b = { 0 };
+        struct error why;
+
+        if (!goal || generation_config(goal, t->own, &c, &why) < 0 ||
+            store_load(&store, c->kubernetes_version, &b, &why) < 0 ||
+            bundle_verify(&b, &c->bundle_keys, NULL, &why) == 0)
+                return;
+        if (t->kind == RECORD_UPGRADE && (bundle_owns("", BUNDLE_KUBELET) || bundle_owns("", BUNDLE_KUBECTL)))
+                finding_add_error(t->findings, &why);
+        else
+                finding_add(t->findings, FINDING_WARNING, "other nodes will refuse this master's bundle: %s",
+                            why.message);
+}
+
 bool rollout_bundle_prepare(const struct transition *t, const json_t *route, const char *archive, bool fetch,
                             char ret[PATH_MAX]) {
         struct error why;
@@ -96,6 +115,7 @@ bool rollout_bundle_prepare(const struct transition *t, const json_t *route, con
         if (!rollout_bundle_is_reference(archive)) {
                 snprintf(ret, PATH_MAX, "%s", archive);
                 check_kubelet(t, route);
+                check_stored(t, route);
                 return true;
         }
         if (!fetch) {

@@ -2,6 +2,7 @@
 #include "agent/lifecycle/rollout/core/change_files.h"
 #include "agent/lifecycle/rollout/core/change_images.h"
 #include "agent/lifecycle/rollout/core/credentials.h"
+#include "agent/lifecycle/rollout/core/rollout_bundle.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 
 enum { DIFFERENCES_MAX = 128 * 1024 };
@@ -63,7 +64,9 @@ static void run_checks(const struct transition *t, const struct preview_request 
         json_object_set_new(answer, "files", change_files_check("", t, plan));
         preview_check_plan(t, plan);
         FEATURE_CALL(check_plan, t, json_array_size(q->route) ? json_array_get(q->route, 0) : t->to, plan);
-        if (change_images(t, q->route, q->archive, q->fetch, &e) < 0)
+        /* The service that answers previews cannot write to the bundle store. */
+        if (change_images(t, q->route, q->archive, q->fetch && !rollout_bundle_is_reference(q->archive), &e) <
+            0)
                 finding_add_error(t->findings, &e);
 }
 

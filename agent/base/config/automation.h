@@ -1,0 +1,17 @@
+/* The defaults of nodeFailover and etcdAutoRepair, which are on only in new clusters.
+ *
+ * A stored configuration without them means `report` and `false`, and those values are never written. So a
+ * package upgrade or an adoption changes nothing, and older releases can read the result. In a file from the
+ * operator, an omitted field keeps the cluster's value. */
+#ifndef AGENT_CONFIG_AUTOMATION_H
+#define AGENT_CONFIG_AUTOMATION_H
+
+#include "agent/base/config/settings.h"
+
+/* Fills the fields that the operator's file omits from `current`, which is NULL for a new cluster. */
+void config_inherit_automation(struct config *c, const struct config *current);
+/* Does the same for bundleKeys, so that an omission never turns the verification off. Returns 0 or -ENOMEM.
+ */
+int config_inherit_bundle_keys(struct config *c, const struct config *current);
+
+#endif

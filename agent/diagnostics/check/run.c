@@ -1,0 +1,241 @@
+#include "agent/diagnostics/check/run.h"
+#include "agent/base/clients/kube_raw.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/wait.h"
+#include "agent/diagnostics/check/objects.h"
+#include "agent/machine/runtime/cri.h"
+#include "agent/state/render/values.h"
+#include <errno.h>
+#include <pthread.h>
+#include <sys/random.h>
+
+enum { POLL_MS = 400, RETRY_MS = 3000, SPARE_S = 30 };
+
+struct run {
+        struct check_survey *survey;
+        const struct check_options *options;
+        struct check_objects objects;
+        char image[512];
+};
+
+struct log_reader {
+        struct run *run;
+        size_t node;
+        const char *container;
+        pthread_t thread;
+};
+
+static int connect_api(const struct config *c, struct kube **ret, struct error *e) {
+        char server[CONFIG_URL_SIZE];
+        int r = kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), ret, e);
+
+        if (r == 0)
+                kube_limits(*ret, 0, RETRY_MS);
+        return r;
+}
+
+/* Prefers the runtime's own setting, which in an adopted cluster is often not kubeadm's. */
+static void choose_default_image(struct run *run) {
+        const struct config *c = run->survey->config;
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct static_pod_image pause;
+        struct cri_status status;
+        struct error ignored;
+
+        if (run->options->image)
+                snprintf(run->image, sizeof run->image, "%s", run->options->image);
+        else if (cri_new(c->cri_socket, &cri, NULL) == 0 && cri_status(cri, &status, &ignored) == 0 &&
+                 *status.sandbox_image)
+                snprintf(run->image, sizeof run->image, "%s", status.sandbox_image);
+        else if (render_image_named(&(struct phase_ctx){ .config = c, .root = "" }, "pause", &pause) == 0)
+                snprintf(run->image, sizeof run->image, "%s/pause:%s", pause.repository, pause.tag);
+}
+
+static int find_dns(struct run *run, struct error *e) {
+        const struct config *c = run->survey->config;
+        CLEANUP(jread_decref) json_t *services = NULL;
+        const json_t *service;
+        size_t i;
+        int r;
+
+        if (!c->dns_disabled)
+                return 0;
+        r = kube_list(run->objects.kube, &(struct kube_ref){ "v1", "Service", "kube-system", NULL },
+                      &services, e);
+        json_array_foreach(services, i, service) {
+                if (!strcmp(json_text(json_object_get(service, "spec"), "clusterIP"), c->cluster_dns))
+                        return 0;
+        }
+        run->survey->no_dns = true;
+        return r;
+}
+
+static int read_cluster(struct run *run, unsigned seed, struct error *e) {
+        CLEANUP(jread_decref) json_t *nodes = NULL, *pods = NULL;
+        struct kube *k = run->objects.kube;
+        int r;
+
+        if ((r = kube_list(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, &nodes, e)) < 0 ||
+            (r = check_choose_nodes(run->survey, nodes, run->options->nodes, seed, e)) < 0 ||
+            (r = kube_list_cached(k, &(struct kube_ref){ "v1", "Pod", "kube-system", NULL }, "tier",
+                                  "control-plane", &pods, e)) < 0)
+                return r;
+        check_read_mirror_pods(run->survey, pods);
+        choose_default_image(run);
+        return find_dns(run, e);
+}
+
+static int start_server(struct run *run, size_t i, struct error *e) {
+        struct check_node *n = &run->survey->nodes[i];
+        CLEANUP(jread_decref) json_t *node = NULL;
+        int r;
+
+        if (!n->ready || !n->platform)
+                return 0;
+        if (!run->options->image &&
+            (r = kube_get(run->objects.kube, &(struct kube_ref){ "v1", "Node", NULL, n->name }, &node, e)) <
+                    0)
+                return r;
+        snprintf(n->image, sizeof n->image, "%s", check_pause_image(node, run->image));
+        return check_objects_add_pod(&run->objects, i, CHECK_SERVER, e);
+}
+
+/* Tells whether a server pod, or else a probing pod, has this state. */
+static bool any_pod(const struct check_survey *s, bool servers, enum check_pod_state state) {
+        for (size_t i = 0; i < s->n_nodes; i++)
+                for (enum check_role role = 0; role < CHECK_ROLES; role++)
+                        if ((role == CHECK_SERVER) == servers && s->nodes[i].pods[role].state == state)
+                                return true;
+        return false;
+}
+
+static int await_pods(struct run *run, bool servers, struct error *e) {
+        unsigned start_s = run->options->start_timeout_s;
+        struct waiting w = wait_begin((uint64_t)(start_s + CHECK_PROBE_MAX_S) * 1000000, POLL_MS);
+        int r = 0;
+
+        while (r == 0 && !*run->options->stop &&
+               ((any_pod(run->survey, servers, CHECK_POD_PENDING) && wait_seconds(&w) < start_s) ||
+                (!servers && any_pod(run->survey, servers, CHECK_POD_RUNNING))) &&
+               wait_more(&w))
+                r = check_objects_refresh(&run->objects, e);
+        return *run->options->stop ? error_file(e, -EINTR, NULL, "the check was interrupted") : r;
+}
+
+static int start_servers(struct run *run, struct error *e) {
+        int r = check_objects_create(&run->objects, run->image, e);
+
+        for (size_t i = 0; r == 0 && i < run->survey->n_nodes && !*run->options->stop; i++)
+                r = start_server(run, i, e);
+        return r < 0 ? r : await_pods(run, true, e);
+}
+
+static int run_probes(struct run *run, struct error *e) {
+        struct check_survey *s = run->survey;
+        int r = 0;
+
+        check_plan(s);
+        for (size_t i = 0; i < s->n_nodes; i++)
+                for (enum check_role role = 0; r == 0 && role < CHECK_ROLES && !*run->options->stop; role++)
+                        if (s->nodes[i].pods[role].n_probes > 0)
+                                r = check_objects_add_pod(&run->objects, i, role, e);
+        if (r < 0 || (r = await_pods(run, false, e)) < 0)
+                return r;
+        for (size_t i = 0; i < s->n_nodes; i++)
+                for (enum check_role role = 0; role < CHECK_ROLES; role++)
+                        if (s->nodes[i].pods[role].state == CHECK_POD_PENDING)
+                                check_objects_explain(&run->objects, i, role);
+        return 0;
+}
+
+/* Sends the request of `kubectl logs`. It runs in a thread, because a blocked port costs a timeout. */
+static void *read_log(void *userdata) {
+        const struct log_reader *reader = userdata;
+        struct check_survey *s = reader->run->survey;
+        struct check_node *n = &s->nodes[reader->node];
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        CLEANUP(freep) char *text = NULL;
+        char path[256];
+        struct error e;
+
+        snprintf(path, sizeof path, "/api/v1/namespaces/" CHECK_NAMESPACE "/pods/%s/log?container=%s",
+                 check_pod_name(s, reader->node, CHECK_SERVER).v, reader->container);
+        if (connect_api(s->config, &k, &e) < 0)
+                return NULL;
+        if (kube_get_raw(k, path, &text, &e) < 0) {
+                const char *response = strstr(e.message, "(HTTP "),
+                           *reason = strstr(response ? response : e.message, ": ");
+
+                n->logs = !response && strstr(e.message, "timed out") ? CHECK_TIMEOUT : CHECK_ERROR;
+                snprintf(n->logs_error, sizeof n->logs_error, "%.*s", CHECK_REASON_SIZE - 1,
+                         reason ? reason + 2 : e.message);
+                return NULL;
+        }
+        /* The kubelet reports an unreadable log file in the body, with status 200. */
+        n->logs = strstr(text, "failed to ") == text || strstr(text, "unable to ") == text ? CHECK_ERROR
+                                                                                           : CHECK_OK;
+        snprintf(n->logs_error, sizeof n->logs_error, "%s", text);
+        return NULL;
+}
+
+static size_t start_log_readers(struct run *run, struct log_reader readers[CHECK_NODES]) {
+        size_t n = 0;
+
+        for (size_t i = 0; i < run->survey->n_nodes; i++) {
+                const struct check_pod *p = &run->survey->nodes[i].pods[CHECK_SERVER];
+
+                readers[n] = (struct log_reader){
+                        .run = run, .node = i, .container = p->state == CHECK_POD_RUNNING ? "probe" : "pause"
+                };
+                if (p->ips.n > 0 && pthread_create(&readers[n].thread, NULL, read_log, &readers[n]) == 0)
+                        n++;
+        }
+        return n;
+}
+
+static int measure(struct run *run, struct error *e) {
+        struct log_reader readers[CHECK_NODES];
+        size_t n;
+        int r;
+
+        if (!run->options->quiet)
+                fprintf(stderr, "Starting test pods on %zu of %zu nodes\n", run->survey->n_nodes,
+                        run->survey->cluster_nodes);
+        if ((r = start_servers(run, e)) < 0)
+                return r;
+        if (!run->options->quiet)
+                fputs("Running the tests\n", stderr);
+        n = start_log_readers(run, readers);
+        r = run_probes(run, e);
+        while (n > 0)
+                pthread_join(readers[--n].thread, NULL);
+        return r;
+}
+
+int check_run(struct check_survey *s, const struct check_options *options, struct error *e) {
+        struct run run = { .survey = s, .options = options };
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        struct error leftover;
+        unsigned id;
+        int r;
+
+        if (getrandom(&id, sizeof id, 0) < 0)
+                return error_errno(e, -errno, NULL, "failed to get random bytes");
+        snprintf(s->name, sizeof s->name, "triarch-check-%08x", id);
+        if ((r = connect_api(s->config, &k, e)) < 0)
+                return r;
+        run.objects = (struct check_objects){ .kube = k,
+                                              .survey = s,
+                                              .lifetime_s = 2 * options->start_timeout_s + CHECK_PROBE_MAX_S +
+                                                            SPARE_S };
+        if ((r = read_cluster(&run, id, e)) < 0)
+                return r;
+        r = measure(&run, e);
+        if (check_objects_delete(&run.objects, &leftover) < 0)
+                clean_line(stderr,
+                           "triarch: warning: failed to delete the test objects, which expire after %u s: %s",
+                           run.objects.lifetime_s, leftover.message);
+        return r;
+}

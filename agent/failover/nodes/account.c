@@ -1,0 +1,65 @@
+#include "agent/failover/nodes/account.h"
+#include "agent/base/clients/kube_apply.h"
+#include "agent/base/clients/kube_watch.h"
+#include "agent/base/common/jread.h"
+#include <errno.h>
+
+const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOSS_OBJECT };
+
+// clang-format off
+#define WRITER LOSS_OBJECT "-endpoints"
+#define IN(namespace) ", namespace: " namespace
+#define OBJECT(api, kind, name, place) "---\napiVersion: " api "\nkind: " kind "\nmetadata: {name: " name place "}\n"
+#define RBAC(kind, name, place) OBJECT("rbac.authorization.k8s.io/v1", kind, name, place)
+#define BINDING(kind, role, name, place) RBAC(kind, name, place) \
+        "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: " role ", name: " name "}\n" \
+        "subjects: [{kind: ServiceAccount, name: " LOSS_OBJECT ", namespace: kube-system}]\n"
+#define GRANT(role, place, rule) \
+        RBAC(role, LOSS_OBJECT, place) "rules: [{" rule "}]\n" BINDING(role "Binding", role, LOSS_OBJECT, place)
+
+static const char *const objects[] = {
+        [LOSS_ACCESS_WATCH] =
+                OBJECT("v1", "ServiceAccount", LOSS_OBJECT, IN("kube-system"))
+                "automountServiceAccountToken: false\n"
+                GRANT("ClusterRole", "", "apiGroups: [''], resources: [nodes], verbs: [list, watch]"),
+        [LOSS_ACCESS_REPORT] =
+                OBJECT("v1", "ConfigMap", LOSS_OBJECT, IN("kube-system"))
+                GRANT("Role", IN("kube-system"),
+                      "apiGroups: [''], resources: [configmaps], resourceNames: [" LOSS_OBJECT "], verbs: [get, patch]")
+                GRANT("Role", IN("kube-node-lease"), "apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]")
+                GRANT("Role", IN("default"), "apiGroups: [''], resources: [events], verbs: [create]")
+                RBAC("ClusterRole", WRITER, "")
+                "rules:\n"
+                "- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch, patch]}\n"
+                "- {apiGroups: [''], resources: [services], verbs: [list, watch]}\n"
+                "- {apiGroups: [''], resources: [pods], verbs: [list]}\n"
+                "- {apiGroups: [''], resources: [pods/status, nodes/status], verbs: [patch]}\n"
+                BINDING("RoleBinding", "ClusterRole", WRITER, IN("kube-system")), /* for CoreDNS */
+        [LOSS_ACCESS_ACT] = BINDING("ClusterRoleBinding", "ClusterRole", WRITER, ""),
+};
+// clang-format on
+
+static int reconcile_object(struct kube *k, const json_t *object, bool wanted, struct error *e) {
+        struct kube_ref ref;
+        int r;
+
+        if (wanted)
+                return kube_server_apply(k, object, true, NULL, e);
+        if ((r = kube_ref_of(object, &ref, e)) == 0)
+                r = kube_delete(k, &ref, e);
+        return r == -ENOENT ? 0 : r;
+}
+
+int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e) {
+        const struct kube_ref account = { "v1", "ServiceAccount", "kube-system", LOSS_OBJECT };
+        int r = 0;
+
+        for (size_t level = 0; level < ARRAY_SIZE(objects) && r == 0; level++) {
+                CLEANUP(jread_decref) json_t *list = NULL;
+
+                r = kube_objects_parse(objects[level], strlen(objects[level]), LOSS_OBJECT, &list, e);
+                for (size_t i = 0; i < json_array_size(list) && r == 0; i++)
+                        r = reconcile_object(admin, json_array_get(list, i), level <= access, e);
+        }
+        return r < 0 ? r : kube_request_token(admin, &account, LOSS_TOKEN_S, ret_token, e);
+}

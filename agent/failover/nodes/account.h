@@ -1,0 +1,19 @@
+/* The ServiceAccount with which the members watch the cluster, vote and withdraw endpoints. The service
+ * applies its objects itself, so they also reach upgraded and adopted clusters. */
+#ifndef AGENT_NODES_ACCOUNT_H
+#define AGENT_NODES_ACCOUNT_H
+
+#include "agent/base/clients/kube.h"
+
+#define LOSS_OBJECT "triarch-node-loss" /* the name of the account, and of the ConfigMap with the ballots */
+
+enum loss_access { LOSS_ACCESS_WATCH, LOSS_ACCESS_REPORT, LOSS_ACCESS_ACT }; /* each includes those before */
+enum { LOSS_TOKEN_S = 7200 };                                                /* longer than a watch lasts */
+
+extern const struct kube_ref loss_ballots_ref;
+
+/* Grants this access, revokes any wider one, and requests a token. *ret_token is malloc'ed and secret. Errors
+ * are as in agent/base/clients/kube.h. */
+int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e);
+
+#endif

@@ -1,0 +1,24 @@
+/* The members' votes against silent nodes. Pure.
+ *
+ * Each member has one key in a ConfigMap: its node name. The value is its ballot: a serial number, and the
+ * names of the nodes that do not answer it, separated by blanks. A member writes only while it has a suspect.
+ * The response to that write has the other ballots, so a member without an etcd quorum gets no votes. */
+#ifndef AGENT_NODES_BALLOT_H
+#define AGENT_NODES_BALLOT_H
+
+#include "agent/failover/nodes/cache.h"
+
+/* Builds the merge patch that stores this member's ballot. Returns NULL if memory runs out. */
+json_t *ballot_patch(const struct cache *c, const char *own_node, int64_t now_ms);
+/* Sets the votes of each node from the ConfigMap, or to 0 if that is NULL. `previous_ms` is the time at which
+ * the previous successful exchange began. */
+void ballot_count(struct cache *c, const char *own_node, const json_t *config_map, int64_t previous_ms,
+                  int64_t now_ms);
+/* Counts the masters and witnesses, whether they are running or not. */
+unsigned ballot_members(const struct cache *c, const char *own_node);
+
+/* Checks the agent's status report (may be NULL) for evidence against a verdict: the agent on that machine
+ * is reachable, or this member is in a minority partition. */
+bool ballot_agent_vetoes(const json_t *report, const char *node);
+
+#endif

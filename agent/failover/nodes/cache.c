@@ -1,0 +1,241 @@
+#include "agent/failover/nodes/cache.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/config/settings.h"
+#include "agent/failover/dns/pods.h"
+#include <errno.h>
+
+enum { KEY_SIZE = 2 * NODE_NAME_SIZE, TABLE_STEP = 256 };
+
+/* ---- tables ---- */
+
+static char *key_of(const void *object) {
+        return *(char *const *)object;
+}
+
+/* Returns the index at which the key is, or belongs. */
+static size_t position(const struct cache_table *t, const char *key) {
+        size_t low = 0, high = t->n;
+
+        while (low < high) {
+                size_t middle = (low + high) / 2;
+
+                if (strcmp(key_of(t->v[middle]), key) < 0)
+                        low = middle + 1;
+                else
+                        high = middle;
+        }
+        return low;
+}
+
+void *cache_find(const struct cache_table *t, const char *key) {
+        size_t i = position(t, key);
+
+        return i < t->n && !strcmp(key_of(t->v[i]), key) ? t->v[i] : NULL;
+}
+
+/* Adds a zeroed object with a copy of the key behind it. Returns NULL if memory runs out. */
+static void *add(struct cache_table *t, const char *key, size_t size) {
+        size_t i = position(t, key), key_size = strlen(key) + 1;
+        void *object;
+
+        if ((t->n % TABLE_STEP == 0 && !ARRAY_RESIZE(t->v, t->n + TABLE_STEP)) ||
+            !(object = calloc(1, size + key_size)))
+                return NULL;
+        *(char **)object = memcpy((char *)object + size, key, key_size);
+        memmove(t->v + i + 1, t->v + i, (t->n++ - i) * sizeof *t->v);
+        return t->v[i] = object;
+}
+
+/* Removes and frees an object of the table. Accepts NULL. */
+static void drop(struct cache_table *t, void *object) {
+        size_t i;
+
+        if (!object)
+                return;
+        i = position(t, key_of(object));
+        memmove(t->v + i, t->v + i + 1, (--t->n - i) * sizeof *t->v);
+        free(object);
+}
+
+static void clear(struct cache_table *t) {
+        for (size_t i = 0; i < t->n; i++)
+                free(t->v[i]);
+        free(t->v);
+        *t = (struct cache_table){ 0 };
+}
+
+void cache_forget(struct cache *c) {
+        clear(&c->slices);
+        clear(&c->publishing);
+        c->endpoints = 0;
+        c->too_large = false;
+        for (size_t i = 0; i < c->nodes.n; i++)
+                ((struct cached_node *)c->nodes.v[i])->listed = false;
+}
+
+void cache_prune(struct cache *c) {
+        for (size_t i = c->nodes.n; i-- > 0;)
+                if (!((struct cached_node *)c->nodes.v[i])->listed)
+                        drop(&c->nodes, c->nodes.v[i]);
+}
+
+void cache_done(struct cache *c) {
+        clear(&c->nodes);
+        cache_forget(c);
+}
+
+/* ---- nodes ---- */
+
+/* Copies an ID, and returns true if it has changed. */
+static bool update_id(char id[LOSS_ID_SIZE], const char *text) {
+        bool changed = strncmp(id, text, LOSS_ID_SIZE - 1) != 0;
+
+        snprintf(id, LOSS_ID_SIZE, "%s", text);
+        return changed;
+}
+
+static void read_identity(struct cached_node *n, const json_t *object) {
+        const json_t *address = json_find(json_at(object, "status", "addresses"), "type", "InternalIP");
+        struct vrrp_ip ip;
+
+        if (vrrp_ip_parse(json_text(address, "address"), &ip) < 0)
+                ip = (struct vrrp_ip){ 0 };
+        if (update_id(n->uid, json_text(json_object_get(object, "metadata"), "uid")) ||
+            !vrrp_ip_equal(&ip, &n->ip)) {
+                n->evidence = (struct evidence){ 0 };
+                n->progress = (struct loss_progress){ 0 };
+        }
+        n->ip = ip;
+        if (update_id(n->boot_id, json_text(json_at(object, "status", "nodeInfo"), "bootID")))
+                evidence_reboot(&n->evidence);
+}
+
+static void read_state(struct cached_node *n, const json_t *object) {
+        const json_t *meta = json_object_get(object, "metadata");
+        const json_t *labels = json_object_get(meta, "labels"), *notes = json_object_get(meta, "annotations");
+        const struct dns_node parsed = dns_node_parse(object);
+
+        snprintf(n->version, sizeof n->version, "%s", json_text(meta, "resourceVersion"));
+        if (update_id(n->record, json_text(notes, LOSS_RECORD)) && *n->record) /* new marks to check */
+                n->evidence.lease.alive_ms = 0;
+        n->member = json_object_get(labels, "node-role.kubernetes.io/control-plane") ||
+                    json_object_get(labels, CONFIG_WITNESS_ROLE);
+        n->ready = parsed.ready;
+        n->ready_since = parsed.ready_since;
+        n->marked = !n->ready && !strcmp(json_text(kube_condition(object, "Ready"), "reason"), LOSS_REASON);
+        n->all_marked &= n->marked;
+        n->out_of_service = json_find(json_at(object, "spec", "taints"), "key", OUT_OF_SERVICE_TAINT);
+        n->tainted_by_triarch = json_object_get(notes, OUT_OF_SERVICE_MARK);
+        n->listed = true;
+}
+
+int cache_node(void *userdata, const json_t *object, bool deleted) {
+        const char *name = json_text(json_object_get(object, "metadata"), "name");
+        struct cache *c = userdata;
+        struct cached_node *n = cache_find(&c->nodes, name);
+
+        c->changes++;
+        if (deleted || !*name) {
+                drop(&c->nodes, n);
+                return 0;
+        }
+        if (!n && c->nodes.n == LOSS_MAX_NODES) {
+                c->too_large = true;
+                return 0;
+        }
+        if (!n && !(n = add(&c->nodes, name, sizeof *n)))
+                return -ENOMEM;
+        read_identity(n, object);
+        read_state(n, object);
+        return 0;
+}
+
+/* ---- EndpointSlices and Services ---- */
+
+static const char *qualify(const json_t *meta, const char *name, char out[KEY_SIZE]) {
+        snprintf(out, KEY_SIZE, "%s/%s", json_text(meta, "namespace"), name);
+        return out;
+}
+
+static enum slice_owner owner_of(const char *key, const json_t *labels) {
+        const char *manager = json_text(labels, "endpointslice.kubernetes.io/managed-by");
+
+        if (!strcmp(manager, "endpointslice-controller.k8s.io"))
+                return SLICE_OF_CONTROLLER;
+        return !*manager && !strcmp(key, "default/kubernetes") ? SLICE_OF_API_SERVERS : SLICE_FOREIGN;
+}
+
+static const char *target_of(const json_t *endpoint, enum slice_owner owner) {
+        const char *address = json_string_value(json_array_get(json_object_get(endpoint, "addresses"), 0));
+
+        return owner == SLICE_OF_API_SERVERS && address
+                       ? address
+                       : json_text(json_object_get(endpoint, "targetRef"), "name");
+}
+
+static char *pack(char **space, const char *text) {
+        char *copy = *space;
+
+        *space = stpcpy(copy, text) + 1;
+        return copy;
+}
+
+/* Stores the slice and all its strings in one allocation. */
+static int add_slice(struct cache *c, const char *key, const json_t *object) {
+        const json_t *meta = json_object_get(object, "metadata"), *labels = json_object_get(meta, "labels");
+        const json_t *endpoints = json_object_get(object, "endpoints"), *endpoint;
+        const enum slice_owner owner = owner_of(key, labels);
+        char service[KEY_SIZE], *space;
+        struct cached_slice *s;
+        size_t i, size = sizeof *s +
+                         strlen(qualify(meta, json_text(labels, "kubernetes.io/service-name"), service)) + 1;
+
+        json_array_foreach(endpoints, i, endpoint) {
+                size += sizeof *s->v + strlen(json_text(endpoint, "nodeName")) +
+                        strlen(target_of(endpoint, owner)) + 2;
+        }
+        if (!(s = add(&c->slices, key, size)))
+                return -ENOMEM;
+        s->n = json_array_size(endpoints);
+        space = (char *)(s->v + s->n);
+        s->service = pack(&space, service);
+        s->owner = owner;
+        s->ipv6 = !strcmp(json_text(object, "addressType"), "IPv6");
+        snprintf(s->version, sizeof s->version, "%s", json_text(meta, "resourceVersion"));
+        json_array_foreach(endpoints, i, endpoint) {
+                s->v[i].node = pack(&space, json_text(endpoint, "nodeName"));
+                s->v[i].pod = pack(&space, target_of(endpoint, owner));
+                s->v[i].ready = !json_is_false(json_at(endpoint, "conditions", "ready")); /* missing: true */
+        }
+        c->endpoints += s->n + 1;
+        return 0;
+}
+
+int cache_slice(void *userdata, const json_t *object, bool deleted) {
+        const json_t *meta = json_object_get(object, "metadata");
+        struct cache *c = userdata;
+        char key[KEY_SIZE];
+        struct cached_slice *old = cache_find(&c->slices, qualify(meta, json_text(meta, "name"), key));
+
+        c->changes++;
+        c->endpoints -= old ? old->n + 1 : 0;
+        drop(&c->slices, old);
+        if (deleted)
+                return 0;
+        if (c->endpoints < LOSS_MAX_ENDPOINTS || !strcmp(json_text(meta, "namespace"), DNS_NAMESPACE))
+                return add_slice(c, key, object);
+        c->too_large = true;
+        return 0;
+}
+
+int cache_service(void *userdata, const json_t *object, bool deleted) {
+        const json_t *meta = json_object_get(object, "metadata");
+        struct cache *c = userdata;
+        char key[KEY_SIZE];
+
+        c->changes++;
+        drop(&c->publishing, cache_find(&c->publishing, qualify(meta, json_text(meta, "name"), key)));
+        if (deleted || !json_flag(json_object_get(object, "spec"), "publishNotReadyAddresses"))
+                return 0;
+        return add(&c->publishing, key, sizeof(char *)) ? 0 : -ENOMEM;
+}

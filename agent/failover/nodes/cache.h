@@ -1,0 +1,80 @@
+/* The Nodes, EndpointSlices and Services of the cluster, reduced to the fields that a failover needs. Watches
+ * keep them current, because a list at the time of a failure would be too slow in a large cluster. Pure. */
+#ifndef AGENT_NODES_CACHE_H
+#define AGENT_NODES_CACHE_H
+
+#include "agent/base/clients/kube_watch.h"
+#include "agent/failover/nodes/verdict.h"
+#include "vrrp/protocol/ip.h"
+
+#define LOSS_REASON "NodeUnreachable" /* of the Ready conditions that triarch sets, in pods and Nodes */
+/* The annotation of a Node whose pods may be marked. Any master can therefore restore them. */
+#define LOSS_RECORD "triarch.dev/withdrawn"
+
+enum { LOSS_MAX_NODES = 5000, LOSS_MAX_ENDPOINTS = 200000, LOSS_ID_SIZE = 40 };
+
+struct cached_node {
+        char *name;
+        char uid[LOSS_ID_SIZE], boot_id[LOSS_ID_SIZE], record[LOSS_ID_SIZE], version[KUBE_VERSION_SIZE];
+        struct vrrp_ip ip; /* the first InternalIP; may be unset */
+        time_t ready_since;
+        bool member, ready;
+        bool marked; /* triarch has set the Ready condition */
+        bool out_of_service, tainted_by_triarch;
+        bool listed; /* since cache_forget() */
+
+        /* The rest is this member's own state. */
+        struct evidence evidence;
+        struct ballot_age ballot;
+        unsigned votes;
+        bool runs_dns;
+        struct loss_progress { /* of the current silence */
+                enum loss_action action;
+                time_t since;
+                unsigned votes;
+                bool slices_changed, recorded, pods_marked, has_master_lease;
+        } progress;
+        bool all_marked; /* even its last endpoints */
+};
+
+struct cached_endpoint {
+        char *node, *pod; /* "" if missing. An API server has its address in place of the pod */
+        bool ready;
+};
+enum slice_owner { SLICE_OF_CONTROLLER, SLICE_OF_API_SERVERS, SLICE_FOREIGN };
+struct cached_slice {
+        char *key, *service; /* both NAMESPACE/NAME */
+        char version[KUBE_VERSION_SIZE];
+        enum slice_owner owner;
+        bool ipv6;
+        size_t n;
+        struct cached_endpoint v[];
+};
+
+/* Objects in the order of their first member, which is a string. */
+struct cache_table {
+        void **v;
+        size_t n;
+};
+struct cache {
+        struct cache_table nodes, slices;
+        struct cache_table publishing; /* the Services with publishNotReadyAddresses */
+        size_t endpoints;              /* each slice counts as one more */
+        bool too_large;                /* an object was dropped, because it exceeds a limit */
+        unsigned changes;
+};
+void cache_done(struct cache *c);
+
+/* These are the kube_object_fn of the three watches. Their userdata is the cache. */
+int cache_node(void *userdata, const json_t *object, bool deleted);
+int cache_slice(void *userdata, const json_t *object, bool deleted);
+int cache_service(void *userdata, const json_t *object, bool deleted);
+
+/* Call these before and after a new list. The nodes that still exist keep their evidence. */
+void cache_forget(struct cache *c);
+void cache_prune(struct cache *c);
+
+/* Returns the object with this key, or NULL. */
+void *cache_find(const struct cache_table *t, const char *key);
+
+#endif

@@ -1,0 +1,32 @@
+/* The choice of the endpoints and pods that a lost node gives up. Pure.
+ *
+ * A pod keeps all its endpoints if one of its Services has no ready endpoint on a reachable node. The pod has
+ * only one Ready condition, so the EndpointSlice controller would undo a withdrawal from the other Services.
+ * Services with publishNotReadyAddresses, and the slices of other controllers, are never changed. */
+#ifndef AGENT_NODES_SELECTION_H
+#define AGENT_NODES_SELECTION_H
+
+#include "agent/failover/dns/pods.h"
+#include "agent/failover/nodes/cache.h"
+
+/* The node's endpoints, grouped by slice. They are valid until the cache changes. */
+struct selection {
+        struct selected {
+                const struct cached_slice *slice;
+                const struct cached_endpoint *endpoint;
+                bool kept;
+        } * v;
+        size_t n;
+};
+void selection_done(struct selection *s);
+
+/* Fills an empty selection. If `only` is not NULL, it selects only CoreDNS. Returns 0 or -ENOMEM. */
+int selection_make(const struct cache *c, const struct cached_node *node, const struct dns_pods *only,
+                   struct selection *ret);
+/* Returns an endpoint of the pod, or NULL. */
+const struct selected *selection_find(const struct selection *s, const char *namespace, const char *pod);
+/* Builds the JSON patch for one slice, which applies only to the cached version. *ret is NULL if the slice
+ * needs no change. Returns 0 or -ENOMEM. */
+int selection_patch(const struct selection *s, const struct cached_slice *slice, json_t **ret);
+
+#endif

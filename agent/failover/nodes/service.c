@@ -1,0 +1,273 @@
+#include "agent/failover/nodes/service.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/monotonic.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/wait.h"
+#include "agent/base/config/service_loop.h"
+#include "agent/base/util/file.h"
+#include "agent/failover/nodes/monitor.h"
+#include "agent/failover/nodes/probe.h"
+#include <errno.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+enum {
+        CALL_MS = 3000,
+        CHECK_MS = 700,
+        RETRY_MS = 2000,
+        REJECTED_RETRY_MS = 10000, /* an admission webhook may keep rejecting one write */
+        RELOAD_ROUNDS = 200,       /* until admin.conf is read again, and the token is checked */
+        RECHECK_ROUNDS = 10,
+        QUIET_MS = 10, /* without a change, until the cache counts as current */
+        CA_MAX = 1 << 20,
+};
+
+struct service {
+        struct monitor monitor; /* has a client only while its cache is complete */
+        struct dns_spreader dns;
+        struct kube_watch *watch;
+        struct kube_identity who; /* borrows the next three */
+        char server[CONFIG_URL_SIZE], *ca, *token;
+        bool remote;          /* uses the control plane endpoint, because there is no local API server */
+        bool unreachable;     /* the last attempt got no response */
+        bool has_quorum;      /* at the last check; a watch stays open without one */
+        int64_t connected_us; /* the end of the last attempt */
+        unsigned round;
+        struct loss_state published;
+};
+
+/* ---- the connection ---- */
+
+static void disconnect(struct service *s) {
+        kube_watch_free(TAKE_PTR(s->watch));
+        kube_free(TAKE_PTR(s->monitor.kube));
+        free(TAKE_PTR(s->ca));
+        secret_free(TAKE_PTR(s->token));
+        s->monitor.rejected = false;
+}
+
+static void service_done(struct service *s) {
+        disconnect(s);
+        kube_free(s->monitor.admin);
+        cache_done(&s->monitor.cache);
+        dns_pods_done(&s->dns.pods);
+}
+
+static int log_in(struct service *s, struct error *e) {
+        const struct config *c = s->monitor.config;
+        CLEANUP(kube_freep) struct kube *admin = NULL;
+        char path[PATH_MAX];
+        int r = kube_open(KUBE_ADMIN_CONF, (s->remote ? config_endpoint_url : config_api_url)(c, s->server),
+                          &admin, e);
+
+        if (r < 0)
+                return r;
+        kube_limits(admin, CALL_MS, 0);
+        if ((r = loss_account_prepare(admin, s->monitor.access, &s->token, e)) < 0)
+                return r;
+        snprintf(path, sizeof path, "%s/ca.crt", c->cert_dir);
+        if ((r = file_read(path, CA_MAX, &s->ca, NULL)) < 0)
+                return error_errno(e, r, NULL, "failed to read %s", path);
+        s->who = (struct kube_identity){ .server = s->server, .ca_pem = s->ca, .token = s->token };
+        return 0;
+}
+
+static int start_watches(struct service *s, struct error *e) {
+        struct monitor *m = &s->monitor;
+        const char *namespace = m->access == LOSS_ACCESS_ACT ? NULL : DNS_NAMESPACE;
+        const struct kube_ref nodes = { "v1", "Node", NULL, NULL },
+                              services = { "v1", "Service", namespace, NULL };
+        const struct kube_ref slices = { "discovery.k8s.io/v1", "EndpointSlice", namespace, NULL };
+        int r;
+
+        cache_forget(&m->cache);
+        if ((r = kube_watch_new(&s->who, &m->cache, &s->watch, e)) < 0 ||
+            (r = kube_watch_add(s->watch, &nodes, cache_node, e)) < 0)
+                return r;
+        cache_prune(&m->cache);
+        if (m->config->witness || m->access == LOSS_ACCESS_WATCH)
+                return 0;
+        r = kube_watch_add(s->watch, &services, cache_service, e);
+        return r < 0 ? r : kube_watch_add(s->watch, &slices, cache_slice, e);
+}
+
+/* Prefers the local API server, which the loss of another machine does not interrupt. */
+static void reconnect(struct service *s) {
+        struct monitor *m = &s->monitor;
+        struct error e;
+        int r;
+
+        s->remote = m->config->witness || (s->unreachable && !s->remote);
+        disconnect(s);
+        if ((r = log_in(s, &e)) < 0 || (r = start_watches(s, &e)) < 0 ||
+            (r = kube_new(&s->who, &m->kube, &e)) < 0)
+                disconnect(s);
+        s->has_quorum = r == 0;
+        s->unreachable = r == -EAGAIN; /* `triarch status` reports the API server's health */
+        if (r == 0)
+                monitor_log(m, "watching the nodes through %s", s->server);
+        else if (!s->unreachable)
+                monitor_log(m, "failed to watch the nodes: %s", e.message);
+        s->connected_us = monotonic_us();
+}
+
+/* The loss of the VIP's holder breaks a remote watch. The vote must not wait for a new list then. */
+static bool needs_connection(const struct service *s, bool urgent) {
+        const int64_t age_ms = (monotonic_us() - s->connected_us) / 1000;
+
+        if (s->monitor.rejected && age_ms >= REJECTED_RETRY_MS)
+                return true;
+        return !s->watch && age_ms >= RETRY_MS && !(urgent && s->remote && s->monitor.kube);
+}
+
+static bool is_detour(const struct service *s) {
+        return s->remote && !s->monitor.config->witness;
+}
+
+/* Finds a revoked token before a failover needs it, and returns to the local API server. */
+static void check_connection(struct service *s) {
+        struct monitor *m = &s->monitor;
+        const bool detour = is_detour(s);
+        CLEANUP(jread_decref) json_t *none = NULL;
+        struct kube *k = detour ? m->admin : m->kube;
+        struct error e;
+        int r;
+
+        if (!m->kube || m->access == LOSS_ACCESS_WATCH)
+                return;
+        kube_limits(k, CHECK_MS, 0);
+        r = kube_get(k, &loss_ballots_ref, NULL, &e);
+        s->has_quorum = r != -EAGAIN || detour;
+        if (r == 0 &&
+            m->access == LOSS_ACCESS_ACT) /* a member with another mode may have removed the binding */
+                r = kube_list_pods_cached(k, NULL, LOSS_OBJECT, &none, &e);
+        m->rejected |= r != -EAGAIN && (detour || r < 0);
+}
+
+/* Applies changes to the cache until the round is over. A backlog may take one more round. */
+static void follow(struct service *s, int64_t end_us) {
+        const int64_t limit_us = monotonic_us() + 2000 * (int64_t)LOSS_ROUND_MS;
+        int64_t quiet_us = monotonic_us() + QUIET_MS * INT64_C(1000), left_us;
+
+        while ((left_us = (end_us > quiet_us ? end_us : quiet_us) - monotonic_us()) > 0 &&
+               monotonic_us() < limit_us) {
+                const unsigned before = s->monitor.cache.changes, wait_ms = (unsigned)(left_us / 1000 + 1);
+                struct error e;
+
+                if (!s->watch)
+                        wait_pause(wait_ms);
+                else if (kube_watch_run(s->watch, wait_ms, &e) < 0)
+                        kube_watch_free(TAKE_PTR(s->watch));
+                if (s->monitor.cache.changes != before)
+                        quiet_us = monotonic_us() + QUIET_MS * INT64_C(1000);
+        }
+}
+
+/* ---- the rounds ---- */
+
+static void spread_dns(struct service *s) {
+        struct monitor *m = &s->monitor;
+        struct cached_node *n;
+        struct error e;
+
+        if (m->config->witness || m->config->dns_disabled || monotonic_us() < s->dns.list_us)
+                return;
+        if (dns_spread(&s->dns, m->admin, m->config, &e))
+                monitor_log(m, "%s", e.message);
+        for (size_t i = 0; i < m->cache.nodes.n; i++)
+                ((struct cached_node *)m->cache.nodes.v[i])->runs_dns = false;
+        for (size_t i = 0; i < s->dns.pods.n; i++)
+                if ((n = cache_find(&m->cache.nodes, s->dns.pods.v[i].node)))
+                        n->runs_dns = true;
+}
+
+static void publish(struct service *s) {
+        const time_t now = time(NULL), age = now - s->published.updated;
+        struct loss_state state;
+        struct error e;
+
+        monitor_state(&s->monitor, &state);
+        state.updated = s->published.updated;
+        /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison,cert-*): the padding is zeroed */
+        if (age >= 0 && age < LOSS_STATE_REFRESH_S && !memcmp(&state, &s->published, sizeof state))
+                return;
+        state.updated = now;
+        memcpy(&s->published, &state, sizeof state);
+        if (loss_state_store(&state, &e) < 0)
+                monitor_log(&s->monitor, "failed to publish the state of the nodes: %s: %s", e.file,
+                            e.message);
+}
+
+static void run_round(struct service *s) {
+        const int64_t end_us = monotonic_us() + LOSS_ROUND_MS * INT64_C(1000);
+        struct monitor *m = &s->monitor;
+        bool urgent;
+
+        s->round++;
+        if (m->access != LOSS_ACCESS_WATCH)
+                node_probe_round(&m->cache, m->config->node_name, s->round);
+        follow(s, end_us);
+        urgent = monitor_assess(m);
+        if (needs_connection(s, urgent)) {
+                reconnect(s);
+                return; /* the probes may be old now */
+        }
+        if (m->kube)
+                monitor_act(m, urgent);
+        if (s->watch && s->has_quorum)
+                publish(s);
+        if (urgent)
+                return;
+        spread_dns(s);
+        if (s->round % (s->has_quorum && !is_detour(s) ? RELOAD_ROUNDS : RECHECK_ROUNDS) == 0)
+                check_connection(s);
+}
+
+static int64_t config_changed_ns(void) {
+        struct stat st;
+
+        return stat(TRIARCH_CONFIG_FILE, &st) < 0
+                       ? 0
+                       : st.st_ctim.tv_sec * INT64_C(1000000000) + st.st_ctim.tv_nsec;
+}
+
+static enum loss_access access_of(const struct config *c) {
+        if (c->node_failover == NODE_FAILOVER_DISABLED)
+                return LOSS_ACCESS_WATCH;
+        return c->node_failover == NODE_FAILOVER_ENABLED ? LOSS_ACCESS_ACT : LOSS_ACCESS_REPORT;
+}
+
+/* Serves for up to a minute with one configuration and one client certificate. */
+static int attempt(struct config *c, void *userdata, struct error *e) {
+        const int64_t changed_ns = config_changed_ns();
+        struct service *s = userdata;
+        struct monitor *m = &s->monitor;
+        char server[CONFIG_URL_SIZE];
+
+        kube_free(TAKE_PTR(m->admin));
+        if (config_resolve(c, e) < 0 ||
+            kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &m->admin, e) < 0)
+                return RETRY_MS; /* admin.conf may not exist yet */
+        m->config = c;
+        if (m->access != access_of(c)) {
+                m->access = access_of(c);
+                m->voted = false;
+                disconnect(s);
+                cache_done(&m->cache);
+        }
+        for (unsigned i = 0; i < RELOAD_ROUNDS && config_changed_ns() == changed_ns; i++)
+                run_round(s);
+        return 0;
+}
+
+int loss_service_run(dns_lock_holder_fn lock_holder, struct error *e) {
+        CLEANUP(service_done)
+        struct service s = { .dns.lock_holder = lock_holder, .monitor.dns = &s.dns.pods };
+        struct rlimit files;
+
+        if (getrlimit(RLIMIT_NOFILE, &files) == 0) /* a round may need three sockets for each node */
+                setrlimit(RLIMIT_NOFILE, &(struct rlimit){ files.rlim_max, files.rlim_max });
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        return service_loop_run(attempt, &s, e);
+}

@@ -1,0 +1,38 @@
+/* The writes that take a lost node out of the Services: first the slices, then the pods, and the Node last.
+ *
+ * The EndpointSlices are changed directly, because the leading controller-manager may have run on the lost
+ * node. The pods are marked as not ready, or its EndpointSlice controller would restore the endpoints. That
+ * controller also returns them once the pods are ready again (restore.h).
+ *
+ * Each change of readiness is conditional, so several masters may call these functions at once. Errors are as
+ * in agent/base/clients/kube.h. After -EBUSY, call the function again when the cache is current. */
+#ifndef AGENT_NODES_WITHDRAW_H
+#define AGENT_NODES_WITHDRAW_H
+
+#include "agent/base/config/settings.h"
+#include "agent/failover/nodes/selection.h"
+
+struct withdrawal {
+        struct kube *kube;
+        const struct config *config;
+        unsigned timeout_ms; /* for etcd */
+        struct cached_node *node;
+        const struct dns_pods *only; /* as for selection_make() */
+        bool not_ready;              /* also mark the Node, and its pods that are in no Service */
+
+        char services[256]; /* result, also after an error: the first Services that lost an endpoint */
+        unsigned slices;    /* result: the number of changed slices */
+};
+int withdraw_node(struct withdrawal *w, const struct cache *c, struct error *e);
+
+/* Marks the pods that were kept as the last endpoints. Kubernetes would do that after its grace period, but
+ * only on a Node whose Ready condition it has changed itself. */
+int withdraw_remaining(struct kube *k, const char *node, struct error *e);
+
+struct readiness {
+        const char *status, *reason, *message; /* NULL removes the field */
+};
+/* Sets the Ready condition of a pod, unless the pod has changed since it was read. */
+int pod_set_readiness(struct kube *k, const json_t *pod, struct readiness to, struct error *e);
+
+#endif

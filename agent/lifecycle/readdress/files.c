@@ -1,0 +1,182 @@
+/* The files of this machine that contain addresses. They are edited, not rendered again, so that they keep
+ * the changes of kubeadm, patches and the operator. */
+#include "agent/base/common/diff.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/lifecycle/node/kubelet.h"
+#include "agent/lifecycle/node/sync_journal.h"
+#include "agent/lifecycle/readdress/priv.h"
+#include "agent/lifecycle/readdress/staged.h"
+#include "agent/machine/host/managed.h"
+#include "agent/machine/host/parts.h"
+#include "agent/setup/journal/join.h"
+#include <glob.h>
+#include <sys/stat.h>
+
+enum { TEXT_MAX = 16 << 20 };
+enum base { ABSOLUTE, CERT_DIR, AGENT_DIR };
+enum kind {
+        PLAIN,
+        INTERNAL, /* a dry run shows only its name */
+        MANAGED,  /* `triarch reset` restores it (agent/machine/host/managed.h) */
+        HOSTS,    /* the same, and only triarch's block changes */
+        CERTIFICATE,
+        ETCD_CERTIFICATE,
+};
+
+static const struct row {
+        enum base base;
+        enum kind kind;
+        const char *pattern;
+} rows[] = {
+        { CERT_DIR, CERTIFICATE, "/apiserver.crt" },
+        { CERT_DIR, ETCD_CERTIFICATE, "/etcd/{server,peer}.crt" },
+        { ABSOLUTE, CERTIFICATE, "{" TRIARCH_ENROLL_CRT ",/var/lib/kubelet/pki/kubelet.crt}" },
+        { ABSOLUTE, PLAIN, TRIARCH_CONFIG_FILE },
+        { ABSOLUTE, PLAIN, KUBE_DIR "/{admin,super-admin,kubelet,controller-manager,scheduler}.conf" },
+        { ABSOLUTE, PLAIN,
+          KUBE_MANIFESTS_DIR "/{,.}{etcd,kube-{apiserver,controller-manager,scheduler}}.yaml{,.restarting}" },
+        { ABSOLUTE, PLAIN, "{" KUBELET_CONFIG_FILE "," KUBELET_FLAGS_FILE "}" },
+        { ABSOLUTE, INTERNAL, "{" TRIARCH_MEMBERS_FILE "," TRIARCH_LOST_FILE "," TRIARCH_SERVICES_FILE "}" },
+        { ABSOLUTE, INTERNAL,
+          TRIARCH_STATE_DIR "/{positions.json,adopt.json,adopt-vrrp.yaml,upkeep/plan.json}" },
+        { ABSOLUTE, INTERNAL, "{" JOIN_DIR "," SYNC_DIR "}/*.{json,yaml}" },
+        { AGENT_DIR, INTERNAL, "/members*.json" },
+        { ABSOLUTE, MANAGED, HOST_CHRONY_FILE },
+        { ABSOLUTE, HOSTS, "/etc/hosts" },
+};
+
+static char *map_hosts(const struct mapping *m, const char *text) {
+        const char *end, *begin = host_names_block(text, &end);
+        CLEANUP(freep) char *old = begin ? strndup(begin, (size_t)(end - begin)) : NULL;
+        CLEANUP(freep) char *new = old ? mapping_apply(m, old) : NULL;
+        char *all;
+
+        if (!begin)
+                return strdup(text);
+        return new &&asprintf(&all, "%.*s%s%s", (int)(begin - text), text, new, end) >= 0 ? all : NULL;
+}
+
+static int map_file(const struct readdress *x, enum kind kind, const char *path, const char *text, char **ret,
+                    struct error *e) {
+        const struct mapping *m = &x->journal.mapping;
+        char ca[PATH_MAX];
+
+        if (kind < CERTIFICATE)
+                return (*ret = kind == HOSTS ? map_hosts(m, text) : mapping_apply(m, text)) ? 0
+                                                                                            : error_memory(e);
+        (void)root_path(ca, x->config->cert_dir, kind == CERTIFICATE ? "/ca" : "/etcd/ca");
+        return readdress_certificate(m, path, text, ca, ret, e);
+}
+
+static int prepare(const struct readdress *x, enum kind kind, const char *path, enum readdress_action action,
+                   struct error *e) {
+        CLEANUP(secret_freep) char *old = NULL, *new = NULL;
+        int r = file_read(path, TEXT_MAX, &old, NULL);
+        bool changes;
+
+        if (r < 0)
+                return error_errno(e, r, path, "failed to read");
+        if ((r = map_file(x, kind, path, old, &new, e)) < 0 || !new)
+                return r;
+        changes = strcmp(old, new) != 0;
+        if (action == READDRESS_SHOW && changes) {
+                readdress_log("would %s %s", kind < CERTIFICATE ? "change" : "sign a new", path);
+                if (kind < CERTIFICATE && kind != INTERNAL)
+                        diff_print(stdout, "    ", old, new);
+        }
+        if (action == READDRESS_STAGE)
+                r = changes ? staged_write(path, new, strlen(new)) : staged_discard(path);
+        return r < 0 ? error_errno(e, r, path, "failed to write a copy with the new addresses") : 0;
+}
+
+static int commit_managed(const char *path, struct error *e) {
+        struct phase_ctx ctx = { .config = &(struct config){ 0 }, .root = "" };
+        CLEANUP(freep) char *text = NULL;
+        char staged[PATH_MAX];
+        size_t size;
+        int r;
+
+        if ((r = staged_path(path, staged)) < 0 || (r = file_read(staged, TEXT_MAX, &text, &size)) < 0)
+                return r == -ENOENT ? 0 : error_errno(e, r, staged, "failed to read");
+        if ((r = managed_put(&ctx, "readdress", &(struct managed_file){ path, 0644, text, size }, e)) < 0)
+                return r;
+        return strcmp(path, HOST_CHRONY_FILE) != 0 ? 0 : host_time_restart(&ctx, e);
+}
+
+static int visit(const struct readdress *x, enum kind kind, const char *path, enum readdress_action action,
+                 struct error *e) {
+        const bool managed = kind == MANAGED || kind == HOSTS;
+        char real[PATH_MAX];
+        struct stat st;
+        int r;
+
+        if (!managed && lstat(path, &st) == 0 && S_ISLNK(st.st_mode) && st.st_uid == 0 &&
+            realpath(path, real))
+                path = real;
+        if (action < READDRESS_COMMIT)
+                return prepare(x, kind, path, action, e);
+        if (action == READDRESS_COMMIT && managed && (r = commit_managed(path, e)) < 0)
+                return r;
+        r = action == READDRESS_COMMIT && !managed ? staged_commit(path) : staged_discard(path);
+        return r < 0 ? error_errno(e, r, path, "failed to rename or remove its new copy") : 0;
+}
+
+static int find(const char *dir, const char *pattern, glob_t *ret) {
+        char path[PATH_MAX];
+
+        return root_path(path, dir, pattern) < 0 || glob(path, GLOB_BRACE, NULL, ret) == GLOB_NOSPACE
+                       ? -ENOMEM
+                       : 0;
+}
+
+int readdress_files(const struct readdress *x, enum readdress_action action, struct error *e) {
+        const struct config *c = x->config;
+        int r = 0;
+
+        for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows) && r >= 0; row++) {
+                CLEANUP(globfree) glob_t found = { 0 };
+
+                if (!c && (row->base != ABSOLUTE || row->kind >= CERTIFICATE))
+                        continue;
+                if (find(row->base == ABSOLUTE   ? ""
+                         : row->base == CERT_DIR ? c->cert_dir
+                                                 : c->state_dir,
+                         row->pattern, &found) < 0)
+                        return error_memory(e);
+                for (size_t i = 0; i < found.gl_pathc && r >= 0; i++)
+                        r = visit(x, row->kind, found.gl_pathv[i], action, e);
+        }
+        return r;
+}
+
+static void warn_of(const struct mapping *m, const char *dir, const char *pattern) {
+        CLEANUP(globfree) glob_t found = { 0 };
+
+        if (!dir || find(dir, pattern, &found) < 0)
+                return;
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+                CLEANUP(secret_freep) char *text = NULL, *after = NULL;
+                const struct mapping_pair *stale;
+
+                if (file_read(found.gl_pathv[i], TEXT_MAX, &text, NULL) == 0 &&
+                    (after = map_hosts(m, text)) && (stale = mapping_find_stale(m, after)))
+                        readdress_log("warning: %s contains the old address %s. triarch does not change it "
+                                      "there. Replace it with %s",
+                                      found.gl_pathv[i], vrrp_ip_text(&stale->from).v,
+                                      vrrp_ip_text(&stale->to).v);
+        }
+}
+
+void readdress_warn_of_files(const struct readdress *x) {
+        const struct mapping *m = &x->journal.mapping;
+
+        warn_of(m, "/etc",
+                "/{hosts,environment,{default,sysconfig}/kubelet,haproxy/haproxy.cfg,containerd/certs.d/*/"
+                "hosts.toml}");
+        warn_of(m, "/etc/systemd/system", "/{kubelet,containerd}.service.d/*.conf");
+        warn_of(m, "/root", "/.kube/config");
+        if (x->config) {
+                warn_of(m, x->config->patches_dir, "/*");
+                warn_of(m, x->config->files_dir, "/*");
+        }
+}

@@ -1,0 +1,27 @@
+/* What a master's own etcd database says about the cluster. It is read without a quorum. */
+#ifndef AGENT_READDRESS_INVENTORY_H
+#define AGENT_READDRESS_INVENTORY_H
+
+#include "agent/base/clients/etcd.h"
+#include "agent/base/config/settings.h"
+
+enum inventory_source { INVENTORY_NODE, INVENTORY_MEMBER, INVENTORY_CONFIG };
+struct inventory_address {
+        struct vrrp_ip ip;
+        enum inventory_source source;
+        char owner[96]; /* "the VIP", "the node IP of worker1" */
+};
+struct inventory {
+        struct etcd_members members;
+        struct inventory_address *v; /* sorted by source; an address may have several */
+        size_t n;
+        bool has_nodes; /* false if Nodes are encrypted */
+        bool in_rollout;
+};
+void inventory_done(struct inventory *inv);
+
+/* Fills a zeroed *ret. Returns 0, or a negative errno with *e. */
+int inventory_read(const struct config *c, const char *data_dir, struct inventory *ret, struct error *e);
+const struct inventory_address *inventory_find(const struct inventory *inv, const struct vrrp_ip *ip);
+
+#endif

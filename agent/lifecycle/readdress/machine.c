@@ -1,0 +1,158 @@
+/* This machine's role and node IP, and the programs that must not run while its files change. */
+#include "agent/base/clients/unit.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/node/kubelet.h"
+#include "agent/lifecycle/readdress/priv.h"
+#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/lifecycle/repair/pods.h"
+#include "agent/state/members/retired.h"
+#include "agent/state/render/hidden_manifest.h"
+#include "vrrp/link/address.h"
+
+enum { UNIT_S = 120, FLAGS_MAX = 1 << 16 };
+
+void readdress_done(struct readdress *x) {
+        readdress_journal_done(&x->journal);
+        config_freep(&x->config);
+}
+
+static int read_etcd(struct member_dirs *ret, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        int r = static_pod_load("", "etcd", &pod, e);
+
+        if (r == -ENOENT)
+                return error_errno(e, r, KUBE_ETCD_MANIFEST, "failed to read");
+        if (r < 0 || (r = data_dir_of_flag("", &pod, "data-dir", ret->data, e)) < 0)
+                return r;
+        if ((r = root_path(ret->wal, ret->data, "/member/wal")) < 0)
+                return error_errno(e, r, ret->data, "failed to find the WAL");
+        return static_pod_flag(&pod, "wal-dir") ? data_dir_of_flag("", &pod, "wal-dir", ret->wal, e) : 0;
+}
+
+int readdress_machine_read(struct readdress *x, struct error *e) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        int r;
+
+        config_free(TAKE_PTR(x->config));
+        if (geteuid() != 0)
+                return error_set(e, EXIT_PREFLIGHT, "this command must be run as root");
+        if ((r = retired_refuse("", e)) < 0 ||
+            (root_has("", TRIARCH_CONFIG_FILE) && (r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e)) < 0))
+                return r;
+        if (!c || !c->cluster || !c->advertise_address) {
+                if (root_has("", KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"))
+                        return error_set(e, EXIT_PREFLIGHT,
+                                         "triarch does not manage this master. Run `triarch adopt` at the "
+                                         "old addresses first");
+                return root_has("", KUBE_KUBELET_CONF)
+                               ? 0
+                               : error_set(e, EXIT_PREFLIGHT,
+                                           "this machine is not a node of a cluster. Run this command on "
+                                           "each master, witness and worker");
+        }
+        if (c->etcd_external.endpoints.n)
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this command cannot move a cluster with an external etcd. Keep the old "
+                                 "addresses reachable, and replace the nodes one at a time");
+        x->config = TAKE_PTR(c);
+        return read_etcd(&x->etcd, e);
+}
+
+/* ---- the node IP ---- */
+
+struct vrrp_ip readdress_node_ip(const struct config *c) {
+        CLEANUP(freep) char *flags = NULL;
+        char *text = c ? c->advertise_address : NULL;
+        struct vrrp_ip ip;
+
+        if (!c && file_read(KUBELET_FLAGS_FILE, FLAGS_MAX, &flags, NULL) == 0 &&
+            (text = strstr(flags, "--node-ip="))) {
+                text += strlen("--node-ip=");
+                text[strcspn(text, ", \"\n")] = '\0';
+        }
+        /* "0.0.0.0" and "::" only select the family. */
+        return text && vrrp_ip_parse(text, &ip) == 0 && ip.b[0] ? ip : (struct vrrp_ip){ 0 };
+}
+
+int readdress_check_node_ip(const struct readdress *x, struct error *e) {
+        const struct vrrp_ip *old = &x->journal.address;
+        const struct mapping_pair *pair = mapping_from(&x->journal.mapping, old);
+
+        if (vrrp_ip_none(old) || vrrp_address_is_here(pair ? &pair->to : old))
+                return 0;
+        if (!pair)
+                return error_at(e, x->file, 0, 0,
+                                "this machine no longer has its node IP %s, and the mapping does not list "
+                                "it. Add a line for it",
+                                vrrp_ip_text(old).v);
+        return error_at(e, x->file, pair->line, 1,
+                        "the node IP %s is mapped to %s, but this machine does not have that address. "
+                        "Correct the mapping, or configure the network first",
+                        vrrp_ip_text(old).v, vrrp_ip_text(&pair->to).v);
+}
+
+int readdress_diagnose(const char *config_file, struct error *e) {
+        CLEANUP(readdress_done) struct readdress x = { 0 };
+        const struct readdress_journal *j = &x.journal;
+        struct vrrp_ip ip;
+
+        if (readdress_journal_load(&x.journal, e) == 0 && readdress_is_open(j))
+                return error_set(e, EXIT_FAILED,
+                                 "the move to new addresses is not complete%s%s. Run `triarch cluster "
+                                 "readdress FILE` %s",
+                                 *j->failure ? ": " : "", j->failure,
+                                 j->stage == READDRESS_PROPOSED && j->n_masters > 1 && !*j->failure
+                                         ? "on the other masters"
+                                         : "again");
+        (void)config_load(config_file, NULL, &x.config, e);
+        ip = readdress_node_ip(x.config);
+        if (vrrp_ip_none(&ip) || !root_has("", KUBE_KUBELET_CONF) || vrrp_address_is_here(&ip))
+                return 0;
+        return error_set(e, EXIT_FAILED,
+                         "this machine no longer has its node IP %s. If its address has changed, run "
+                         "`triarch cluster readdress`. Otherwise check the network",
+                         vrrp_ip_text(&ip).v);
+}
+
+/* ---- stopping and starting ---- */
+
+int readdress_stop(const struct readdress *x, struct error *e) {
+        static const char *const units[] = { UNIT_UPKEEP,    UNIT_WORKERS, UNIT_NODE_SYNC,     UNIT_CERTS,
+                                             UNIT_RECONCILE, UNIT_REPAIR,  UNIT_ENROLL_SOCKET, UNIT_ENROLL,
+                                             UNIT_AGENT,     UNIT_WATCH,   UNIT_KUBELET };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r;
+
+        if ((r = readdress_flag(READDRESS_HOLD, true, e)) < 0 || (r = unit_bus_open(&b, e)) < 0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(units) && r >= 0; i++)
+                r = unit_stop(b, units[i], UNIT_S, e);
+        if (r < 0 || !x->config || (r = readdress_flag(READDRESS_PENDING, true, e)) < 0 ||
+            (r = hidden_manifest_hide("etcd", e)) < 0)
+                return r;
+        return repair_containers_stop(x->config, x->etcd.data, true, e);
+}
+
+int readdress_start_pods(const struct readdress *x, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r;
+
+        if ((x->config && (r = hidden_manifest_restore("", "etcd", e)) < 0) || (r = unit_bus_open(&b, e)) < 0)
+                return r;
+        return unit_start(b, UNIT_KUBELET, UNIT_S, e);
+}
+
+int readdress_start_services(struct error *e) {
+        static const char *const units[] = { UNIT_ENROLL_SOCKET, UNIT_AGENT, UNIT_RECONCILE };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        bool enabled;
+        int r;
+
+        if ((r = readdress_flag(READDRESS_HOLD, false, e)) < 0 || (r = unit_bus_open(&b, e)) < 0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(units) && r >= 0; i++)
+                if ((r = unit_enabled(b, units[i], &enabled, e)) == 0 && enabled)
+                        r = unit_start(b, units[i], UNIT_S, e);
+        return r;
+}

@@ -1,0 +1,105 @@
+/* The search for IP addresses in YAML, JSON and command lines. */
+#include "agent/lifecycle/readdress/mapping.h"
+#include <ctype.h>
+
+/* Returns the length of the address that consists of the leading `characters` of s, or 0. */
+static size_t address_of(const char *s, const char *characters, struct vrrp_ip *ret) {
+        char word[INET6_ADDRSTRLEN];
+        size_t n = strspn(s, characters);
+
+        if (n == 0 || n >= sizeof word || isalnum((unsigned char)s[n]))
+                return 0;
+        memcpy(word, s, n);
+        word[n] = '\0';
+        return vrrp_ip_parse(word, ret) == 0 ? n : 0;
+}
+
+static bool is_image_name(const char *text, const char *s) {
+        static const char *const keys[] = { "image: ", "imageRepository: ", "-image=" };
+
+        s -= s > text && (s[-1] == '"' || s[-1] == '\'');
+        for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+                if ((size_t)(s - text) >= strlen(keys[i]) &&
+                    !strncmp(s - strlen(keys[i]), keys[i], strlen(keys[i])))
+                        return true;
+        return false;
+}
+
+/* Finds the next address from s on. Returns its start, or NULL. */
+static const char *next_address(const char *text, const char *s, struct vrrp_ip *ret, size_t *ret_size) {
+        for (; *s; s++)
+                if ((s == text || (!isalnum((unsigned char)s[-1]) && s[-1] != '.')) &&
+                    ((*ret_size = address_of(s, "0123456789.", ret)) ||
+                     (*ret_size = address_of(s, "0123456789abcdefABCDEF:", ret))) &&
+                    !is_image_name(text, s))
+                        return s;
+        return NULL;
+}
+
+static struct vrrp_ip network_of(struct vrrp_ip ip, unsigned prefix) {
+        for (unsigned i = prefix; i < vrrp_ip_bits(&ip); i++)
+                ip.b[i / 8] &= (uint8_t) ~(0x80U >> i % 8);
+        return ip;
+}
+
+/* Writes the replacement of "IP/PREFIX" if that is a VIP or its network. `rest` follows the address. Returns
+ * how much of it was replaced. */
+static size_t replace_with_prefix(const struct mapping *m, const struct vrrp_ip *ip, const char *rest,
+                                  FILE *out) {
+        const struct mapping_pair *listed = mapping_from(m, ip);
+        char *end = NULL;
+        unsigned long prefix =
+                *rest == '/' && isdigit((unsigned char)rest[1]) ? strtoul(rest + 1, &end, 10) : 0;
+
+        for (size_t i = 0; prefix && i < m->n; i++) {
+                const struct mapping_pair *p = &m->v[i];
+                const struct vrrp_ip old = network_of(p->from, p->from_prefix),
+                                     new = network_of(p->to, p->to_prefix);
+
+                if (p->from_prefix == prefix && p->to_prefix &&
+                    (listed ? p == listed : vrrp_ip_equal(ip, &old))) {
+                        fprintf(out, "%s/%u", vrrp_ip_text(listed ? &p->to : &new).v, p->to_prefix);
+                        return (size_t)(end - rest);
+                }
+        }
+        return 0;
+}
+
+char *mapping_apply(const struct mapping *m, const char *text) {
+        CLEANUP(freep) char *result = NULL;
+        const char *s = text, *at;
+        size_t size, n, more;
+        struct vrrp_ip ip;
+        FILE *out = open_memstream(&result, &size);
+
+        if (!out)
+                return NULL;
+        for (; (at = next_address(text, s, &ip, &n)); s = at + n + more) {
+                const struct mapping_pair *pair = mapping_from(m, &ip);
+
+                fwrite(s, 1, (size_t)(at - s), out);
+                if ((more = replace_with_prefix(m, &ip, at + n, out)))
+                        continue;
+                if (pair)
+                        fputs(vrrp_ip_text(&pair->to).v, out);
+                else
+                        fwrite(at, 1, n, out);
+        }
+        fputs(s, out);
+        return fclose(out) == 0 ? TAKE_PTR(result) : NULL;
+}
+
+const struct mapping_pair *mapping_find_stale(const struct mapping *m, const char *text) {
+        struct vrrp_ip ip;
+        size_t n;
+
+        for (const char *s = text; (s = next_address(text, s, &ip, &n)); s += n)
+                if (mapping_from(m, &ip) && !mapping_to(m, &ip))
+                        return mapping_from(m, &ip);
+        return NULL;
+}
+
+bool mapping_text_has(const char *text, const struct vrrp_ip *ip) {
+        return mapping_find_stale(&(struct mapping){ &(struct mapping_pair){ .from = *ip }, 1 }, text) !=
+               NULL;
+}

@@ -1,0 +1,101 @@
+/* Internal interfaces of the move. Functions return 0, or a negative errno with *e. Steps may be repeated. */
+#ifndef AGENT_READDRESS_PRIV_H
+#define AGENT_READDRESS_PRIV_H
+
+#include "agent/base/common/progress.h"
+#include "agent/base/config/settings.h"
+#include "agent/lifecycle/readdress/job.h"
+#include "agent/lifecycle/readdress/journal.h"
+#include "agent/lifecycle/readdress/member.h"
+#include <errno.h>
+
+#define READDRESS_ANNOTATION "triarch.dev/readdressed" /* the ID of the last move that changed the object */
+#define readdress_log(...)   progress_print("[readdress] " __VA_ARGS__)
+
+#define READDRESS_START_OVER                                                                                 \
+        "If most masters are lost and --cancel is refused, copy a snapshot and etcd's data directory to a "  \
+        "safe place, give this machine its old address, run `triarch reset`, and then `triarch recover "     \
+        "--from SNAPSHOT`"
+
+enum { READDRESS_ALREADY = 1, READDRESS_WAIT_S = 300 };
+
+struct readdress {
+        struct readdress_journal journal;
+        struct config *config;   /* as it is on disk; NULL on a worker */
+        struct member_dirs etcd; /* not on a worker */
+        const char *file;        /* of the mapping, for messages */
+        const char *lost;        /* old addresses of masters that take no part, or NULL */
+        bool service, dry_run;
+};
+void readdress_done(struct readdress *x);
+
+/* machine.c */
+/* Fills in config and etcd, again after the files have changed. */
+int readdress_machine_read(struct readdress *x, struct error *e);
+/* Returns the configured node IP, or none if a worker's kubelet chooses it. */
+struct vrrp_ip readdress_node_ip(const struct config *c);
+int readdress_check_node_ip(const struct readdress *x, struct error *e);
+/* Stops the services, the kubelet and the control plane. etcd and the services stay down after a reboot. */
+int readdress_stop(const struct readdress *x, struct error *e);
+int readdress_start_pods(const struct readdress *x, struct error *e);
+int readdress_start_services(struct error *e);
+
+/* plan.c, worker.c: check x->journal.mapping, and fill in the rest of the journal. They change nothing. They
+ * return READDRESS_ALREADY if `last` is this move. */
+int readdress_plan_master(struct readdress *x, const struct readdress_journal *last, struct error *e);
+int readdress_plan_worker(struct readdress *x, const struct readdress_journal *last, struct error *e);
+/* Adds the masters in x->lost to those that a resumed move leaves out. The caller stores the journal. */
+int readdress_leave_out(struct readdress *x, struct error *e);
+/* Fails if the cluster has changed since the plan, which it can if it still had a quorum. */
+int readdress_check_unchanged(const struct readdress *x, struct error *e);
+/* Gives the VIPs' pairs both prefix lengths. */
+void readdress_add_prefixes(struct mapping *m, const struct config *c);
+/* Waits until the API server in the kubelet's kubeconfig shows this node's new address. */
+int readdress_verify_node(const struct readdress *x, struct error *e);
+
+/* files.c */
+enum readdress_action {
+        READDRESS_CHECK,
+        READDRESS_SHOW,
+        READDRESS_STAGE,
+        READDRESS_COMMIT,
+        READDRESS_DISCARD
+};
+int readdress_files(const struct readdress *x, enum readdress_action action, struct error *e);
+/* Warns about old addresses in the operator's own files. */
+void readdress_warn_of_files(const struct readdress *x);
+
+/* certs.c: signs a copy of a certificate with the new addresses. `ca` is a path without ".crt". *ret is
+ * malloc'ed, and is the same text if no address changes. */
+int readdress_certificate(const struct mapping *m, const char *path, const char *text, const char *ca,
+                          char **ret, struct error *e);
+
+/* peers.c */
+struct readdress_peer {
+        char name[NODE_NAME_SIZE];  /* its new address, if the name is unknown */
+        bool verified;              /* the expected master has answered at its new address */
+        bool differs;               /* it is in another move */
+        bool witness;               /* known from READDRESS_PROPOSED on */
+        enum readdress_stage stage; /* in this move */
+        int64_t lost;               /* as in its journal of this move */
+        char why[1024];             /* why it is not verified, or why its move has failed */
+};
+/* Asks all masters that are not left out. ret[i] belongs to x->journal.masters[i], which may be this machine.
+ */
+void readdress_peers(const struct readdress *x, struct readdress_peer ret[ETCD_MAX_MEMBERS]);
+/* Fails with -EINPROGRESS if another master continues the move without this one. */
+int readdress_check_included(const struct readdress_journal *j, const struct readdress_peer *peers,
+                             struct error *e);
+/* Waits until all masters have reached this machine's stage and leave out the same masters. Returns -ETIME at
+ * the timeout, -EINPROGRESS if another master needs the operator, and 1 if this is the master that publishes.
+ */
+int readdress_barrier(const struct readdress *x, unsigned timeout_s, struct error *e);
+
+/* steps.c: completes the move. All masters must have proposed it, and the caller holds phase_lock(). */
+int readdress_steps(struct readdress *x, struct error *e);
+
+/* keys.c, objects.c */
+int readdress_keys(struct readdress *x, struct error *e);
+int readdress_objects(const struct readdress *x, struct error *e);
+
+#endif

@@ -1,0 +1,190 @@
+/* The collection of the facts for rules.h. */
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/clients/etcd_snapshot.h"
+#include "agent/base/clients/unit.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/common/ports.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/diagnostics/logs/masters.h"
+#include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/repair/damage.h"
+#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/lifecycle/repair/job.h"
+#include "agent/lifecycle/repair/manifest.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/state/members/list.h"
+#include "agent/state/members/retired.h"
+#include <libgen.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+enum { CONFIRM_US = 10000000, RETRY_US = 30000000 };
+
+bool repair_is_needed(struct repair_facts *ret) {
+        struct error unused;
+
+        ret->damaged = damage_find("", ret->last_error);
+        return (repair_journal_load(&ret->journal, &unused) == 0 && ret->journal.open) || ret->damaged;
+}
+
+/* The first sign only starts a delay, in which the kubelet restarts etcd: a single crash is not damage. */
+void repair_wake(uint64_t *due_us) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        const uint64_t now_us = facts_now_us();
+        struct repair_facts facts;
+        struct error unused;
+
+        if (now_us < *due_us || !repair_is_needed(&facts))
+                return;
+        if (*due_us == 0 || now_us > *due_us + UINT64_C(2) * RETRY_US) {
+                *due_us = now_us + CONFIRM_US;
+                return;
+        }
+        *due_us = now_us + RETRY_US;
+        if (config_load(TRIARCH_CONFIG_FILE, NULL, &c, &unused) == 0 && c->etcd_auto_repair)
+                unit_wake(UNIT_REPAIR, 0);
+}
+
+/* Renaming a link or a mount point, or its parent, would put the new data on another disk. */
+static int check_movable(const char *dir, const char *below, struct error *e) {
+        char path[PATH_MAX], copy[PATH_MAX];
+        struct stat st, parent;
+
+        if (root_path(path, dir, below) < 0 || lstat(path, &st) < 0 ||
+            stat(dirname(memcpy(copy, path, sizeof copy)), &parent) < 0 ||
+            (!S_ISLNK(st.st_mode) && st.st_dev == parent.st_dev))
+                return 0;
+        return error_file(
+                e, -EXDEV, NULL,
+                "cannot move %.256s aside, because it is a link or a mount point. Use `triarch master "
+                "replace` on another master",
+                path);
+}
+
+static int probe_disk(struct repair *x, struct error *e) {
+        static const char *const moved[] = { "/member", "/member/snap", "/member/wal" };
+        struct statvfs fs;
+        int r = *x->wal_dir ? check_movable(x->wal_dir, "", e) : 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(moved) && r == 0; i++)
+                r = check_movable(x->data_dir, moved[i], e);
+        if (r < 0)
+                return r;
+        if (access(x->data_dir, W_OK) < 0 || statvfs(x->data_dir, &fs) < 0)
+                return error_errno(e, -errno, NULL, "cannot write to %.256s", x->data_dir);
+        x->facts.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
+        return 0;
+}
+
+static int probe_pod(struct repair *x, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        struct static_pod_image image;
+        int r = static_pod_load("", "etcd", &pod, e);
+
+        if (r == -ENOENT)
+                return error_file(e, r, KUBE_ETCD_MANIFEST,
+                                  "the etcd manifest is missing. Put it back first");
+        if (r < 0 || (r = data_dir_of_flag("", &pod, "data-dir", x->data_dir, e)) < 0 ||
+            (static_pod_flag(&pod, "wal-dir") &&
+             (r = data_dir_of_flag("", &pod, "wal-dir", x->wal_dir, e)) < 0))
+                return r;
+        if (static_pod_image(&pod, &image) == 0)
+                x->facts.minor = rendered_minor(image.tag);
+        return repair_manifest_check(e);
+}
+
+/* Finds another master whose etcd has a quorum. Returns 1 if there is one. */
+static int find_majority(struct repair *x, struct error *e) {
+        struct log_masters masters;
+        struct etcd_members unused;
+        struct facts_etcd etcd;
+        int r;
+
+        if ((r = log_masters_find("", NULL, x->via, &masters, NULL, e)) < 0 ||
+            (r = facts_etcd_init(&etcd, x->config, e)) < 0)
+                return r;
+        x->facts.knows_masters = masters.complete;
+        etcd.client = etcd_client_with(&etcd.files, x->endpoint, PROBE_TIMEOUT_MS);
+        for (const struct log_master *m = masters.v; m < masters.v + masters.n; m++) {
+                config_url(vrrp_ip_text(&m->address).v, PORT_ETCD_CLIENTS, x->endpoint);
+                if (m->local)
+                        continue;
+                if ((r = etcd_member_list(&etcd.client, &unused, e)) == 0)
+                        return 1;
+                if (r == -EACCES || r == -ENOKEY) /* a rejected certificate is no reason for a recovery */
+                        return r;
+        }
+        return 0;
+}
+
+static int probe_versions(struct repair *x, struct error *e) {
+        struct repair_facts *f = &x->facts;
+
+        for (const struct membership_master *m = f->members.v; m < f->members.v + f->members.n; m++) {
+                struct etcd_client client =
+                        etcd_client_with(&x->cluster.x.files, m->client_url, PROBE_TIMEOUT_MS);
+                struct etcd_version version;
+                int r;
+
+                if (m->self || !m->up)
+                        continue;
+                if ((r = etcd_version(&client, &version, e)) < 0)
+                        return r;
+                if (!f->others_minor || rendered_minor(version.server) < f->others_minor)
+                        f->others_minor = rendered_minor(version.server);
+        }
+        return 0;
+}
+
+static int probe_marks(struct repair *x, struct error *e) {
+        struct repair_facts *f = &x->facts;
+        const struct membership_master *own = repair_own_member(&f->members);
+        const uint64_t ids[] = { f->id, f->journal.member, own ? own->who.id : 0 };
+        int r = 0;
+
+        for (size_t i = 0; i < ARRAY_SIZE(ids) && r == 0; i++)
+                r = ids[i] ? reconcile_marked(&x->cluster.x.client, ids[i], e) : 0;
+        f->marked = r > 0;
+        return r;
+}
+
+static int probe_cluster(struct repair *x, struct error *e) {
+        const struct etcd_client *client = &x->cluster.x.client;
+        struct repair_facts *f = &x->facts;
+        struct etcd_space space;
+        struct etcd_store store;
+        int r = removal_probe(&x->cluster, x->config, x->endpoint, e);
+
+        if (r < 0 || !x->cluster.members.agreed)
+                return r;
+        f->members = x->cluster.members;
+        f->lock = x->cluster.lock;
+        if ((r = etcd_store_now(client, &store, e)) < 0 || (r = etcd_space_ask(client, &space, e)) < 0 ||
+            (r = probe_marks(x, e)) < 0 || (r = etcd_any(client, FACTS_PAUSED_KEY, e)) < 0)
+                return r;
+        f->paused = r > 0;
+        f->cluster = store.cluster;
+        f->database_bytes = space.size;
+        return probe_versions(x, e);
+}
+
+int repair_probe(struct repair *x, struct error *e) {
+        struct repair_facts *f = &x->facts;
+        int r;
+
+        *f = (struct repair_facts){ .node = x->config->node_name,
+                                    .enabled = x->config->etcd_auto_repair,
+                                    .now_s = time(NULL),
+                                    .uptime_s = (int64_t)(facts_now_us() / 1000000) };
+        if (x->config->etcd_external.endpoints.n)
+                return error_set(e, EXIT_FAILED,
+                                 "the cluster uses an external etcd. Repair it with its own tools");
+        if ((r = retired_refuse("", e)) < 0 || (r = repair_journal_load(&f->journal, e)) < 0 ||
+            (r = probe_pod(x, e)) < 0 || (r = probe_disk(x, e)) < 0)
+                return r;
+        f->damaged = damage_find("", f->last_error);
+        if (members_id_load(TRIARCH_MASTER_ID, &f->id) < 0)
+                (void)members_id_load(TRIARCH_MEMBER_ID, &f->id);
+        return (r = find_majority(x, e)) <= 0 ? r : probe_cluster(x, e);
+}

@@ -1,0 +1,54 @@
+/* The rules that decide whether this master's etcd member may be rebuilt from the other members. Pure. */
+#ifndef AGENT_REPAIR_RULES_H
+#define AGENT_REPAIR_RULES_H
+
+#include "agent/lifecycle/maintenance/lock_record.h"
+#include "agent/lifecycle/remove/membership.h"
+#include "agent/lifecycle/repair/journal.h"
+#include "agent/machine/runtime/log_tail.h"
+
+enum repair_mode {
+        REPAIR_BY_COMMAND,
+        REPAIR_FORCED, /* needs no sign of damage */
+        REPAIR_AUTOMATIC,
+};
+
+struct repair_facts {
+        /* This machine. */
+        const char *node;
+        uint64_t id; /* its member ID when etcd last worked; 0: unknown */
+        bool enabled, damaged;
+        char last_error[LOG_TAIL_SIZE];
+        struct repair_journal journal;
+        uint64_t free_bytes;
+        unsigned minor; /* of its etcd version; 0: unknown */
+        int64_t now_s, uptime_s;
+        bool knows_masters; /* its list of the other masters is complete */
+
+        /* The cluster, according to another member. Unknown unless members.agreed is set. */
+        struct membership members;
+        struct lock_record lock;
+        uint64_t cluster, database_bytes;
+        unsigned others_minor; /* the oldest etcd version among the other members */
+        bool marked;           /* `master remove` has marked this master */
+        bool paused;
+};
+
+enum repair_verdict {
+        REPAIR_ALLOWED,
+        REPAIR_HEALTHY,
+        REPAIR_NO_SIGN,
+        REPAIR_NO_MAJORITY,
+        REPAIR_NOT_A_MEMBER,
+        REPAIR_BLOCKED,       /* until the reason is fixed */
+        REPAIR_NEEDS_COMMAND, /* only for REPAIR_AUTOMATIC */
+};
+/* Sets *why to the reason and the remedy, unless the repair is allowed. */
+enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode mode, struct error *why);
+
+/* Returns the member that has this machine's name or node IP, or NULL. */
+const struct membership_master *repair_own_member(const struct membership *all);
+/* Returns true if an open repair has a new member that has the data, so that nothing needs to be removed. */
+bool repair_has_new_member(const struct repair_facts *f);
+
+#endif

@@ -1,0 +1,20 @@
+/* Stopping of the applications on tainted nodes. Their pods are deleted with their own grace periods, and the
+ * replacements stay pending. They are not evicted, because no PodDisruptionBudget can hold in a shutdown. */
+#ifndef AGENT_SHUTDOWN_APPLICATIONS_H
+#define AGENT_SHUTDOWN_APPLICATIONS_H
+
+#include "agent/base/clients/kube.h"
+#include "agent/base/common/wait.h"
+
+struct shutdown_applications { /* initially zero; sets of pod UIDs, as the keys of objects */
+        json_t *webhooks;
+        json_t *original; /* the pods of the first step; a later pod that has a node has bypassed the taint */
+};
+void shutdown_applications_done(struct shutdown_applications *a);
+
+/* Deletes the pods that are next. Returns 1 with a remaining pod in *e, or a negative errno with *e. When
+ * none remains, it prints the pods that it has not stopped, and returns 0. */
+int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
+                               const struct waiting *deadline, struct error *e);
+
+#endif

@@ -1,0 +1,217 @@
+#include "agent/lifecycle/shutdown/stop.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
+#include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/lifecycle/shutdown/applications.h"
+#include "agent/lifecycle/shutdown/resume.h"
+#include "agent/lifecycle/snapshot/daily.h"
+#include <errno.h>
+#include <signal.h>
+#include <sys/wait.h>
+
+enum { POLL_MS = 1000, CHILD_POLL_MS = 50 };
+/* The limit for errors in a row, and for the wait for the lock. It covers a restart of the API server. */
+#define PATIENCE_US UINT64_C(30000000)
+
+struct job {
+        struct facts_etcd etcd;
+        struct kube *kube;
+        struct waiting deadline;
+        struct shutdown_applications applications;
+};
+
+static void job_done(struct job *j) {
+        shutdown_applications_done(&j->applications);
+        kube_free(j->kube);
+}
+
+static int job_open(struct job *j, const struct config *c, struct error *e) {
+        int r = facts_etcd_init(&j->etcd, c, e);
+
+        return r < 0 ? r : rendered_kube(c, &j->kube, e);
+}
+
+/* Repeats a step until it returns 0. A positive result means that it is waiting for what *e says. */
+static int repeat(struct job *j, int (*step)(struct job *, struct error *), struct error *e) {
+        struct waiting errors = wait_begin(PATIENCE_US, 0);
+        int r;
+
+        while ((r = step(j, e)) != 0 && r != -ECANCELED) {
+                if (r > 0)
+                        errors = wait_begin(PATIENCE_US, 0);
+                if (r != -EBUSY && wait_should_report(&j->deadline))
+                        clean_line(stdout, "%s: %s", r > 0 ? "Waiting" : "Retrying", e->message);
+                if (wait_is_over(&errors) || !wait_more(&j->deadline))
+                        return r > 0 ? -ETIMEDOUT : r;
+        }
+        return r;
+}
+
+/* ---- the snapshot ---- */
+
+static void warn_about_file(const char *path, const char *text) {
+        clean_line(stderr, "warning: %s: %s", path, text);
+}
+
+static bool save_snapshot(const struct config *c) {
+        CLEANUP(freep) struct snapshot_day *day = calloc(1, sizeof *day);
+        const char *why = NULL;
+        struct error e;
+        int r = day ? snapshot_for_shutdown(c, warn_about_file, day, &why, &e) : error_memory(&e);
+
+        if (why)
+                clean_line(stdout, "Skipped the snapshot: %s.", why);
+        if (day && *day->file)
+                clean_line(stdout, "Saved the snapshot %s", day->file);
+        if (r < 0)
+                error_print(&e);
+        fflush(stdout);
+        return r >= 0;
+}
+
+/* Uses a child process, because a disk or the network share for the copy can block without a limit. */
+static bool save_snapshot_within(const struct config *c, uint64_t limit_us) {
+        struct waiting w = wait_begin(limit_us, CHILD_POLL_MS);
+        int status = -1;
+        pid_t child;
+
+        fflush(stdout);
+        if ((child = fork()) == 0)
+                _exit(save_snapshot(c) ? EXIT_DONE : EXIT_FAILED);
+        while (child > 0 && waitpid(child, &status, WNOHANG) == 0)
+                if (!wait_more(&w)) {
+                        kill(child, SIGKILL);
+                        clean_line(stderr,
+                                   "warning: the snapshot has not completed in a quarter of the timeout");
+                        return false;
+                }
+        return status == 0;
+}
+
+/* ---- the steps ---- */
+
+static int begin(struct job *j, struct error *e) {
+        int r = shutdown_record_set(&j->etcd.client, SHUTDOWN_STOPPING, e);
+
+        return r < 0 ? r : shutdown_pause(&j->etcd.client, e);
+}
+
+static int load_unless_canceled(struct job *j, struct shutdown_record *ret, struct error *e) {
+        int r = shutdown_record_load(&j->etcd.client, ret, e);
+
+        return r < 0 || ret->state == SHUTDOWN_STOPPING || ret->state == SHUTDOWN_STOPPED ? r : -ECANCELED;
+}
+
+/* Renews the taints in each round, because a node may fail, restart or join meanwhile. */
+static int stop_applications(struct job *j, struct error *e) {
+        CLEANUP(jread_decref) json_t *nodes = NULL;
+        struct shutdown_record record;
+        const json_t *object;
+        bool new_taint = false;
+        size_t i;
+        int r;
+
+        if ((r = shutdown_nodes_list(j->kube, &nodes, e)) < 0 ||
+            (r = load_unless_canceled(j, &record, e)) < 0)
+                return r;
+        json_array_foreach(nodes, i, object) {
+                const struct shutdown_node node = shutdown_node_of(object);
+
+                if ((r = shutdown_node_taint(j->kube, &node, node.ready ? node.boot : "", e)) < 0)
+                        return r;
+                new_taint |= !node.taint;
+                if (!node.taint && wait_is_over(&j->deadline))
+                        return error_set(e, EXIT_FAILED,
+                                         "the timeout expired while the nodes were being tainted");
+        }
+        if (new_taint) { /* the scheduler places pods until it has seen the taint, so list them a round later
+                          */
+                shutdown_applications_done(&j->applications);
+                return error_file(e, -EBUSY, NULL, "the nodes are tainted, but pods are still running");
+        }
+        return shutdown_applications_step(&j->applications, j->kube, nodes, &j->deadline, e);
+}
+
+/* A step under the lock has a journal, and survives a power loss. So the wait is only a precaution. */
+static void await_lock(struct job *j) {
+        struct waiting w = wait_begin(PATIENCE_US, 0);
+        struct lock_record lock;
+        uint64_t revision;
+
+        while (facts_record(&j->etcd, &lock, &revision) == LOCK_RECORD_READ && *lock.node) {
+                if (lock.held || wait_is_over(&w) || !wait_more(&j->deadline)) {
+                        clean_line(stderr,
+                                   "warning: %s holds the maintenance lock (%s), and keeps it across the "
+                                   "restart",
+                                   lock.node, lock.step);
+                        return;
+                }
+                if (wait_should_report(&w))
+                        clean_line(stdout, "Waiting: %s holds the maintenance lock (%s)", lock.node,
+                                   lock.step);
+        }
+}
+
+static int complete(struct job *j, struct error *e) {
+        struct shutdown_record record;
+        int r = load_unless_canceled(j, &record, e);
+
+        return r < 0 ? r : shutdown_record_change(&j->etcd.client, &record, SHUTDOWN_STOPPED, e);
+}
+
+static int resume(struct job *j, struct error *e) {
+        int r = shutdown_resume(j->kube, &j->etcd.client, e);
+
+        if (r > 0)
+                printf("Nodes that resume when they are ready: %d\n", r);
+        return r < 0 ? r : 0;
+}
+
+static int run_steps(struct job *j, struct error *e) {
+        int r = repeat(j, begin, e);
+
+        if (r < 0)
+                return r;
+        puts("Paused automatic maintenance. Stopping the applications.");
+        if ((r = repeat(j, stop_applications, e)) < 0)
+                return r;
+        await_lock(j);
+        return repeat(j, complete, e);
+}
+
+int shutdown_stop(const struct config *c, uint64_t timeout_us, struct error *e) {
+        CLEANUP(job_done) struct job j = { .deadline = wait_begin(timeout_us, POLL_MS) };
+        /* First, so that the snapshot has the running cluster. */
+        const bool saved = save_snapshot_within(c, timeout_us / 4);
+        struct error why;
+        int r = job_open(&j, c, e);
+
+        if (r < 0)
+                return r;
+        if ((r = run_steps(&j, &why)) == -ECANCELED) {
+                /* This process may have tainted a node after the cancellation. */
+                r = repeat(&j, resume, e);
+                return r < 0 ? r : error_set(e, EXIT_FAILED, "the shutdown was canceled");
+        }
+        if (r < 0)
+                return error_set(
+                        e, EXIT_FAILED,
+                        "the shutdown is incomplete: %s. Repeat the command here or on another master, or "
+                        "run `triarch cluster shutdown --cancel`. If you switch the machines off now, the "
+                        "cluster still resumes automatically",
+                        why.message);
+        puts("The applications have stopped. Run `poweroff` on each machine, in any order.\n"
+             "The cluster resumes when they start again. To resume now, run `triarch cluster shutdown "
+             "--cancel`.");
+        return saved ? 0
+                     : error_set(e, EXIT_FAILED,
+                                 "the cluster is shut down, but the snapshot or its copy failed");
+}
+
+int shutdown_cancel(const struct config *c, uint64_t timeout_us, struct error *e) {
+        CLEANUP(job_done) struct job j = { .deadline = wait_begin(timeout_us, POLL_MS) };
+        int r = job_open(&j, c, e);
+
+        return r < 0 ? r : repeat(&j, resume, e);
+}

@@ -1,0 +1,33 @@
+---
+triarch_masters: "{{ groups.masters | default([]) }}"
+triarch_voters: "{{ triarch_masters + groups.witnesses | default([]) }}"
+
+triarch_cache_dir: /var/cache/triarch-ansible
+# This directory exists from the start of `triarch init` until it succeeds.
+triarch_init_dir: /var/lib/triarch-ansible
+
+# Commands are used because the apt module needs python3-apt, which an offline machine may lack.
+triarch_packagers:
+  deb:
+    dependencies: [chrony, iptables, libarchive13, libnftables1]
+    installed: [dpkg-query, --show, --showformat, "${db:Status-Status} ${Version}", triarch]
+    offered: [dpkg-deb, --showformat, "installed ${Version}", --show]
+    install: [apt-get, install, --yes, -o, DPkg::Lock::Timeout=120]
+    keep_versions: [--no-upgrade]
+  rpm:
+    dependencies: [chrony, iptables, libarchive, nftables]
+    installed: [rpm, --query, triarch]
+    offered: [rpm, --query, --package]
+    install: [dnf, install, --assumeyes]
+    keep_versions: [--nobest]
+triarch_format: "{{ triarch_package.split('.') | last }}"
+triarch_packager: "{{ triarch_packagers[triarch_format] }}"
+triarch_package_copy: "{{ triarch_cache_dir }}/triarch.{{ triarch_format }}"
+
+# From the survey in tasks/main.yml.
+triarch_state: "{{ (triarch_survey.results | selectattr('item', 'eq', inventory_hostname) | first).stdout }}"
+triarch_members: "{{ triarch_survey.results | selectattr('stdout', 'eq', 'member') | map(attribute='item') | list }}"
+triarch_in_use: "{{ triarch_survey.results | rejectattr('stdout', 'eq', 'new') | map(attribute='item') | list }}"
+triarch_creates_cluster: >-
+  {{ inventory_hostname == triarch_masters[0] and triarch_state in ['new', 'initializing']
+     and not triarch_in_use | difference([inventory_hostname]) }}

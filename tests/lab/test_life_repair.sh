@@ -1,0 +1,29 @@
+#!/bin/bash
+# The first master's WAL is damaged. `status` names the command, which repairs the member and changes nothing else.
+# shellcheck source=tests/lab/changes.sh
+source "$(dirname "$0")/changes.sh"
+# shellcheck source=tests/lab/damage.sh
+source "$lab_dir/damage.sh"
+lab_enter "$@"
+
+unchanged() { files_of host1 && on host2 cat /etc/triarch/members.json; }
+
+workload_ensure
+poll 180 lock_is_free host2 || fail "the maintenance lock is not free"
+run host2 maintenance pause # or the automatic repair could come first
+before=$(unchanged) old=$(member_id host1 host2) copies=$(kept_copies host1)
+damage host1 wal
+expect "the cluster accepts a write without host1" poll 30 etcd host2 put /lab/repair written
+expect "status names the command" poll 90 status_says host1 'data of host1 is damaged.*triarch master repair'
+status_says host1 . | sed -n '1,2s/^/    /p'
+shown=20 run host1 master repair
+expect "the member is repaired" exited 0 'was repaired'
+expect "it has a new ID" [ "$(member_id host1 host2)" != "$old" ]
+expect "it has the write" [ "$(etcd host1 get /lab/repair --consistency s --print-value-only)" = written ]
+expect "its old data is kept" [ "$(kept_copies host1)" = $((copies + 1)) ]
+expect "the maintenance lock is free" lock_is_free host2
+run host2 maintenance resume
+cluster_settle
+expect "its files and the VIP's member list are unchanged" [ "$(unchanged)" = "$before" ]
+expect "all nodes are Ready" poll 60 nodes_ready "${machines[@]}" "$worker"
+finish

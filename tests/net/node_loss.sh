@@ -62,10 +62,9 @@ start_api_with_etcd() {
 	must wait_for 180 in_ns 1 curl -sf --noproxy '*' --cacert $pki/ca.crt https://10.77.0.1:6443/readyz
 	must k --kubeconfig /etc/kubernetes/super-admin.conf create clusterrolebinding admins --clusterrole cluster-admin --group kubeadm:cluster-admins
 }
-start_control_plane() {
+start_control_plane() { # OPTION...: of the controller manager
 	start_api_with_etcd
-	serve kube-controller-manager --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0 \
-		--controllers deployment,replicaset,endpointslice
+	serve kube-controller-manager --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0 "$@"
 	controller_manager=$!
 	renew_leases >/dev/null 2>&1 &
 }

@@ -71,7 +71,7 @@ add_service() { # NAME SELECTOR [FIELD]
 	must api POST api/v1/namespaces/default/services "{metadata: {name: $1}, spec: {selector: {app: $2}, ports: [{port: 80}], ${3:-}}}"
 }
 
-start_control_plane
+start_control_plane --controllers deployment,replicaset,endpointslice
 start_api_server 2
 serve kube-scheduler --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0
 scheduler=$!

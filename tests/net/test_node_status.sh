@@ -26,10 +26,7 @@ get() { in_ns 1 curl -s --noproxy '*' "http://127.0.0.1:7645$1"; }
 taints() { k get nodes -o 'jsonpath={.items[*].spec.taints[*].key}' | xargs -n 1 | grep -Ev '/(not-ready|unreachable)$' | sort | xargs; }
 set_ready() { must api PATCH "api/v1/nodes/$1/status" "{\"status\": {\"conditions\": [{\"type\": \"Ready\", \"status\": \"$2\"}]}}"; }
 
-start_control_plane
-kill "$controller_manager"
-serve kube-controller-manager --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0 \
-	--node-monitor-grace-period 1h --controllers node-lifecycle-controller,taint-eviction-controller,pod-garbage-collector-controller
+start_control_plane --node-monitor-grace-period 1h --controllers node-lifecycle-controller,taint-eviction-controller,pod-garbage-collector-controller
 for i in 1 2 3; do add_node $i; done
 must api POST api/v1/namespaces/kube-system/pods '{metadata: {name: db-0}, spec: {nodeName: n2, containers: [{name: db, image: db}]}}'
 start_member 1 disabled "$no_checks, stateDir: /run"

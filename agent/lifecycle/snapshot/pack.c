@@ -8,7 +8,8 @@ struct snapshot_pack {
         struct snapshot_out *out;
         struct snapshot_sums *sums;
         char name[SNAPSHOT_NAME_MAX]; /* of the current member; "" if there is none */
-        uint64_t left;                /* bytes of it still to be written */
+        unsigned mode;
+        uint64_t left; /* bytes of it still to be written */
 };
 
 static la_ssize_t on_write(struct archive *archive, void *userdata, const void *data, size_t size) {
@@ -53,7 +54,7 @@ static int end_member(struct snapshot_pack *p, struct error *e) {
                 return 0;
         if (p->left)
                 return error_set(e, EXIT_FAILED, "failed to write the snapshot: %s is truncated", p->name);
-        r = snapshot_sums_member(p->sums, p->name);
+        r = snapshot_sums_member(p->sums, p->name, p->mode);
         *p->name = '\0';
         return r < 0 ? error_errno(e, r, p->out->to->path, "failed to write") : 0;
 }
@@ -74,6 +75,7 @@ int snapshot_pack_member(struct snapshot_pack *p, const char *name, uint64_t siz
         if (r < 0 || (r = put_header(p, name, size, mode, mtime, e)) < 0)
                 return r;
         snprintf(p->name, sizeof p->name, "%s", name);
+        p->mode = mode;
         p->left = size;
         return 0;
 }
@@ -89,12 +91,24 @@ int snapshot_pack_data(struct snapshot_pack *p, const void *data, size_t size, s
                                                                                             : failed(p, e);
 }
 
+static int put_index(struct snapshot_pack *p, struct error *e) {
+        char index[SNAPSHOT_INDEX_SIZE];
+        int r;
+
+        if (snapshot_sums_index(p->sums, index) < 0)
+                return error_memory(e);
+        if ((r = snapshot_pack_member(p, SNAPSHOT_INDEX, sizeof index, 0600, time(NULL), e)) < 0 ||
+            (r = snapshot_pack_data(p, index, sizeof index, e)) < 0)
+                return r;
+        return end_member(p, e);
+}
+
 int snapshot_pack_end(struct snapshot_pack *p, struct error *e) {
         const char *text;
         size_t size;
         int r = end_member(p, e);
 
-        if (r < 0)
+        if (r < 0 || (r = put_index(p, e)) < 0)
                 return r;
         text = snapshot_sums_text(p->sums);
         size = strlen(text);

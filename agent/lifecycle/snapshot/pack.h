@@ -8,6 +8,9 @@
  * - files/PATH: regular files of the machine under their absolute paths, with mode and modification time.
  *   These are the configuration, keys and certificates of Kubernetes and triarch (files.h).
  * - etcd.db: the same as the output of `etcdctl snapshot save`, the database followed by its SHA-256.
+ * - index.sha256: the SHA-256 of the modes and names of all preceding members, one "%o %s\n" for each.
+ *   zstd stores a name only once for its tar header and for SHA256SUMS, so one damaged byte can change both.
+ *   The snapshots of older releases lack this member.
  * - SHA256SUMS (last member): the checksums of all preceding members, in order, in the format of sha256sum.
  *   An archive without this member is truncated.
  *
@@ -22,12 +25,14 @@
 #define SNAPSHOT_METADATA "snapshot.json"
 #define SNAPSHOT_FILES    "files" /* followed by an absolute path */
 #define SNAPSHOT_ETCD     "etcd.db"
+#define SNAPSHOT_INDEX    "index.sha256"
 #define SNAPSHOT_SUMS     "SHA256SUMS"
 
 enum {
         SNAPSHOT_NAME_MAX = PATH_MAX + 8,
         SNAPSHOT_FILE_MAX = 1 << 20, /* limit for each member except etcd.db */
         SNAPSHOT_SUMS_MAX = 8 << 20,
+        SNAPSHOT_INDEX_SIZE = 65, /* hexadecimal digits and a newline */
 };
 
 struct snapshot_metadata {
@@ -43,11 +48,13 @@ json_t *snapshot_metadata_write(const struct snapshot_metadata *a);
 /* Parses snapshot.json. Returns -EBADMSG if it is invalid, or -EPROTO if it has a newer format. */
 int snapshot_metadata_read(const char *text, size_t size, struct snapshot_metadata *ret);
 
-/* The text of SHA256SUMS, which both the writer and the reader compute while streaming. */
+/* The texts of SHA256SUMS and index.sha256, which both the writer and the reader compute while streaming. */
 struct snapshot_sums;
 int snapshot_sums_new(struct snapshot_sums **ret);
 void snapshot_sums_feed(struct snapshot_sums *s, const void *data, size_t size);
-int snapshot_sums_member(struct snapshot_sums *s, const char *name); /* ends a member; may return -E2BIG */
+/* Ends a member. May return -E2BIG. */
+int snapshot_sums_member(struct snapshot_sums *s, const char *name, unsigned mode);
+int snapshot_sums_index(const struct snapshot_sums *s, char ret[SNAPSHOT_INDEX_SIZE]); /* without a NUL */
 const char *snapshot_sums_text(const struct snapshot_sums *s);
 void snapshot_sums_free(struct snapshot_sums *s);
 DEFINE_CLEANUP(struct snapshot_sums *, snapshot_sums_free)

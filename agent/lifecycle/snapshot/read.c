@@ -16,7 +16,7 @@ struct reader {
         const struct snapshot_visit *visit;
         struct snapshot_sums *sums;
         char name[SNAPSHOT_NAME_MAX];
-        char *kept; /* content of the first member, or of the checksums */
+        char *kept; /* content of the first member, the index or the checksums */
         size_t size;
         uint64_t bytes;
         bool about, ended; /* the metadata was read; the checksums were read */
@@ -158,6 +158,21 @@ static int verify_checksums(struct reader *x, struct error *e) {
                              "match " SNAPSHOT_SUMS);
 }
 
+static int verify_index(struct reader *x, struct error *e) {
+        char ours[SNAPSHOT_INDEX_SIZE];
+        int r = read_data(x, sizeof ours, NULL, e);
+
+        if (r < 0)
+                return r;
+        if (snapshot_sums_index(x->sums, ours) < 0)
+                return error_memory(e);
+        if (x->size == sizeof ours && !memcmp(ours, x->kept, sizeof ours))
+                return 0;
+        return bad(x, e,
+                   "the snapshot is modified or damaged: the names or modes of its files do not "
+                   "match " SNAPSHOT_INDEX);
+}
+
 static int read_member(struct reader *x, const struct snapshot_member *m, struct error *e) {
         const struct snapshot_visit *v = x->visit;
         int r;
@@ -166,9 +181,11 @@ static int read_member(struct reader *x, const struct snapshot_member *m, struct
                 r = (r = read_metadata(x, e)) < 0 ? r : visit_metadata(x, m, e);
         else if (!strcmp(x->name, SNAPSHOT_SUMS))
                 return verify_checksums(x, e);
+        else if (!strcmp(x->name, SNAPSHOT_INDEX))
+                r = verify_index(x, e);
         else if ((r = v->begin(v->userdata, m, e)) == 0 && (r = read_data(x, 0, v, e)) == 0)
                 r = v->end(v->userdata, e);
-        if (r == 0 && snapshot_sums_member(x->sums, x->name) < 0)
+        if (r == 0 && snapshot_sums_member(x->sums, x->name, m->mode) < 0)
                 return bad(x, e, "the snapshot contains too many files");
         return r;
 }

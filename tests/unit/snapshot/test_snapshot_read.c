@@ -3,6 +3,7 @@
 #include "agent/base/common/archive_lib.h"
 #include "agent/base/util/file.h"
 #include "tests/unit/snapshot_sample.h"
+#include <dlfcn.h>
 
 struct bytes {
         char *data;
@@ -83,6 +84,45 @@ static void test_flipped_bytes(void **state) {
         }
         assert_true(accepted < b.size / 50);
         free(b.data);
+        free(v);
+}
+
+/* Returns the archive without its compression. */
+static struct bytes decompress(const char *path) {
+        void *zstd = dlopen("libzstd.so.1", RTLD_NOW);
+        size_t (*run)(void *, size_t, const void *, size_t) = dlsym(zstd, "ZSTD_decompress");
+        struct bytes packed = read_file(path), b = { malloc(1 << 16), 1 << 16 };
+
+        b.size = run(b.data, b.size, packed.data, packed.size);
+        assert_in_range(b.size, 1, 1 << 16);
+        free(packed.data);
+        dlclose(zstd);
+        return b;
+}
+
+static void replace_all(const struct bytes *b, const char *from, const char *to) {
+        for (char *at; (at = memmem(b->data, b->size, from, strlen(from)));)
+                memcpy(at, to, strlen(from));
+}
+
+/* One damaged byte of the compressed file can change every copy of a text, and keep the sum of its bytes,
+ * which is all that a tar header checks. */
+static void test_same_damage_in_header_and_checksums(void **state) {
+        static const char *const damage[][2] = { { "etc/empty", "etc/emtpy" }, { "000640", "000604" } };
+        struct snapshot_verdict *v = calloc(1, sizeof *v);
+        char path[PATH_MAX];
+        struct error e;
+
+        sample_write(tmp_path(*state, "a", path), NULL, sample_fill);
+        for (size_t i = 0; i < ARRAY_SIZE(damage); i++) {
+                struct bytes b = decompress(path);
+
+                assert_int_equal(check(&b, v, &e), 0);
+                replace_all(&b, damage[i][0], damage[i][1]);
+                assert_int_equal(check(&b, v, &e), -EBADMSG);
+                assert_non_null(strstr(e.message, "names or modes"));
+                free(b.data);
+        }
         free(v);
 }
 
@@ -279,6 +319,7 @@ int main(void) {
                 tmp_test(test_whole),
                 tmp_test(test_cut_short),
                 tmp_test(test_flipped_bytes),
+                tmp_test(test_same_damage_in_header_and_checksums),
                 tmp_test(test_sealed),
                 tmp_test(test_what_is_missing),
                 tmp_test(test_foreign_and_hostile),

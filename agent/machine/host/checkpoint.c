@@ -166,10 +166,20 @@ static void discard(const char *root, const char *name) {
                 (void)file_remove(l.file);
 }
 
-void checkpoint_discard_all(const char *root) {
-        static const char *const names[] = { CHECKPOINT_NAMES, CHECKPOINT_TIME, CHECKPOINT_RUNTIME,
-                                             CHECKPOINT_KUBELET };
+static const char *const names[] = { CHECKPOINT_NAMES, CHECKPOINT_TIME, CHECKPOINT_RUNTIME,
+                                     CHECKPOINT_KUBELET };
 
+bool checkpoint_exists(const char *root) {
+        for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+                const struct checkpoint c = checkpoint_of(root, names[i]);
+
+                if (root_has(root, c.file))
+                        return true;
+        }
+        return false;
+}
+
+void checkpoint_discard_all(const char *root) {
         for (size_t i = 0; i < ARRAY_SIZE(names); i++)
                 discard(root, names[i]);
         disk_reserve_remove(root);

@@ -34,6 +34,7 @@ int checkpoint_restore(const char *root, const char *name, struct error *e);
 /* Restores the files' entries in the journal of managed.h, after CHECKPOINT_RESTORED. It needs disk space. */
 int checkpoint_restore_journal(const char *root, const char *name, struct error *e);
 
+bool checkpoint_exists(const char *root);
 /* Discards all checkpoints, and the reserve of agent/base/common/disk_reserve.h. */
 void checkpoint_discard_all(const char *root);
 

@@ -11,6 +11,7 @@
 #include "agent/lifecycle/rollout/core/session.h"
 #include "agent/lifecycle/rollout/propose/preview_wire.h"
 #include "agent/lifecycle/shutdown/resume.h"
+#include "agent/machine/host/checkpoint.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/render/file_set.h"
 
@@ -107,6 +108,9 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
                         unit_wake(UNIT_UPKEEP, START_S);
                         rest_ms = quiet ? ROLLOUT_MS : SOON_MS;
                 }
+        } else if (checkpoint_exists("")) { /* another master completed the rollout */
+                unit_wake(UNIT_UPKEEP, START_S);
+                rest_ms = quiet ? IDLE_MS : SOON_MS;
         }
         if (etcd_any(&s->etcd.client, SESSION_ADOPTION_KEY, e) > 0) {
                 unit_wake(UNIT_ADOPT, START_S);

@@ -12,6 +12,7 @@
 
 #define ATTEMPT_FILE "defragment.json"
 #define SPARE        (UINT64_C(128) << 20) /* for etcd's WAL, which keeps growing meanwhile */
+#define BRIEF        (UINT64_C(32) << 20)  /* etcd copies this much in about a second */
 
 enum { WORK_MS = 600000, HOUR_S = 3600, DAY_S = 86400 };
 /* A member that is full of live data is blocked for at most a twentieth of the time. */
@@ -144,6 +145,14 @@ static int transfer_leadership(const struct etcd_client *own, const struct clust
         return fitness(best) ? etcd_move_leader(own, best->id, e) : 0;
 }
 
+/* A transfer can fail the requests in flight, whereas a brief defragmentation only delays them. During the
+ * alarm, writes fail anyway. */
+static bool needs_transfer(const struct cluster_probe *p, uint64_t lock_id) {
+        const struct master_probe *self = probe_self(p);
+
+        return lock_id == 0 || !self || !self->space.in_use || self->space.in_use > BRIEF;
+}
+
 /* Records the attempt before it begins, because etcd continues even if this process is killed. */
 static int begin(const struct defrag_attempt *a, uint64_t until_us, struct error *e) {
         struct defrag_attempt before = defrag_last();
@@ -172,8 +181,8 @@ enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x, 
         /* The API servers normally compact etcd, but they coordinate that with a write, which the alarm
          * blocks. */
         if ((lock_id == 0 && etcd_compact(&patient, x->at, e) < 0) ||
-            transfer_leadership(&x->client, p, e) < 0 || refuse_snapshot(lock, x, e) < 0 ||
-            begin(&a, until_us, e) < 0)
+            (needs_transfer(p, lock_id) && transfer_leadership(&x->client, p, e) < 0) ||
+            refuse_snapshot(lock, x, e) < 0 || begin(&a, until_us, e) < 0)
                 return LOCK_ERROR;
         began_us = facts_now_us();
         if ((r = etcd_defragment(&patient, e)) < 0)

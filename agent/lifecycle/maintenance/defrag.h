@@ -34,7 +34,7 @@ bool defrag_needs_disk(const struct config *c, const struct cluster_probe *p, st
 /* Tells whether this machine's member is sending a snapshot, whichever program asked for it. */
 bool defrag_snapshot_runs(const struct facts_etcd *x);
 
-/* Transfers the leadership to another member, then defragments. lock_id 0 means during the alarm, and
+/* Defragments; a leader with a large database first transfers its role. lock_id 0 means during the alarm, and
  * it then compacts first. It begins before until_us (CLOCK_BOOTTIME), or not at all and returns
  * LOCK_ERROR. */
 enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x, const struct cluster_probe *p,

@@ -102,11 +102,13 @@ triarch_library(agent/state/keys)
 triarch_library(agent/state/render)
 triarch_library(agent/state/members)
 triarch_library(agent/state/generation)
+triarch_library(agent/state/manifests PkgConfig::ZLIB)
 
 # machine: what triarch does to this host
 triarch_library(agent/machine/host PkgConfig::KMOD PkgConfig::MNL)
 triarch_library(agent/machine/runtime)
 triarch_library(agent/machine/bundle)
+triarch_library(agent/machine/images)
 
 # failover: which master holds which address, and which has failed
 triarch_library(agent/failover/health)
@@ -149,6 +151,7 @@ triarch_library(agent/lifecycle/features/api_service)
 triarch_library(agent/lifecycle/features/encryption)
 triarch_library(agent/lifecycle/features/rotation)
 triarch_library(agent/lifecycle/features/failover)
+triarch_library(agent/lifecycle/features/content)
 triarch_library(agent/lifecycle/features)
 triarch_library(agent/lifecycle/repair)
 triarch_library(agent/lifecycle/recover)
@@ -167,7 +170,7 @@ else()
   add_custom_target(triarch-version BYPRODUCTS version.h version.cmake COMMENT "" VERBATIM
     COMMAND ${CMAKE_COMMAND} -D SOURCE=${CMAKE_SOURCE_DIR} -D PROJECT_VERSION=${PROJECT_VERSION}
       -D OUTPUT=${CMAKE_BINARY_DIR} -P ${CMAKE_SOURCE_DIR}/packaging/version.cmake)
-  foreach(user clients node snapshot status daemon report cli)
+  foreach(user clients node workers snapshot status daemon report cli)
     add_dependencies(triarch-agent-${user} triarch-version)
   endforeach()
 endif()

@@ -203,7 +203,7 @@ bench_names() {
 	basename -a tests/bench/bench_* | sed 's/^bench_//; s/\..*//'
 	tests/bench/failover --list | sed 's/^/failover-/; s/ .*//' || return
 	tests/bench/outage --list | sed 's/^/outage-/' || return
-	printf '%s\n' bootstrap bare gaps rollout rotation watches site-power site-clock site-move
+	printf '%s\n' bootstrap bare images-500 gaps rollout rotation watches site-power site-clock site-move
 }
 
 bench_one() { # NAME[-ARGUMENT]

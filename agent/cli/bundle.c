@@ -20,7 +20,7 @@ struct input {
         struct common common;
         struct config_flags flags;
         struct bundle_recipe recipe;
-        const char *config_file, *key_file;
+        const char *config_file, *key_file, *manifests;
 };
 
 static void warn_ignored(const char *value, const char *option, const char *reason) {
@@ -28,7 +28,50 @@ static void warn_ignored(const char *value, const char *option, const char *reas
                 clean_line(stderr, "triarch: warning: %s is ignored, because %s", option, reason);
 }
 
+/* The manifests to carry, and the images that they and the configuration's manifests name. */
+struct content {
+        struct manifest_set carried;
+        struct str_list images;
+};
+
+static void content_done(struct content *x) {
+        manifest_set_done(&x->carried);
+        str_list_done(&x->images);
+}
+
+static int read_content(const char *paths, const struct config *c, struct content *ret, struct error *e) {
+        CLEANUP(manifest_set_done) struct manifest_set configured = { 0 };
+        CLEANUP(str_list_done) struct str_list list = { 0 };
+        CLEANUP(freep) char *copy = strdup(paths ? paths : "");
+        char *rest = copy;
+        int r;
+
+        for (const char *path; rest && (path = strtok_r(rest, ",", &rest));)
+                if (str_list_add(&list, path) < 0)
+                        return error_memory(e);
+        if ((r = manifest_set_read(&list, &ret->carried, e)) < 0 ||
+            (r = manifest_set_read(&c->manifests, &configured, e)) < 0)
+                return r;
+        if (paths && !ret->carried.n)
+                return error_set(e, EXIT_INPUT, "--manifests: \"%.200s\" has no Kubernetes objects", paths);
+        return (r = bundle_images_of(&ret->carried, &ret->images, e)) < 0
+                       ? r
+                       : bundle_images_of(&configured, &ret->images, e);
+}
+
+static void print_carried(const struct manifest_set *set) {
+        size_t secrets = 0;
+
+        for (size_t i = 0; i < set->n; i++)
+                secrets += manifest_ref_is(&set->v[i].ref, "", "Secret");
+        if (set->n)
+                printf("[bundle] it has the manifests of %zu object%s%s\n", set->n, set->n == 1 ? "" : "s",
+                       secrets ? ". They include Secrets, which the file does not encrypt" : "");
+}
+
 static int create(struct input *in, const char *file, struct error *e) {
+        CLEANUP(content_done) struct content content = { 0 };
+        struct bundle_recipe recipe = in->recipe;
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(bundle_done) struct bundle b = { 0 };
         char version[TMPL_VERSION_SIZE], size[24];
@@ -38,12 +81,16 @@ static int create(struct input *in, const char *file, struct error *e) {
                 warn_ignored(in->recipe.mirror, "--mirror", "nothing is downloaded with --from and --images");
         if (in->recipe.from && !in->flags.kubernetes_version)
                 in->flags.kubelet_version = bundle_kubelet_version(in->recipe.from, version);
+        recipe.manifests = &content.carried;
+        recipe.more_images = &content.images;
         if ((r = config_load(in->config_file, &in->flags, &c, e)) < 0 ||
-            (r = bundle_create(&in->recipe, c, file, &b, e)) < 0)
+            (r = read_content(in->manifests, c, &content, e)) < 0 ||
+            (r = bundle_create(&recipe, c, file, &b, e)) < 0)
                 return r;
         clean_line(stdout, "[bundle] wrote %s (%s): Kubernetes %s for linux/%s, %zu programs and %zu images",
                    file, images_size(bundle_size(&b), size), b.version, b.arch, b.n_files - 1,
                    json_array_size(b.images));
+        print_carried(&content.carried);
         printf("[bundle] its ID is %s\n", b.id);
         return 0;
 }
@@ -94,6 +141,8 @@ static void print_contents(const char *file, const struct bundle *b, const char 
                 table_cell(&t, "%s/%s", f->component, f->name);
                 TABLE_CELLS(&t, images_size(f->size, size), f->digest);
         }
+        if (b->manifests.size)
+                TABLE_CELLS(&t, "manifests/set", images_size(b->manifests.size, size), b->manifests.digest);
         table_flush(&t, stdout);
         puts("\nIMAGE");
         for (size_t i = 0; i < json_array_size(b->images); i++)
@@ -174,6 +223,7 @@ static int check(const struct input *in, const char *file, struct error *e) {
         warn_ignored(in->recipe.mirror, "--mirror", "it applies only to `bundle create`");
         warn_ignored(in->recipe.from, "--from", "it applies only to `bundle create`");
         warn_ignored(in->recipe.images, "--images", "it applies only to `bundle create`");
+        warn_ignored(in->manifests, "--manifests", "it applies only to `bundle create`");
         if ((r = bundle_tar_manifest(file, &b, e)) < 0 || (r = load_config(in, &b, &c, e)) < 0 ||
             (r = check_signature(c, file, &b, signer, e)) < 0 ||
             (r = bundle_tar_read(file, &b, BUNDLE_USES_ALL, NULL, e)) < 0 ||
@@ -220,6 +270,7 @@ int cmd_bundle(int argc, char **argv) {
                 { "key", &in.key_file },
                 { "from", &in.recipe.from },
                 { "images", &in.recipe.images },
+                { "manifests", &in.manifests },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };

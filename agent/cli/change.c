@@ -2,11 +2,13 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/duration.h"
 #include "agent/cli/change_follow.h"
+#include "agent/cli/content.h"
 #include "agent/cli/maintenance_common.h"
 #include "agent/cli/preview_text.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/workers_follow.h"
 #include "agent/lifecycle/node/workers/preview.h"
+#include "agent/state/generation/fields.h"
 #include <errno.h>
 
 #define SETTLE_MIN_US UINT64_C(1000000)
@@ -47,6 +49,34 @@ static struct workers_request workers_request_of(const struct change_flags *f) {
 }
 
 /* ---- starting a rollout ---- */
+
+int change_offer_bundle(const struct session *s, const struct change_flags *f, const json_t *goal, bool share,
+                        char ret[ROLLOUT_BUNDLE_REFERENCE], struct error *e) {
+        CLEANUP(stdout_restore) __attribute__((unused)) int out = stdout_divert(f->json);
+
+        return goal && !f->archive ? rollout_bundle_offer(f->source, s->own, goal, share, ret, e) : 0;
+}
+
+static int begin_content(const struct session *s, const struct proposal *p, const struct change_flags *f,
+                         struct error *e) {
+        CLEANUP(stdout_restore) __attribute__((unused)) int out = stdout_divert(f->json);
+
+        return content_before_rollout(s, p, f->source, e);
+}
+
+static int apply_manifests(struct session *s, const struct change_flags *f, struct error *e) {
+        CLEANUP(stdout_restore) __attribute__((unused)) int out = stdout_divert(f->json);
+
+        return content_apply_and_wait(s, CONTENT_IF_DUE, e);
+}
+
+/* A manifest that has failed before must not fail a change that leaves the manifests alone. */
+static bool changed_manifests(const struct record *rec) {
+        static const char *const fields[] = { "manifests", "bundle.manifests", NULL };
+
+        return rec->previous &&
+               fields_differ_in(generation_text(rec->previous), generation_text(rec->current_gen), fields);
+}
 
 static struct reporter reporter_of(const struct change_flags *f) {
         return (struct reporter){ .out = stdout, .json = f->json };
@@ -115,12 +145,24 @@ int change_confirm(const struct change_flags *f, struct error *e) {
         return 0;
 }
 
-/* Follows the rollout unless --no-wait is set, then lists the workers that need action, and follows the
- * others. `shown` is the preview, or NULL if another command started the change. */
-static int follow_rollout(struct session *s, const struct change_flags *f, const struct preview *shown,
-                          struct error *e) {
+/* Lists the workers that need action, and follows the others. */
+static int follow_workers(struct session *s, const struct change_flags *f, const struct preview *shown,
+                          struct reporter *reporter, struct error *e) {
         CLEANUP(preview_workers_done) struct preview_workers due = { 0 };
         const struct preview_workers *workers = shown ? &shown->workers : &due;
+
+        if (!shown && !workers_preview_due(s, &due))
+                return change_has_workers_left(s, f) ? workers_follow(s, reporter, e) : 0;
+        reporter_event(reporter, "workers", json_pack("{s:o}", "workers", preview_workers_json(workers)));
+        if (!f->json)
+                preview_print_workers(workers, stdout);
+        return workers->changed ? workers_follow(s, reporter, e) : 0;
+}
+
+/* Follows the rollout unless --no-wait is set. `shown` is the preview, or NULL if another command started the
+ * change. */
+static int follow_rollout(struct session *s, const struct change_flags *f, const struct preview *shown,
+                          struct error *e) {
         struct reporter reporter = reporter_of(f);
         int r;
 
@@ -135,14 +177,22 @@ static int follow_rollout(struct session *s, const struct change_flags *f, const
                 reporter_say(&reporter, "note",
                              "the rollout continues in the background even if you interrupt this command");
         if ((r = change_follow(s, &reporter, e)) < 0 || s->record.result != RECORD_VERIFIED ||
-            f->masters_only)
+            f->masters_only || (r = follow_workers(s, f, shown, &reporter, e)) < 0)
                 return r;
-        if (!shown && !workers_preview_due(s, &due))
-                return change_has_workers_left(s, f) ? workers_follow(s, &reporter, e) : 0;
-        reporter_event(&reporter, "workers", json_pack("{s:o}", "workers", preview_workers_json(workers)));
-        if (!f->json)
-                preview_print_workers(workers, stdout);
-        return workers->changed ? workers_follow(s, &reporter, e) : 0;
+        return changed_manifests(&s->record) ? apply_manifests(s, f, e) : 0;
+}
+
+/* A bundle may bring only images, and the manifests may be given again to replace a lost copy. */
+static int apply_unchanged(struct session *s, const struct proposal *p, const struct change_flags *f,
+                           struct error *e) {
+        const bool has_manifests =
+                (p->manifests.own && p->manifests.own->n) || (p->manifests.bundle && p->manifests.bundle->n);
+        int r;
+
+        if ((r = begin_content(s, p, f, e)) < 0 ||
+            (change_has_workers_left(s, f) && (r = change_rejoin_workers(s, f, e)) < 0))
+                return r;
+        return has_manifests ? apply_manifests(s, f, e) : 0;
 }
 
 /* Describes the end of the route, because that keeps the current encryption keys. */
@@ -179,10 +229,10 @@ int change_apply(struct session *s, const struct proposal *p, const struct chang
         if ((r = check_preview(&shown, e)) < 0)
                 return r;
         if (json_array_size(p->route) == 0)
-                return change_has_workers_left(s, f) ? change_rejoin_workers(s, f, e) : 0;
+                return apply_unchanged(s, p, f, e);
         report_steps(&reporter, shown.steps);
-        if ((r = change_confirm(f, e)) < 0 || (r = begin_workers(s, p, f, &shown, e)) < 0 ||
-            (r = rollout_start(s, p, &options, &shown, e)) < 0)
+        if ((r = change_confirm(f, e)) < 0 || (r = begin_content(s, p, f, e)) < 0 ||
+            (r = begin_workers(s, p, f, &shown, e)) < 0 || (r = rollout_start(s, p, &options, &shown, e)) < 0)
                 return r;
         return follow_rollout(s, f, &shown, e);
 }

@@ -4,6 +4,7 @@
 #define AGENT_CLI_CHANGE_H
 
 #include "agent/lifecycle/rollout/control/rollout.h"
+#include "agent/lifecycle/rollout/core/rollout_bundle.h"
 #include "agent/lifecycle/rollout/propose/preview.h"
 
 /* The command-line options. The strings are borrowed. */
@@ -11,9 +12,10 @@ struct change_flags {
         bool json, yes, no_wait, again, overwrite, no_eviction, hold, pull, diff, verbose, skip_workers;
         bool masters_only; /* the change neither updates the workers nor waits for them */
         const char *settle, *archive, *max_unavailable;
-        const char *next;   /* for `upgrade plan`: the command that starts the upgrade */
-        const char *bundle; /* replaces `archive`: a reference of
-                               agent/lifecycle/rollout/core/rollout_bundle.h; may be NULL or "" */
+        const char *next;                   /* for `upgrade plan`: the command that starts the upgrade */
+        const char *bundle;                 /* replaces `archive`: a reference of
+                                               agent/lifecycle/rollout/core/rollout_bundle.h; may be NULL or "" */
+        const struct bundle_source *source; /* what --bundle or --download gave; may be NULL */
 };
 /* Entries for a table of bindings (agent/cli/parse.h). */
 // clang-format off
@@ -25,6 +27,11 @@ struct change_flags {
 
 /* Opens a session. Requires root on a master. */
 int change_open(struct session *s, struct error *e);
+
+/* Makes the change use the bundle for the end of the route, if there is one: see rollout_bundle_offer(). With
+ * -o json, the progress goes to standard error. */
+int change_offer_bundle(const struct session *s, const struct change_flags *f, const json_t *goal, bool share,
+                        char ret[ROLLOUT_BUNDLE_REFERENCE], struct error *e);
 
 /* Queries the masters and prints a preview of the change. Returns -EPERM and sets *e (EXIT_PREFLIGHT) if
  * an error blocks the change. */

@@ -39,6 +39,8 @@ int cmd_node(int argc, char **argv);
 int cmd_cluster(int argc, char **argv);
 int cluster_shutdown(int argc, char **argv);
 int cluster_readdress(int argc, char **argv);
+int cmd_cluster_images(int argc, char **argv);
+int cmd_manifests(int argc, char **argv);
 int cmd_reset(int argc, char **argv);
 int cmd_agent(int argc, char **argv);
 int cmd_status(int argc, char **argv);

@@ -5,11 +5,74 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/print_json.h"
 #include "agent/cli/tree.h"
+#include "agent/lifecycle/features/content/delivery.h"
 
 struct input {
         struct change_flags flags;
         const char *file;
+        struct bundle_source bundle;
+        char *reference; /* backs flags.bundle */
 };
+
+/* A rollout distributes the bundle only if the runtime follows it. Its images have their own way. */
+static int offer_bundle(const struct session *s, const struct input *in, const struct config *goal,
+                        const struct proposal *p, bool share, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        const json_t *generation = json_array_size(p->route) ? route_goal(p->route) : s->record.current_gen;
+        int r = generation_config(s->record.current_gen, s->own, &now, e);
+
+        if (r < 0 || (!in->bundle.file && !config_changes_runtime(now, goal)))
+                return r;
+        r = change_offer_bundle(s, &in->flags, generation, share, in->reference, e);
+        if (!config_changes_runtime(now, goal))
+                *in->reference = '\0';
+        return r;
+}
+
+static int take_bundle(const struct session *s, const struct input *in, struct config *c, struct proposal *p,
+                       struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        int r = generation_config(s->record.current_gen, s->own, &now, e);
+
+        if (r < 0)
+                return r;
+        if (strcmp(in->bundle.bundle.version, now->kubernetes_version) != 0)
+                return error_at(
+                        e, in->bundle.file, 0, 0,
+                        "the bundle is for Kubernetes %s, but the cluster runs %s. Run `triarch upgrade "
+                        "apply --bundle FILE`, or create the bundle with --kubernetes-version %s",
+                        in->bundle.bundle.version, now->kubernetes_version, now->kubernetes_version);
+        p->manifests.bundle = &in->bundle.manifests;
+        /* The same file must not turn the verification off. */
+        return (r = bundle_source_verify(&in->bundle, now, e)) < 0
+                       ? r
+                       : delivery_apply(&in->bundle, now, c, p->findings, e);
+}
+
+/* Builds the change from the file, which is empty without -f, and from the bundle. */
+static int propose(const struct session *s, const struct input *in, const struct proposal_file *file,
+                   bool share, struct proposal_config *pc, struct proposal *p, struct error *e) {
+        const json_t *current_gen = s->record.current_gen;
+        int r;
+
+        if ((r = rollout_check_idle(s, e)) < 0 ||
+            (r = file->text ? proposal_config_parse(file->text, file->name, current_gen, s->own, pc,
+                                                    p->findings, e)
+                            : proposal_read_generation(s, current_gen, pc, e)) < 0 ||
+            (in->bundle.file && (r = take_bundle(s, in, pc->config, p, e)) < 0) ||
+            (r = proposal_route(s, in->flags.overwrite, pc, p, e)) < 0)
+                return r;
+        return offer_bundle(s, in, pc->config, p, share, e);
+}
+
+/* Tests whether the rollout in progress delivers the bundle. */
+static bool bundle_is_in_progress(const struct record *rec, const struct bundle_source *b) {
+        const char *goal = generation_text(route_goal(rec->route)), *now = generation_text(rec->current_gen);
+
+        return rec->kind == RECORD_CONFIG &&
+               ((strstr(goal, b->bundle.id) && !strstr(now, b->bundle.id)) ||
+                (b->manifests.n && strstr(goal, b->manifests.ref) && !strstr(now, b->manifests.ref)));
+}
 
 static int show(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(jread_decref) json_t *status = NULL;
@@ -42,15 +105,10 @@ static int diff(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
-        const json_t *current_gen = s->record.current_gen;
         int r;
 
-        if ((r = rollout_check_idle(s, e)) < 0 ||
-            (in->file && (r = proposal_file_read(in->file, &file, e)) < 0) ||
-            (r = in->file ? proposal_config_parse(file.text, file.name, current_gen, s->own, &pc, p.findings,
-                                                  e)
-                          : proposal_read_generation(s, current_gen, &pc, e)) < 0 ||
-            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
+        if ((in->file && (r = proposal_file_read(in->file, &file, e)) < 0) ||
+            (r = propose(s, in, &file, false, &pc, &p, e)) < 0)
                 return r;
         return change_show(s, &p, &in->flags, e);
 }
@@ -59,21 +117,19 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
-        int r = proposal_file_read(in->file, &file, e);
+        const bool only_file = !in->bundle.file;
+        int r = in->file ? proposal_file_read(in->file, &file, e) : 0;
 
         if (r < 0)
                 return r;
-        if (proposal_cancels_undo(s, &file))
+        if (only_file && proposal_cancels_undo(s, &file))
                 return change_roll_back(s, &in->flags, e);
-        if (proposal_is_in_progress(s, &file))
+        if (only_file ? proposal_is_in_progress(s, &file) : bundle_is_in_progress(&s->record, &in->bundle))
                 return change_rejoin(s, &in->flags, e);
-        if (!in->flags.overwrite && change_has_workers_left(s, &in->flags) &&
+        if (only_file && !in->flags.overwrite && change_has_workers_left(s, &in->flags) &&
             proposal_is_last_change(s, &file))
                 return change_rejoin_workers(s, &in->flags, e);
-        if ((r = rollout_check_idle(s, e)) < 0 ||
-            (r = proposal_config_parse(file.text, file.name, s->record.current_gen, s->own, &pc, p.findings,
-                                       e)) < 0 ||
-            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
+        if ((r = propose(s, in, &file, true, &pc, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
 }
@@ -94,7 +150,8 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
                                  (long long)generation_number(rec->current_gen));
         if ((r = proposal_read_generation(s, rec->previous, &pc, e)) < 0 ||
             (r = proposal_check_undo(s, pc.config, e)) < 0 ||
-            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0)
+            (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0 ||
+            (r = offer_bundle(s, in, pc.config, &p, true, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
 }
@@ -146,7 +203,8 @@ static int run(const struct verb *v, const struct common *common, struct input *
 
         if (r < 0)
                 return r;
-        if (common->n_args > 0 || (in->file && !v->takes_file) || (!in->file && v->run == apply))
+        if (common->n_args > 0 || ((in->file || in->bundle.file) && !v->takes_file) ||
+            (!in->file && !in->bundle.file && v->run == apply))
                 return error_set(e, EXIT_INPUT, "config %s %s", v->name,
                                  v->takes_file ? "expects its file as -f FILE, and takes no other arguments"
                                                : "takes no file or other arguments");
@@ -161,17 +219,23 @@ static int run(const struct verb *v, const struct common *common, struct input *
                         "config %s is read-only and does not accept --max-unavailable or --skip-workers",
                         v->name);
         in->flags.json = common->json;
-        return (r = change_open(&s, e)) < 0 ? r : v->run(&s, in, e);
+        return (r = bundle_source_open(&in->bundle, e)) < 0 || (r = change_open(&s, e)) < 0
+                       ? r
+                       : v->run(&s, in, e);
 }
 
 int cmd_config_change(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
-        struct input in = { 0 };
+        char reference[ROLLOUT_BUNDLE_REFERENCE] = "";
+        struct input in = { .flags = { .bundle = reference, .source = &in.bundle },
+                            .bundle.pending = true,
+                            .reference = reference };
         struct change_flags *f = &in.flags;
         struct common common;
         char path[32];
         const struct binding table[] = {
                 { "file", &in.file },
+                { "bundle", &in.bundle.file },
                 CHANGE_OPTIONS(f),
                 { 0 },
         };
@@ -181,5 +245,6 @@ int cmd_config_change(int argc, char **argv) {
         r = command_parse(argc, argv, path, table, &common, &e);
         if (r == 0)
                 r = run(find(argv[0]), &common, &in, &e);
+        bundle_source_done(&in.bundle);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -5,6 +5,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/print_json.h"
 #include "agent/setup/init/phase.h"
+#include "agent/state/manifests/set.h"
 #include "agent/state/render/named_files.h"
 #include <errno.h>
 
@@ -115,6 +116,23 @@ static int read_files(struct config *c, struct report *report, struct file_set *
         return 0;
 }
 
+static int read_manifests(const struct config *c, struct report *report, struct error *e) {
+        CLEANUP(manifest_set_done) struct manifest_set set = { 0 };
+        char text[PATH_MAX + 128];
+
+        for (size_t i = 0; i < c->manifests.n; i++) {
+                const char *path = c->manifests.items[i];
+
+                if (config_manifests_are_stored(path) || access(path, R_OK) == 0)
+                        continue;
+                snprintf(text, sizeof text,
+                         "manifests: %s is not readable here, so the manifests were not checked", path);
+                take_warning(report, text);
+                return 0;
+        }
+        return manifest_set_read(&c->manifests, &set, e);
+}
+
 /* Renders everything that init would write, to find errors and warnings. */
 static int render(struct config *c, struct report *report, struct error *e) {
         struct phase_ctx ctx = { .config = c, .root = "", .guess = true };
@@ -122,6 +140,8 @@ static int render(struct config *c, struct report *report, struct error *e) {
         char text[PATH_MAX + 128];
         int r;
 
+        if ((r = read_manifests(c, report, e)) < 0)
+                return r;
         if (guess_address(c) < 0)
                 return error_memory(e);
         if (c->patches_dir && access(c->patches_dir, F_OK) < 0) {

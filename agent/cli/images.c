@@ -184,7 +184,7 @@ static int load(const struct images *in, const struct config *c, const struct st
 
 static int act(const struct images *in, const struct config *c, const char *verb, int first,
                struct error *e) {
-        CLEANUP(images_list_done) struct str_list images = { 0 };
+        CLEANUP(str_list_done) struct str_list images = { 0 };
         int r = take_names(in, first, c, strcmp(verb, "load") != 0, &images, e);
 
         if (r < 0)

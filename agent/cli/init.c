@@ -189,15 +189,32 @@ static int load_with_version(const struct init *in, struct config_flags *flags, 
         return bundle_source_check(&in->bundle, *ret, e);
 }
 
-static int inherit_stored(const char *root, struct config *c) {
+/* Only a new cluster takes the bundle's manifests from init. */
+static int inherit_content(const struct init *in, const struct config *stored, struct config *c) {
+        const struct manifest_set *given = &in->bundle.manifests;
+        int r = config_inherit_content(c, stored);
+
+        if (r < 0 || !given->n)
+                return r;
+        if (!stored)
+                return config_set_text(&c->bundle.manifests, given->ref);
+        if (!c->bundle.manifests || strcmp(c->bundle.manifests, given->ref) != 0)
+                warn(NULL, "the cluster does not get this bundle's manifests. To apply them, run `triarch "
+                           "config apply --bundle FILE`");
+        return 0;
+}
+
+static int inherit_stored(const struct init *in, struct config *c) {
         CLEANUP(config_freep) struct config *stored = NULL;
         char path[PATH_MAX];
         struct error unused;
 
-        if (root_path(path, root, TRIARCH_CONFIG_FILE) == 0)
+        if (root_path(path, in->common.root, TRIARCH_CONFIG_FILE) == 0)
                 (void)config_load(path, NULL, &stored, &unused);
         config_inherit_automation(c, stored && stored->cluster ? stored : NULL);
-        return config_inherit_bundle_keys(c, stored);
+        return config_inherit_bundle_keys(c, stored) < 0
+                       ? -ENOMEM
+                       : inherit_content(in, stored && stored->cluster ? stored : NULL, c);
 }
 
 static int verify_bundle(const struct init *in, struct error *e) {
@@ -217,7 +234,7 @@ static int load(const struct init *in, bool placeless, struct config **ret, stru
         flags.runs = in->config_file == in->own_file;
         if ((r = load_with_version(in, &flags, &c, e)) < 0 || (r = verify_bundle(in, e)) < 0)
                 return r;
-        if (inherit_stored(in->common.root, c) < 0)
+        if (inherit_stored(in, c) < 0)
                 return error_memory(e);
         if (in->schedule_on_masters)
                 config_schedule_on_masters(c);
@@ -301,6 +318,7 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
 static int init_run(struct init *in, const struct phase *p, const char *sub, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(file_set_done) struct file_set files = { 0 };
+        CLEANUP(manifest_set_done) struct manifest_set manifests = { 0 };
         CLEANUP(ring_done) struct ring ring = { 0 };
         CLEANUP(closep) int lock = -1;
         struct phase_ctx ctx = { .root = in->common.root,
@@ -315,6 +333,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         if ((r = load(in, placeless, &c, e)) < 0 ||
             (!placeless &&
              ((r = file_set_import(ctx.root, c, &files, e)) < 0 ||
+              (r = manifest_set_import(c, &manifests, e)) < 0 ||
               (r = encryption_at_init(ctx.root, c, c->profile == PROFILE_HARDENED, &ring, e)) < 0)))
                 return r;
         if (c->witness && !p)
@@ -327,6 +346,7 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
         ctx.config = c;
         ctx.files = &files;
         ctx.ring = &ring;
+        ctx.manifests = &manifests;
         ctx.placeless = placeless;
         ctx.one_phase = p != NULL;
         ctx.bundle = bundle_source_given(&in->bundle) ? &in->bundle : NULL;

@@ -1,10 +1,12 @@
 /* The internal command `maintenance`: the entry points of systemd units, and the former name of some
  * `maintenance` subcommands. */
+#include "agent/cli/change.h"
 #include "agent/cli/command.h"
 #include "agent/cli/maintenance_common.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/tree.h"
 #include "agent/failover/nodes/service.h"
+#include "agent/lifecycle/features/content/service.h"
 #include "agent/lifecycle/maintenance/loop.h"
 #include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/lifecycle/rollout/control/watch.h"
@@ -30,6 +32,13 @@ static int run_clock(struct error *e) {
         return r;
 }
 
+static int run_content(struct error *e) {
+        CLEANUP(session_done) struct session s = { 0 };
+        int r = change_open(&s, e);
+
+        return r < 0 ? r : content_run(&s, e);
+}
+
 static int run_unit(const char *name, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         int r;
@@ -40,6 +49,8 @@ static int run_unit(const char *name, struct error *e) {
                 return loss_service_run(peer_lock_holder_name, e);
         if (!strcmp(name, "approver"))
                 return approver_run(e);
+        if (!strcmp(name, "content"))
+                return run_content(e);
         if (!strcmp(name, "clock"))
                 return run_clock(e);
         if ((r = maintenance_config(&c, e)) == -ENOENT) /* the unit is installed on every machine */

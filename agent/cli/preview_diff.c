@@ -98,14 +98,17 @@ static void print_sections(const struct preview *p, size_t i, bool shared, FILE 
         }
 }
 
-void preview_print_diffs(const struct preview *p, FILE *f) {
-        const char *addons = p->addons;
+static void print_objects(const char *heading, const char *diff, FILE *f) {
+        if (!diff || !*diff)
+                return;
+        fprintf(f, "\n%s:\n", heading);
+        print_indented(diff, diff + strlen(diff), f);
+}
 
+void preview_print_diffs(const struct preview *p, FILE *f) {
         for (int shared = 1; shared >= 0; shared--)
                 for (size_t i = 0; i < p->n_masters; i++)
                         print_sections(p, i, shared, f);
-        if (!addons || !*addons)
-                return;
-        fputs("\nadd-ons, updated last:\n", f);
-        print_indented(addons, addons + strlen(addons), f);
+        print_objects("add-ons, updated last", p->addons, f);
+        print_objects("manifests, applied afterwards", p->objects, f);
 }

@@ -3,9 +3,11 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/config/settings.h"
 #include "agent/setup/init/addon_health.h"
+#include "agent/state/manifests/apply.h"
 
 enum { CALL_MS = 2000 };
 
+#define MANIFESTS           "manifests"
 #define ENFORCER_ANNOTATION "triarch.dev/enforces-network-policies"
 
 /* A log line need not be valid UTF-8, which JSON requires. */
@@ -56,6 +58,25 @@ static json_t *ignored_policies_json(struct kube *k) {
         return json_integer((json_int_t)n);
 }
 
+/* The manifests appear as one more add-on, with objects in the place of pods. */
+static void add_manifests(struct kube *k, const struct config *c, json_t *list) {
+        CLEANUP(inventory_done) struct inventory x = { 0 };
+        struct error why = { 0 };
+        enum addon_state state;
+
+        if ((!c->manifests.n && !c->bundle.manifests) || inventory_load(k, &x, &why) < 0)
+                return;
+        *why.message = '\0';
+        state = manifests_failure(&x, &why)    ? ADDON_FAILING
+                : inventory_is_complete(&x, c) ? ADDON_READY
+                                               : ADDON_STARTING;
+        json_array_append_new(list, json_pack("{s:s, s:s, s:i, s:i, s:o}", "name", MANIFESTS, "state",
+                                              addon_state_name(state), "ready",
+                                              (int)inventory_count(&x, INVENTORY_APPLIED), "desired",
+                                              (int)(x.n - inventory_count(&x, INVENTORY_KEPT)), "cause",
+                                              cause_json(why.message)));
+}
+
 json_t *status_addons_json(const json_t *report, const struct config *c) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         char server[CONFIG_URL_SIZE];
@@ -76,6 +97,7 @@ json_t *status_addons_json(const json_t *report, const struct config *c) {
                                         addon_state_name(h->state), "ready", h->ready, "desired", h->desired,
                                         "cause", cause_json(h->cause), "ignoredPolicies",
                                         strcmp(h->name, "flannel") ? NULL : ignored_policies_json(k)));
+        add_manifests(k, c, list);
         return list;
 }
 
@@ -106,8 +128,9 @@ void status_addons_text(FILE *f, const json_t *addons, bool always) {
 
         json_array_foreach(addons, i, a) {
                 if (always || !has_state(a, ADDON_READY))
-                        fprintf(f, "add-on   %s is %s (%d of %d pods ready)%s%s\n", json_text(a, "name"),
+                        fprintf(f, "add-on   %s is %s (%d of %d %s)%s%s\n", json_text(a, "name"),
                                 json_text(a, "state"), (int)json_int(a, "ready"), (int)json_int(a, "desired"),
+                                strcmp(json_text(a, "name"), MANIFESTS) ? "pods ready" : "objects applied",
                                 *json_text(a, "cause") ? ": " : "", json_text(a, "cause"));
         }
         if (ignored > 0)

@@ -12,6 +12,7 @@ const struct command_group tree_groups[] = {
         { "Cluster setup", tree_setup },
         { "Operations", tree_operate },
         { "Configuration and upgrades", tree_config },
+        { "Applications", tree_content },
         { "Certificates, backup and recovery", tree_backup },
         { "Shutting down and moving", tree_site },
         { "Troubleshooting", tree_diagnose },

@@ -5,6 +5,8 @@
 // clang-format off
 #define FILE_OPTION { "file", 'f', OPT_STRING, "FILE", "configuration file, or - for standard input" }
 // clang-format on
+#define NEW_BUNDLE                                                                                           \
+        VALUE("bundle", "FILE", "take the images, manifests and container runtime from this bundle")
 #define PREVIEW_OVERWRITE FLAG("overwrite", "preview the change as if drift were overwritten")
 #define IMAGE_OPTIONS                                                                                        \
         VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists"),       \
@@ -38,16 +40,16 @@ const struct command tree_config[] = {
           .options = OPTIONS(OUTPUT) },
         { .path = "config diff",
           .summary = "show what a configuration file would change, or show drift",
-          .usage = "[-f FILE] [OPTIONS]",
+          .usage = "[-f FILE] [--bundle FILE] [OPTIONS]",
           .description = "Shows which files FILE would change on each master, which components would "
                          "restart, and how the change can be rolled back. Without FILE, it shows drift: the "
                          "changes that were made outside triarch.",
           .examples = "# Preview a change\ntriarch config diff -f cluster.yaml\n# Find files that were "
                       "edited manually\ntriarch config diff",
-          .options = OPTIONS(FILE_OPTION, PREVIEW_OVERWRITE, OUTPUT) },
+          .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, PREVIEW_OVERWRITE, OUTPUT) },
         { .path = "config apply",
           .summary = "roll out a configuration file to the masters, then the workers",
-          .usage = "-f FILE [OPTIONS]",
+          .usage = "-f FILE [OPTIONS]\n--bundle FILE [OPTIONS]",
           .description =
                   "Shows the diff, the steps and their expected duration, asks for confirmation, and rolls "
                   "out the change to one master at a time. "
@@ -55,9 +57,13 @@ const struct command tree_config[] = {
                   "(exit status 1). The rollout continues if the command is interrupted.\n"
                   "The workers then get the kubelet's configuration, the endpoint, the registries and the "
                   "time servers: first one alone, then in batches.\n"
+                  "With `--bundle`, all nodes first get the bundle's images. The rollout updates containerd, "
+                  "runc and the CNI plugins where triarch installed them. The manifests are applied after "
+                  "the masters have the change; if an object fails, the exit status is 1.\n"
                   "A change to a field that is immutable in a running cluster is refused (exit status 3).",
-          .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml",
-          .options = OPTIONS(FILE_OPTION, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
+          .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml\n# Deliver a new version of "
+                      "your application\ntriarch config apply --bundle shop-2.tar",
+          .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config undo",
           .summary = "roll back the last configuration change",
           .usage = "[OPTIONS]",

@@ -341,6 +341,11 @@ const struct command tree_operate[] = {
           .description = "Removes the pods of a lost node from their Services, as far as `nodeFailover` "
                          "allows, and keeps ready CoreDNS pods on at least two nodes. "
                          "triarch-dns.service runs it on every master and witness." },
+        { .path = "upkeep content",
+          .internal = true,
+          .usage = "",
+          .description = "Applies the cluster's manifests if they have changed or failed, and fetches and "
+                         "loads the listed images that this master lacks. triarch-content.service runs it." },
         { .path = "upkeep approver",
           .internal = true,
           .usage = "",

@@ -63,6 +63,6 @@
                       "endpoint that clients use to reach the API; default: the VIP")
 
 extern const struct command tree_setup[], tree_operate[], tree_config[], tree_backup[], tree_diagnose[],
-        tree_site[], tree_other[];
+        tree_content[], tree_site[], tree_other[];
 
 #endif

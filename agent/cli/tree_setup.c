@@ -199,7 +199,9 @@ const struct command tree_setup[] = {
                   VALUE("from", "DIR", "take the programs from DIR instead of downloading them"),
                   VALUE("images", "FILE",
                         "take the images from this archive of `config images save` instead of downloading "
-                        "them")),
+                        "them"),
+                  LIST("manifests", "PATHS",
+                       "carry the manifests in these files or directories, and the images that they name")),
           .args = ARGS_FILE },
         { .path = "bundle sign",
           .summary = "write a signed copy of a bundle",

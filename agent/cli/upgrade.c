@@ -1,7 +1,7 @@
 #include "agent/cli/change.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
-#include "agent/lifecycle/rollout/core/rollout_bundle.h"
+#include "agent/lifecycle/features/content/delivery.h"
 #include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/render/live_config.h"
 
@@ -14,23 +14,24 @@ struct input {
         char *reference; /* backs flags.bundle */
 };
 
-/* Makes the change use the bundle for the end of the route, if there is one. With -o json, the progress goes
- * to standard error. */
 static int use_bundle(const struct session *s, const struct input *in, const json_t *route, bool share,
                       struct error *e) {
-        const json_t *goal = route_goal(route);
-        CLEANUP(closep) int out = in->flags.json ? dup(STDOUT_FILENO) : -1;
+        return change_offer_bundle(s, &in->flags, route_goal(route), share, in->reference, e);
+}
+
+/* Gives the goal the bundle's manifests and runtime. A download is known only after use_bundle(). */
+static int deliver(const struct session *s, const struct input *in, struct proposal *p, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL, *goal = NULL;
         int r;
 
-        if (!goal || in->flags.archive)
+        if (!*in->reference)
                 return 0;
-        if (out >= 0)
-                dup2(STDERR_FILENO, STDOUT_FILENO);
-        r = rollout_bundle_offer(&in->bundle, s->own, goal, share, in->reference, e);
-        fflush(stdout);
-        if (out >= 0)
-                dup2(out, STDOUT_FILENO);
-        return r;
+        p->manifests.bundle = &in->bundle.manifests;
+        if ((r = generation_config(s->record.current_gen, s->own, &now, e)) < 0 ||
+            (r = generation_config(route_goal(p->route), s->own, &goal, e)) < 0 ||
+            (r = delivery_apply(&in->bundle, now, goal, p->findings, e)) < 0)
+                return r;
+        return route_replace_goal(&s->record, p->route, goal, e);
 }
 
 static int propose(const struct session *s, const struct input *in, const char *version, struct proposal *p,
@@ -102,7 +103,7 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
         if (!*goal)
                 p = (struct proposal){ .route = json_array(), .findings = json_array() };
         else if ((r = propose(s, in, goal, &p, e)) < 0 ||
-                 (r = use_bundle(s, in, p.route, in->flags.pull, e)) < 0)
+                 (r = use_bundle(s, in, p.route, in->flags.pull, e)) < 0 || (r = deliver(s, in, &p, e)) < 0)
                 return r;
         finding_add(
                 p.findings, FINDING_NOTE,
@@ -137,7 +138,7 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         if (r == 0 && has_version(rec->current_gen, goal) && change_has_workers_left(s, &in->flags))
                 return change_rejoin_workers(s, &in->flags, e);
         if (r < 0 || (r = rollout_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0 ||
-            (r = use_bundle(s, in, p.route, true, e)) < 0)
+            (r = use_bundle(s, in, p.route, true, e)) < 0 || (r = deliver(s, in, &p, e)) < 0)
                 return r;
         return change_apply(s, &p, &in->flags, e);
 }
@@ -160,7 +161,7 @@ static int check_undo(const struct record *rec, struct error *e) {
 static int undo(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done)
         struct proposal p = { .kind = RECORD_DOWNGRADE, .route = json_array(), .findings = json_array() };
-        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
         const struct record *rec = &s->record;
         int r;
 
@@ -168,6 +169,8 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
                 return change_undo(s, &in->flags, e);
         if ((r = rollout_check_idle(s, e)) < 0 || (r = check_undo(rec, e)) < 0 ||
             (r = generation_config(rec->previous, s->own, &c, e)) < 0 ||
+            (r = generation_config(rec->current_gen, s->own, &now, e)) < 0 ||
+            (r = delivery_roll_back(now, c, e)) < 0 ||
             (r = route_add(rec, p.route, c, generation_patches(rec->previous), e)) < 0)
                 return r;
         r = use_bundle(s, in, p.route, true, e);
@@ -217,7 +220,7 @@ static int run(const struct common *common, struct input *in, struct error *e) {
 int cmd_upgrade(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         char reference[ROLLOUT_BUNDLE_REFERENCE] = "";
-        struct input in = { .flags.bundle = reference, .reference = reference };
+        struct input in = { .flags = { .bundle = reference, .source = &in.bundle }, .reference = reference };
         struct change_flags *f = &in.flags;
         struct common common;
         const struct binding table[] = {

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Bare machines without a route out, and a signed bundle on the first only: init, two joins and a worker end with a running pod. The first
-# master is then destroyed and replaced from another master, and reset removes what was installed.
+# Bare machines without a route out, and a signed bundle on the first only: after init, two joins and a worker, the bundle's product answers.
+# Its second version arrives and is undone. The first master then adds an image, is destroyed, and is replaced from another master.
+# reset removes what was installed.
 # The cluster has the hardened profile. With TEST_LONG=1, it has the default profile, is also upgraded from a second bundle, and the
 # upgrade is undone.
 # shellcheck disable=SC2016 # code for eval, and for shells in the machines
@@ -8,6 +9,8 @@
 source "$(dirname "$0")/hardened.sh"
 # shellcheck source=tests/lab/bundles.sh
 source "$lab_dir/bundles.sh"
+# shellcheck source=tests/lab/product.sh
+source "$lab_dir/product.sh"
 lab_enter "$@"
 
 must() { # MACHINE WORD...
@@ -55,8 +58,8 @@ create_cluster() {
         for name in "${machines[@]}" "$worker"; do
                 expect "$name is bare" is_bare "$name"
         done
-        bundle_give host1 "$first" /root/bundle.tar
-        must host1 init --bundle /root/bundle.tar --schedule-on-masters "${init_options[@]}"
+        product_give host1 1 /root/bundle.tar "$first"
+        must host1 init --bundle /root/bundle.tar --schedule-on-masters --service-addresses "$product_address" "${init_options[@]}"
         expect "init finds nothing to warn about" eval '! said "WARNING (Service-kubelet|KubeletVersion|CNIPlugins)|does not run"'
         expect "init ends with the use of kubectl" said 'kubectl get nodes'
         for name in host2 host3; do
@@ -66,6 +69,7 @@ create_cluster() {
         read -ra words <<<"$(join_words host2 --worker)"
         source=host2 must "$worker" join "${words[@]}"
         expect "the worker got the bundle from host2" said "received Kubernetes $old from ${machine_address[host2]}"
+        expect_product 1
         expect "all nodes are Ready" poll 90 nodes_ready "${machines[@]}" "$worker"
         expect "no node has a taint" poll 30 eval '[ -z "$(k get nodes -o jsonpath={..taints})" ]'
         poll 60 k get serviceaccount default || true
@@ -77,6 +81,43 @@ create_cluster() {
         expect "the bundle service runs as nobody" service_user_is host2 nobody
 }
 
+deliver_and_undo() {
+        worker_syncs_often
+        product_give host2 2 /root/v2.tar "$first"
+        shown=60 run host2 config apply --bundle /root/v2.tar "${quickly[@]}"
+        exited 0 '4 of 4 nodes have all images' || give_up "one command delivers the second version"
+        expect "the preview has the new image and the objects that leave" said '\+.*lab.invalid/v2/workload' '- ConfigMap shop/old'
+        expect "but no value of the Secret" eval 'said "~ Secret shop/shop" && ! said swordfish'
+        expect "nothing restarts" said 'host1: no restarts'
+        expect_product 2
+        expect "the object that left is pruned" eval '[ -z "$(k -n shop get configmap old --ignore-not-found)" ] && k -n shop get shelf first'
+        expect "but not one that triarch did not create" k -n kube-public get configmap cluster-info
+        shown=12 run host3 manifests status
+        expect "the claim is kept" exited 0 'PersistentVolumeClaim +shop +data +kept' 'Deployment +shop +shop +applied'
+        run host3 manifests apply --prune --yes
+        expect "and is pruned on request" exited 0 'pruned PersistentVolumeClaim shop/data'
+        expect "no file or log of triarch has the Secret" eval '! on host2 sh -c "grep -rq swordfish /etc/triarch /var/lib/triarch ||
+                journalctl -q --grep swordfish"'
+        shown=8 run host1 config undo "${quickly[@]}"
+        expect "undo succeeds" eval 'exited 0 && k -n shop get configmap old'
+        expect_product 1
+}
+
+add_image() {
+        archive_give host1 "$extra" /root/extra.tar
+        shown=4 run host1 images add /root/extra.tar
+        expect "images add reaches all nodes" exited 0 '4 of 4 nodes have all images'
+        expect "they have pinned the image" has_pinned "$extra" "${machines[@]}" "$worker"
+}
+
+remove_image() {
+        expect "the new master gets the images of the lost one" poll 90 has_pinned "$extra" host1
+        shown=12 run host1 images list
+        expect "images list shows them" exited 0 "^$extra " '^host4 +ready'
+        run host1 images remove "$extra"
+        expect "images remove unpins" poll 60 eval '! has_pinned "$extra" host2 && has_pinned lab.invalid/v2/workload:1 host2'
+}
+
 replace_first_master() {
         local words
 
@@ -85,6 +126,7 @@ replace_first_master() {
         cluster_ca=$lab_state/ca.crt
         machine_wipe host1
         machine_boot host1
+        install_libnftables host1
         expect "the new host1 is bare" is_bare host1
         poll 60 on host3 triarch master remove host1 --dry-run || fail "host1 cannot be removed"
         must host3 master replace host1 --old-machine-destroyed
@@ -134,6 +176,7 @@ install_unusable_runc() { # MACHINE
         must "$1" reset --force
 }
 
+extra=lab.invalid/extra/workload:1
 use_bare_machines
 use_profile "$([ "${TEST_LONG:-0}" = 1 ] && echo default || echo hardened)"
 first=$([ "${TEST_LONG:-0}" = 1 ] && echo "$kube_old_minor" || echo "$kube_minor")
@@ -141,8 +184,12 @@ old=$(kube_version_of "$first")
 machines_fresh "${machines[@]}" "$worker"
 programs_of "$worker" >"$lab_out/before"
 use_signed_bundles host1
+install_libnftables "${machines[@]}"
 create_cluster
+deliver_and_undo
+add_image
 replace_first_master
+remove_image
 [ "$profile" = default ] || expect_approval host2
 expect_hardened "${machines[@]}"
 poll 120 dns_is_spread || fail "CoreDNS runs only on $(dns_nodes)"
@@ -154,6 +201,7 @@ expect "a worker loads the images of a bundle file" said "(loaded|kept) registry
 bundle_key='' bundle_give "$worker" "$kube_minor" /root/next.tar
 run "$worker" config images load /root/next.tar
 expect "but not those of an unsigned one" exited 1 'is not signed'
+on "$worker" rm -r "${sync_drop_in%/*}"
 reset_is_complete "$worker"
 install_unusable_runc "$worker"
 if [ "$first" != "$kube_minor" ]; then

@@ -21,7 +21,7 @@ static int fetch(struct session *s, const char *dir, struct error *e) {
         struct key_state keys;
         int r = generation_keys(record_desired(&s->record), s->own, &keys, e);
 
-        if (r < 0 || (r = proposal_set(&s->own->cert_dir, dir)) < 0)
+        if (r < 0 || (r = config_set_text(&s->own->cert_dir, dir)) < 0)
                 return r;
         return generation_keys_fetch(&s->etcd.client, s->own, &keys, e);
 }

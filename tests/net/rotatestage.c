@@ -17,7 +17,7 @@ static int fetch(struct session *s, const char *dir, struct error *e) {
 
         if ((r = generation_rotations(s->record.current_gen, s->own, &from, e)) < 0 ||
             (r = generation_rotations(record_desired(&s->record), s->own, &to, e)) < 0 ||
-            (r = proposal_set(&s->own->cert_dir, dir)) < 0)
+            (r = config_set_text(&s->own->cert_dir, dir)) < 0)
                 return r;
         return generation_signers_fetch(&s->etcd.client, s->own, &from, &to, e);
 }

@@ -186,6 +186,27 @@ create forbidden fallback.tar --config registries.yaml
 check "registryMirrors replace a registry that fails" cmp origin.tar fallback.tar
 check "which is asked only once" [ "$(grep -c ^registry.k8s.io requests)" = 1 ]
 
+# --- manifests
+LAYER_BYTES=2000 python3 "$here/registry.py" make registry 2 ghcr.io/shop/{web,setup}:1
+pinned=ghcr.io/shop/setup:1@$(cat registry/tags/ghcr.io/shop/setup/1)
+mkdir shop && cat >shop/web.yaml <<END
+apiVersion: v1
+kind: Pod
+metadata: {name: web}
+spec:
+  initContainers: [{name: setup, image: "$pinned"}]
+  containers: [{name: web, image: "ghcr.io/shop/web:1"}]
+END
+create '' shop.tar --manifests shop
+check "the images that manifests name are downloaded" exited 0 '8 programs and 11 images'
+check "one that is named by digest keeps that name" grep -F "ghcr.io/shop/setup@${pinned#*@}" <(tar -xOf shop.tar images/images.tar | tar -xO index.json)
+check "only root can read such a bundle" [ "$(stat -c %a shop.tar)" = 600 ]
+run bundle check shop.tar
+check "it is intact" [ "$status" = 0 ]
+sed -i s/web:1/web:2/ shop/web.yaml
+create '' lacking.tar --manifests shop
+check "an image that the registry lacks is named" exited 1 'shop/web/manifests/2: .*status 404'
+
 echo >fault
 mkdir downloaded
 run init phase install --root downloaded --download --mirror $mirror --digests digests --kubernetes-version $version

@@ -156,6 +156,10 @@ static inline void expect_registries(const struct config *a, const struct config
         assert_int_equal(a->node_failover, b->node_failover);
         assert_int_equal(a->etcd_auto_repair, b->etcd_auto_repair);
         expect_strings(&a->bundle_keys, &b->bundle_keys);
+        expect_strings(&a->manifests, &b->manifests);
+        expect_text(a->bundle.id, b->bundle.id);
+        expect_text(a->bundle.previous, b->bundle.previous);
+        expect_text(a->bundle.manifests, b->bundle.manifests);
         expect_text(a->files_dir, b->files_dir);
         expect_text(a->encryption_keys.active, b->encryption_keys.active);
         for (size_t i = 0; i < ARRAY_SIZE(a->rotation.records); i++)

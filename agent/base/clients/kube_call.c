@@ -10,7 +10,7 @@
 /* etcd stores objects of up to 1.5 MiB, and JSON escapes can make them six times as large. */
 enum { MAX_REPLY = 16 << 20 };
 enum { PAUSE_MS = 100, PAUSE_MAX_MS = 2000, RETRY_AFTER_MAX_S = 10 };
-enum { EXTRA_TRIES = 5, EXTRA_PAUSE_MAX_MS = 4000 };
+enum { EXTRA_PAUSE_MAX_MS = 4000 };
 
 struct exchange {
         struct kube *k;
@@ -254,7 +254,7 @@ static int attempt(struct exchange *x, unsigned *ret_pause, struct error *e) {
  * to fail, even for a caller that does not wait for an unreachable server. The count belongs to the client,
  * so that a lasting overload delays only the first of many calls. */
 static bool take_extra_try(struct kube *k, long status, unsigned *pause_ms) {
-        if ((status != 429 && status < 500) || k->extra_tries == EXTRA_TRIES)
+        if ((status != 429 && status < 500) || k->extra_tries == KUBE_EXTRA_TRIES)
                 return false;
         k->extra_tries++;
         if (*pause_ms > EXTRA_PAUSE_MAX_MS)

@@ -6,6 +6,8 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/kube.h"
 
+enum { KUBE_EXTRA_TRIES = 5 };
+
 struct kube {
         CURL *easy;                                /* shared by all calls to keep the connection */
         char *server, *ca_pem, *crt_pem, *key_pem; /* keys and tokens are wiped */

@@ -20,6 +20,7 @@
 #define UNIT_UPKEEP          "triarch-upkeep.service"
 #define UNIT_WATCH           "triarch-watch.service"
 #define UNIT_CERTS           "triarch-certs.service"
+#define UNIT_CONTENT         "triarch-content.service"
 #define UNIT_WORKERS         "triarch-workers.service"
 #define UNIT_NODE_SYNC       "triarch-node-sync.service"
 #define UNIT_NODE_SYNC_TIMER "triarch-node-sync.timer"

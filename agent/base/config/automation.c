@@ -1,4 +1,5 @@
 #include "agent/base/config/automation.h"
+#include <errno.h>
 
 void config_inherit_automation(struct config *c, const struct config *current) {
         if (!c->node_failover_given)
@@ -15,4 +16,32 @@ int config_inherit_bundle_keys(struct config *c, const struct config *current) {
         for (size_t i = 0; r == 0 && i < current->bundle_keys.n; i++)
                 r = str_list_add(&c->bundle_keys, current->bundle_keys.items[i]);
         return r;
+}
+
+int config_set_text(char **field, const char *value) {
+        char *copy = value ? strdup(value) : NULL;
+
+        if (value && !copy)
+                return -ENOMEM;
+        free(*field);
+        *field = copy;
+        return 0;
+}
+
+int config_inherit_content(struct config *c, const struct config *current) {
+        const struct config_bundle bundle = current ? current->bundle : (struct config_bundle){ 0 };
+        int r;
+
+        if ((r = config_set_text(&c->bundle.id, bundle.id)) < 0 ||
+            (r = config_set_text(&c->bundle.previous, bundle.previous)) < 0 ||
+            ((!current || !c->bundle.manifests) &&
+             (r = config_set_text(&c->bundle.manifests, bundle.manifests)) < 0))
+                return r;
+        for (size_t i = 0; r == 0 && current && !c->manifests_given && i < current->manifests.n; i++)
+                r = str_list_add(&c->manifests, current->manifests.items[i]);
+        return r;
+}
+
+bool config_changes_runtime(const struct config *from, const struct config *to) {
+        return to->bundle.id && (!from->bundle.id || strcmp(from->bundle.id, to->bundle.id) != 0);
 }

@@ -14,4 +14,12 @@ void config_inherit_automation(struct config *c, const struct config *current);
  */
 int config_inherit_bundle_keys(struct config *c, const struct config *current);
 
+/* Does the same for manifests and bundle.manifests, so that an omission never prunes an application. The
+ * other fields of `bundle` always come from `current`. Returns 0 or -ENOMEM. */
+int config_inherit_content(struct config *c, const struct config *current);
+/* Tests whether `to` names another bundle for the container runtime. */
+bool config_changes_runtime(const struct config *from, const struct config *to);
+/* Replaces *field with a copy of `value`, which may be NULL. Returns 0 or -ENOMEM. */
+int config_set_text(char **field, const char *value);
+
 #endif

@@ -7,6 +7,7 @@
 
 struct bundle_source;
 struct file_set;
+struct manifest_set;
 struct ring;
 
 /* What the phase install is about to provide, so that preflight does not require it. */
@@ -14,10 +15,11 @@ enum { PHASE_GETS_KUBELET = 1, PHASE_GETS_RUNTIME = 2, PHASE_GETS_CNI = 4, PHASE
 
 struct phase_ctx {
         const struct config *config;
-        const struct file_set *files;       /* the shared files until init has stored them; may be NULL */
-        const struct ring *ring;            /* the same for a new encryption key */
-        const struct bundle_source *bundle; /* of init --bundle or --download; may be NULL */
-        unsigned gets;                      /* a mask of PHASE_GETS_* */
+        const struct file_set *files;         /* the shared files until init has stored them; may be NULL */
+        const struct ring *ring;              /* the same for a new encryption key */
+        const struct manifest_set *manifests; /* the same for config->manifests */
+        const struct bundle_source *bundle;   /* of init --bundle or --download; may be NULL */
+        unsigned gets;                        /* a mask of PHASE_GETS_* */
         const char *root; /* "" or DIR; with DIR, no service is started and the network is not used */
         const char *initial_cluster; /* NULL on init; the etcd member list on join */
         const char *checkpoint;      /* keeps the old files (agent/machine/host/checkpoint.h); may be NULL */

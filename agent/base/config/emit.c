@@ -374,7 +374,8 @@ int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
         less.encryption_keys = (struct key_ids){ 0 };
         less.rotation = (struct rotation_texts){ 0 };
         /* A worker of an older release would reject the following fields. */
-        less.pool.n = 0;
+        less.pool.n = less.manifests.n = 0;
+        less.bundle = (struct config_bundle){ 0 };
         less.service_class_only = less.service_failback = less.api_service_on_vip = false;
         less.node_failover = NODE_FAILOVER_REPORT;
         less.etcd_auto_repair = false;

@@ -263,6 +263,9 @@ const char *syntax_rotation(const char *s);
 const char *syntax_cluster_id(const char *s);
 const char *syntax_seal_key(const char *s); /* a public key of pki/seal.h */
 const char *syntax_bundle_key(const char *s);
+const char *syntax_bundle_id(const char *s);
+const char *syntax_bundle_manifests(const char *s);
+const char *syntax_manifests(const char *s);
 
 struct network {
         struct vrrp_ip address;

@@ -23,6 +23,18 @@ struct str_list {
 /* Appends a copy of the value. Returns 0 or -ENOMEM. */
 int str_list_add(struct str_list *list, const char *value);
 bool str_list_has(const struct str_list *list, const char *value);
+void str_list_done(struct str_list *list);
+
+#define CONFIG_MANIFESTS_STORED "stored:" /* begins a reference of agent/state/manifests/set.h */
+static inline bool config_manifests_are_stored(const char *entry) {
+        return !strncmp(entry, CONFIG_MANIFESTS_STORED, strlen(CONFIG_MANIFESTS_STORED));
+}
+/* What the bundles have brought. triarch writes these fields, and each may be NULL. */
+struct config_bundle {
+        char *id;        /* the nodes run this bundle's container runtime. NULL: that of the first bundle */
+        char *previous;  /* the bundle that `id` replaced, for a rollback to a generation without the field */
+        char *manifests; /* a stored set, or "none" */
+};
 
 struct key_ids { /* agent/base/config/key_state.h; all fields may be empty */
         char *active, *next;
@@ -264,6 +276,9 @@ struct config {
         char *snapshot_copies;          /* snapshotCopies: a directory, or NULL: no copies are made */
         char *snapshot_seal_to;         /* the public key that encrypts the copies */
         char *files_dir;                /* files.directory: agent/state/render/file_set.h; NULL: none */
+        struct str_list manifests;      /* the operator's paths; in a stored configuration, only references */
+        bool manifests_given;           /* never written */
+        struct config_bundle bundle;
         struct key_ids encryption_keys; /* keys.encryption */
         struct rotation_texts rotation; /* keys.rotation */
         uint16_t enroll_port;           /* 7644 */

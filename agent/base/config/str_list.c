@@ -10,6 +10,13 @@ int str_list_add(struct str_list *list, const char *value) {
         return 0;
 }
 
+void str_list_done(struct str_list *list) {
+        for (size_t i = 0; i < list->n; i++)
+                free(list->items[i]);
+        free(list->items);
+        *list = (struct str_list){ 0 };
+}
+
 bool str_list_has(const struct str_list *list, const char *value) {
         for (size_t i = 0; i < list->n; i++)
                 if (!strcmp(list->items[i], value))

@@ -109,6 +109,33 @@ const char *syntax_ip_or_dns(const char *s) {
         return "must be an IP address or a lowercase DNS name";
 }
 
+static bool is_hex_after(const char *s, const char *prefix, size_t digits) {
+        const size_t n = strlen(prefix);
+
+        return !strncmp(s, prefix, n) && strspn(s + n, "0123456789abcdef") == digits && !s[n + digits];
+}
+
+const char *syntax_bundle_id(const char *s) {
+        return is_hex_after(s, "sha256:", 64) ? NULL
+                                              : "must be a bundle's ID, which triarch writes. Remove the "
+                                                "field, and use --bundle FILE";
+}
+
+const char *syntax_bundle_manifests(const char *s) {
+        return is_hex_after(s, CONFIG_MANIFESTS_STORED, 32) || !strcmp(s, "none")
+                       ? NULL
+                       : "must be the reference that triarch wrote, or none";
+}
+
+const char *syntax_manifests(const char *s) {
+        if (config_manifests_are_stored(s))
+                return is_hex_after(s, CONFIG_MANIFESTS_STORED, 32)
+                               ? NULL
+                               : "must be a reference that `triarch config show` prints";
+        return *s && strlen(s) < PATH_MAX && !strstr(s, "://") ? NULL
+                                                               : "must be the path of a file or a directory";
+}
+
 const char *syntax_path(const char *s) {
         return *s == '/' && strlen(s) < PATH_MAX ? NULL : "must be an absolute path";
 }

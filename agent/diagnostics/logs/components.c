@@ -19,6 +19,7 @@ const struct log_component log_components[] = {
         { .name = "triarch-dns" },
         { .name = "triarch-services" },
         { .name = "triarch-workers" },
+        { .name = "triarch-content" },
         { .name = "triarch-node-sync" },
         { .name = "triarch-approver" },
         { .name = "triarch-adopt" },

@@ -1,5 +1,6 @@
 #include "agent/lifecycle/node/host_change.h"
 #include "agent/base/common/disk_reserve.h"
+#include "agent/machine/bundle/runtime_update.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"
@@ -33,16 +34,6 @@ static int configure(const struct host_change *c, enum host_part p, const char *
         return (r = runtime_forget_hosts(&ctx, c->other, e)) < 0 ? r : phase_runtime(&ctx, NULL, e);
 }
 
-int host_change_apply(const struct host_change *c, struct error *e) {
-        int r = 0;
-
-        for (enum host_part p = 0; p < HOST_PARTS && r >= 0; p++)
-                if (c->parts[p] && (r = configure(c, p, parts[p].checkpoint, e)) >= 0 &&
-                    !phase_is_dry(&c->ctx))
-                        r = checkpoint_complete(c->ctx.root, parts[p].checkpoint, e);
-        return r < 0 ? r : 0;
-}
-
 static int restart(const struct host_change *c, enum host_part p, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct phase_ctx ctx = c->ctx;
@@ -58,6 +49,38 @@ static int restart(const struct host_change *c, enum host_part p, struct error *
         return r;
 }
 
+/* The programs share the checkpoint of containerd's configuration, because a new release may get another
+ * format. They are verified even if none was replaced, since an interrupted run may have replaced them all.
+ */
+static int update_runtime(const struct host_change *c, struct error *e) {
+        struct phase_ctx ctx = c->ctx;
+        int r;
+
+        ctx.checkpoint = CHECKPOINT_RUNTIME;
+        if ((r = runtime_update_put(&ctx, ctx.config->bundle.id, e)) < 0 ||
+            (runtime_is_containerd(ctx.config) && (r = restart(c, HOST_RUNTIME, e)) < 0) ||
+            (c->parts[HOST_RUNTIME] && (r = configure(c, HOST_RUNTIME, CHECKPOINT_RUNTIME, e)) < 0) ||
+            (r = checkpoint_complete(ctx.root, CHECKPOINT_RUNTIME, e)) < 0)
+                return r;
+        return *ctx.root ? 0 : runtime_update_verify(ctx.config, e);
+}
+
+static bool updates(const struct host_change *c, enum host_part p) {
+        return p == HOST_RUNTIME && c->programs && !phase_is_dry(&c->ctx);
+}
+
+int host_change_apply(const struct host_change *c, struct error *e) {
+        int r = 0;
+
+        for (enum host_part p = 0; p < HOST_PARTS && r >= 0; p++)
+                if (updates(c, p))
+                        r = update_runtime(c, e);
+                else if (c->parts[p] && (r = configure(c, p, parts[p].checkpoint, e)) >= 0 &&
+                         !phase_is_dry(&c->ctx))
+                        r = checkpoint_complete(c->ctx.root, parts[p].checkpoint, e);
+        return r < 0 ? r : 0;
+}
+
 static int roll_back(const struct host_change *c, enum host_part p, struct error *e) {
         int r = checkpoint_restore(c->ctx.root, parts[p].checkpoint, e), k;
 
@@ -65,7 +88,11 @@ static int roll_back(const struct host_change *c, enum host_part p, struct error
                 return r;
         if (r != CHECKPOINT_RESTORED) {
                 disk_reserve_draw(c->ctx.root);
-                return configure(c, p, NULL, e);
+                if ((c->parts[p] && (r = configure(c, p, NULL, e)) < 0) || !updates(c, p))
+                        return r;
+                return error_set(e, EXIT_FAILED,
+                                 "the previous programs of the container runtime were not restored, because "
+                                 "its files were edited during the change. Apply the previous bundle");
         }
         r = checkpoint_restore_journal(c->ctx.root, parts[p].checkpoint, e);
         return (k = restart(c, p, e)) < 0 ? k : r;
@@ -77,7 +104,7 @@ int host_change_roll_back(const struct host_change *c, struct error *e) {
         for (enum host_part p = 0; p < HOST_PARTS; p++) {
                 struct error why = { 0 };
 
-                if (c->parts[p] && (k = roll_back(c, p, &why)) < 0) {
+                if ((c->parts[p] || updates(c, p)) && (k = roll_back(c, p, &why)) < 0) {
                         r = k;
                         *e = why;
                 }

@@ -11,6 +11,7 @@ struct host_change {
         struct phase_ctx ctx;       /* with the configuration that the node is to have */
         const struct config *other; /* the configuration that the node leaves */
         bool parts[HOST_PARTS];
+        bool programs; /* the runtime gets the programs of the bundle in config->bundle.id */
 };
 
 /* Makes the current files the state that a rollback restores. */

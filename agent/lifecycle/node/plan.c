@@ -3,6 +3,7 @@
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/bundle/install.h"
+#include "agent/machine/bundle/runtime_update.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"
@@ -124,6 +125,8 @@ static void plan_runtime(const struct sync *s, struct sync_plan *p) {
         CLEANUP(sync_config_done) struct sync_config c;
 
         sync_config_make(s, &s->desired.spec, &c);
+        if (p->changes & NODE_CHANGE_RUNTIME && (*s->root || !runtime_update_applies("")))
+                p->changes &= ~(unsigned)NODE_CHANGE_RUNTIME;
         if (!managed_noted(s->root, "file", RUNTIME_CONFIG))
                 p->changes &= ~(unsigned)NODE_CHANGE_SANDBOX;
         if (runtime_is_containerd(&c.c) && !(s->joined && run_options_skips(s->joined, "runtime")))

@@ -1,17 +1,18 @@
 /* The downloads before a change. They do not affect the running pods, and can be repeated. */
 #include "agent/base/common/ports.h"
+#include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
 #include "agent/lifecycle/node/sync_priv.h"
-#include "agent/machine/bundle/node_fetch.h"
+#include "agent/machine/bundle/runtime_update.h"
+#include "agent/machine/images/sync.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/machine/runtime/images.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/progress.h"
 #include "templates/versions.h"
-#include <sys/random.h>
 
-static const struct store store = { BUNDLE_STORE };
+static const struct store store = { .dir = BUNDLE_STORE };
 
 struct missing {
         char *names[OCI_MAX_ENTRIES + 1]; /* borrowed from the spec */
@@ -55,35 +56,55 @@ static bool load_bundle(const struct config *c, struct bundle *ret) {
                !store_missing_bytes(&store, ret) && bundle_verify(ret, &c->bundle_keys, NULL, &unused) == 0;
 }
 
-/* Begins with a random master, so that the masters share the transfers. */
+struct sources {
+        char *hosts[NODE_MASTERS + 1]; /* borrowed */
+        struct str_list list;
+        struct node_sources from;
+};
+
+static const struct node_sources *sources_of(const struct sync *s, struct sources *ret) {
+        *ret = (struct sources){ .list = { ret->hosts, s->desired.n_masters },
+                                 .from = { s->joined ? s->joined->cert_dir : KUBE_PKI_DIR,
+                                           s->desired.ca.accepted, &ret->list } };
+        for (size_t i = 0; i < s->desired.n_masters; i++)
+                ret->hosts[i] = (char *)s->desired.masters[i];
+        return &ret->from;
+}
+
 static int fetch_bundle(const struct sync *s, const char *version, struct bundle *ret, struct error *e) {
-        const struct node_desired *d = &s->desired;
-        struct error why;
-        uint8_t first = 0;
-        int r = error_file(e, -ENOENT, NULL,
-                           "the kubelet was installed from a bundle, and no master serves a bundle for %s on "
-                           "port %d. Check that no firewall blocks that port, or run "
-                           "`triarch init phase install --bundle FILE` on a master",
-                           version, PORT_BUNDLE);
+        struct sources sources;
+        int r;
 
-        if (getrandom(&first, sizeof first, GRND_NONBLOCK) < 0)
-                first = 0;
-        for (size_t i = 0; i < d->n_masters; i++) {
-                const char *host = d->masters[(first + i) % d->n_masters];
-                int k;
+        bundle_done(ret);
+        r = bundle_fetch_as_node(sources_of(s, &sources), version, &s->desired.spec.config->bundle_keys,
+                                 &store, ret, e);
+        if (r != -ENOENT)
+                return r;
+        return error_file(e, r, NULL,
+                          "the kubelet was installed from a bundle, and no master serves a bundle for %s on "
+                          "port %d. Check that no firewall blocks that port, or run "
+                          "`triarch init phase install --bundle FILE` on a master",
+                          version, PORT_BUNDLE);
+}
 
-                if (!bundle_is_served(host, PORT_BUNDLE))
-                        continue;
-                bundle_done(ret);
-                if ((k = bundle_fetch_as_node(s->joined ? s->joined->cert_dir : KUBE_PKI_DIR, d->ca.accepted,
-                                              host, version, &d->spec.config->bundle_keys, ret, &why)) == 0)
-                        return 0;
-                if (k != -ENOENT) {
-                        *e = why;
-                        r = k;
-                }
-        }
+/* After an attempt that failed, current programs prove nothing. */
+static int fetch_runtime(const struct sync *s, struct sync_plan *p, const struct config *c, struct error *e) {
+        struct sources sources;
+        int r = runtime_update_fetch(sources_of(s, &sources), c->bundle.id, &c->bundle_keys, e);
+
+        if (r == 0 && !(s->journal.unverified & NODE_CHANGE_RUNTIME))
+                p->changes &= ~(unsigned)NODE_CHANGE_RUNTIME;
         return r;
+}
+
+void sync_images(struct sync *s) {
+        CLEANUP(sync_config_done) struct sync_config c;
+        struct sources sources;
+        struct error e;
+
+        sync_config_make(s, &s->desired.spec, &c);
+        if (image_sync(&(struct image_node){ s->kube, &c.c, sources_of(s, &sources), false }, &e) < 0)
+                progress_print("[images] %s%s%s", e.file, *e.file ? ": " : "", e.message);
 }
 
 static int load_images(const struct config *c, const struct bundle *b, const struct missing *all,
@@ -199,7 +220,7 @@ static int check_cgroups(const struct sync *s, const struct sync_plan *p, struct
                          version);
 }
 
-int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e) {
+int sync_prepare(struct sync *s, struct sync_plan *p, struct error *e) {
         CLEANUP(sync_config_done) struct sync_config c;
         char installed[KUBELET_VERSION];
         int r;
@@ -208,7 +229,8 @@ int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e) {
         if ((p->changes & NODE_CHANGE_VERSION && (r = check_cgroups(s, p, e)) < 0) ||
             (p->changes & NODE_CHANGE_REGISTRIES && (r = check_registry_files(s, &c.c, e)) < 0) ||
             (p->changes & NODE_CHANGE_TIME && (r = check_chrony(s, &c.c, e)) < 0) ||
-            (!*s->root && (r = download(s, p, &c.c, e)) < 0))
+            (!*s->root && (r = download(s, p, &c.c, e)) < 0) ||
+            (p->changes & NODE_CHANGE_RUNTIME && (r = fetch_runtime(s, p, &c.c, e)) < 0))
                 return r;
         /* A reboot may start the new package before the signal. The old kubelet works without these flags. */
         if (!p->owns_kubelet && (r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0)

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/node/spec.h"
+#include "agent/base/config/automation.h"
 #include "agent/machine/runtime/images.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/values.h"
@@ -19,6 +20,7 @@ static const struct shared_field {
         { "AgentConfiguration", NULL, "registryMirrors", false },
         { "AgentConfiguration", NULL, "registries", false },
         { "AgentConfiguration", NULL, "bundleKeys", true },
+        { "AgentConfiguration", "bundle", "id", false },
         { "AgentConfiguration", "timeSync", "servers", false },
         { "ClusterConfiguration", NULL, "kubernetesVersion", true },
         { "ClusterConfiguration", NULL, "imageRepository", true },
@@ -116,7 +118,7 @@ static bool runs_on_workers(const char *image) {
 }
 
 static int set_images(struct node_spec *s, const struct config *c, struct error *e) {
-        CLEANUP(images_list_done) struct str_list all = { 0 };
+        CLEANUP(str_list_done) struct str_list all = { 0 };
         int r = images_list(c, &all, e);
 
         s->images = json_array();
@@ -354,14 +356,17 @@ unsigned node_spec_changes(const struct node_spec *from, const struct node_spec 
                 changes |= NODE_CHANGE_SANDBOX;
         if (!rotation_same(&from->ca, &to->ca))
                 changes |= NODE_CHANGE_CA;
+        if (config_changes_runtime(from->config, to->config))
+                changes |= NODE_CHANGE_RUNTIME;
         return changes;
 }
 
 const char *node_changes_text(unsigned changes, char out[NODE_CHANGES_TEXT]) {
-        static const char *const names[] = { "kubelet version", "kubelet configuration",
-                                             "endpoint",        "VIP",
-                                             "registries",      "time servers",
-                                             "sandbox image",   "CA certificates" };
+        static const char *const names[] = { "kubelet version",  "kubelet configuration",
+                                             "endpoint",         "VIP",
+                                             "registries",       "time servers",
+                                             "sandbox image",    "CA certificates",
+                                             "container runtime" };
         size_t n = 0;
 
         *out = '\0';

@@ -55,6 +55,7 @@ enum node_change {
         NODE_CHANGE_TIME = 32,
         NODE_CHANGE_SANDBOX = 64,
         NODE_CHANGE_CA = 128,
+        NODE_CHANGE_RUNTIME = 256,
 };
 /* Returns the mask of the differences. */
 unsigned node_spec_changes(const struct node_spec *from, const struct node_spec *to);

@@ -1,5 +1,6 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/config/automation.h"
 #include "agent/base/config/context.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include <errno.h>
@@ -123,8 +124,13 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
         if (sync_has_failed(s) && s->node.report.state == SYNC_APPLYING &&
             s->node.report.attempt == s->journal.failure.attempt)
                 return report_result(s, e); /* the run that failed could not report it */
+        if (mode != SYNC_REPORT && !*s->root)
+                sync_images(s);
         if (!strcmp(s->journal.applied.id, s->desired.spec.id) &&
-            (sync_ca_is_due(s) || s->journal.unverified & NODE_CHANGE_CA))
+            (config_changes_runtime(s->journal.applied.config,
+                                    s->desired.spec.config) || /* an older release ignored it */
+             sync_ca_is_due(s) ||
+             s->journal.unverified & NODE_CHANGE_CA))
                 *s->journal.applied.id = '\0'; /* its files no longer match the spec */
         if (strcmp(s->journal.applied.id, s->desired.spec.id) != 0)
                 return advance(s, mode, e);

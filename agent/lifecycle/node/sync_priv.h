@@ -82,8 +82,10 @@ int sync_ca_put(struct sync *s, struct error *e);
 /* Finds the cgroup version. `config` is the kubelet's next configuration, or NULL for its current one. */
 enum node_cgroups sync_cgroups(const struct sync *s, const char *config);
 /* Gets the programs and images, and makes the flags valid for a new kubelet package. Returns SYNC_PREPARED or
- * SYNC_PACKAGE, or a negative errno with *e. */
-int sync_prepare(struct sync *s, const struct sync_plan *p, struct error *e);
+ * SYNC_PACKAGE, or a negative errno with *e. Drops the runtime from the plan if its programs are current. */
+int sync_prepare(struct sync *s, struct sync_plan *p, struct error *e);
+/* Follows the cluster's list of images. The result is reported on the Node. */
+void sync_images(struct sync *s);
 /* Deletes the bundle, and the files that were kept for a rollback. */
 void sync_clean_up(const struct sync *s);
 

@@ -13,22 +13,23 @@ enum { ETCD_MS = 3000 };
 enum { UNKNOWN_RAW = 2, NODE_STATUS = 3, STATUS_ADDRESSES = 5, ADDRESS_VALUE = 2 };
 
 struct reader {
-        struct inventory *inv;
+        struct readdress_inventory *inv;
         const struct bolt *bolt;
 };
 
-void inventory_done(struct inventory *inv) {
+void readdress_inventory_done(struct readdress_inventory *inv) {
         free(inv->v);
 }
 
-const struct inventory_address *inventory_find(const struct inventory *inv, const struct vrrp_ip *ip) {
+const struct inventory_address *inventory_find(const struct readdress_inventory *inv,
+                                               const struct vrrp_ip *ip) {
         for (size_t i = 0; i < inv->n; i++)
                 if (vrrp_ip_equal(&inv->v[i].ip, ip))
                         return &inv->v[i];
         return NULL;
 }
 
-static int add(struct inventory *inv, const struct vrrp_ip *ip, enum inventory_source source,
+static int add(struct readdress_inventory *inv, const struct vrrp_ip *ip, enum inventory_source source,
                const char *owner) {
         if (!ARRAY_RESIZE(inv->v, inv->n + 1))
                 return -ENOMEM;
@@ -40,7 +41,7 @@ static int add(struct inventory *inv, const struct vrrp_ip *ip, enum inventory_s
 
 static int on_node(void *userdata, const struct database_key *key) {
         struct pb_value node, status, f, value;
-        struct inventory *inv = userdata;
+        struct readdress_inventory *inv = userdata;
         char owner[sizeof inv->v->owner];
         int r = 0;
 
@@ -66,7 +67,7 @@ static int on_node(void *userdata, const struct database_key *key) {
 
 /* The revisions come in ascending order, so the last one decides. */
 static int on_revision(void *userdata, struct span revision, struct span value) {
-        struct inventory *inv = userdata;
+        struct readdress_inventory *inv = userdata;
         struct database_key key;
 
         if (database_key_parse(revision, value, &key) == 0 && span_is(key.name, RECORD_KEY)) {
@@ -84,7 +85,7 @@ static int on_bucket(void *userdata, struct span name, struct span bucket) {
         return span_is(name, "key") ? bolt_walk(reader->bolt, bucket, on_revision, reader->inv) : 0;
 }
 
-static int add_configured(struct inventory *inv, const struct config *c) {
+static int add_configured(struct readdress_inventory *inv, const struct config *c) {
         struct vrrp_ip ip;
         int r = 0;
 
@@ -99,7 +100,8 @@ static int add_configured(struct inventory *inv, const struct config *c) {
         return r;
 }
 
-int inventory_read(const struct config *c, const char *data_dir, struct inventory *ret, struct error *e) {
+int inventory_read(const struct config *c, const char *data_dir, struct readdress_inventory *ret,
+                   struct error *e) {
         CLEANUP(source_freep) struct source *s = NULL;
         struct etcd_client client;
         struct etcd_files files;

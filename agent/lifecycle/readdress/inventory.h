@@ -11,17 +11,19 @@ struct inventory_address {
         enum inventory_source source;
         char owner[96]; /* "the VIP", "the node IP of worker1" */
 };
-struct inventory {
+struct readdress_inventory {
         struct etcd_members members;
         struct inventory_address *v; /* sorted by source; an address may have several */
         size_t n;
         bool has_nodes; /* false if Nodes are encrypted */
         bool in_rollout;
 };
-void inventory_done(struct inventory *inv);
+void readdress_inventory_done(struct readdress_inventory *inv);
 
 /* Fills a zeroed *ret. Returns 0, or a negative errno with *e. */
-int inventory_read(const struct config *c, const char *data_dir, struct inventory *ret, struct error *e);
-const struct inventory_address *inventory_find(const struct inventory *inv, const struct vrrp_ip *ip);
+int inventory_read(const struct config *c, const char *data_dir, struct readdress_inventory *ret,
+                   struct error *e);
+const struct inventory_address *inventory_find(const struct readdress_inventory *inv,
+                                               const struct vrrp_ip *ip);
 
 #endif

@@ -120,7 +120,7 @@ int readdress_diagnose(const char *config_file, struct error *e) {
 int readdress_stop(const struct readdress *x, struct error *e) {
         static const char *const units[] = { UNIT_UPKEEP,    UNIT_WORKERS, UNIT_NODE_SYNC,     UNIT_CERTS,
                                              UNIT_RECONCILE, UNIT_REPAIR,  UNIT_ENROLL_SOCKET, UNIT_ENROLL,
-                                             UNIT_AGENT,     UNIT_WATCH,   UNIT_KUBELET };
+                                             UNIT_AGENT,     UNIT_WATCH,   UNIT_CONTENT,       UNIT_KUBELET };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 

@@ -141,7 +141,7 @@ static bool a_master_has_moved(const struct readdress *x) {
         return false;
 }
 
-static int check_pairs(const struct readdress *x, const struct inventory *inv, const char *config,
+static int check_pairs(const struct readdress *x, const struct readdress_inventory *inv, const char *config,
                        struct error *e) {
         const struct mapping *m = &x->journal.mapping;
 
@@ -167,7 +167,7 @@ static int check_pairs(const struct readdress *x, const struct inventory *inv, c
 }
 
 /* If this master leaves the VIP's network, every address in that network must be listed. */
-static int check_complete(const struct readdress *x, const struct inventory *inv, struct error *e) {
+static int check_complete(const struct readdress *x, const struct readdress_inventory *inv, struct error *e) {
         const struct vip_config *vip = config_vip(x->config);
         const struct vip_address *net = vip ? vip->addresses : NULL;
         const struct readdress_journal *j = &x->journal;
@@ -264,7 +264,7 @@ static int check_peers(const struct readdress *x, struct error *e) {
 }
 
 int readdress_plan_master(struct readdress *x, const struct readdress_journal *last, struct error *e) {
-        CLEANUP(inventory_done) struct inventory inv = { 0 };
+        CLEANUP(readdress_inventory_done) struct readdress_inventory inv = { 0 };
         CLEANUP(secret_freep) char *config = NULL;
         struct readdress_journal *j = &x->journal;
         struct repair_journal repair;
@@ -297,7 +297,7 @@ int readdress_plan_master(struct readdress *x, const struct readdress_journal *l
 }
 
 int readdress_check_unchanged(const struct readdress *x, struct error *e) {
-        CLEANUP(inventory_done) struct inventory inv = { 0 };
+        CLEANUP(readdress_inventory_done) struct readdress_inventory inv = { 0 };
         struct readdress now = *x; /* borrows everything */
         int r;
 

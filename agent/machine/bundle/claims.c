@@ -184,7 +184,7 @@ const char *claims_program_version(const char *path, char out[TMPL_VERSION_SIZE]
 }
 
 bool claims_has_images(const struct bundle *b, const struct config *c) {
-        CLEANUP(images_list_done) struct str_list needed = { 0 };
+        CLEANUP(str_list_done) struct str_list needed = { 0 };
         struct error unused;
         bool all = images_list(c, &needed, &unused) == 0;
 
@@ -207,7 +207,7 @@ static const char *similar_image(const struct bundle *b, const char *image) {
 }
 
 void claims_warn_images(const struct bundle *b, const struct config *c) {
-        CLEANUP(images_list_done) struct str_list needed = { 0 };
+        CLEANUP(str_list_done) struct str_list needed = { 0 };
         const char *moved = NULL, *flannel = NULL;
         struct error unused;
 

@@ -185,6 +185,34 @@ static int add_intermediate_etcd(const struct config *c, struct str_list *images
         return 0;
 }
 
+/* The runtime drops the tag of a name that also has a digest. */
+static int on_image(void *userdata, const struct manifest *m, const char *image, struct error *e) {
+        char full[OCI_NAME], *at, *tag;
+
+        if (!oci_name_full(image, full))
+                return error_at(e, m->file, m->line, 0, "%s %s: \"%.200s\" is not a valid image name",
+                                m->ref.kind, m->ref.name, image);
+        if ((at = strchr(full, '@')) && (tag = strchr(strrchr(full, '/'), ':')) && tag < at)
+                memmove(tag, at, strlen(at) + 1);
+        return !str_list_has(userdata, full) && str_list_add(userdata, full) < 0 ? error_memory(e) : 0;
+}
+
+int bundle_images_of(const struct manifest_set *set, struct str_list *list, struct error *e) {
+        return manifest_set_images(set, on_image, list, e);
+}
+
+static int add_more_images(const struct str_list *more, struct str_list *images, struct error *e) {
+        for (size_t i = 0; more && i < more->n; i++)
+                if (!str_list_has(images, more->items[i]) && str_list_add(images, more->items[i]) < 0)
+                        return error_memory(e);
+        if (images->n > OCI_MAX_ENTRIES)
+                return error_set(e, EXIT_INPUT,
+                                 "the bundle would have %zu images, and the limit is %d. Distribute some "
+                                 "with `triarch images add`",
+                                 images->n, OCI_MAX_ENTRIES);
+        return 0;
+}
+
 static int add_given_images(struct assembly *a, const struct str_list *needed, struct error *e) {
         CLEANUP(image_archive_freep) struct image_archive *archive = NULL;
         int r = image_archive_read(a->recipe->images, &archive, e);
@@ -203,11 +231,12 @@ static int add_given_images(struct assembly *a, const struct str_list *needed, s
 }
 
 static int add_images(struct assembly *a, const struct config *c, struct error *e) {
-        CLEANUP(images_list_done) struct str_list images = { 0 };
+        CLEANUP(str_list_done) struct str_list images = { 0 };
         char path[PATH_MAX];
         int r;
 
-        if ((r = images_list(c, &images, e)) < 0 || (r = add_intermediate_etcd(c, &images, e)) < 0)
+        if ((r = images_list(c, &images, e)) < 0 || (r = add_intermediate_etcd(c, &images, e)) < 0 ||
+            (r = add_more_images(a->recipe->more_images, &images, e)) < 0)
                 return r;
         if (a->recipe->images)
                 return add_given_images(a, &images, e);
@@ -297,6 +326,8 @@ int bundle_assemble(const struct bundle_recipe *r, const char *root, const struc
                 k = r->from ? add_from_directory(&a, p, e) : add_downloaded(&a, p, e);
         if (k < 0 || (k = check_programs(&a, e)) < 0 || (k = digests_verify_bundle(&digests, ret, e)) < 0 ||
             (k = add_images(&a, c, e)) < 0 || (k = claims_check_store(ret, into, e)) < 0 ||
+            (r->manifests && r->manifests->n &&
+             (k = bundle_set_manifests(ret, r->manifests->packed, r->manifests->packed_size, e)) < 0) ||
             (k = bundle_render(ret, e)) < 0 || (k = store_commit(into, ret, e)) < 0) {
                 rmdir(into->dir); /* if nothing was downloaded */
                 return k;
@@ -347,28 +378,30 @@ static int prepare_output(const char *file, struct store *ret, struct error *e) 
 
 int bundle_create_signed(const char *from, const struct bundle_signer *signer, const char *file,
                          struct bundle *ret, struct error *e) {
-        struct store s;
+        CLEANUP(manifest_set_done) struct manifest_set set = { 0 };
+        struct store s = { 0 };
         int r;
 
-        if ((r = bundle_tar_manifest(from, ret, e)) < 0 || (r = prepare_output(file, &s, e)) < 0 ||
+        if ((r = bundle_tar_manifest(from, ret, e)) < 0 ||
+            (r = bundle_tar_manifest_set(from, ret, &set, e)) < 0 || (r = prepare_output(file, &s, e)) < 0 ||
             (r = bundle_tar_read(from, ret, BUNDLE_USES_ALL, &s, e)) < 0)
                 return r;
         if ((r = bundle_sign(ret, signer, e)) == 0)
-                r = bundle_tar_write(file, ret, &s, e);
+                r = bundle_tar_write(file, ret, &s, &set, e);
         store_prune(&s, nothing);
         return r;
 }
 
 int bundle_create(const struct bundle_recipe *r, const struct config *c, const char *file, struct bundle *ret,
                   struct error *e) {
-        struct store s;
+        struct store s = { 0 };
         int k;
 
         *ret = (struct bundle){ 0 };
         if ((k = prepare_output(file, &s, e)) < 0)
                 return k;
         if ((k = bundle_assemble(r, "", c, &s, ret, e)) == 0)
-                k = bundle_tar_write(file, ret, &s, e);
+                k = bundle_tar_write(file, ret, &s, r->manifests, e);
         if (k == 0 || (r->from && r->images && k != -EBUSY))
                 store_prune(&s, nothing);
         else if (access(s.dir, F_OK) == 0)

@@ -15,7 +15,8 @@ enum { PROBE_MS = 3000, CONNECT_MS = 10000, RETRY_MS = 1000, CUTS_MAX = 5, BUSY_
 
 struct fetch {
         const struct bundle_peer *from;
-        const char *wanted;
+        const char *wanted;             /* a bundle, or */
+        const struct bundle_file *file; /* only this file */
         const struct store *into;
         struct bundle *bundle;
         struct tls_trust trust;
@@ -95,11 +96,10 @@ static int get_rest(struct fetch *f, const struct bundle_file *file, struct stor
                 progress_update(&f->progress, &f->since, what, NULL);
         }
         if (r == 0 && (r = store_part_end(part, e)) == -EBADMSG)
-                error_set(e, EXIT_FAILED,
-                          "its copy of %s does not match its digest. Run `triarch init phase install "
-                          "--bundle FILE` "
-                          "there to repair it",
-                          file->name);
+                error_set(
+                        e, EXIT_FAILED,
+                        "its copy of %s does not match its digest. Run `triarch %s FILE` there to repair it",
+                        file->name, *file->component ? "init phase install --bundle" : "images add");
         return r;
 }
 
@@ -147,7 +147,7 @@ static int attempt(struct fetch *f, SSL_CTX *tls, struct error *e) {
         f->connected = r == 0;
         f->conn.call_ms = WIRE_IDLE_MS;
         if (r == 0)
-                r = get_all(f, e);
+                r = f->file ? get_file(f, f->file, e) : get_all(f, e);
         tls_conn_close(&f->conn);
         return r;
 }
@@ -169,31 +169,43 @@ static int attempts(struct fetch *f, SSL_CTX *tls, struct error *e) {
         }
 }
 
-int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, const struct store *into,
-                 struct bundle *ret, struct error *e) {
-        struct fetch f = { .from = from,
-                           .wanted = version_or_id,
-                           .into = into,
-                           .bundle = ret,
-                           .trust = { .pins = *from->pins },
-                           .progress = { .phase = "bundle" },
-                           .since = wait_begin((uint64_t)BUSY_MAX * RETRY_MS * 1000, 0) };
+/* `what` names the request in messages. */
+static int transfer(struct fetch *f, const char *what, struct error *e) {
         CLEANUP(SSL_CTX_freep) SSL_CTX *tls = NULL;
         struct error why = { 0 };
-        char size[24];
+        int r;
+
+        f->trust.pins = *f->from->pins;
+        f->progress.phase = "bundle";
+        f->since = wait_begin((uint64_t)BUSY_MAX * RETRY_MS * 1000, 0);
+        if ((r = tls_context_client(&f->trust, &tls, e)) < 0 || (r = use_certificate(tls, f->from, e)) < 0)
+                return r;
+        signal(SIGPIPE, SIG_IGN);
+        r = attempts(f, tls, &why);
+        progress_clear();
+        return r < 0 ? error_file(e, r, *why.file ? why.file : NULL, "failed to get %s from %s: %.700s", what,
+                                  f->from->host, why.message)
+                     : 0;
+}
+
+int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, const struct store *into,
+                 struct bundle *ret, struct error *e) {
+        struct fetch f = { .from = from, .wanted = version_or_id, .into = into, .bundle = ret };
+        char what[OCI_DIGEST + 16], size[24];
         int r;
 
         *ret = (struct bundle){ 0 };
-        if ((r = tls_context_client(&f.trust, &tls, e)) < 0 || (r = use_certificate(tls, from, e)) < 0)
-                return r;
-        signal(SIGPIPE, SIG_IGN);
-        r = attempts(&f, tls, &why);
-        progress_clear();
-        if (r < 0)
-                return error_file(e, r, *why.file ? why.file : NULL,
-                                  "failed to get the bundle %s from %s: %.700s", version_or_id, from->host,
-                                  why.message);
-        progress_print("[bundle] received Kubernetes %s from %s (%s in %.1f s)", ret->version, from->host,
-                       images_size(f.received, size), wait_seconds(&f.since));
-        return 0;
+        snprintf(what, sizeof what, "the bundle %s", version_or_id);
+        if ((r = transfer(&f, what, e)) == 0)
+                progress_print("[bundle] received Kubernetes %s from %s (%s in %.1f s)", ret->version,
+                               from->host, images_size(f.received, size), wait_seconds(&f.since));
+        return r;
+}
+
+int bundle_fetch_file(const struct bundle_peer *from, const struct bundle_file *file,
+                      const struct store *into, struct error *e) {
+        struct fetch f = { .from = from, .file = file, .into = into };
+        int r = store_create(into, e);
+
+        return r < 0 ? r : transfer(&f, file->name, e);
 }

@@ -25,5 +25,8 @@ bool bundle_is_served(const char *host, uint16_t port);
  * another negative errno. *ret needs bundle_done() in every case. */
 int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, const struct store *into,
                  struct bundle *ret, struct error *e);
+/* Fetches one file by its digest, with the same results. file->size is the most that it may have. */
+int bundle_fetch_file(const struct bundle_peer *from, const struct bundle_file *file,
+                      const struct store *into, struct error *e);
 
 #endif

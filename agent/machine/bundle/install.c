@@ -283,6 +283,16 @@ int bundle_service_start(struct error *e) {
         return unit_start(bus, UNIT_BUNDLE_SOCKET, UNIT_TIMEOUT_S, e);
 }
 
+int bundle_service_ensure(struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *bus = NULL;
+        char state[32];
+        int r;
+
+        if ((r = unit_bus_open(&bus, e)) < 0 || (r = unit_state(bus, UNIT_BUNDLE_SOCKET, state, e)) < 0)
+                return r;
+        return strcmp(state, "active") ? bundle_service_start(e) : 0;
+}
+
 static bool needs_image(const struct phase_ctx *ctx, const char *image) {
         static const char *const servers[] = { "/kube-apiserver:", "/kube-controller-manager:",
                                                "/kube-scheduler:" };

@@ -21,6 +21,8 @@ int bundle_install(struct phase_ctx *ctx, const struct bundle *b, struct error *
 int bundle_install_images(const struct phase_ctx *ctx, struct error *e);
 /* Enables and starts triarch-bundle.socket, through which other nodes get this machine's bundles. */
 int bundle_service_start(struct error *e);
+/* Does so unless the socket is active. */
+int bundle_service_ensure(struct error *e);
 
 /* Tests whether triarch installed a component on this machine, such as BUNDLE_KUBELET. */
 bool bundle_owns(const char *root, const char *component);

@@ -115,6 +115,28 @@ static int inspect(const struct installed *x, const char *path, const char *real
         return fd >= 0 && copy_hashed(fd, -1, ret) == 0 && json_at(files_of(x), path, ret) ? 0 : -ESTALE;
 }
 
+const char *installed_path(const struct installed *x, const struct bundle_file *f) {
+        const bool plugin = !strcmp(f->component, BUNDLE_CNI);
+        const char *path;
+        json_t *versions;
+
+        json_object_foreach(files_of(x), path, versions) {
+                const char *name = strrchr(path, '/');
+
+                if (name && !strcmp(name + 1, f->name) &&
+                    plugin == !!strncmp(path, INSTALLED_BIN_DIR "/", sizeof INSTALLED_BIN_DIR))
+                        return path;
+        }
+        return NULL;
+}
+
+int installed_is(const struct installed *x, const char *path, const struct bundle_file *f) {
+        char real[PATH_MAX], found[OCI_DIGEST] = "";
+        int r = root_path(real, x->root, path) < 0 ? -ESTALE : inspect(x, path, real, found);
+
+        return r == -ESTALE ? r : !strcmp(found, f->digest);
+}
+
 /* The copy is verified, because the store's file may have been on the disk for a year. */
 static int write_program(const char *real, const struct bundle_file *f, const struct store *from,
                          struct error *e) {

@@ -27,6 +27,12 @@ bool installed_lists(const struct installed *x, const char *path);
 /* Tests whether triarch installed the path, and the file is either missing or has a size that triarch wrote.
  */
 bool installed_has(const struct installed *x, const char *path);
+/* Finds the recorded path of a program of the runtime or a CNI plugin. Returns NULL if there is none.
+ * Borrowed. */
+const char *installed_path(const struct installed *x, const struct bundle_file *f);
+/* Returns 1 if the path has this file, 0 if it has another of ours or none, or -ESTALE if its file is not
+ * ours. */
+int installed_is(const struct installed *x, const char *path, const struct bundle_file *f);
 /* Adds a file, and the directories that it needs, to the record in memory. */
 int installed_note(struct installed *x, const char *path, const struct bundle_file *f, struct error *e);
 /* Copies a file from the store to a noted path, atomically. Returns 1 if it was written, 0 if it is already

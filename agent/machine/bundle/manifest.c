@@ -1,5 +1,6 @@
 #include "agent/machine/bundle/manifest.h"
 #include "agent/base/common/jread.h"
+#include "agent/state/manifests/set.h"
 #include <errno.h>
 
 /* The files without which a bundle cannot set up a bare machine. */
@@ -98,13 +99,42 @@ static int check_contents(const struct bundle *b, const char *what, struct error
         return 0;
 }
 
-static int set_id(struct bundle *b, struct error *e) {
+static int digest_of(const void *data, size_t size, char ret[OCI_DIGEST], struct error *e) {
         CLEANUP(oci_hash_freep) struct oci_hash *hash = NULL;
 
-        if (!b->text || oci_hash_new(&hash) < 0)
+        if (oci_hash_new(&hash) < 0)
                 return error_memory(e);
-        oci_hash_feed(hash, b->text, strlen(b->text));
-        oci_hash_end(hash, b->id);
+        oci_hash_feed(hash, data, size);
+        oci_hash_end(hash, ret);
+        return 0;
+}
+
+static int set_id(struct bundle *b, struct error *e) {
+        return b->text ? digest_of(b->text, strlen(b->text), b->id, e) : error_memory(e);
+}
+
+static const struct bundle_file manifests_member = { .component = "manifests", .name = "set" };
+
+int bundle_set_manifests(struct bundle *b, const void *data, size_t size, struct error *e) {
+        b->manifests = manifests_member;
+        b->manifests.size = size;
+        return digest_of(data, size, b->manifests.digest, e);
+}
+
+static int read_manifests(const json_t *o, const char *what, struct bundle *b, struct error *e) {
+        int64_t size;
+        const struct jread_field fields[] = {
+                JFIELD_STRING("digest", b->manifests.digest),
+                JFIELD_INT("size", &size, 1, MANIFESTS_PACKED),
+                { 0 },
+        };
+
+        if (!o)
+                return 0;
+        b->manifests = manifests_member;
+        if (jread_object(o, fields, NULL) < 0 || !oci_digest_valid(b->manifests.digest))
+                return invalid(what, "field", "manifests", e);
+        b->manifests.size = (uint64_t)size;
         return 0;
 }
 
@@ -131,7 +161,8 @@ int bundle_parse(const char *text, size_t size, const char *what, struct bundle 
         for (size_t i = 0; i < json_array_size(files); i++)
                 if ((r = read_file(json_array_get(files, i), what, ret, e)) < 0)
                         return r;
-        if ((r = check_contents(ret, what, e)) < 0)
+        if ((r = read_manifests(json_object_get(o, "manifests"), what, ret, e)) < 0 ||
+            (r = check_contents(ret, what, e)) < 0)
                 return r;
         ret->text = strndup(text, size);
         return set_id(ret, e);
@@ -150,6 +181,11 @@ int bundle_render(struct bundle *b, struct error *e) {
                         return error_memory(e);
         o = json_pack("{s:s, s:s, s:O, s:O}", "kubernetesVersion", b->version, "architecture", b->arch,
                       "images", b->images, "files", files);
+        if (b->manifests.size &&
+            json_object_set_new(o, "manifests",
+                                json_pack("{s:I, s:s}", "size", (json_int_t)b->manifests.size, "digest",
+                                          b->manifests.digest)) < 0)
+                return error_memory(e);
         free(b->text);
         b->text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
         return set_id(b, e);

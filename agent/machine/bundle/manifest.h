@@ -4,9 +4,10 @@
  *      {"kubernetesVersion": "v1.36.2", "architecture": "amd64", "images": [NAME, ...],
  *       "files": [{"component": "kubelet", "name": "kubelet", "size": N, "digest": "sha256:HEX"}, ...]}
  *
- * Each file is the member COMPONENT/NAME. A newer release may add fields and components; files of an unknown
- * component are verified and distributed, but not installed. signature.h describes the optional signatures.
- * Pure. */
+ * Each file is the member COMPONENT/NAME. The optional field "manifests": {"size": N, "digest": ...}
+ * describes the member manifests/set (agent/state/manifests/set.h). It may contain Secrets, so it never
+ * enters a store. A newer release may add fields and components; files of an unknown component are verified
+ * and distributed, but not installed. signature.h describes the optional signatures. Pure. */
 #ifndef AGENT_BUNDLE_MANIFEST_H
 #define AGENT_BUNDLE_MANIFEST_H
 
@@ -35,9 +36,10 @@ struct bundle {
         char version[TMPL_VERSION_SIZE], arch[32];
         struct bundle_file files[BUNDLE_MAX_FILES];
         size_t n_files;
-        json_t *images;      /* owned; an array of full image names */
-        char *text;          /* owned; the JSON, from bundle_parse() or bundle_render() */
-        char id[OCI_DIGEST]; /* the digest of `text`, which identifies the bundle */
+        struct bundle_file manifests; /* its size is 0 if there are none */
+        json_t *images;               /* owned; an array of full image names */
+        char *text;                   /* owned; the JSON, from bundle_parse() or bundle_render() */
+        char id[OCI_DIGEST];          /* the digest of `text`, which identifies the bundle */
 };
 void bundle_done(struct bundle *b);
 
@@ -51,6 +53,9 @@ int bundle_parse(const char *text, size_t size, const char *what, struct bundle 
 int bundle_render(struct bundle *b, struct error *e);
 /* Fails unless the bundle is for this machine's architecture. */
 int bundle_check_arch(const struct bundle *b, const char *what, struct error *e);
+
+/* Sets b->manifests from the packed set. */
+int bundle_set_manifests(struct bundle *b, const void *data, size_t size, struct error *e);
 
 /* Finds a file. A NULL name matches the component's first file. Returns NULL if there is none. */
 const struct bundle_file *bundle_find(const struct bundle *b, const char *component, const char *name);

@@ -65,6 +65,10 @@ static int send_file(struct tls_conn *c, int dir, const struct wire_request *q, 
 
         snprintf(name, sizeof name, "%s%s", colon ? colon + 1 : q->file, colon ? "" : ".json");
         fd = dir < 0 ? -1 : openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0 && dir >= 0 && colon) {
+                snprintf(name, sizeof name, STORE_IMAGES "/%s", colon + 1);
+                fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+        }
         if (fd < 0 || fstat(fd, &st) < 0)
                 return wire_size_send(c, -1, e);
         at = q->offset < st.st_size ? q->offset : st.st_size;

@@ -20,8 +20,10 @@ int bundle_source_open(struct bundle_source *s, struct error *e) {
                                  s->recipe.mirror ? "--mirror" : "--digests");
         if (!s->file)
                 return bundle_recipe_check(&s->recipe, e);
-        r = bundle_tar_manifest(s->file, &s->bundle, e);
-        return r < 0 ? r : bundle_check_arch(&s->bundle, s->file, e);
+        if ((r = bundle_tar_manifest(s->file, &s->bundle, e)) < 0 ||
+            (r = bundle_check_arch(&s->bundle, s->file, e)) < 0)
+                return r;
+        return bundle_tar_manifest_set(s->file, &s->bundle, &s->manifests, e);
 }
 
 int bundle_source_verify(const struct bundle_source *s, const struct config *c, struct error *e) {
@@ -82,6 +84,7 @@ int bundle_source_store(const struct bundle_source *s, const char *root, const s
         *ret = (struct bundle){ 0 };
         if (r < 0)
                 return r;
+        store.pending = s->pending;
         if (s->download) {
                 if (store_load(&store, c->kubernetes_version, ret, e) == 0 &&
                     !store_missing_bytes(&store, ret) && claims_has_images(ret, c))
@@ -92,12 +95,14 @@ int bundle_source_store(const struct bundle_source *s, const char *root, const s
         progress_print("[bundle] verifying %s (Kubernetes %s, %s)", s->file, s->bundle.version,
                        images_size(bundle_size(&s->bundle), size));
         r = bundle_tar_read(s->file, &s->bundle, used_here(root, c), &store, e);
+        if (r == 0 && s->pending) /* the files of the previous pending bundle */
+                store_prune(&store, NULL);
         return r < 0 ? r : store_load(&store, s->bundle.id, ret, e);
 }
 
 int bundle_images_load(const struct config *c, const struct str_list *images, const char *file,
                        const struct bundle *b, struct error *e) {
-        static const struct store temporary = { BUNDLE_STORE ".load" };
+        static const struct store temporary = { .dir = BUNDLE_STORE ".load" };
         static const char *const nothing[] = { NULL };
         char path[PATH_MAX];
         int r;
@@ -121,8 +126,9 @@ int phase_install(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return ctx->one_phase ? error_set(e, EXIT_INPUT,
                                                   "the phase install requires --bundle FILE or --download")
                                       : 0;
-        if (ctx->upgraded && s->file && strcmp(s->bundle.version, ctx->config->kubernetes_version) != 0)
-                return 0; /* a repeated init must not roll back an upgrade */
+        if ((ctx->upgraded && s->file && strcmp(s->bundle.version, ctx->config->kubernetes_version) != 0) ||
+            (!ctx->one_phase && ctx->config->bundle.id && strcmp(s->bundle.id, ctx->config->bundle.id) != 0))
+                return 0; /* a repeated init must not roll back an upgrade or a newer bundle */
         bundle_source_warn(s, ctx->config);
         if (s->file && (r = bundle_install_check(ctx, &s->bundle, e)) < 0)
                 return r;

@@ -10,10 +10,13 @@ struct bundle_source {
         const char *file; /* the options, borrowed */
         bool download;
         struct bundle_recipe recipe;
-        struct bundle bundle; /* the file's manifest, after bundle_source_open() */
+        bool pending;                  /* see struct store */
+        struct bundle bundle;          /* the file's manifest, after bundle_source_open() */
+        struct manifest_set manifests; /* the same for its Kubernetes manifests */
 };
 static inline void bundle_source_done(struct bundle_source *s) {
         bundle_done(&s->bundle);
+        manifest_set_done(&s->manifests);
 }
 static inline bool bundle_source_given(const struct bundle_source *s) {
         return s->file || s->download;

@@ -9,9 +9,12 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#define SHA256 "sha256:"
+#define SHA256   "sha256:"
+#define PENDING  "pending.json"
+#define PREVIOUS "previous.json"
 
 int store_of_machine(const char *root, struct store *ret, struct error *e) {
+        ret->pending = false;
         if (snprintf(ret->dir, sizeof ret->dir, "%s" BUNDLE_STORE, root) >= (int)sizeof ret->dir)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
         return 0;
@@ -70,9 +73,23 @@ int store_commit(const struct store *s, const struct bundle *b, struct error *e)
 
         snprintf(name, sizeof name, "%s.json", b->version);
         if ((r = file_write_text(store_path(s, b->id, path), 0644, b->text)) < 0 ||
-            (r = file_write_text(store_path(s, name, path), 0644, b->text)) < 0)
+            (r = file_write_text(store_path(s, s->pending ? PENDING : name, path), 0644, b->text)) < 0)
                 return error_errno(e, r, path, "failed to write");
         return 0;
+}
+
+int store_select(const struct store *s, const char *id, struct error *e) {
+        CLEANUP(bundle_done) struct bundle b = { 0 }, now = { 0 };
+        char path[PATH_MAX];
+        int r = store_load(s, id, &b, e);
+
+        if (r < 0 || (store_load(s, b.version, &now, e) == 0 && !strcmp(now.id, id)))
+                return r;
+        if (now.text && (r = file_write_text(store_path(s, PREVIOUS, path), 0644, now.text)) < 0)
+                return error_errno(e, r, path, "failed to write");
+        if ((r = store_commit(s, &b, e)) == 0)
+                store_prune(s, NULL);
+        return r;
 }
 
 /* Adds the file names of a bundle to the set `used`, if `name` is the manifest of a version to keep. */
@@ -81,7 +98,7 @@ static void mark_used(const struct store *s, const char *name, const char *const
         const char *dot = strrchr(name, '.');
         struct error unused;
 
-        if (*name != 'v' || !dot || strcmp(dot, ".json") != 0 || load_file(s, name, &b, &unused) < 0)
+        if (!dot || strcmp(dot, ".json") != 0 || load_file(s, name, &b, &unused) < 0)
                 return;
         while (keep && *keep && strcmp(*keep, b.version) != 0)
                 keep++;
@@ -105,7 +122,7 @@ void store_prune(const struct store *s, const char *const *keep) {
                 mark_used(s, x->d_name, keep, used);
         for (int pass = 0; pass < 2; pass++)
                 for (rewinddir(d); (x = readdir(d));)
-                        if ((pass || *x->d_name == 'v') && !json_object_get(used, x->d_name))
+                        if ((pass || strstr(x->d_name, ".json")) && !json_object_get(used, x->d_name))
                                 unlinkat(dirfd(d), x->d_name, 0);
         rmdir(s->dir);
 }

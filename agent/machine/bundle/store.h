@@ -4,6 +4,9 @@
  *      HEX             a file or a manifest whose SHA-256 was verified before it got this name
  *      HEX.part        an interrupted transfer of that file, which the next transfer continues
  *      VERSION.json    the manifest of the bundle for that Kubernetes version; written after all its files
+ *      pending.json    the manifest of a bundle whose rollout may not have reached this master
+ *      previous.json   the manifest of the bundle that a rollout has replaced, for `undo`
+ *      images/         another store, with the archives of agent/machine/images/list.h
  *
  * Calls return 0, or a negative errno with *e. */
 #ifndef AGENT_BUNDLE_STORE_H
@@ -13,11 +16,13 @@
 #include "agent/machine/bundle/manifest.h"
 
 #define BUNDLE_STORE TRIARCH_STATE_DIR "/bundles"
+#define STORE_IMAGES "images"
 
 enum { STORE_BLOCK = 1 << 17 };
 
 struct store {
         char dir[PATH_MAX - 128];
+        bool pending; /* store_commit() does not make the bundle the one of its version */
 };
 /* Locates a machine's store. `root` is "" or the --root directory. */
 int store_of_machine(const char *root, struct store *ret, struct error *e);
@@ -31,6 +36,8 @@ bool store_has(const struct store *s, const char *digest);
 int store_load(const struct store *s, const char *version_or_id, struct bundle *ret, struct error *e);
 /* Stores the manifest, which completes the bundle. It replaces another bundle of the same version. */
 int store_commit(const struct store *s, const struct bundle *b, struct error *e);
+/* Makes the stored bundle with this ID the one of its version, and keeps the one that it replaces. */
+int store_select(const struct store *s, const char *id, struct error *e);
 /* Removes the bundles whose version is not in `keep` (NULL-terminated; NULL keeps all), and every file that
  * no bundle lists. Removes the directory if that leaves it empty. */
 void store_prune(const struct store *s, const char *const *keep);

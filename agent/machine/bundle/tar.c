@@ -162,6 +162,40 @@ static const char *member_name(const struct bundle_file *f, char out[MEMBER_SIZE
         return out;
 }
 
+static bool is_manifest_set(const struct tar *t, const struct bundle *b) {
+        char name[MEMBER_SIZE];
+
+        return b->manifests.size && is_named(t, member_name(&b->manifests, name));
+}
+
+int bundle_tar_manifest_set(const char *file, const struct bundle *b, struct manifest_set *ret,
+                            struct error *e) {
+        CLEANUP(tar_done) struct tar t = { 0 };
+        const size_t size = b->manifests.size;
+        char name[MEMBER_SIZE], *data;
+        int r = size ? tar_open(&t, file, e) : 0;
+
+        *ret = (struct manifest_set){ 0 };
+        if (r < 0 || !size)
+                return r;
+        while ((r = tar_next(&t, e)) > 0 && !is_manifest_set(&t, b))
+                ;
+        if (r < 0)
+                return r;
+        if (!(data = malloc(size + 1)))
+                return error_memory(e);
+        if (r > 0 && t.lib.archive_read_data(t.in, data, size + 1) == (ssize_t)size &&
+            oci_digest_matches(b->manifests.digest, data, size))
+                r = manifest_set_unpack(data, size, file, ret, e);
+        else
+                r = damaged(&t,
+                            "a member is missing or does not match its digest, so the bundle is corrupt or "
+                            "was altered",
+                            member_name(&b->manifests, name), e);
+        secret_free_bytes(data, size);
+        return r;
+}
+
 /* Reads the rest of the member. Returns -EILSEQ, without *e, if the content differs. */
 static int stream_end(struct member_stream *s, const struct bundle_file *f) {
         char found[OCI_DIGEST];
@@ -237,7 +271,7 @@ static int read_members(const char *file, const struct bundle *b, unsigned uses,
         if (into || progress_columns(stdout)) /* a script may read the output of `bundle check` */
                 t.meter = meter_begin("bundle", "for the verification", bundle_size(b));
         while (r >= 0 && (r = tar_next(&t, e)) > 0)
-                if (!is_named(&t, BUNDLE_MANIFEST))
+                if (!is_named(&t, BUNDLE_MANIFEST) && !is_manifest_set(&t, b))
                         r = read_member(&t, b, into, seen, e);
         for (size_t i = 0; r >= 0 && i < b->n_files; i++)
                 if (!seen[i])
@@ -248,8 +282,11 @@ static int read_members(const char *file, const struct bundle *b, unsigned uses,
 
 int bundle_tar_read(const char *file, const struct bundle *b, unsigned uses, const struct store *into,
                     struct error *e) {
-        int r;
+        CLEANUP(manifest_set_done) struct manifest_set set = { 0 };
+        int r = bundle_tar_manifest_set(file, b, &set, e);
 
+        if (r < 0)
+                return r;
         if (!into)
                 return read_members(file, b, uses, NULL, e);
         if ((r = store_check_space(into->dir, store_missing_bytes(into, b), e)) < 0 ||
@@ -330,7 +367,9 @@ static int write_member(struct tar *t, const struct bundle_file *f, const struct
         return r;
 }
 
-static int write_members(struct tar *t, int fd, const struct bundle *b, const struct store *from) {
+static int write_members(struct tar *t, int fd, const struct bundle *b, const struct store *from,
+                         const struct manifest_set *set) {
+        char name[MEMBER_SIZE];
         int r;
 
         t->lib.archive_write_set_format_pax_restricted(t->out);
@@ -339,12 +378,17 @@ static int write_members(struct tar *t, int fd, const struct bundle *b, const st
                 return write_error(t);
         if ((r = write_header(t, BUNDLE_MANIFEST, strlen(b->text), 0644)) == 0)
                 r = write_data(t, b->text, strlen(b->text));
+        if (r == 0 && b->manifests.size &&
+            (r = write_header(t, member_name(&b->manifests, name), set->packed_size, 0600)) == 0)
+                r = write_data(t, set->packed, set->packed_size);
         for (size_t i = 0; r == 0 && i < b->n_files; i++)
                 r = write_member(t, &b->files[i], from);
         return r < 0 || t->lib.archive_write_close(t->out) == ARCHIVE_OK ? r : write_error(t);
 }
 
-int bundle_tar_write(const char *file, const struct bundle *b, const struct store *from, struct error *e) {
+int bundle_tar_write(const char *file, const struct bundle *b, const struct store *from,
+                     const struct manifest_set *set, struct error *e) {
+        const mode_t mode = b->manifests.size ? 0600 : 0644;
         CLEANUP(file_part_done) struct file_part part = FILE_PART;
         CLEANUP(tar_done) struct tar t = { 0 }; /* freed first, because that may write to the file */
         int r;
@@ -354,9 +398,9 @@ int bundle_tar_write(const char *file, const struct bundle *b, const struct stor
                 return r;
         if (!(t.out = t.lib.archive_write_new()))
                 return error_memory(e);
-        if ((r = file_begin(&part, file, 0644, FILE_EXCL)) < 0 ||
-            (r = write_members(&t, part.fd, b, from)) < 0 ||
-            (r = fchmod(part.fd, 0644) < 0 ? -errno : file_end(&part)) < 0)
+        if ((r = file_begin(&part, file, mode, FILE_EXCL)) < 0 ||
+            (r = write_members(&t, part.fd, b, from, set)) < 0 ||
+            (r = fchmod(part.fd, mode) < 0 ? -errno : file_end(&part)) < 0)
                 return error_errno(e, r, file, "failed to write the bundle");
         return 0;
 }

@@ -10,6 +10,7 @@
 
 #include "agent/base/config/context.h"
 #include "agent/machine/bundle/store.h"
+#include "agent/state/manifests/set.h"
 
 enum { BUNDLE_USES_ALL = PHASE_GETS_KUBELET | PHASE_GETS_IMAGES };
 
@@ -21,8 +22,14 @@ int bundle_tar_manifest(const char *file, struct bundle *ret, struct error *e);
  * one is only a warning. */
 int bundle_tar_read(const char *file, const struct bundle *b, unsigned uses, const struct store *into,
                     struct error *e);
-/* Writes a bundle from the store to a new file. The same contents give the same bytes. */
-int bundle_tar_write(const char *file, const struct bundle *b, const struct store *from, struct error *e);
+/* Reads and verifies the Kubernetes manifests, if `b` has any. *ret needs manifest_set_done() in every case.
+ */
+int bundle_tar_manifest_set(const char *file, const struct bundle *b, struct manifest_set *ret,
+                            struct error *e);
+/* Writes a bundle from the store to a new file. The same contents give the same bytes. `set` is used only if
+ * `b` has manifests. The file then has mode 0600. */
+int bundle_tar_write(const char *file, const struct bundle *b, const struct store *from,
+                     const struct manifest_set *set, struct error *e);
 
 /* Adds the executable members of a release archive to the store, and to `b` as files of the component. */
 int bundle_tar_unpack(const char *file, const char *component, const struct store *into, struct bundle *b,

@@ -5,13 +5,6 @@
 
 enum { MAX_IMAGES = 32 };
 
-void images_list_done(struct str_list *l) {
-        for (size_t i = 0; i < l->n; i++)
-                free(l->items[i]);
-        free(l->items);
-        *l = (struct str_list){ 0 };
-}
-
 static int add(struct str_list *l, const char *name, struct error *e) {
         char full[OCI_NAME];
 

@@ -157,32 +157,37 @@ static int label_manifest(struct load *l, const struct archive_image *image, str
 }
 
 /* Returns 1 if the name already points to this image, directly or through an index. */
-static int is_same(struct load *l, const struct archive_image *image, struct oci_blob *ret_was,
+static int is_same(struct containerd *c, const char *name, const char *digest, struct oci_blob *ret_was,
                    struct error *e) {
         CLEANUP(freep) struct oci_index *index = NULL;
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = containerd_get_image(l->c, image->name, ret_was, e);
+        int r = containerd_get_image(c, name, ret_was, e);
 
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        if (!strcmp(ret_was->digest, image->blob.digest))
+        if (!strcmp(ret_was->digest, digest))
                 return 1;
-        if (!oci_is_index(ret_was->media_type) ||
-            containerd_read_document(l->c, ret_was, &text, &size, e) < 0 ||
+        if (!oci_is_index(ret_was->media_type) || containerd_read_document(c, ret_was, &text, &size, e) < 0 ||
             !(index = calloc(1, sizeof *index)) || oci_index_parse(text, size, ret_was->digest, index, e) < 0)
                 return 0;
         for (size_t i = 0; i < index->n; i++)
-                if (!strcmp(index->v[i].blob.digest, image->blob.digest))
+                if (!strcmp(index->v[i].blob.digest, digest))
                         return 1;
         return 0;
+}
+
+int images_has(struct containerd *c, const char *name, const char *digest, struct error *e) {
+        struct oci_blob unused;
+
+        return is_same(c, name, digest, &unused, e);
 }
 
 static int name_image(struct load *l, const struct archive_image *image, bool repaired, struct error *e) {
         struct oci_blob was = { 0 };
         int r;
 
-        if ((r = is_same(l, image, &was, e)) < 0)
+        if ((r = is_same(l->c, image->name, image->blob.digest, &was, e)) < 0)
                 return r;
         if (r == 1) {
                 clean_line(stdout, "[images] %s %s", repaired ? "repaired" : "kept", image->name);

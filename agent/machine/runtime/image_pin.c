@@ -8,11 +8,12 @@
 #define LABEL_MANAGED "io.cri-containerd.image"
 #define LABEL_PINNED  "io.cri-containerd.pinned"
 #define LABEL_OURS    "triarch.dev/pinned" /* pins without this label are the operator's */
+#define LABEL_LISTED  "triarch.dev/listed"
 
 enum { MANAGED_US = 10000000, PAUSE_MS = 20 };
 
 static int all_managed(struct containerd *c, const struct image_archive *a, struct error *e) {
-        CLEANUP(images_list_done) struct str_list managed = { 0 };
+        CLEANUP(str_list_done) struct str_list managed = { 0 };
         int r = containerd_images_with_label(c, LABEL_MANAGED, &managed, e);
 
         for (size_t i = 0; r == 0 && i < a->n_images; i++)
@@ -57,7 +58,7 @@ static int unpin_superseded(struct containerd *c, const struct config *config, c
         static const struct containerd_label unpinned[] = { { LABEL_PINNED, "" },
                                                             { LABEL_OURS, "" },
                                                             { "", "" } };
-        CLEANUP(images_list_done) struct str_list needed = { 0 }, ours = { 0 };
+        CLEANUP(str_list_done) struct str_list needed = { 0 }, ours = { 0 };
         struct error unused;
         int r;
 
@@ -68,6 +69,28 @@ static int unpin_superseded(struct containerd *c, const struct config *config, c
                 if (!image_archive_has(a, ours.items[i]) && is_superseded(c, &needed, ours.items[i]) &&
                     (r = containerd_label_image(c, ours.items[i], unpinned, e)) == 0)
                         clean_line(stdout, "[images] unpinned %s", ours.items[i]);
+        return r;
+}
+
+int image_pin_listed(struct containerd *c, const struct str_list *names, struct error *e) {
+        static const struct containerd_label on[] = { { LABEL_PINNED, "pinned" },
+                                                      { LABEL_LISTED, "true" },
+                                                      { "", "" } };
+        static const struct containerd_label off[] = {
+                { LABEL_PINNED, "" }, { LABEL_OURS, "" }, { LABEL_LISTED, "" }, { "", "" }
+        };
+        CLEANUP(str_list_done) struct str_list listed = { 0 }, pinned = { 0 };
+        int r;
+
+        if ((r = containerd_images_with_label(c, LABEL_LISTED, &listed, e)) == 0)
+                r = containerd_images_with_label(c, LABEL_PINNED, &pinned, e);
+        for (size_t i = 0; r == 0 && i < names->n; i++)
+                if (!str_list_has(&listed, names->items[i]) || !str_list_has(&pinned, names->items[i]))
+                        r = containerd_label_image(c, names->items[i], on, e);
+        for (size_t i = 0; r == 0 && i < listed.n; i++)
+                if (!str_list_has(names, listed.items[i]) &&
+                    (r = containerd_label_image(c, listed.items[i], off, e)) == 0)
+                        clean_line(stdout, "[images] unpinned %s", listed.items[i]);
         return r;
 }
 

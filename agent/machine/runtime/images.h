@@ -9,9 +9,8 @@
 #include "agent/machine/runtime/oci.h"
 
 /* Lists the full image names in kubeadm's order, including the sandbox image and the add-ons. The caller
- * must call images_list_done(), also after a failure. */
+ * must call str_list_done(), also after a failure. */
 int images_list(const struct config *c, struct str_list *ret, struct error *e);
-void images_list_done(struct str_list *l);
 
 /* Returns the registryMirrors that apply to an image, or NULL. */
 const struct str_list *images_mirrors(const struct config *c, const char *image);
@@ -69,6 +68,10 @@ int images_save(const struct config *c, const struct str_list *images, const cha
  * unpins versions older than those of `c` (image_pin.h). Returns -EBADMSG without changing anything if the
  * archive is truncated or corrupt. */
 int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e);
+
+/* Returns 1 if the name refers to the manifest with that digest, directly or through an index, or else 0. */
+struct containerd;
+int images_has(struct containerd *c, const char *name, const char *digest, struct error *e);
 
 /* Formats a size, such as "12.3 MiB". */
 const char *images_size(uint64_t bytes, char out[24]);

@@ -175,6 +175,20 @@ int run_start(struct cri *c, const struct static_pod *pod, bool systemd, struct 
         return call_with_id(c, SERVICE "StartContainer", id, e);
 }
 
+/* The kubelet removes a pod that it does not know, so the removal here may fail. */
+int run_try(struct cri *c, bool systemd, struct error *e) {
+        char id[ID_SIZE] = "";
+        struct pb_out q = { 0 };
+        struct error unused;
+        int r;
+
+        (void)run_remove(c, &unused);
+        put_sandbox(&q, 1, systemd);
+        r = call(c, SERVICE "RunPodSandbox", &q, (struct cri_answer){ read_id, id }, e);
+        (void)run_remove(c, &unused);
+        return r;
+}
+
 int run_is_running(struct cri *c, struct error *e) {
         struct cri_container found;
 

@@ -41,6 +41,8 @@ static const struct phase phases[] = {
           phase_addon },
         { "wait-addons", NULL, NULL, "wait up to 20 s for the add-ons, and name those that do not work",
           phase_wait_addons },
+        { "content", NULL, NULL, "apply the manifests, and list the bundle's own images for all nodes",
+          phase_content },
         { "show-join-command", "token", NULL, "create a token and print the join command", phase_show_join },
 };
 

@@ -65,6 +65,7 @@ int phase_bootstrap_token(struct phase_ctx *ctx, const char *sub, struct error *
 int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_addon(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_wait_addons(struct phase_ctx *ctx, const char *sub, struct error *e);
+int phase_content(struct phase_ctx *ctx, const char *sub, struct error *e);
 int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e);
 
 #endif

@@ -50,7 +50,7 @@ void preflight_cni(struct preflight *p, const struct preflight_check *c) {
 /* Pulls the cluster's images according to imagePullPolicy, and adds a finding for each image that fails.
  * Returns a negative errno with *e if the runtime is unreachable. */
 static int pull_images(struct preflight *p, struct error *e) {
-        CLEANUP(images_list_done) struct str_list images = { 0 };
+        CLEANUP(str_list_done) struct str_list images = { 0 };
         CLEANUP(freep) struct image_result *results = NULL;
         const struct config *c = p->ctx->config;
         const struct images_pull q = { .config = c,

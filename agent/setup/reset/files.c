@@ -251,23 +251,12 @@ static int remove_external(struct reset *r, struct error *e) {
 static int empty_state(struct reset *r, struct error *e) {
         /* The target of a link may hold the operator's files too. */
         static const char *const names[] = {
-                "adopt.json",
-                "adopt-vrrp.yaml",
-                "bundles",
-                "certs",
-                "failed-logs",
-                "host",
-                "installed.json",
-                "join",
-                "node",
-                "positions.json",
-                ".positions.lock",
-                "readdress",
-                "recover",
-                "snapshots",
-                "tokens",
-                "upkeep",
-                ".*.triarch",
+                "adopt.json",  "adopt-vrrp.yaml", "bundles",
+                "images.lock", "certs",           "failed-logs",
+                "host",        "installed.json",  "join",
+                "node",        "positions.json",  ".positions.lock",
+                "readdress",   "recover",         "snapshots",
+                "tokens",      "upkeep",          ".*.triarch",
                 NULL,
         };
         bool keep = !r->left || r->last_master || reset_is_link(r, TRIARCH_SNAPSHOT_DIR);

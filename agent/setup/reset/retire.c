@@ -117,7 +117,8 @@ static int stop_pods_and_kubelet(const struct reconcile *x, struct unit_bus *b, 
 /* Restarts the agent first, because it reads the retired marker at startup. */
 static int stop_services(const struct reconcile *x, struct error *e) {
         static const char *const others[] = { UNIT_ENROLL_SOCKET, UNIT_ENROLL, UNIT_BUNDLE_SOCKET,
-                                              UNIT_LOGS_SOCKET,   UNIT_UPKEEP, UNIT_WORKERS };
+                                              UNIT_LOGS_SOCKET,   UNIT_UPKEEP, UNIT_WORKERS,
+                                              UNIT_CONTENT };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         bool changed;
         int r;

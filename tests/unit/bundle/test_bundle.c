@@ -71,7 +71,7 @@ static const char *make_bundle(void *state, const char *version, char file[PATH_
         };
         CLEANUP(bundle_done) struct bundle b = { .images = json_array() };
         char text[128];
-        struct store s;
+        struct store s = { 0 };
         struct error e;
 
         snprintf(b.version, sizeof b.version, "%s", version);
@@ -88,7 +88,7 @@ static const char *make_bundle(void *state, const char *version, char file[PATH_
                 assert_int_equal(bundle_add(&b, files[i][0], files[i][1], &part, &e), 0);
         }
         assert_int_equal(bundle_render(&b, &e), 0);
-        assert_int_equal(bundle_tar_write(tmp_path(state, version, file), &b, &s, &e), 0);
+        assert_int_equal(bundle_tar_write(tmp_path(state, version, file), &b, &s, NULL, &e), 0);
         return file;
 }
 

@@ -62,6 +62,7 @@ static void test_order(void **state) {
                 "kubelet-finalize",
                 "addon",
                 "wait-addons",
+                "content",
                 "show-join-command",
         };
 

@@ -117,7 +117,7 @@ static void test_images_taint_and_api_server(void **state) {
                                            "kind: InitConfiguration\nnodeRegistration: {taints: []}\n");
         static const char *const wanted[] = { "/kube-proxy:", "/pause:", "/etcd:", "/flannel:",
                                               "/flannel-cni-plugin:" };
-        CLEANUP(images_list_done) struct str_list images = { 0 };
+        CLEANUP(str_list_done) struct str_list images = { 0 };
         char url[CONFIG_URL_SIZE];
 
         (void)state;

@@ -217,7 +217,7 @@ static void test_missing_chrony(void **state) {
                       "kubernetesVersion: v1.34.3\n";
         CLEANUP(rendered_done) struct rendered tree = { .scratch = "/tmp/triarch-test_node-XXXXXX" };
         CLEANUP(sync_done) struct sync s = { .root = mkdtemp(tree.scratch), .lock = -1 };
-        const struct sync_plan p = { .changes = NODE_CHANGE_TIME };
+        struct sync_plan p = { .changes = NODE_CHANGE_TIME };
         char path[PATH_MAX];
         struct error e;
 
@@ -274,7 +274,7 @@ static void test_cgroup_v1(void **state) {
         CLEANUP(rendered_done) struct rendered tree = { .scratch = "/tmp/triarch-test_node-XXXXXX" };
         CLEANUP(sync_done) struct sync s = { .root = mkdtemp(tree.scratch), .lock = -1 };
         CLEANUP(jread_decref) json_t *findings = json_array(), *nodes = NULL;
-        const struct sync_plan p = { .changes = NODE_CHANGE_VERSION };
+        struct sync_plan p = { .changes = NODE_CHANGE_VERSION };
         struct node_report v1 = { 0 }, v2 = { 0 };
         char path[PATH_MAX];
         struct error e;

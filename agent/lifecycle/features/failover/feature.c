@@ -1,12 +1,18 @@
-/* The check that every master's release knows the failover settings of a new generation, and bundleKeys,
- * which the same release introduced. */
+/* The check that every master's release knows the failover settings of a new generation, and the other fields
+ * that the same release introduced. */
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/state/generation/document.h"
 #include "agent/state/generation/fields.h"
 
 static bool needs_mark(const struct preview *p) {
-        static const char *const fields[] = { "nodeFailover",    "etcdAutoRepair", "kubernetesServiceOnVIP",
-                                              "serviceFailback", "bundleKeys",     NULL };
+        static const char *const fields[] = { "nodeFailover",
+                                              "etcdAutoRepair",
+                                              "kubernetesServiceOnVIP",
+                                              "serviceFailback",
+                                              "bundleKeys",
+                                              "bundle",
+                                              "manifests",
+                                              NULL };
         const json_t *goal = route_goal(p->request.route);
 
         return goal && fields_differ_in("", generation_text(goal), fields);
@@ -15,7 +21,8 @@ static bool needs_mark(const struct preview *p) {
 const struct feature failover_feature = {
         .mark = "nodeFailover",
         .too_old = "runs a triarch release that does not support nodeFailover, etcdAutoRepair, "
-                   "kubernetesServiceOnVIP, serviceFailback or bundleKeys. Upgrade the triarch package on it "
+                   "kubernetesServiceOnVIP, serviceFailback, bundleKeys, manifests or runtime updates. "
+                   "Upgrade the triarch package on it "
                    "first",
         .needs_mark = needs_mark,
 };

@@ -8,6 +8,7 @@
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/live_config.h"
+#include "version.h"
 
 /* ---- workers that the operator updates ---- */
 
@@ -168,6 +169,12 @@ struct preview_workers workers_preview_list(const json_t *nodes, const struct co
                                     "worker %s is behind, and may still use the VIP that this change "
                                     "removes. Update it first",
                                     n.name);
+                if (n.role == NODE_WORKER && change.changes & NODE_CHANGE_RUNTIME &&
+                    (!n.syncs || strcmp(n.report.release, TRIARCH_VERSION) != 0))
+                        finding_add(findings, FINDING_WARNING,
+                                    "worker %s may keep its container runtime until it runs this release of "
+                                    "triarch and follows the cluster",
+                                    n.name);
                 if (n.role == NODE_WORKER && (!workers.v || !add_worker(&workers, &n, from, to, &change)))
                         finding_add(findings, FINDING_ERROR, "failed to list the workers: out of memory");
         }
@@ -198,7 +205,7 @@ bool workers_preview_due(const struct session *s, struct preview_workers *ret) {
 
 /* Warns about add-on images: add-ons also run on workers, but the archive is loaded only on masters. */
 static void warn_worker_images(const struct config *to, json_t *findings) {
-        CLEANUP(images_list_done) struct str_list images = { 0 };
+        CLEANUP(str_list_done) struct str_list images = { 0 };
         struct error unused;
 
         (void)images_list(to, &images, &unused);

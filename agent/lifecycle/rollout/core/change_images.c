@@ -69,7 +69,7 @@ static int load(const struct transition *t, const char *archive) {
 
 static int of_generation(const struct transition *t, struct cri *cri, const struct str_list *known,
                          const char *archive, bool fetch, struct error *e) {
-        CLEANUP(images_list_done) struct str_list missing = { 0 };
+        CLEANUP(str_list_done) struct str_list missing = { 0 };
         CLEANUP(rendered_done) struct rendered s = { 0 };
         struct transition quiet = *t;
         int r;
@@ -97,7 +97,7 @@ static int of_generation(const struct transition *t, struct cri *cri, const stru
 
 int change_images(const struct transition *t, const json_t *route, const char *archive, bool fetch,
                   struct error *e) {
-        CLEANUP(images_list_done) struct str_list known = { 0 };
+        CLEANUP(str_list_done) struct str_list known = { 0 };
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct transition each = *t;
         char file[PATH_MAX];

@@ -1,6 +1,8 @@
 #include "agent/lifecycle/rollout/core/host.h"
 #include "agent/base/clients/chrony.h"
+#include "agent/base/config/automation.h"
 #include "agent/lifecycle/node/host_change.h"
+#include "agent/machine/bundle/runtime_update.h"
 #include "agent/machine/host/firewall.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
@@ -63,6 +65,8 @@ void host_plan(const struct transition *t, const struct rendered *before, const 
                 plan_part_add(plan, PLAN_HOST)->time = true;
         if (name_moves(before->config, c) && !is_skipped(c, "host", "host/names"))
                 plan_part_add(plan, PLAN_HOST)->names = true;
+        if (config_changes_runtime(before->config, c) && runtime_update_applies(""))
+                plan_part_add(plan, PLAN_HOST)->programs = true;
         if ((sandbox || mirrors) && runtime_is_containerd(c) && !is_skipped(c, "runtime", "runtime"))
                 plan_part_add(plan, PLAN_HOST)->runtime = true;
         else if (mirrors)
@@ -78,7 +82,8 @@ static int run(const struct plan *plan, enum plan_direction w, bool dry, struct 
         struct host_change c = { .ctx.root = "",
                                  .parts = { [HOST_NAMES] = part->names,
                                             [HOST_TIME] = part->time,
-                                            [HOST_RUNTIME] = part->runtime } };
+                                            [HOST_RUNTIME] = part->runtime },
+                                 .programs = part->programs };
         int r;
 
         if ((r = plan_rendered(plan, w, &goal, e)) < 0 ||

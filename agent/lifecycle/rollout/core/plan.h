@@ -56,6 +56,7 @@ struct plan_work {
         size_t n_files;
         struct plan_names certificates, kubeconfigs; /* see credentials.h */
         bool time, names, runtime;                   /* PLAN_HOST: chrony, /etc/hosts, containerd */
+        bool programs;                               /* PLAN_HOST: the runtime's programs */
         bool restarts;                               /* PLAN_AGENT: the agent must restart */
 };
 /* Arrays of two are indexed by enum plan_direction. `storage` owns everything that the plan points to. */

@@ -6,7 +6,7 @@
  *       "members": [URL],
  *       "parts": {"kube-apiserver": {"at": "old", "files": [{"path", "mode", "old", "new", "others"}]},
  *                 "credentials": {"at": "between", "certificates": [NAME], "kubeconfigs": [PATH]},
- *                 "host": {"at": "new", "time": true, "names": true, "runtime": true},
+ *                 "host": {"at": "new", "time": true, "names": true, "runtime": true, "programs": true},
  *                 "agent": {"at": "old", "files": [...], "restarts": false}, ...}}
  *
  * Fields that do not apply are omitted. A file that does not exist before or after the change has no "old"
@@ -70,6 +70,7 @@ static bool read_part(const json_t *o, enum plan_part p, struct plan_work *ret) 
                                    .time = json_flag(o, "time"),
                                    .names = json_flag(o, "names"),
                                    .runtime = json_flag(o, "runtime"),
+                                   .programs = json_flag(o, "programs"),
                                    .restarts = json_flag(o, "restarts") };
         for (enum plan_at at = PLAN_AT_OLD; at < PLAN_AT_BETWEEN; at++)
                 if (!strcmp(json_text(o, "at"), at_words[at]))
@@ -180,6 +181,7 @@ static json_t *part_json(const struct plan_work *w, enum plan_part p) {
                         set_if(w->time, o, "time", json_true()) &&
                         set_if(w->names, o, "names", json_true()) &&
                         set_if(w->runtime, o, "runtime", json_true()) &&
+                        set_if(w->programs, o, "programs", json_true()) &&
                         set_if(p == PLAN_AGENT, o, "restarts", json_boolean(w->restarts)),
                 o);
 }

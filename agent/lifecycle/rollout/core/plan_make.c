@@ -283,7 +283,7 @@ json_t *plan_restarts(const struct plan *plan) {
 
         if (host->time)
                 json_array_append_new(names, json_string("chronyd"));
-        if (host->runtime)
+        if (host->runtime || host->programs)
                 json_array_append_new(names, json_string("containerd"));
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_KUBELET; p++)
                 if (plan_part(plan, p))

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/rollout/core/rollout_bundle.h"
+#include "agent/base/config/automation.h"
 #include "agent/lifecycle/node/package.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/bundle/installed.h"
@@ -9,7 +10,7 @@
 
 #define PREFIX "bundle:"
 
-static const struct store store = { BUNDLE_STORE };
+static const struct store store = { .dir = BUNDLE_STORE };
 
 /* Loads a bundle only if all its files are there. */
 static bool load_complete(const char *version_or_id, struct bundle *ret) {
@@ -39,7 +40,13 @@ int rollout_bundle_offer(const struct bundle_source *s, const struct config *own
         if ((r = generation_config(goal, own, &c, e)) < 0 || (r = bundle_source_check(s, c, e)) < 0)
                 return r;
         bundle_source_warn(s, c);
-        if (!bundle_source_given(s) && !load_complete(c->kubernetes_version, &b))
+        if (!bundle_source_given(s) && config_changes_runtime(own, c) && !load_complete(c->bundle.id, &b))
+                return error_set(
+                        e, EXIT_FAILED,
+                        "this master lacks the bundle %s, whose container runtime the change restores. Run "
+                        "the command on another master, or give that bundle with --bundle",
+                        c->bundle.id);
+        if (!bundle_source_given(s) && !b.text && !load_complete(c->kubernetes_version, &b))
                 return 0;
         if (b.text && (r = bundle_verify(&b, &c->bundle_keys, NULL, e)) < 0)
                 return r;
@@ -50,9 +57,13 @@ int rollout_bundle_offer(const struct bundle_source *s, const struct config *own
         return 0;
 }
 
-static int obtain(const struct config *own, const char *reference, char ret_images[PATH_MAX],
+/* A new bundle for the running version must not reach joining nodes before it is rolled out. */
+static int obtain(const struct transition *t, const char *reference, char ret_images[PATH_MAX],
                   struct error *e) {
+        const struct store into = { .dir = BUNDLE_STORE, .pending = t->kind == RECORD_CONFIG };
         const char *name = reference + strlen(PREFIX), *at = strchrnul(name, '@');
+        const struct str_list host = { (char *[]){ (char *)at + 1, NULL }, 1 };
+        const struct config *own = t->own;
         CLEANUP(bundle_done) struct bundle b = { 0 };
         char id[OCI_DIGEST];
         int r;
@@ -62,9 +73,10 @@ static int obtain(const struct config *own, const char *reference, char ret_imag
                 return error_set(e, EXIT_FAILED, "\"%s\" is not a valid reference to a bundle", reference);
         if (!load_complete(id, &b)) {
                 bundle_done(&b);
-                r = bundle_fetch_as_node(own->cert_dir, NULL, at + 1, id, &own->bundle_keys, &b, e);
+                r = bundle_fetch_as_node(&(struct node_sources){ own->cert_dir, NULL, &host }, id,
+                                         &own->bundle_keys, &into, &b, e);
         } else if ((r = bundle_verify(&b, &own->bundle_keys, NULL, e)) == 0)
-                r = store_commit(&store, &b, e); /* another bundle of its version may have replaced it */
+                r = store_commit(&into, &b, e); /* another bundle of its version may have replaced it */
         if (r < 0)
                 return r;
         store_path(&store, bundle_find(&b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR)->digest, ret_images);
@@ -118,6 +130,8 @@ bool rollout_bundle_prepare(const struct transition *t, const json_t *route, con
                 check_stored(t, route);
                 return true;
         }
+        if (!fetch && t->kind == RECORD_CONFIG)
+                return false;
         if (!fetch) {
                 finding_add(t->findings, FINDING_NOTE, "%s",
                             bundle_owns("", BUNDLE_KUBELET)
@@ -126,7 +140,7 @@ bool rollout_bundle_prepare(const struct transition *t, const json_t *route, con
                                       "package's, which you must upgrade when triarch asks for it");
                 return false;
         }
-        if (obtain(t->own, archive, ret, &why) < 0) {
+        if (obtain(t, archive, ret, &why) < 0) {
                 finding_add_error(t->findings, &why);
                 return false;
         }

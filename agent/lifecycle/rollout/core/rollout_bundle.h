@@ -1,4 +1,4 @@
-/* Upgrades from a bundle. The master on which the command runs stores the bundle, and the change names it in
+/* Changes from a bundle. The master on which the command runs stores the bundle, and the change names it in
  * place of an image archive, as "bundle:sha256:HEX@NODE-IP". Each master fetches it from there while it
  * prepares. A master whose kubelet triarch installed replaces that kubelet itself; any other master waits for
  * its package. Calls return 0, or a negative errno with *e. */

@@ -55,7 +55,9 @@ struct preview {
         struct preview_master masters[ETCD_MAX_MEMBERS];         /* in rollout order */
         size_t n_route, n_masters;
         struct preview_workers workers;
-        char *addons;       /* their diff, or NULL */
+        char *addons;  /* their diff, or NULL */
+        char *objects; /* the diff of other objects, which a feature changes after the rollout; or NULL */
+        const struct proposal *proposal;
         char rollback[512]; /* how to roll the change back, or "" */
         json_t *findings;   /* about the cluster (finding.h); borrowed from the proposal */
         json_t *steps;      /* a list of step_list_add() */

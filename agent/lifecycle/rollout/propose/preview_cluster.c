@@ -234,7 +234,7 @@ static int render_new(const struct transition *t, struct rendered *ret, struct e
         rendered_done(ret);
         if ((r = rendered_before(t, ret, e)) < 0)
                 return r;
-        return proposal_set(&ret->config->kubernetes_version, goal.kubernetes) < 0 ? error_memory(e) : 0;
+        return config_set_text(&ret->config->kubernetes_version, goal.kubernetes) < 0 ? error_memory(e) : 0;
 }
 
 static void check_rendered(struct preview_check *c) {

@@ -37,6 +37,7 @@ int proposal_route(const struct session *s, bool overwrite, struct proposal_conf
         int r;
 
         p->files = &pc->files;
+        p->manifests.own = &pc->manifests;
         if ((r = FEATURE_TRY(keep, pc->config, rec->current_gen, s->own, e)) < 0 ||
             (r = route_to_config(rec, s->own, pc, &p->route, p->findings, e)) < 0 ||
             (r = FEATURE_TRY(route_after, s, pc, p, e)) < 0 || json_array_size(p->route) > 0 || !overwrite)

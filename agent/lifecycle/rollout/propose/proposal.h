@@ -2,8 +2,10 @@
 #ifndef AGENT_ROLLOUT_PROPOSAL_H
 #define AGENT_ROLLOUT_PROPOSAL_H
 
+#include "agent/base/config/automation.h"
 #include "agent/lifecycle/rollout/core/session.h"
 #include "agent/state/keys/ring.h"
+#include "agent/state/manifests/stored.h"
 #include "agent/state/render/file_set.h"
 
 #define PROPOSAL_GENERATION "# generation: " /* marks the generation that a file is based on */
@@ -11,20 +13,21 @@
 /* The proposed configuration, from the operator's file or from the running cluster. */
 struct proposal_config {
         struct config *config;
-        json_t *patches;       /* in the format of a generation; may be NULL */
-        struct file_set files; /* empty unless the text gives files.directory */
+        json_t *patches;               /* in the format of a generation; may be NULL */
+        struct file_set files;         /* empty unless the text gives files.directory */
+        struct manifest_set manifests; /* empty unless the text names files in `manifests` */
         /* Set it before proposal_route() to also enable the encryption of Secrets. That does nothing if they
          * are encrypted already, with triarch's keys or with the operator's own configuration. */
         bool encrypts;
 };
 void proposal_config_done(struct proposal_config *pc);
 
-/* Parses the operator's file. Pure, except that it reads the directories of patches and shared files.
+/* Parses the operator's file. Pure, except that it reads the patches, shared files and manifests.
  *
  * Anything that the text omits keeps its value from `current_gen`: whole documents, the VIP, the pod network,
- * the profile, the patches, the shared files, and every immutable field. A changed immutable field is
- * rejected with its line (EXIT_INPUT), and so is a text that is based on another generation. Node-specific
- * fields are ignored and reported in `findings`, which may be NULL. */
+ * the profile, the patches, the shared files, the manifests, and every immutable field. A changed immutable
+ * field is rejected with its line (EXIT_INPUT), and so is a text that is based on another generation.
+ * Node-specific fields are ignored and reported in `findings`, which may be NULL. */
 int proposal_config_parse(const char *text, const char *name, const json_t *current_gen,
                           const struct config *own, struct proposal_config *ret, json_t *findings,
                           struct error *e);
@@ -34,15 +37,13 @@ int proposal_config_parse(const char *text, const char *name, const json_t *curr
 int proposal_config_from_live(const struct record *rec, const struct config *own, struct proposal_config *ret,
                               struct error *e);
 
-/* Replaces *text with a copy of `value`, which may be NULL. Returns 0 or -ENOMEM. */
-int proposal_set(char **text, const char *value);
-
 struct proposal {
         enum record_kind kind;
         json_t *route, *findings; /* owned */
         bool undoes;
-        const struct file_set *files; /* new shared files; borrowed, may be NULL */
-        struct ring ring;             /* a new key, which is stored only when the rollout starts */
+        const struct file_set *files;     /* new shared files; borrowed, may be NULL */
+        struct manifests_given manifests; /* new sets, which are stored only when the rollout starts */
+        struct ring ring;                 /* a new key, which is stored only when the rollout starts */
 };
 void proposal_done(struct proposal *p);
 

@@ -32,16 +32,7 @@ void proposal_config_done(struct proposal_config *pc) {
         config_free(pc->config);
         json_decref(pc->patches);
         file_set_done(&pc->files);
-}
-
-int proposal_set(char **text, const char *value) {
-        char *copy = value ? strdup(value) : NULL;
-
-        if (value && !copy)
-                return -ENOMEM;
-        free(*text);
-        *text = copy;
-        return 0;
+        manifest_set_done(&pc->manifests);
 }
 
 static const struct ynode *given(const struct reading *x, const char *kind, const char *path) {
@@ -326,7 +317,8 @@ static int read_config(struct reading *x, struct config **ret) {
         if (strstr(field_text(given(x, "ClusterConfiguration", "apiVersion")),
                    "/v1beta3")) /* which lacks this field */
                 c->certificate_validity_s = x->current_gen->certificate_validity_s;
-        if (config_inherit_bundle_keys(c, x->current_gen) < 0 || config_render(c, true, &text, &size) < 0)
+        if (config_inherit_bundle_keys(c, x->current_gen) < 0 ||
+            config_inherit_content(c, x->current_gen) < 0 || config_render(c, true, &text, &size) < 0)
                 return error_memory(x->e);
         if ((r = fields_differing(x->current_text, text, check_field, x)) < 0 || (r = check_whole(x, c)) < 0)
                 return r;
@@ -340,7 +332,7 @@ static int read_files(const struct reading *x, struct proposal_config *pc, struc
         int r;
 
         if (!at || (dir && current && !strcmp(dir, current) && access(dir, F_OK) < 0))
-                return proposal_set(&pc->config->files_dir, current) < 0 ? error_memory(e) : 0;
+                return config_set_text(&pc->config->files_dir, current) < 0 ? error_memory(e) : 0;
         if ((r = file_set_import("", pc->config, &pc->files, e)) < 0 && !*e->file) {
                 snprintf(e->file, sizeof e->file, "%s", x->name);
                 e->line = at->line;
@@ -364,7 +356,8 @@ int proposal_config_parse(const char *text, const char *name, const json_t *curr
         if (config_render(x.current_gen, true, &x.current_text, &size) < 0)
                 return error_memory(e);
         if ((r = complete(&x, text)) < 0 || (r = read_config(&x, &ret->config)) < 0 ||
-            (r = read_files(&x, ret, e)) < 0)
+            (r = read_files(&x, ret, e)) < 0 ||
+            (r = manifest_set_import(ret->config, &ret->manifests, e)) < 0)
                 return r;
         warn_node_specific(&x, findings);
         ret->encrypts = ret->config->profile == PROFILE_HARDENED;

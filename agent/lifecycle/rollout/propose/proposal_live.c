@@ -145,7 +145,7 @@ static int gather(const json_t *current_gen, const struct config *own, struct co
         int r;
 
         if ((r = generation_config(current_gen, own, &c, e)) < 0 ||
-            (r = proposal_set(&c->patches_dir, own->patches_dir)) < 0 ||
+            (r = config_set_text(&c->patches_dir, own->patches_dir)) < 0 ||
             (r = live_config(c, "", true, &now, e)) < 0)
                 return r;
         if (config_render(c, true, &base, &size) < 0 || config_render(own, true, &mine, &size) < 0 ||
@@ -154,6 +154,18 @@ static int gather(const json_t *current_gen, const struct config *own, struct co
             merge_texts(&(struct merge){ 0 }, edited, base, cluster, &both) < 0)
                 return error_memory(e);
         return config_parse(both, strlen(both), "the running configuration", &flags, ret, e);
+}
+
+/* An edit of this master's file must not prune the cluster's objects. */
+static int keep_content(const json_t *current_gen, const struct config *own, struct config *c,
+                        struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        int r = generation_config(current_gen, own, &now, e);
+
+        str_list_done(&c->manifests);
+        free(TAKE_PTR(c->bundle.manifests));
+        c->manifests_given = false;
+        return r < 0 ? r : config_inherit_content(c, now) < 0 ? error_memory(e) : 0;
 }
 
 int proposal_config_from_live(const struct record *rec, const struct config *own, struct proposal_config *ret,
@@ -174,7 +186,8 @@ int proposal_config_from_live(const struct record *rec, const struct config *own
         if (own->witness)
                 return error_set(e, EXIT_FAILED,
                                  "a witness has no control plane to adopt. Run this command on a master");
-        if ((r = gather(current_gen, own, &ret->config, e)) < 0)
+        if ((r = gather(current_gen, own, &ret->config, e)) < 0 ||
+            (r = keep_content(current_gen, own, ret->config, e)) < 0)
                 return r;
         if (config_render(ret->config, true, &text, &size) < 0)
                 return error_memory(e);

@@ -18,6 +18,13 @@ int route_add(const struct record *rec, json_t *route, const struct config *c, j
         return r < 0 ? r : json_array_append_new(route, g) < 0 ? error_memory(e) : 0;
 }
 
+int route_replace_goal(const struct record *rec, json_t *route, const struct config *c, struct error *e) {
+        CLEANUP(jread_decref) json_t *patches = json_incref(generation_patches(route_goal(route)));
+
+        json_array_remove(route, json_array_size(route) - 1);
+        return route_add(rec, route, c, patches, e);
+}
+
 bool route_changes(const json_t *from, const json_t *route, const char *field) {
         const char *const fields[] = { field, NULL };
 
@@ -171,7 +178,7 @@ static int add_intermediate_versions(const struct record *rec, struct config *c,
                         intermediate = given;
                 if (!intermediate || live_config_compare(now, intermediate) >= 0)
                         continue;
-                r = proposal_set(&c->etcd_image_tag, intermediate) < 0
+                r = config_set_text(&c->etcd_image_tag, intermediate) < 0
                             ? error_memory(e)
                             : route_add(rec, route, c, generation_patches(rec->current_gen), e);
         }
@@ -213,7 +220,8 @@ int route_to_version(const struct record *rec, const struct config *own, const c
                             "has handled 10000 writes (its --snapshot-count)");
         if (*now && !tag && (r = add_intermediate_versions(rec, c, usual, intermediate, route, e)) < 0)
                 return r;
-        if (proposal_set(&c->etcd_image_tag, tag) < 0 || proposal_set(&c->kubernetes_version, version) < 0)
+        if (config_set_text(&c->etcd_image_tag, tag) < 0 ||
+            config_set_text(&c->kubernetes_version, version) < 0)
                 return error_memory(e);
         if ((r = route_add(rec, route, c, generation_patches(rec->current_gen), e)) < 0)
                 return r;

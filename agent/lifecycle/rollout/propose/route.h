@@ -32,4 +32,7 @@ int route_version(const char *given, char out[ROUTE_VERSION], struct error *e);
 int route_to_version(const struct record *rec, const struct config *own, const char *version,
                      const char *intermediate, json_t **ret, json_t *findings, struct error *e);
 
+/* Gives the last generation of a route, which must have one, another configuration. */
+int route_replace_goal(const struct record *rec, json_t *route, const struct config *c, struct error *e);
+
 #endif

@@ -1,0 +1,179 @@
+#include "agent/base/clients/kube_any.h"
+#include "agent/base/clients/kube_priv.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
+#include <errno.h>
+
+void kube_any_done(struct kube_any *a) {
+        json_decref(TAKE_PTR(a->discovery));
+}
+
+/* A webhook that is down gives HTTP 500 for each of many objects, so a request is retried only once. */
+static int request(struct kube_any *a, const struct kube_request *q, json_t **ret, struct error *e) {
+        CLEANUP(kube_reply_done) struct kube_reply reply = { 0 };
+        int r;
+
+        a->kube->extra_tries = KUBE_EXTRA_TRIES - 1;
+        r = kube_call(a->kube, q, &reply, e);
+        a->kube->extra_tries = 0;
+        if (r < 0)
+                return r;
+        if (reply.status / 100 != 2)
+                return kube_status_error(a->kube->server, q->subject, &reply, e);
+        if (ret && !(*ret = kube_reply_json(&reply)))
+                return error_file(e, -EBADMSG, NULL, "%s: the response is not JSON", q->subject);
+        return 0;
+}
+
+static bool is_api_version(const char *s) {
+        const char *slash = strchr(s, '/');
+
+        return *s && strlen(s) < 320 && !s[strspn(s, "abcdefghijklmnopqrstuvwxyz0123456789-./")] &&
+               slash == strrchr(s, '/') && !strstr(s, "..") && *s != '/' && (!slash || slash[1]);
+}
+
+static const char *root_of(const char *api_version) {
+        return strchr(api_version, '/') ? "apis" : "api";
+}
+
+static int discover(struct kube_any *a, const char *api_version, const char *subject, json_t **ret,
+                    struct error *e) {
+        json_t *list = NULL;
+        char path[KUBE_PATH_SIZE];
+        int r;
+
+        if ((*ret = json_object_get(a->discovery, api_version)) || !is_api_version(api_version))
+                return 0;
+        snprintf(path, sizeof path, "/%s/%s", root_of(api_version), api_version);
+        r = request(a, &(struct kube_request){ .method = "GET", .path = path, .subject = subject }, &list, e);
+        if (r < 0 && r != -ENOENT)
+                return r;
+        if (!a->discovery)
+                a->discovery = json_object();
+        *ret = list ? list : json_object();
+        return json_object_set_new(a->discovery, api_version, *ret) < 0 ? error_memory(e) : 0;
+}
+
+static const json_t *resource_of(const json_t *list, const char *kind) {
+        const json_t *resource;
+        size_t i;
+
+        json_array_foreach(json_object_get(list, "resources"), i, resource) {
+                if (!strcmp(json_text(resource, "kind"), kind) && !strchr(json_text(resource, "name"), '/'))
+                        return resource;
+        }
+        return NULL;
+}
+
+struct place {
+        char path[2 * KUBE_PATH_SIZE], subject[KUBE_SUBJECT_SIZE];
+};
+
+/* Names of some kinds, such as roles, may contain any character. */
+static void append_segment(struct place *p, const char *segment) {
+        char *escaped = curl_easy_escape(NULL, segment, 0);
+        size_t n = strlen(p->path);
+
+        snprintf(p->path + n, sizeof p->path - n, "/%s", escaped ? escaped : "%00");
+        curl_free(escaped);
+}
+
+static bool is_segment(const char *s) {
+        return *s && strlen(s) < 254 && !strchr(s, '/') && strcmp(s, ".") != 0 && strcmp(s, "..") != 0;
+}
+
+static int locate(struct kube_any *a, const struct kube_ref *ref, struct place *ret, struct error *e) {
+        const char *namespace = ref->namespace && *ref->namespace ? ref->namespace : "default";
+        const json_t *resource;
+        json_t *list;
+        int r;
+
+        kube_subject(ref, ret->subject);
+        if (!is_segment(namespace) || !is_segment(ref->name))
+                return error_set(e, EXIT_INPUT, "%s: invalid name or namespace", ret->subject);
+        if ((r = discover(a, ref->api_version, ret->subject, &list, e)) < 0)
+                return r;
+        if (!(resource = resource_of(list, ref->kind)))
+                return error_file(e, -EOPNOTSUPP, NULL,
+                                  "%s: the cluster has no kind %s in API version %s. Check both, or add the "
+                                  "CustomResourceDefinition",
+                                  ret->subject, ref->kind, ref->api_version);
+        snprintf(ret->path, sizeof ret->path, "/%s/%s", root_of(ref->api_version), ref->api_version);
+        if (json_flag(resource, "namespaced")) {
+                append_segment(ret, "namespaces");
+                append_segment(ret, namespace);
+        }
+        append_segment(ret, json_text(resource, "name"));
+        append_segment(ret, ref->name);
+        return 0;
+}
+
+int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e) {
+        struct place p;
+        int r = locate(a, ref, &p, e);
+
+        return r < 0 ? r
+                     : request(a,
+                               &(struct kube_request){
+                                       .method = "GET", .path = p.path, .subject = p.subject },
+                               ret, e);
+}
+
+int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_t **ret, struct error *e) {
+        CLEANUP(secret_freep) char *body = json_dumps(object, JSON_COMPACT);
+        struct kube_ref ref;
+        struct place p;
+        int r;
+
+        if (!body)
+                return error_memory(e);
+        if ((r = kube_ref_of(object, &ref, e)) < 0 || (r = locate(a, &ref, &p, e)) < 0)
+                return r;
+        snprintf(p.path + strlen(p.path), sizeof p.path - strlen(p.path), "?fieldManager=%s&force=true%s",
+                 a->manager, dry_run ? "&dryRun=All" : "");
+        r = request(a,
+                    &(struct kube_request){ .method = "PATCH",
+                                            .path = p.path,
+                                            .content_type = "application/apply-patch+yaml",
+                                            .body = body,
+                                            .subject = p.subject },
+                    ret, e);
+        /* The API server reports a mismatch with the schema as its own failure. */
+        return r == -EAGAIN && strstr(e->message, "failed to create typed patch object") ? -EINVAL : r;
+}
+
+int kube_any_delete(struct kube_any *a, const struct kube_ref *ref, const char *uid, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *options =
+                json_pack("{s:s, s:{s:s}}", "propagationPolicy", "Background", "preconditions", "uid", uid);
+        CLEANUP(freep) char *body = json_dumps(options, JSON_COMPACT);
+        struct place p;
+        int r = body ? locate(a, ref, &p, e) : error_memory(e);
+
+        if (r < 0)
+                return r;
+        return request(a,
+                       &(struct kube_request){ .method = "DELETE",
+                                               .path = p.path,
+                                               .content_type = "application/json",
+                                               .body = body,
+                                               .subject = p.subject },
+                       NULL, e);
+}
+
+int kube_any_preferred(struct kube_any *a, const char *api_version, char ret[KUBE_SUBJECT_SIZE],
+                       struct error *e) {
+        CLEANUP(jread_decref) json_t *group = NULL;
+        char path[KUBE_PATH_SIZE];
+        int r = -ENOENT;
+
+        snprintf(path, sizeof path, "/apis/%.*s", (int)strcspn(api_version, "/"), api_version);
+        if (is_api_version(api_version) && strchr(api_version, '/'))
+                r = request(a, &(struct kube_request){ .method = "GET", .path = path, .subject = path },
+                            &group, e);
+        if (r < 0)
+                return r == -ENOENT ? -EOPNOTSUPP : r;
+        snprintf(ret, KUBE_SUBJECT_SIZE, "%s",
+                 json_text(json_object_get(group, "preferredVersion"), "groupVersion"));
+        return 0;
+}

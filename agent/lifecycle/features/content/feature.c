@@ -1,0 +1,57 @@
+/* The parts of a rollout that concern the cluster's manifests and images, and a new bundle for the running
+ * Kubernetes version. */
+#include "agent/base/clients/etcd_kv.h"
+#include "agent/base/clients/unit.h"
+#include "agent/lifecycle/features/content/delivery.h"
+#include "agent/lifecycle/features/content/preview.h"
+#include "agent/lifecycle/features/content/service.h"
+#include "agent/machine/images/archives.h"
+#include <errno.h>
+
+enum { START_S = 10 };
+
+static int keep(struct config *c, const json_t *generation, const struct config *own, struct error *e) {
+        CLEANUP(config_freep) struct config *now = NULL;
+        int r = generation_config(generation, own, &now, e);
+
+        return r < 0 ? r : delivery_roll_back(now, c, e);
+}
+
+/* Makes joining nodes get the bundle of that direction. A rollback must not depend on the store. */
+static int put(const struct plan *plan, enum plan_direction w, struct error *e) {
+        static const struct store store = { .dir = BUNDLE_STORE };
+        CLEANUP(config_freep) struct config *old = NULL, *new = NULL;
+        int r;
+
+        if (plan->upgrade || !plan->config[PLAN_NEW] || !strstr(plan->config[PLAN_NEW], "bundle:"))
+                return 0;
+        if ((r = plan_config(plan, PLAN_OLD, &old, e)) < 0 ||
+            (r = plan_config(plan, PLAN_NEW, &new, e)) < 0 || !config_changes_runtime(old, new))
+                return r;
+        if (w == PLAN_NEW)
+                return store_select(&store, new->bundle.id, e);
+        if (old->bundle.id || new->bundle.previous)
+                (void)store_select(&store, old->bundle.id ? old->bundle.id : new->bundle.previous, e);
+        return 0;
+}
+
+static bool has_manifests(const json_t *generation) {
+        return strstr(generation_text(generation), CONFIG_MANIFESTS_STORED);
+}
+
+static void watch(const struct session *s) {
+        const struct config *own = s->own;
+        struct error unused;
+
+        if (!own->witness &&
+            (own->manifests.n || own->bundle.manifests || has_manifests(s->record.previous) ||
+             access(image_archives.dir, F_OK) == 0 || etcd_any(&s->etcd.client, CONTENT_KEY, &unused) > 0))
+                unit_wake(UNIT_CONTENT, START_S);
+}
+
+const struct feature content_feature = {
+        .keep = keep,
+        .check_last = content_preview,
+        .put = put,
+        .watch = watch,
+};

@@ -1,0 +1,240 @@
+#include "agent/machine/images/edit.h"
+#include "agent/base/common/disk_sync.h"
+#include "agent/base/common/progress.h"
+#include "agent/machine/bundle/install.h"
+#include "agent/machine/images/archives.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/machine/runtime/image_archive.h"
+#include "agent/machine/runtime/images.h"
+#include "agent/machine/runtime/meter.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+
+enum { TRIES = 5, INFLATION = 3 }; /* a compressed layer unpacks to about three times its size */
+
+struct addition {
+        struct image_archive *archive;
+        struct listed_image file; /* only the fields of the archive are set */
+        struct image_list images; /* those to add */
+};
+
+static void addition_done(struct addition *a) {
+        image_archive_free(a->archive);
+        image_list_done(&a->images);
+}
+
+static bool has_layer(const struct archive_image *image, const char *digest) {
+        for (size_t i = 0; i < image->manifest.n_layers; i++)
+                if (!strcmp(image->manifest.layers[i].digest, digest))
+                        return true;
+        return false;
+}
+
+/* containerd keeps a layer both as a blob and unpacked. A shared layer counts for the first image. */
+static int64_t disk_size_of(const struct image_archive *a, size_t at) {
+        const struct oci_manifest *m = &a->images[at]->manifest;
+        uint64_t bytes = 0;
+
+        for (const struct oci_blob *layer = m->layers; layer < m->layers + m->n_layers; layer++) {
+                bool shared = false,
+                     compressed = strstr(layer->media_type, "gzip") || strstr(layer->media_type, "zstd");
+
+                for (size_t i = 0; i < at; i++)
+                        shared |= a->images[i]->wanted && has_layer(a->images[i], layer->digest);
+                bytes += shared ? 0 : layer->size * (compressed ? 1 + INFLATION : 2);
+        }
+        return (int64_t)bytes;
+}
+
+/* Turns the wanted images of the archive into entries, which still lack the archive's digest. */
+static int describe(struct addition *a, struct error *e) {
+        int r = 0;
+
+        for (size_t i = 0; r == 0 && i < a->archive->n_images; i++) {
+                const struct archive_image *image = a->archive->images[i];
+                struct listed_image x = { .disk_size = disk_size_of(a->archive, i) };
+
+                memcpy(x.name, image->name, sizeof x.name);
+                memcpy(x.digest, image->blob.digest, sizeof x.digest);
+                r = image->wanted ? image_list_put(&a->images, &x, e) : 0;
+        }
+        return r;
+}
+
+static int check_space(const struct config *c, const struct addition *a, uint64_t archive_bytes,
+                       struct error *e) {
+        uint64_t bytes = 0;
+
+        for (size_t i = 0; i < a->images.n; i++)
+                bytes += (uint64_t)a->images.v[i].disk_size;
+        return image_archives_check_space(c->cri_socket, archive_bytes, bytes, e);
+}
+
+static int copy(int fd, const char *file, struct listed_image *ret, struct error *e) {
+        CLEANUP(meter_end)
+        struct meter meter = meter_begin("images", "for the copy", (uint64_t)ret->archive_size);
+        CLEANUP(store_part_done) struct store_part part = STORE_PART;
+        char block[STORE_BLOCK];
+        ssize_t n;
+        int r;
+
+        if ((r = image_archives_create(e)) == 0)
+                r = store_part_begin(&part, &image_archives, NULL, e);
+        while (r == 0 && (n = read(fd, block, sizeof block)) != 0) {
+                r = n < 0 ? error_errno(e, -errno, file, "failed to read")
+                          : store_part_write(&part, block, (size_t)n, e);
+                meter_add(&meter, n > 0 ? (uint64_t)n : 0);
+        }
+        if (r == 0 && part.size != (uint64_t)ret->archive_size)
+                r = error_file(e, -EIO, file,
+                               "the file changed while it was being read. Run the command again");
+        if (r < 0 || (r = store_part_end(&part, e)) < 0)
+                return r;
+        memcpy(ret->archive, part.digest, sizeof ret->archive);
+        return disk_sync_path(image_archives.dir, e);
+}
+
+static int merge(struct image_list *l, const struct addition *a, struct error *e) {
+        int r = 0;
+
+        if (l->n && strcmp(l->arch, oci_arch()) != 0)
+                return error_set(e, EXIT_INPUT,
+                                 "the cluster's images are for %s, but this master is %s. Run the command on "
+                                 "another master",
+                                 l->arch, oci_arch());
+        snprintf(l->arch, sizeof l->arch, "%s", oci_arch());
+        for (size_t i = 0; r == 0 && i < a->images.n; i++) {
+                struct listed_image x = a->images.v[i];
+
+                memcpy(x.archive, a->file.archive, sizeof x.archive);
+                x.archive_size = a->file.archive_size;
+                r = image_list_put(l, &x, e);
+        }
+        return r;
+}
+
+static int publish(struct kube *k, const struct addition *a, struct image_list *ret, struct error *e) {
+        int r = bundle_service_ensure(e), tries = 0;
+
+        do {
+                image_list_done(ret);
+                if ((r == 0 || r == -EBUSY) && (r = image_list_load(k, ret, e)) == 0 &&
+                    (r = merge(ret, a, e)) == 0)
+                        r = image_list_store(k, ret, e);
+        } while (r == -EBUSY && ++tries < TRIES);
+        for (size_t i = 0; r == 0 && i < a->images.n; i++)
+                progress_print("[images] added %s", a->images.v[i].name);
+        return r;
+}
+
+int image_list_add(struct kube *k, const struct config *c, const char *file, struct image_list *ret,
+                   struct error *e) {
+        CLEANUP(addition_done) struct addition a = { 0 };
+        CLEANUP(closep) int fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC), lock = -1;
+        struct stat st;
+        int r;
+
+        *ret = (struct image_list){ 0 };
+        if (fd < 0 || fstat(fd, &st) < 0)
+                return error_at(e, file, 0, 0, "%s", strerror(errno));
+        if (!S_ISREG(st.st_mode))
+                return error_at(e, file, 0, 0, "expected a regular file");
+        a.file.archive_size = st.st_size;
+        if ((r = check_space(c, &a, (uint64_t)st.st_size, e)) < 0) /* before the slow verification */
+                return r;
+        progress_print("[images] verifying %s", file);
+        if ((r = image_archive_read(file, &a.archive, e)) < 0 ||
+            (r = image_archive_check_arch(a.archive, e)) < 0)
+                return r;
+        for (size_t i = 0; i < a.archive->n_images; i++)
+                a.archive->images[i]->wanted = true;
+        if ((r = describe(&a, e)) < 0 || (r = image_archives_lock(&lock, e)) < 0 ||
+            (r = check_space(c, &a, (uint64_t)st.st_size, e)) < 0 || (r = copy(fd, file, &a.file, e)) < 0)
+                return r;
+        return publish(k, &a, ret, e);
+}
+
+/* ---- bundles ---- */
+
+/* A bundle may also have another version of the cluster's image, such as an intermediate etcd. */
+static bool is_clusters(const struct str_list *own, const char *name) {
+        for (size_t i = 0; i < own->n; i++) {
+                const char *last = strrchr(own->items[i], '/');
+                size_t n = (size_t)(last - own->items[i]) + strcspn(last, ":@");
+
+                if (!strncmp(own->items[i], name, n) && (name[n] == ':' || name[n] == '@'))
+                        return true;
+        }
+        return false;
+}
+
+bool image_list_wants_bundle(const struct config *c, const struct bundle *b) {
+        CLEANUP(str_list_done) struct str_list own = { 0 };
+        struct error unused;
+
+        (void)images_list(c, &own, &unused);
+        for (size_t i = 0; i < json_array_size(b->images); i++)
+                if (!is_clusters(&own, json_string_value(json_array_get(b->images, i))))
+                        return runtime_is_containerd(c);
+        return false;
+}
+
+int image_list_add_bundle(struct kube *k, const struct config *c, const struct bundle *b,
+                          struct image_list *ret, struct error *e) {
+        const struct bundle_file *f = bundle_find(b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR);
+        CLEANUP(addition_done) struct addition a = { .file.archive_size = (int64_t)f->size };
+        CLEANUP(str_list_done) struct str_list own = { 0 };
+        CLEANUP(closep) int lock = -1;
+        char path[PATH_MAX];
+        int r;
+
+        *ret = (struct image_list){ 0 };
+        memcpy(a.file.archive, f->digest, sizeof a.file.archive);
+        if ((r = images_list(c, &own, e)) < 0 || (r = image_archives_lock(&lock, e)) < 0)
+                return r;
+        if (!image_archives_have(f->digest))
+                return error_file(e, -ENOENT, BUNDLE_STORE,
+                                  "the bundle's images are not stored on this master. Run the command again "
+                                  "with the bundle");
+        if ((r = image_archive_read(store_path(&image_archives, f->digest, path), &a.archive, e)) < 0)
+                return r;
+        for (size_t i = 0; i < a.archive->n_images; i++)
+                a.archive->images[i]->wanted = !is_clusters(&own, a.archive->images[i]->name);
+        return (r = describe(&a, e)) < 0 ? r : publish(k, &a, ret, e);
+}
+
+/* ---- removal ---- */
+
+int image_list_delete(struct kube *k, const struct config *c, const struct str_list *names,
+                      struct image_list *ret, struct error *e) {
+        CLEANUP(str_list_done) struct str_list own = { 0 }, removed = { 0 };
+        int r = image_list_load(k, ret, e);
+
+        if (r < 0 || (r = images_list(c, &own, e)) < 0)
+                return r;
+        for (size_t i = 0; i < names->n; i++) {
+                char full[OCI_NAME] = "";
+                struct listed_image *image =
+                        oci_name_full(names->items[i], full) ? image_list_find(ret, full) : NULL;
+
+                if (str_list_has(&removed, full))
+                        continue;
+                if (!image)
+                        return error_set(e, EXIT_INPUT,
+                                         "the cluster does not list the image \"%.300s\". Run `triarch "
+                                         "images list` to see the names",
+                                         names->items[i]);
+                if (str_list_has(&own, full))
+                        return error_set(e, EXIT_INPUT,
+                                         "the cluster itself needs %s. Remove it after the next upgrade",
+                                         full);
+                if (str_list_add(&removed, full) < 0)
+                        return error_memory(e);
+                image_list_remove(ret, image);
+        }
+        r = image_list_store(k, ret, e);
+        for (size_t i = 0; r == 0 && i < removed.n; i++)
+                progress_print("[images] removed %s", removed.items[i]);
+        return r;
+}

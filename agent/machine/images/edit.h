@@ -1,0 +1,23 @@
+/* Changes to the list of images, on a master. They store and list; sync.h loads. Calls print progress to
+ * stdout, and return a negative errno with *e on failure. *ret is the new list, and needs image_list_done()
+ * in every case. */
+#ifndef AGENT_IMAGES_EDIT_H
+#define AGENT_IMAGES_EDIT_H
+
+#include "agent/base/config/settings.h"
+#include "agent/machine/bundle/manifest.h"
+#include "agent/machine/images/list.h"
+
+/* Verifies an archive, copies it into this master's store, and lists all its images. */
+int image_list_add(struct kube *k, const struct config *c, const char *file, struct image_list *ret,
+                   struct error *e);
+/* Tests whether the bundle has an image that is not a version of one of the cluster's own. */
+bool image_list_wants_bundle(const struct config *c, const struct bundle *b);
+/* Lists those images of a bundle that is in this master's store. */
+int image_list_add_bundle(struct kube *k, const struct config *c, const struct bundle *b,
+                          struct image_list *ret, struct error *e);
+/* Removes images by name. Refuses unknown ones, and those that the cluster itself runs. */
+int image_list_delete(struct kube *k, const struct config *c, const struct str_list *names,
+                      struct image_list *ret, struct error *e);
+
+#endif

@@ -1,0 +1,18 @@
+/* The reader of the operator's manifests, which converts YAML or JSON documents as kubectl does: with
+ * aliases and merge keys, and with the last of duplicate keys. It builds JSON directly, because the output of
+ * a large Helm chart is too big for the trees of templates/yaml.h. Pure. */
+#ifndef AGENT_MANIFESTS_DOCUMENTS_H
+#define AGENT_MANIFESTS_DOCUMENTS_H
+
+#include "agent/base/common/error.h"
+#include <jansson.h>
+
+/* Receives one document, which is borrowed. A negative result stops the reading. */
+typedef int (*document_fn)(void *userdata, json_t *document, unsigned line, struct error *e);
+
+/* Calls fn for each document that is not empty. Returns 0, or a negative errno with the position in *e. No
+ * message quotes a value. */
+int documents_read(const char *text, size_t size, const char *file, document_fn fn, void *userdata,
+                   struct error *e);
+
+#endif

@@ -1,0 +1,63 @@
+/* A set of manifests: Kubernetes objects, each with the file and line that it came from.
+ *
+ * The packed form is the zlib stream of [{"file": NAME, "line": N, "object": OBJECT}, ...]. Bundles and the
+ * cluster (stored.h) hold that form, and a configuration refers to it as "stored:HEX", with the first half of
+ * the SHA-256 of that JSON text. Calls return 0, or a negative errno with *e. */
+#ifndef AGENT_MANIFESTS_SET_H
+#define AGENT_MANIFESTS_SET_H
+
+#include "agent/base/clients/kube.h"
+#include "agent/base/config/settings.h"
+
+enum {
+        MANIFESTS_OBJECTS = 2000,
+        MANIFESTS_TEXT = 16 << 20,      /* of all files; also of the JSON */
+        MANIFESTS_PACKED = 1000 * 1024, /* has to fit into a Secret */
+        MANIFESTS_REF = sizeof CONFIG_MANIFESTS_STORED + 32,
+};
+
+struct manifest { /* `ref` borrows from `object` */
+        char *file;
+        unsigned line;
+        json_t *object;
+        struct kube_ref ref;
+};
+struct manifest_set { /* zeros are the empty set */
+        struct manifest *v;
+        size_t n;
+        char ref[MANIFESTS_REF]; /* "" until it is packed or unpacked */
+        uint8_t *packed;
+        size_t packed_size;
+};
+/* Every function below leaves a set that needs this call. */
+void manifest_set_done(struct manifest_set *s);
+
+/* Adds the objects of a text. Skips Helm's hooks for tests, deletions and rollbacks. Pure. */
+int manifest_set_parse(struct manifest_set *s, const char *text, size_t size, const char *file,
+                       struct error *e);
+/* Reads the files and directories in `paths`, skips references to stored sets, and packs the result. A
+ * directory gives the .yaml, .yml and .json files below it. */
+int manifest_set_read(const struct str_list *paths, struct manifest_set *ret, struct error *e);
+/* Does so for c->manifests, and replaces the paths in that field with ret->ref. */
+int manifest_set_import(struct config *c, struct manifest_set *ret, struct error *e);
+
+/* Sets `packed` and `ref`. */
+int manifest_set_pack(struct manifest_set *s, struct error *e);
+/* Returns -EBADMSG for invalid data. `what` names it in messages. Pure. */
+int manifest_set_unpack(const void *data, size_t size, const char *what, struct manifest_set *ret,
+                        struct error *e);
+/* Adds the objects of `from`, which replace those of the same name. */
+int manifest_set_merge(struct manifest_set *s, const struct manifest_set *from, struct error *e);
+
+/* Tests whether both name the same object, in whatever version of its API group. */
+bool manifest_ref_same(const struct kube_ref *a, const struct kube_ref *b);
+const struct manifest *manifest_set_find(const struct manifest_set *s, const struct kube_ref *ref);
+/* Tests for a kind of an API group, which is "" for the core group. */
+bool manifest_ref_is(const struct kube_ref *ref, const char *group, const char *kind);
+
+/* Calls fn for the image of each container, in pod templates of any kind. A negative result stops it. */
+typedef int (*manifest_image_fn)(void *userdata, const struct manifest *m, const char *image,
+                                 struct error *e);
+int manifest_set_images(const struct manifest_set *s, manifest_image_fn fn, void *userdata, struct error *e);
+
+#endif

@@ -1,0 +1,111 @@
+/* The reading of a set from the operator's files and directories. */
+#include "agent/base/util/file.h"
+#include "agent/state/manifests/set.h"
+#include <dirent.h>
+#include <errno.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+enum { DEPTH_MAX = 16 }; /* also ends a loop of symbolic links */
+
+struct walk {
+        struct manifest_set *set;
+        size_t bytes;
+};
+
+static bool has_extension(const char *name) {
+        const char *dot = strrchr(name, '.');
+
+        return dot && (!strcasecmp(dot, ".yaml") || !strcasecmp(dot, ".yml") || !strcasecmp(dot, ".json"));
+}
+
+static int read_file(struct walk *w, const char *path, struct error *e) {
+        char *text = NULL;
+        size_t size = 0;
+        int r = file_read(path, MANIFESTS_TEXT - w->bytes, &text, &size);
+
+        if (r == -EFBIG)
+                return error_at(e, path, 0, 0, "with this file, the manifests exceed the limit of %d MiB",
+                                MANIFESTS_TEXT >> 20);
+        if (r < 0)
+                return error_at(e, path, 0, 0, "failed to read the manifests: %s",
+                                r == -EINVAL ? "not a regular file" : strerror(-r));
+        w->bytes += size;
+        r = manifest_set_parse(w->set, text, size, path, e);
+        secret_free_bytes(text, size);
+        return r;
+}
+
+static int is_visible(const struct dirent *x) {
+        return *x->d_name != '.';
+}
+
+static int by_name(const struct dirent **a, const struct dirent **b) {
+        return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static int read_path(struct walk *w, const char *path, unsigned depth, struct error *e) {
+        struct dirent **entries;
+        char below[PATH_MAX];
+        struct stat st;
+        int n, r = 0;
+
+        if (stat(path, &st) < 0 || !S_ISDIR(st.st_mode))
+                return depth == 0 || has_extension(path) ? read_file(w, path, e) : 0;
+        if (depth == DEPTH_MAX)
+                return error_at(e, path, 0, 0,
+                                "the directories are nested too deeply. Check for a loop of symbolic links");
+        if ((n = scandir(path, &entries, is_visible, by_name)) < 0)
+                return error_at(e, path, 0, 0, "failed to read the directory: %s", strerror(errno));
+        for (int i = 0; i < n; i++) {
+                if (r == 0 &&
+                    snprintf(below, sizeof below, "%s%s%s", path, path[strlen(path) - 1] == '/' ? "" : "/",
+                             entries[i]->d_name) >= (int)sizeof below)
+                        r = error_at(e, path, 0, 0, "a path in this directory is too long");
+                if (r == 0)
+                        r = read_path(w, below, depth + 1, e);
+                free(entries[i]);
+        }
+        free(entries);
+        return r;
+}
+
+/* An empty directory is refused, because a failed copy or mount would otherwise prune the application. */
+int manifest_set_read(const struct str_list *paths, struct manifest_set *ret, struct error *e) {
+        struct walk w = { .set = ret };
+        int r;
+
+        *ret = (struct manifest_set){ 0 };
+        for (size_t i = 0; i < paths->n; i++) {
+                const size_t before = w.bytes;
+
+                if (config_manifests_are_stored(paths->items[i]))
+                        continue;
+                if ((r = read_path(&w, paths->items[i], 0, e)) < 0)
+                        return r;
+                if (w.bytes == before)
+                        return error_at(e, paths->items[i], 0, 0,
+                                        "found no manifests. Add .yaml, .yml or .json files, or do not name "
+                                        "this path");
+        }
+        return ret->n ? manifest_set_pack(ret, e) : 0;
+}
+
+int manifest_set_import(struct config *c, struct manifest_set *ret, struct error *e) {
+        struct str_list *list = &c->manifests;
+        size_t kept = 0;
+        int r = manifest_set_read(list, ret, e);
+
+        if (r < 0)
+                return r;
+        for (size_t i = 0; i < list->n; i++) {
+                char *item = TAKE_PTR(list->items[i]);
+
+                if (config_manifests_are_stored(item) && strcmp(item, ret->ref) != 0)
+                        list->items[kept++] = item;
+                else
+                        free(item);
+        }
+        list->n = kept;
+        return *ret->ref && str_list_add(list, ret->ref) < 0 ? error_memory(e) : 0;
+}

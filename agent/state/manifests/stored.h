@@ -1,0 +1,24 @@
+/* The cluster's copies of the sets of manifests. Each is the Secret kube-system/triarch-manifests-HEX, with
+ * the packed set under the key "set". The Secrets within a set thus get the same access control and
+ * encryption at rest as the applied ones, and no master has them in a file. Errors are as in
+ * agent/base/clients/kube.h. */
+#ifndef AGENT_MANIFESTS_STORED_H
+#define AGENT_MANIFESTS_STORED_H
+
+#include "agent/state/manifests/set.h"
+
+/* The sets of a change that the cluster does not have yet. Both are borrowed, and may be NULL or empty. */
+struct manifests_given {
+        const struct manifest_set *bundle, *own;
+};
+
+int manifests_store(struct kube *k, const struct manifests_given *given, struct error *e);
+/* Appends the references of a configuration's sets: the bundle's, and then the operator's. */
+int manifests_refs(const struct config *c, struct str_list *list, struct error *e);
+/* Merges those sets. `given` may be NULL. *ret needs manifest_set_done() in every case. */
+int manifests_gather(struct kube *k, const struct config *c, const struct manifests_given *given,
+                     struct manifest_set *ret, struct error *e);
+/* Deletes the sets that are not in `used`, except recent ones, whose rollout may be about to start. */
+int manifests_collect(struct kube *k, const struct str_list *used, struct error *e);
+
+#endif

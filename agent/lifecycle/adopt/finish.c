@@ -103,18 +103,38 @@ static int first_list(struct finish *c, struct vrrp_list *ret, struct error *e) 
         return 0;
 }
 
+static int lost_race(struct error *e) {
+        return error_set(e, EXIT_FAILED,
+                         "another `triarch adopt --finish` is running. Run the command again");
+}
+
 static int store(struct finish *c, struct error *e) {
         int r = finish_record_store(&c->x.client, &c->record, e);
 
-        return r != 0 ? r
-                      : error_set(e, EXIT_FAILED,
-                                  "another `triarch adopt --finish` is running. Run the command again");
+        return r != 0 ? r : lost_race(e);
+}
+
+/* Since it was read, the record of the previous checks may have expired, or received a late answer. */
+static int replace(struct finish *c, int64_t previous_id, struct error *e) {
+        struct finish_record now;
+        int r;
+
+        while ((r = finish_record_store(&c->x.client, &c->record, e)) == 0) {
+                if ((r = finish_record_load(&c->x.client, &now, e)) < 0)
+                        return r;
+                if (now.revision > 0 && (now.id != previous_id || now.phase != FINISH_CHECK))
+                        return lost_race(e);
+                c->record.revision = now.revision;
+                c->record.at = now.at;
+        }
+        return r;
 }
 
 /* Publishes a new record, and waits until every master has answered or one does not respond. */
 static int ask(struct finish *c, bool first, struct error *e) {
         struct waiting respond = wait_for(RESPOND_S), whole = wait_for(CHECK_S);
         struct finish_record *f = &c->record;
+        const int64_t previous_id = f->id;
         int r;
 
         *f = (struct finish_record){ .revision = f->revision, .at = f->at };
@@ -122,7 +142,8 @@ static int ask(struct finish *c, bool first, struct error *e) {
                 return error_errno(e, -errno, NULL, "failed to get random bytes");
         f->id = (f->id & INT64_MAX) | 1;
         if ((r = first_list(c, &f->list, e)) < 0 ||
-            (r = etcd_lease_grant(&c->x.client, EXPIRE_S, &f->lease, e)) < 0 || (r = store(c, e)) < 0)
+            (r = etcd_lease_grant(&c->x.client, EXPIRE_S, &f->lease, e)) < 0 ||
+            (r = replace(c, previous_id, e)) < 0)
                 return r;
         if (first)
                 printf("[adopt] checking %zu master%s\n", f->list.n, f->list.n == 1 ? "" : "s");

@@ -93,12 +93,12 @@ step_style() { each 1 style_one "${style_checks[@]}"; }
 # --- fuzz
 
 # The timeout is in wall-clock time, and must hold at idle priority on a busy machine.
+# A long run is limited by time, because the cost of an input grows with the parser and the corpus, and a shard must not.
 fuzz() { # NAME
-	local work=build/asan/fuzz/$1 runs status input
-	runs=$(awk -v name="$1" '$1 == "*" || $1 == name { runs = $2 } END { print runs }' tests/fuzz/runs)
-	runs=$((${TEST_LONG:-0} ? runs * 20 : runs / 8))
+	local work=build/asan/fuzz/$1 budget=-max_total_time=200 status input
+	[ -n "${TEST_LONG:-}" ] || budget=-runs=$(awk -v name="$1" '$1 == "*" || $1 == name { runs = $2 } END { print runs }' tests/fuzz/runs)
 	rm -rf "$work" && mkdir -p "$work"
-	"${priority[@]}" "build/asan/tests/fuzz_$1" -seed="$TEST_SEED" -runs="$runs" -timeout=600 -rss_limit_mb=2048 -print_final_stats=1 \
+	"${priority[@]}" "build/asan/tests/fuzz_$1" -seed="$TEST_SEED" "$budget" -timeout=600 -rss_limit_mb=2048 -print_final_stats=1 \
 		-artifact_prefix="$work/finding-" "$work" "tests/fuzz/corpus/$1"
 	status=$?
 	for input in "$work"/finding-*; do

@@ -94,7 +94,7 @@ interrupt() {
                 [ $done = no ] && [[ $line =~ $pattern ]] || continue
                 done=yes
                 "$end" "$name" "$@" </dev/null
-        done < <(on "$name" stdbuf -oL triarch "$@" 2>&1 </dev/null)
+        done < <(on "$name" stdbuf -oL triarch "$@" 2>&1 </dev/null || true) # or the ERR trap would print the last line
         [ $done = yes ]
 }
 

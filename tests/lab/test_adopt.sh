@@ -6,15 +6,13 @@ lab_enter "$@"
 use_podrunner
 
 kubeadm=/root/kubeadm.yaml
-# What adopt says last before it is killed.
-moments=('starting triarch-agent')
-[ "${TEST_LONG:-0}" != 1 ] || moments+=('created .*/healthcheck-client\.crt' 'created /etc/triarch/config\.yaml' 'the agent is active')
 
 # Nothing of triarch's is left but the program.
 to_keepalived() {
         local name=$1 priority=$2
 
         on "$name" systemctl disable --now --quiet triarch-agent.service triarch-reconcile.service triarch-enroll.socket
+        on "$name" systemctl stop triarch-logs.socket
         on "$name" python3 - <<P
 import yaml
 docs = [d for d in yaml.safe_load_all(open("/etc/triarch/config.yaml")) if d["kind"] != "AgentConfiguration"]
@@ -72,6 +70,15 @@ adopt_measured() { # MACHINE, what it was
         expect "the address is at host1 alone" holder_is host1
 }
 
+kill_adopt_at() { # PATTERN of the last line that it prints
+        mark
+        interrupt "$1" triarch_kill host1 adopt --kubeadm-config "$kubeadm" || fail "adopt ended before it printed $1"
+        sleep 4
+        measure
+        say "  adopt of host1 killed after \"$reached\": longest time without an answer $gap_ms ms"
+        expect "the address is at host1 alone" holder_is host1
+}
+
 moved() {
         one_holder && ! holder_is host1
 }
@@ -116,14 +123,17 @@ measure
 say "  undo on host1 (active): longest time without an answer for the client $gap_ms ms"
 expect "keepalived runs, the agent does not" on host1 sh -c 'systemctl -q is-active keepalived && ! systemctl -q is-active triarch-agent && ! systemctl -q is-enabled triarch-agent'
 expect "no config.yaml, no journal" on host1 sh -c 'test ! -e /etc/triarch/config.yaml && test ! -e /var/lib/triarch/adopt.json'
-for moment in "${moments[@]}"; do
-        mark
-        interrupt "$moment" triarch_kill host1 adopt --kubeadm-config "$kubeadm" || fail "adopt ended before it said $moment"
-        sleep 4
-        measure
-        say "  adopt of host1 killed after \"$reached\": longest time without an answer $gap_ms ms"
-        expect "the address is at host1 alone" holder_is host1
+for moment in 'created .*/enroll\.key' 'created /etc/triarch/config\.yaml' 'the agent is active'; do
+        on host1 rm -r /etc/triarch/pki # undo keeps it, and adopt reports only the files that it creates
+        kill_adopt_at "$moment"
+        adopt host1
+        expect "the next run completes" [ "$status" = 0 ]
+        expect "host1 is adopted" adopted host1
+        timed on host1 triarch adopt --undo
+        expect "and undo succeeds" [ "$status" = 0 ]
+        wait_until 60 holder_is host1 || fail "after undo the address is at \"$(vip_holders)\""
 done
+kill_adopt_at 'starting triarch-agent'
 mark
 on host1 sh -c "triarch adopt --kubeadm-config $kubeadm >/dev/null 2>&1 & p=\$!
         while kill -0 \$p 2>/dev/null && [ \"\$(systemctl is-enabled keepalived.service 2>/dev/null)\" != masked ]; do :; done

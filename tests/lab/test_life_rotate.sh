@@ -2,7 +2,7 @@
 # All CAs and the service account key are rotated while three clients run: one with the old kubeconfig, a pod that read
 # ca.crt only at its start, and `kubectl logs`. After `finish`, a copy of a master's old disk gets nothing. Then a new
 # master joins, and a second rotation survives a master and a worker that are off.
-# Run it with TEST_LONG=1, which raises the time limit. In a lab that is still up, arguments select the parts to continue with.
+# In a lab that is still up, arguments select the parts to continue with.
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

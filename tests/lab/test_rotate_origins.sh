@@ -2,7 +2,7 @@
 # Clusters of other origins rotate all keys: one that kubeadm made and triarch adopted, one of an earlier release, one with a
 # witness, and a hardened one. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from before the
 # rotation, and undo.
-# Run it with TEST_LONG=1, which raises the time limit. In a lab that is still up, arguments select the clusters.
+# In a lab that is still up, arguments select the clusters.
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"

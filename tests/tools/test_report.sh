@@ -46,6 +46,7 @@ is "a build without tests fails" "0 passed, 1 failed, 0 skipped: 1" "$(outcome '
 echo '* 100' >tests/fuzz/runs
 printf '#!/bin/sh\nexit 77\n' | install /dev/stdin build/asan/tests/fuzz_x
 is "libFuzzer's status 77 is a failure" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'fuzz_one x')"
+# shellcheck disable=SC2016 # the script's argument
 printf '#!/bin/sh\necho "$2"\n' | install /dev/stdin build/asan/tests/fuzz_x
 is "a fuzz target gets a number of inputs" -runs=100 "$(outcome 'fuzz_one x' >/dev/null; cat log/fuzz/x.log)"
 is "and with --long a time" -max_total_time=200 "$(outcome 'TEST_LONG=1; fuzz_one x' >/dev/null; cat log/fuzz/x.log)"

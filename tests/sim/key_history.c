@@ -112,6 +112,20 @@ static void operate(struct ks_world *w, struct ks_master *m) {
         }
 }
 
+/* Puts back a master's manifest and configuration from before a held read stage. */
+static void restore_files(struct ks_world *w, struct ks_master *m) {
+        struct key_state s = *ks_state(w, w->record.current_gen);
+
+        if (record_desired(&w->record) || !s.has_next ||
+            set_of_data(&w->data) & 1U << ks_index(w, s.v[s.n - 1]))
+                return;
+        ks_tell(w, "the operator restores old files on %s", m->name);
+        w->count[KS_RESTORED]++;
+        s.n--;
+        s.has_next = false;
+        m->manifest = m->config = s;
+}
+
 /* ---- machines ---- */
 
 static void lose_power(struct ks_world *w, struct ks_master *m) {
@@ -138,11 +152,15 @@ static void wipe(struct ks_world *w, struct ks_master *m) {
 
 /* Any time may pass between the enrollment and the addition to the member list. */
 static void join(struct ks_world *w, struct ks_master *m, const struct ks_master *from) {
+        const struct key_state *current = ks_state(w, w->record.current_gen);
+        const json_t *desired = record_desired(&w->record);
+
         if (m->role == KS_ABSENT && is_up(from) && !record_desired(&w->record)) {
                 m->role = KS_ENROLLED;
                 m->manifest = m->config = from->config;
                 m->ring |= ks_set_of(w, &from->config) & from->ring;
-        } else if (m->role == KS_ENROLLED && !key_may_join(&m->config, ks_state(w, w->record.current_gen))) {
+        } else if (m->role == KS_ENROLLED &&
+                   !key_may_join(&m->config, current, desired ? ks_state(w, desired) : current)) {
                 wipe(w, m);
         } else if (m->role == KS_ENROLLED) {
                 ks_tell(w, "%s joins", m->name);
@@ -214,8 +232,10 @@ static void happen(struct ks_world *w) {
                 ks_write(w, m, ks_below(w, KS_SECRETS));
         else if (dice >= 860 && dice < 880 && m->on)
                 lose_power(w, m);
-        else if (dice >= 880 && dice < 950)
+        else if (dice >= 880 && dice < 947)
                 m->on = true;
+        else if (dice >= 947 && dice < 950 && is_up(m))
+                restore_files(w, m);
         else if (dice >= 950 && dice < 975 && is_up(m))
                 operate(w, m);
         else if (dice >= 975 && dice < 992)

@@ -24,6 +24,7 @@
         X(LOSS_CLOSE, "power losses in a close stage")                                                       \
         X(FAILED, "failed API servers")                                                                      \
         X(UNDONE, "rollbacks by the operator")                                                               \
+        X(RESTORED, "files restored from before a stage")                                                    \
         X(JOINED, "joins")                                                                                   \
         X(JOINED_LATE, "joins during a change")                                                              \
         X(REMOVED, "removed masters")                                                                        \

@@ -77,24 +77,28 @@ static bool changed_since_enrollment(const json_t *generation) {
                at > st.st_mtime && at <= time(NULL);
 }
 
+static const json_t *wanted_generation(const struct record *rec) {
+        return record_desired(rec) ? record_desired(rec) : rec->current_gen;
+}
+
 static bool has_current_signers(const struct config *c, const struct record *rec) {
         const struct rotations own = rotations_of(c);
         struct rotations current, wanted;
         struct error unused;
 
         return generation_rotations(rec->current_gen, c, &current, &unused) == 0 &&
-               generation_rotations(record_desired(rec) ? record_desired(rec) : rec->current_gen, c, &wanted,
-                                    &unused) == 0 &&
+               generation_rotations(wanted_generation(rec), c, &wanted, &unused) == 0 &&
                rotation_may_join(&own, &current, &wanted);
 }
 
 static bool has_current_keys(const struct config *c, const struct record *rec) {
         const struct key_state own = key_state_of(c);
-        struct key_state current;
+        struct key_state current, wanted;
         struct error unused;
 
         return !rec->current_gen || (generation_keys(rec->current_gen, c, &current, &unused) == 0 &&
-                                     key_may_join(&own, &current) && has_current_signers(c, rec));
+                                     generation_keys(wanted_generation(rec), c, &wanted, &unused) == 0 &&
+                                     key_may_join(&own, &current, &wanted) && has_current_signers(c, rec));
 }
 
 static int stale(struct error *e) {

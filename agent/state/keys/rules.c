@@ -77,8 +77,9 @@ bool key_may_begin(const struct key_state *runs, const struct key_state *from, c
                !KEY_RULE(AGREE);
 }
 
-bool key_may_join(const struct key_state *own, const struct key_state *current) {
-        return key_state_same(own, current) || !KEY_RULE(JOIN);
+bool key_may_join(const struct key_state *own, const struct key_state *current,
+                  const struct key_state *wanted) {
+        return (key_state_same(own, current) && key_state_same(own, wanted)) || !KEY_RULE(JOIN);
 }
 
 enum key_purge key_purge_next(bool clean, bool compacted) {

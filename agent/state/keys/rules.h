@@ -62,8 +62,11 @@ struct key_state key_kept(const struct key_state *now, const struct key_state *g
 bool key_drops(const struct key_state *from, const struct key_state *to);
 /* Returns true if a master whose API server has the state `runs` lets the stage begin. */
 bool key_may_begin(const struct key_state *runs, const struct key_state *from, const struct key_state *to);
-/* Returns true if a machine that enrolled with the state `own` may become a master now. */
-bool key_may_join(const struct key_state *own, const struct key_state *current);
+/* Returns true if a machine that enrolled with the state `own` may become a master now. `wanted` is the state
+ * of the desired generation, or else `current`. A stage that has passed all masters would miss the machine,
+ * and its key would be lost with those masters. */
+bool key_may_join(const struct key_state *own, const struct key_state *current,
+                  const struct key_state *wanted);
 
 /* What one master must do before a provider is dropped. A process that has lost its memory starts again. */
 enum key_purge { KEY_PURGE_REWRITE, KEY_PURGE_COMPACT, KEY_PURGE_DONE };

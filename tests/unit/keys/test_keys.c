@@ -131,6 +131,17 @@ static void test_stages(void **state) {
         }
 }
 
+static void test_no_master_joins_during_a_stage(void **state) {
+        const struct key_state old = { .v = { { A } }, .n = 1 };
+        const struct key_state both = { .v = { { A }, { B } }, .n = 2, .has_next = true };
+
+        (void)state;
+        assert_true(key_may_join(&old, &old, &old));
+        assert_false(key_may_join(&old, &old, &both));
+        assert_false(key_may_join(&old, &both, &both));
+        assert_true(key_may_join(&both, &both, &both)); /* a held change */
+}
+
 static void test_only_a_rotation_fulfills_rotate(void **state) {
         static const struct {
                 struct key_state now;
@@ -366,6 +377,7 @@ int main(void) {
                 cmocka_unit_test(test_state_in_configuration),
                 cmocka_unit_test(test_only_our_paths_are_states),
                 cmocka_unit_test(test_stages),
+                cmocka_unit_test(test_no_master_joins_during_a_stage),
                 cmocka_unit_test(test_only_a_rotation_fulfills_rotate),
                 cmocka_unit_test(test_keys_do_not_change_the_workers),
                 IN_DIRECTORY(test_a_damaged_key_counts_as_missing),

@@ -17,7 +17,7 @@ static void masters(const struct ts_world *w, unsigned self, struct lock_facts *
                 m->in_sync = ts_in_step(w, n);
                 m->answers = ts_answers(w, n);
                 m->reachable = ts_on(w, n) && (m->self || w->now_us >= d->unheard_us);
-                m->busy = m->reachable && lock_busy(&d->disk);
+                m->busy = !m->self && m->reachable && lock_busy(&d->disk);
         }
 }
 
@@ -97,7 +97,7 @@ void ts_look(struct ts_world *w, unsigned n, uint64_t took_us, struct lock_facts
                            (char)('0' + d->boot % 10) },
                4);
         masters(w, n, f);
-        if (ts_quorum(w)) {
+        if (ts_reaches_etcd(w, n)) {
                 bool stale = w->now_us < d->stale_us && w->past[0].number != 0;
 
                 f->read = LOCK_RECORD_READ;

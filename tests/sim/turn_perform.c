@@ -58,7 +58,7 @@ void ts_put_late(struct ts_world *w, unsigned n) {
 static enum lock_result put(struct ts_world *w, unsigned n, const struct lock_action *a) {
         struct ts_node *d = &w->nodes[n];
 
-        if (!ts_quorum(w))
+        if (!ts_reaches_etcd(w, n))
                 return LOCK_IN_DOUBT;
         if (!w->unsure || ts_random(w, 8))
                 return put_now(w, n, &a->record, a->revision) ? LOCK_OK : LOCK_ERROR;

@@ -65,6 +65,10 @@ bool ts_quorum(const struct ts_world *w) {
         return w->external || run > ts_voters(w) / 2;
 }
 
+bool ts_reaches_etcd(const struct ts_world *w, unsigned n) {
+        return ts_quorum(w) && (w->external || ts_member_runs(w, n));
+}
+
 bool ts_in_step(const struct ts_world *w, unsigned n) {
         return ts_member_runs(w, n) && ts_quorum(w);
 }

@@ -169,6 +169,8 @@ bool ts_in_step(const struct ts_world *w, unsigned n);
 bool ts_well(const struct ts_world *w, unsigned n);
 bool ts_serves(const struct ts_world *w, unsigned n, enum lock_step step); /* what the step stopped */
 bool ts_quorum(const struct ts_world *w);
+/* As in the product, a master reaches a stacked etcd only through its own member. */
+bool ts_reaches_etcd(const struct ts_world *w, unsigned n);
 unsigned ts_voters(const struct ts_world *w);
 int ts_address(struct ts_world *w); /* moves it where it has to go */
 const struct ts_change *ts_change_of(const struct ts_world *w, const struct lock_due *due); /* NULL: none */

@@ -46,13 +46,29 @@ dns_endpoints() {
         k -n kube-system get endpointslices -l k8s-app=kube-dns -o custom-columns=:metadata.resourceVersion,:endpoints[*].conditions.ready
 }
 
-comes_back() {
+vip_stayed() {
+        [ "$(vip_holders) $takeovers" = "$next 0" ]
+}
+
+# The booting machine shares its processors with the holder, whose API server can then time out, which moves the VIP
+# (docs/health.md). Only that move is a reason to measure again.
+boots_again() {
+        if machine_running "$active"; then # the measurement is repeated
+                machine_kill "$active"
+                wait_until 60 moved || fail "no other machine took the address"
+                next=$(vip_holders)
+        fi
         mark
         machine_boot "$active"
         cluster_settle
         measure
         say "  $active is back: the address is at $(vip_holders), longest gap $gap_ms ms, changes of owner $takeovers"
-        expect "the address stayed at $next" [ "$(vip_holders) $takeovers" = "$next 0" ]
+        vip_stayed || ! grep -q "^$next .*apiServer: .* timed out" <<<"$(moves $((($(now_ns) - mark_ns) / 1000000)))"
+}
+
+comes_back() {
+        judged busy boots_again || true
+        expect "the address stayed at $next" vip_stayed
 }
 
 # A machine without an answer in time gives the address back: so does one that is not let run.

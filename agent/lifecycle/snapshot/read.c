@@ -212,7 +212,7 @@ static int next(struct reader *x, struct snapshot_member *ret, struct error *e) 
 }
 
 static int read_all(struct reader *x, struct error *e) {
-        struct snapshot_member m;
+        struct snapshot_member m = { 0 };
         int r;
 
         while ((r = next(x, &m, e)) > 0)

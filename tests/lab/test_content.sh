@@ -81,7 +81,7 @@ part_images() {
         expect "it gets the image when it is back" poll 90 has_pinned "$image" "$worker"
         on "$worker" ctr -n k8s.io images rm "$image" >/dev/null
         expect "and again after a deletion" poll 60 has_pinned "$image" "$worker"
-        expect "it keeps no archive" poll 30 on "$worker" test ! -e $store/images
+        expect "it keeps no archive" poll 30 on "$worker" test ! -e "$store/images"
         expect_product 1
 }
 

@@ -12,6 +12,7 @@ usage: workload.py serve                       an HTTP server on port 8080 that 
 Each client starts RATE (5) requests a second, on a new socket, whether or not earlier ones have completed. A line of a log
 is "NUMBER STARTED_NS DONE_NS ok|failed" (CLOCK_MONOTONIC); experience.py reads it. LOG.errors has the cause of each failure.
 """
+import errno
 import http.client
 import itertools
 import os
@@ -23,6 +24,8 @@ import threading
 import time
 
 TIMEOUT_S = 3
+SOURCE_PORTS = range(10000, 30000)
+PORTS_PER_S = 100
 CA = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt"
 
 
@@ -43,8 +46,25 @@ def serve():
         threading.Thread(target=answer, args=(connection, client), daemon=True).start()
 
 
+def connect(connection):
+    """Connects from a source port that the clock selects, so that no port is used twice within 200 s.
+
+    Conntrack keeps an unanswered SYN for 120 s, and sends a new connection from the same port to the same dead end. With the
+    kernel's choice of ports, the requests that fail while a node boots would make others fail up to two minutes later.
+    """
+    for slot in itertools.count(int(time.monotonic() * PORTS_PER_S)):
+        connection.source_address = ("", SOURCE_PORTS[slot % len(SOURCE_PORTS)])
+        try:
+            connection.connect()
+            return
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
+
+
 def get(connection, path):
     try:
+        connect(connection)
         connection.request("GET", path)
         return connection.getresponse().status == 200
     finally:

@@ -101,6 +101,7 @@ static void act(struct ts_world *w, unsigned n, const struct lock_action *a) {
                 return;
         case LOCK_WHY_APISERVER:
         case LOCK_WHY_VOTERS:
+        case LOCK_WHY_STUCK:
                 start(w, whom);
                 if (!ts_well(w, whom))
                         repair(w, whom);
@@ -150,14 +151,6 @@ static void act(struct ts_world *w, unsigned n, const struct lock_action *a) {
         }
 }
 
-/* The master lost its journal with its disk, and cannot read the lock because its member is down. */
-static bool holds_lock_unaware(const struct ts_world *w, unsigned n) {
-        const struct ts_node *d = &w->nodes[n];
-
-        return d->disk_back && !lock_busy(&d->disk) && ts_on(w, n) && !ts_reaches_etcd(w, n) &&
-               strcmp(w->record.node, ts_name(n)) == 0;
-}
-
 bool ts_person(struct ts_world *w) {
         bool found = false;
 
@@ -165,11 +158,6 @@ bool ts_person(struct ts_world *w) {
         for (unsigned n = 0; n < w->n && !w->external && !ts_quorum(w); n++)
                 if (w->listed[n] && !ts_member_runs(w, n)) {
                         start(w, n);
-                        repair(w, n);
-                }
-        for (unsigned n = 0; n < w->n; n++)
-                if (holds_lock_unaware(w, n)) {
-                        ts_tell(w, n, "a person repairs the etcd member that `triarch status` reports");
                         repair(w, n);
                 }
         for (unsigned n = 0; n < w->n; n++) {

@@ -127,6 +127,7 @@ enum lock_why {
         LOCK_WHY_ETCD,         /* * the record cannot be read: etcd has no quorum */
         LOCK_WHY_LOCKED,       /* `whom` holds the lock */
         LOCK_WHY_DEAD,   /* * `whom` holds it for a step that stops etcd or the machine, and is silent */
+        LOCK_WHY_STUCK,  /* * likewise, but `whom` is running and its etcd member is not in sync */
         LOCK_WHY_HALTED, /* * `whom` is halted after a failure and waits for the operator (rule 7) */
         LOCK_WHY_LOST,   /* * etcd was reverted, and `whom` is unreachable and may have a step in progress */
         LOCK_WHY_REVERTED,    /* etcd was reverted, and other masters may still republish what it lost */

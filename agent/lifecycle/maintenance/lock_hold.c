@@ -20,6 +20,16 @@ static bool silent(const struct lock_state *s, const struct lock_facts *f) {
                (s->watch_revision == f->revision && f->probed_us >= s->watch_us + LOCK_SILENT_US);
 }
 
+/* The reason to wait for a silent holder whose lock cannot be taken over. A master reaches etcd only through
+ * its own member, so without that member it cannot release the lock. */
+static enum lock_why why_kept(const struct lock_master *holder) {
+        if (holder->in_sync)
+                return LOCK_WHY_LOCKED;
+        if (!holder->reachable && !holder->answers)
+                return LOCK_WHY_DEAD;
+        return holder->voter ? LOCK_WHY_STUCK : LOCK_WHY_LOCKED;
+}
+
 enum lock_why lock_unread(const struct lock_facts *f, const char **whom) {
         *whom = f->read == LOCK_RECORD_NEWER ? LOCK_KEY : "";
         return f->read == LOCK_RECORD_NEWER ? LOCK_WHY_UNRECOGNIZED : LOCK_WHY_ETCD;
@@ -42,8 +52,7 @@ enum lock_why lock_why_unavailable(const struct lock_state *s, const struct lock
         if (r->held)
                 return LOCK_WHY_HALTED;
         if (r->stops >= LOCK_STOPS_ETCD && LOCK_RULE(MACHINE))
-                return holder->reachable || holder->answers || holder->in_sync ? LOCK_WHY_LOCKED
-                                                                               : LOCK_WHY_DEAD;
+                return why_kept(holder);
         return LOCK_RULE(TAKE_OVER) ? LOCK_WHY_NOTHING : LOCK_WHY_LOCKED;
 }
 

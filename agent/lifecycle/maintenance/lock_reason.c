@@ -15,6 +15,8 @@ static const struct {
         [LOCK_WHY_DEAD] = { "%s is unreachable and holds the maintenance lock for a step that may stop the "
                             "machine",
                             "Start %s, or release its lock with `triarch maintenance end --node %s`" },
+        [LOCK_WHY_STUCK] = { "%s holds the maintenance lock, and its etcd member is not in sync",
+                             "Finish the maintenance on %s, or repair that member" },
         [LOCK_WHY_HALTED] = { "%s is halted because a step failed",
                               "Fix the cause on %s, then run `triarch maintenance end` there" },
         [LOCK_WHY_LOST] = { "etcd was reverted to an older state, and %s is unreachable and may have a step "

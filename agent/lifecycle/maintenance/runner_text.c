@@ -12,14 +12,16 @@ bool runner_text_repeats(struct lock_action *said, const struct lock_action *a) 
 }
 
 static const char *detail_of(const struct cluster_probe *p, const struct lock_action *a) {
+        bool about_member =
+                a->why == LOCK_WHY_VOTERS || a->why == LOCK_WHY_STUCK || a->why == LOCK_WHY_FULL_SILENT;
+
         if ((a->why == LOCK_WHY_VERIFYING || a->why == LOCK_WHY_UNVERIFIED) && !p->healthy)
                 return p->unhealthy_reason;
         for (size_t i = 0; i < p->n; i++)
                 if (!strcmp(p->v[i].name, a->whom))
                         return a->why == LOCK_WHY_APISERVER ? p->v[i].api_why
-                               : a->why == LOCK_WHY_VOTERS || a->why == LOCK_WHY_FULL_SILENT
-                                       ? p->v[i].etcd_why
-                                       : "";
+                               : about_member               ? p->v[i].etcd_why
+                                                            : "";
         return "";
 }
 

@@ -267,6 +267,33 @@ static void test_a_dead_machine_keeps_its_turn_until_a_person_takes_it(void **st
                             "journal proving\n");
 }
 
+static void test_a_holder_without_its_etcd_member_is_named_with_a_remedy(void **state) {
+        struct lock_action a;
+        char text[400];
+        struct host h;
+
+        (void)state;
+        host_init(&h, LOCK_STEP_SCHEDULER);
+        h.facts.record =
+                (struct lock_record){ .number = 1, .node = "master-2", .id = 9, .stops = LOCK_STOPS_MACHINE };
+        h.facts.revision = 5;
+        h.facts.masters[2].answers = h.facts.masters[2].in_sync = false;
+        run(&h, LOCK_WHY_LOCKED);
+        run(&h, LOCK_WHY_STUCK);
+        lock_next(&h.lock_state, &h.facts, &a);
+        assert_true(lock_why_needs_operator(a.why));
+        lock_why_text(&a, text, sizeof text);
+        assert_string_equal(text, "master-2 holds the maintenance lock, and its etcd member is not in sync. "
+                                  "Finish the maintenance on master-2, or repair that member");
+
+        h.facts.masters[2].voter = false; /* an external etcd */
+        lock_next(&h.lock_state, &h.facts, &a);
+        assert_int_equal(a.why, LOCK_WHY_LOCKED);
+        h.facts.masters[2].voter = h.facts.masters[2].in_sync = true;
+        lock_next(&h.lock_state, &h.facts, &a);
+        assert_int_equal(a.why, LOCK_WHY_LOCKED);
+}
+
 static void test_a_record_of_a_later_release_is_left_alone(void **state) {
         struct lock_action a;
         char text[200];
@@ -397,6 +424,7 @@ int main(void) {
                 cmocka_unit_test(test_files_that_a_person_has_mended_stay),
                 cmocka_unit_test(test_killed_after_the_stop_it_goes_on_with_the_proof),
                 cmocka_unit_test(test_a_dead_machine_keeps_its_turn_until_a_person_takes_it),
+                cmocka_unit_test(test_a_holder_without_its_etcd_member_is_named_with_a_remedy),
                 cmocka_unit_test(test_a_record_of_a_later_release_is_left_alone),
                 cmocka_unit_test(test_budgets),
                 cmocka_unit_test(test_a_step_that_broke_etcd_rolls_back_without_a_member_list),

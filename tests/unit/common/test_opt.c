@@ -76,8 +76,8 @@ static void test_common_options(void **state) {
         struct result r;
 
         (void)state;
-        assert_int_equal(parse(&r, ARGV("--root", "/usr//./", "-o", "json", "-v", "3")), 0);
-        assert_string_equal(r.common.root, "/usr");
+        assert_int_equal(parse(&r, ARGV("--root", "/dev//./", "-o", "json", "-v", "3")), 0);
+        assert_string_equal(r.common.root, "/dev");
         assert_true(r.common.json);
         assert_int_equal(r.common.verbose, 3);
         assert_int_equal(parse(&r, ARGV("--rootfs=/", "--output=text", "-v9")), 0);

@@ -108,8 +108,9 @@ expect "its CoreDNS pod is marked as not ready" is "$(basename "$(pods_on 3)")" 
 expect "an event reports the loss" is NodeUnreachable events 3
 expect "the application keeps its endpoints" is "n2 n3" serving web
 kill -CONT "$controller_manager"
-power_on 3
+ip -n h0 link set port3 up # without its Lease, whose renewal could end the verdict before a probe does
 expect "the member notices its return" logged "n3 answers again" # a kubelet would repeat an earlier report, but this test does not
+power_on 3
 make_ready 3
 expect "the endpoint returns when the kubelet reports the pod as ready" is "n2 n3" serving kube-dns
 

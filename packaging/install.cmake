@@ -5,7 +5,7 @@ install(TARGETS triarch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 set(units ${CMAKE_BINARY_DIR}/units)
 foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.service
              triarch-time.service triarch-certs.service triarch-snapshot.service triarch-adopt.service
-             triarch-readdress.service triarch-content.service
+             triarch-readdress.service triarch-content.service triarch-etcd-guard.service
              triarch-upkeep.service triarch-retire.service triarch-watch.service triarch-dns.service
              triarch-repair.service triarch-workers.service triarch-node-sync.service triarch-clock.service
              triarch-services.service triarch-approver.service triarch-bundle@.service triarch-logs@.service)
@@ -21,7 +21,7 @@ set(timers triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer triar
 list(TRANSFORM timers PREPEND packaging/systemd/ OUTPUT_VARIABLE files)
 install(FILES ${files} DESTINATION lib/systemd/system)
 list(TRANSFORM timers PREPEND timers.target/)
-foreach(wanted kubelet.service/triarch-certs.service kubelet.service/triarch-clock.service ${timers})
+foreach(wanted kubelet.service/triarch-certs.service kubelet.service/triarch-clock.service kubelet.service/triarch-etcd-guard.service ${timers})
   get_filename_component(by ${wanted} DIRECTORY)
   get_filename_component(unit ${wanted} NAME)
   file(MAKE_DIRECTORY ${units}/${by}.wants)

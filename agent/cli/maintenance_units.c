@@ -9,6 +9,7 @@
 #include "agent/lifecycle/features/content/service.h"
 #include "agent/lifecycle/maintenance/loop.h"
 #include "agent/lifecycle/remove/peer_lock.h"
+#include "agent/lifecycle/repair/guard.h"
 #include "agent/lifecycle/rollout/control/watch.h"
 #include "agent/machine/host/clock_floor.h"
 #include "agent/setup/approver/service.h"
@@ -53,6 +54,8 @@ static int run_unit(const char *name, struct error *e) {
                 return run_content(e);
         if (!strcmp(name, "clock"))
                 return run_clock(e);
+        if (!strcmp(name, "etcd-guard"))
+                return etcd_guard_run(e);
         if ((r = maintenance_config(&c, e)) == -ENOENT) /* the unit is installed on every machine */
                 return 0;
         return r < 0 ? r : run_steps(c, e);

@@ -4,9 +4,12 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/context.h"
+#include "agent/base/util/text.h"
+#include "agent/cli/snapshot_text.h"
 #include "agent/cli/status_masters.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/repair/job.h"
+#include "agent/state/members/list.h"
 #include <ctype.h>
 
 enum { MEMBER_MS = 1000 };
@@ -22,9 +25,41 @@ static bool is_running(void) {
         return phase_lock_try("", &lock, NULL) == -EBUSY;
 }
 
+static bool is_only_master(void) {
+        struct vrrp_list masters;
+
+        return members_load(TRIARCH_MEMBERS_FILE, &masters, NULL) == 0 && masters.n == 1;
+}
+
+/* Adds the newest snapshot to the advice, when no other master can supply the data. Only a single master gets
+ * the command, because the others may just be unreachable. */
+static void advise_snapshot(bool restore, struct error *advice) {
+        const struct snapshot_store store = { .dir = TRIARCH_SNAPSHOT_DIR };
+        CLEANUP(snapshot_list_done) struct snapshot_list list = { 0 };
+        char age[SNAPSHOT_TEXT];
+        struct error unused;
+
+        if (restore)
+                error_set(advice, EXIT_FAILED,
+                          "this is the only master, so first check whether that disk can be "
+                          "brought back");
+        if (snapshot_store_list(&store, &list, &unused) < 0 || list.n == 0)
+                text_append(advice->message, sizeof advice->message, ". There is no snapshot in %s",
+                            store.dir);
+        else
+                text_append(advice->message, sizeof advice->message,
+                            ". The newest snapshot is %s/%s (%s old)", store.dir, list.v[0].name,
+                            snapshot_age_text(list.v[0].time_s, age));
+        if (restore)
+                text_append(advice->message, sizeof advice->message,
+                            ". To restore a snapshot and lose all later changes, run `triarch recover --from "
+                            "FILE`");
+}
+
 static json_t *own_member(struct config *c, const struct repair_facts *seen) {
         struct repair x = { .config = c };
         const char *node = c->node_name;
+        enum repair_verdict verdict = REPAIR_BLOCKED;
         struct error why = { 0 };
 
         if (seen->journal.open && is_running())
@@ -32,8 +67,6 @@ static json_t *own_member(struct config *c, const struct repair_facts *seen) {
                                 json_sprintf("The etcd member of %s is being repaired", node),
                                 "wait for the repair to finish");
         if (config_resolve(c, &why) >= 0 && repair_probe(&x, &why) == 0) {
-                enum repair_verdict verdict;
-
                 x.facts.damaged = seen->damaged; /* etcd may just have been restarted */
                 if ((verdict = repair_decide(&x.facts, REPAIR_AUTOMATIC, &why)) == REPAIR_HEALTHY)
                         return json_null();
@@ -46,8 +79,11 @@ static json_t *own_member(struct config *c, const struct repair_facts *seen) {
                 return describe("interrupted", node,
                                 json_sprintf("The repair of the etcd member of %s is not complete", node),
                                 why.message);
-        return describe("damaged", node,
-                        json_sprintf("The etcd data of %s is damaged (%s)", node, seen->last_error),
+        if (!x.facts.members.agreed && (seen->missing || seen->other_cluster))
+                advise_snapshot(verdict == REPAIR_NO_MAJORITY && is_only_master(), &why);
+        return describe(repair_damage_name(seen), node,
+                        json_sprintf("The etcd data of %s is %s (%s)", node, repair_damage_name(seen),
+                                     seen->last_error),
                         why.message);
 }
 

@@ -352,6 +352,11 @@ const struct command tree_operate[] = {
           .description = "Approves a kubelet's request for a serving certificate if it has only the name and "
                          "the verified addresses of that node. It exits unless the cluster signs these "
                          "certificates. triarch-approver.service runs it on every master." },
+        { .path = "upkeep etcd-guard",
+          .internal = true,
+          .usage = "",
+          .description = "Keeps an etcd member that has lost its data from creating a new cluster. "
+                         "triarch-etcd-guard.service runs it." },
         { .path = "upkeep clock",
           .internal = true,
           .usage = "",

@@ -76,6 +76,12 @@ groups:
     annotations:
       summary: "Prometheus cannot scrape the agent on {{ $labels.instance }}."
       description: "Check the machine, triarch-agent.service and the firewall."
+  - alert: TriarchWrongClusterData
+    expr: triarch_cluster_identity{result!~"verified|unverified|unrecorded"} == 1
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} does not have this cluster's data ({{ $labels.result }}), and holds no address."
+      description: "Check etcd's disk there. `triarch status` on that master shows the next step."
   - alert: TriarchMasterUnhealthy
     expr: triarch_class{class="healthy"} == 0
     for: 5m

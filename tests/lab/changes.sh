@@ -158,8 +158,11 @@ files_of() { # MACHINE...
         local name
 
         for name; do
-                on "$name" sh -c 'sha256sum /etc/kubernetes/manifests/* /etc/kubernetes/*.conf /etc/triarch/config.yaml \
-                        /var/lib/kubelet/*.yaml /var/lib/kubelet/kubeadm-flags.env'
+                on "$name" sh -c 'for file in /etc/kubernetes/manifests/* /etc/kubernetes/*.conf /etc/triarch/config.yaml \
+                        /var/lib/kubelet/*.yaml /var/lib/kubelet/kubeadm-flags.env; do
+                        # The first master gets this flag at its first reboot or repair.
+                        echo "$(sed "/--initial-cluster=[^,]*\$/{n;/--initial-cluster-state=existing\$/d}" "$file" | sha256sum) $file"
+                done'
         done
 }
 

@@ -83,7 +83,7 @@ for path in "${paths[@]}"; do
                         [ "$status" = 0 -a -z "$changed" ]
                 grep -q "^triarch: warning: $path" "$log" || fail "no warning names $path"
                 on host1 tar -xPf "$keep"
-        elif [[ $path != "$box_key" && $path != "$master_id" ]]; then
+        elif [[ $path != "$box_key" && $path != "$master_id" && $path != /etc/triarch/cluster.uid ]]; then
                 others+=("$path")
         fi
 done

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The first master's WAL is damaged. `status` names the command, which repairs the member and changes nothing else.
+# Then that master returns with an empty disk. It creates no new cluster, gets no VIP, and is repaired again.
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/damage.sh
@@ -22,6 +23,17 @@ expect "it has a new ID" [ "$(member_id host1 host2)" != "$old" ]
 expect "it has the write" [ "$(etcd host1 get /lab/repair --consistency s --print-value-only)" = written ]
 expect "its old data is kept" [ "$(kept_copies host1)" = $((copies + 1)) ]
 expect "the maintenance lock is free" lock_is_free host2
+expect "its manifest no longer allows a new cluster" is_guarded host1
+
+empty_disk host1
+expect "etcd does not start without its data" poll 90 refuses_to_bootstrap host1
+expect "the metrics say why" poll 30 identity_is host1 noData
+expect_status host1 'data of host1 is missing.*triarch master repair'
+expect_status host2 'data is missing from /var/lib/etcd'
+expect_no_takeover host1
+run host1 master repair
+expect "the member is repaired without --force" exited 0 'was repaired'
+expect "its identity is verified" poll 30 identity_is host1 verified
 run host2 maintenance resume
 cluster_settle
 expect "its files and the VIP's member list are unchanged" [ "$(unchanged)" = "$before" ]

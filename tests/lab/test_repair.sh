@@ -7,11 +7,6 @@ source "$lab_dir/damage.sh"
 lab_enter "$@"
 use_podrunner
 
-expect_status() { # MACHINE REGEX
-        expect "status on $1 says: $2" poll 60 status_says "$1" "$2"
-        status_says "$1" . | sed -n '1,2s/^/    /p'
-}
-
 # Neither the service's command nor the operator's changes the data or a manifest.
 expect_refusal() { # MACHINE REGEX [OPTION]
         local before

@@ -59,6 +59,8 @@ expect "keys, members and CA are as the release has made them" \
 expect "the address's key is sealed in etcd now" wait_until 60 keys_sealed
 timed on host2 triarch vip rotate-key
 expect "and can be changed" [ "$status" = 0 ]
+expect "the cluster's identity is recorded" wait_until 30 on host1 test -s /etc/triarch/cluster.uid
+expect "the first master's etcd is guarded" wait_until 30 on host1 systemctl -q is-active triarch-etcd-guard
 expect "upkeep has begun" on host1 systemctl -q is-active triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer
 expect "the release's cluster gets CoreDNS on two nodes" poll 120 dns_is_spread
 timed on host1 triarch certs renew apiserver # life_renewal renews all, which starts restarts

@@ -252,3 +252,14 @@ tests:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchServiceAddressWithoutOwner",alertstate="firing"})
     eval_time: 7m
     exp_samples: [{labels: '{job="triarch",address="10.0.0.20",service="ns/a"}', value: 1}]
+- interval: 1m
+  input_series:
+  - {series: 'triarch_cluster_identity{job="triarch",instance="host1",result="verified"}', values: 1x4 stale}
+  - {series: 'triarch_cluster_identity{job="triarch",instance="host1",result="otherEtcd"}', values: _x5 1x5}
+  - {series: 'triarch_cluster_identity{job="triarch",instance="host2",result="unverified"}', values: 1x10}
+  alert_rule_test:
+  - {alertname: TriarchWrongClusterData, eval_time: 4m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchWrongClusterData",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{job="triarch",instance="host1",result="otherEtcd"}', value: 1}]

@@ -11,6 +11,7 @@
 #define UNIT_AGENT           "triarch-agent.service"
 #define UNIT_RECONCILE       "triarch-reconcile.service"
 #define UNIT_REPAIR          "triarch-repair.service"
+#define UNIT_ETCD_GUARD      "triarch-etcd-guard.service"
 #define UNIT_READDRESS       "triarch-readdress.service"
 #define UNIT_RETIRE          "triarch-retire.service"
 #define UNIT_ENROLL          "triarch-enroll.service"

@@ -24,6 +24,7 @@
 #define TRIARCH_LOST_FILE        "/etc/triarch/gone.json"    /* agent/state/members/lost.h */
 #define TRIARCH_SERVICES_FILE    "/etc/triarch/services.json" /* agent/failover/services/table.h */
 #define TRIARCH_MASTER_ID        "/etc/triarch/master.id"     /* this machine's ID as etcd last listed it */
+#define TRIARCH_CLUSTER_UID      "/etc/triarch/cluster.uid"   /* agent/failover/health/identity.h */
 #define TRIARCH_RETIRED_FILE     "/etc/triarch/retired.json"  /* no longer a master; kept until `reset` */
 #define TRIARCH_VIP_KEY          "/etc/triarch/vip.key"
 #define TRIARCH_VIP_ENVELOPE_KEY "/etc/triarch/vip.box.key" /* decrypts the VIP key sent through etcd */

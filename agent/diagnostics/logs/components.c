@@ -12,6 +12,7 @@ const struct log_component log_components[] = {
         { .name = "triarch-upkeep" },
         { .name = "triarch-watch" },
         { .name = "triarch-repair" },
+        { .name = "triarch-etcd-guard" },
         { .name = "triarch-certs" },
         { .name = "triarch-snapshot" },
         { .name = "triarch-time" },

@@ -80,6 +80,7 @@ static void on_report(void *userdata, enum health_check c, const struct health_r
                 result.outcome = HEALTH_ERROR;
                 result.detail = a->probe_fault;
         }
+        agent_identity_amend(a, c, &result);
         if (c == HEALTH_CLOCK)
                 health_node_clock(&a->node, clock_probe_state(a->clock));
         health_node_result(&a->node, c, &result, now);
@@ -149,7 +150,7 @@ int agent_health_init(struct agent *a) {
         };
         int r;
 
-        if ((r = open_http(a)) < 0)
+        if ((r = open_http(a)) < 0 || (r = agent_identity_init(a)) < 0)
                 return r;
         health_node_init(&a->node, &a->health, &p, &ops, a, agent_health_now());
         r = sd_event_add_time(a->loop, &a->health_timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US,
@@ -240,5 +241,6 @@ void agent_probes_close(struct agent *a) {
         clock_probe_free(a->clock);
         http_free(a->http);
         a->probe_fault_timer = sd_event_source_disable_unref(a->probe_fault_timer);
+        a->identity_timer = sd_event_source_disable_unref(a->identity_timer);
         a->health_timer = sd_event_source_disable_unref(a->health_timer);
 }

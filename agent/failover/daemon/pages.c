@@ -193,6 +193,7 @@ static int snapshot_init(const struct agent *a, struct snapshot *s) {
                 .n_groups = a->n_groups,
                 .transports = s->transports,
                 .health = &a->health,
+                .identity = a->identity.state,
                 .clock = a->clock ? clock_probe_state(a->clock) : NULL,
                 .etcd = a->etcd ? etcd_probe_facts(a->etcd) : NULL,
                 .space = etcd_probe_space(a->etcd),

@@ -7,6 +7,7 @@
 #include "agent/failover/daemon/journal.h"
 #include "agent/failover/daemon/thread.h"
 #include "agent/failover/health/expiry.h"
+#include "agent/failover/health/identity.h"
 #include "agent/failover/health/node.h"
 #include "agent/failover/health/probe.h"
 #include "agent/failover/status/control.h"
@@ -75,6 +76,8 @@ struct agent {
         struct etcd_probe *etcd;
         char probe_fault[HEALTH_REASON]; /* why the kubelet's API server probes fail, or "" */
         sd_event_source *probe_fault_timer;
+        struct identity identity;
+        sd_event_source *identity_timer;
         struct clock_probe *clock;
         bool probing;
         bool keep; /* see agent_run() */
@@ -190,6 +193,10 @@ void agent_health_link(struct agent *a);
 /* Arms the timer for the next deadline. */
 void agent_health_arm(struct agent *a);
 
+/* identity.c: the result of the cluster identity check */
+int agent_identity_init(struct agent *a);
+void agent_identity_amend(const struct agent *a, enum health_check c, struct health_result *r);
+
 /* disk.c: fails the etcd check before etcd's disk is full */
 int agent_disk_init(struct agent *a);
 void agent_disk_done(struct agent *a);
@@ -222,7 +229,7 @@ int agent_groups_open(struct agent *a, struct error *e);
 void agent_groups_stop(struct agent *a);
 void agent_groups_done(struct agent *a);
 
-/* Turns standby on or off. On a witness, it is effectively always on. */
+/* Turns standby on or off. On a witness and while the identity check fails, it is effectively always on. */
 void agent_group_standby(struct agent_group *g, bool on);
 /* Returns the group's name, which is its first VIP. */
 struct vrrp_ip_text agent_group_name(const struct agent_group *g);

@@ -286,7 +286,8 @@ void agent_group_standby(struct agent_group *g, bool on) {
         agent_exchange_changed(g->agent);
         if (g->router) /* the lease protocol handles witnesses itself */
                 vrrp_router_standby(g->router,
-                                    on || (is_witness(g) && g->vip->election != VIP_ELECTION_MAJORITY));
+                                    on || identity_is_fault(g->agent->identity.state) ||
+                                            (is_witness(g) && g->vip->election != VIP_ELECTION_MAJORITY));
 }
 
 static bool is_running(const struct ifaddrs *addresses, const char *interface) {

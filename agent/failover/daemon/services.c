@@ -53,6 +53,7 @@ static enum placement_health health_of(const struct service_group *g) {
         return placement_health(&(struct placement_facts){
                 .witness = is_witness(s),
                 .unlisted = s->unlisted,
+                .other_cluster = identity_is_fault(s->agent->identity.state),
                 .filtered = s->filtered,
                 .has_table = s->has_table,
                 .cordoned = s->table.cordoned,

@@ -39,6 +39,8 @@ static const struct rule {
         { HEALTH_API_SERVER, HEALTH_REFUSED, VRRP_FAILED, true, REFUSED_COUNT, 1, AT_ONCE },
         { HEALTH_API_SERVER, HEALTH_TIMEOUT, VRRP_DEGRADED, false, 1, BY_FALL, AT_ONCE },
         { HEALTH_API_SERVER, HEALTH_ERROR, VRRP_DEGRADED, false, 1, BY_FALL, AT_ONCE },
+        { HEALTH_API_SERVER, HEALTH_DOWN, VRRP_FAILED, true, 1, 1, AT_ONCE }, /* identity.h */
+        { HEALTH_ETCD, HEALTH_DOWN, VRRP_FAILED, true, 1, 1, AT_ONCE },
         { HEALTH_ETCD, HEALTH_REFUSED, VRRP_DEGRADED, false, 1, 1, ETCD_TIME },
         { HEALTH_ETCD, HEALTH_TIMEOUT, VRRP_DEGRADED, false, 1, 1, ETCD_TIME },
         { HEALTH_ETCD, HEALTH_ERROR, VRRP_DEGRADED, false, 1, 1, ETCD_TIME },
@@ -176,10 +178,13 @@ static void item_judge(struct health *h, enum health_check c, uint64_t now_us) {
         }
 }
 
-/* Returns the worst check. On a tie, the first one in the enum wins. */
+/* Returns the worst check. On a tie, the first one in the enum wins, except that wrong or missing etcd data
+ * is the cause of the API server's failure. */
 static enum health_check worst(const struct health *h) {
         enum health_check w = HEALTH_CHECKS;
 
+        if (h->params.enabled[HEALTH_ETCD] && h->item[HEALTH_ETCD].class == VRRP_FAILED)
+                return HEALTH_ETCD;
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
                 if (h->params.enabled[c] && (w == HEALTH_CHECKS || h->item[c].class > h->item[w].class))
                         w = c;

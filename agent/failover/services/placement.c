@@ -46,6 +46,8 @@ void proxy_answers_confirm(struct proxy_answers *p, uint64_t changed_us, uint64_
 enum placement_health placement_health(const struct placement_facts *f) {
         if (f->witness)
                 return PLACEMENT_WITNESS;
+        if (f->other_cluster)
+                return PLACEMENT_OTHER_CLUSTER;
         if (f->unlisted)
                 return PLACEMENT_UNLISTED;
         if (!f->filtered)
@@ -66,6 +68,7 @@ enum vrrp_class placement_class(enum placement_health h) {
 const char *placement_health_text(enum placement_health h) {
         static const char *const texts[] = {
                 [PLACEMENT_WITNESS] = "this node is a witness",
+                [PLACEMENT_OTHER_CLUSTER] = "this master fails the cluster identity check",
                 [PLACEMENT_UNLISTED] = "this master is not in the member list",
                 [PLACEMENT_NO_FILTER] = "the packet filter is not installed",
                 [PLACEMENT_NO_POD] = "this master has no ready pod of the Service",

@@ -38,6 +38,7 @@ void proxy_answers_confirm(struct proxy_answers *p, uint64_t changed_us, uint64_
 /* A master's condition for one address, from the worst to the best. */
 enum placement_health {
         PLACEMENT_WITNESS,
+        PLACEMENT_OTHER_CLUSTER, /* the cluster identity check fails */
         PLACEMENT_UNLISTED,
         PLACEMENT_NO_FILTER,
         PLACEMENT_NO_POD,
@@ -48,7 +49,7 @@ enum placement_health {
         PLACEMENT_HEALTHY,
 };
 struct placement_facts {
-        bool witness, unlisted, filtered, has_table, cordoned;
+        bool witness, other_cluster, unlisted, filtered, has_table, cordoned;
         bool leaving; /* in standby, or under maintenance that may stop the machine */
         const struct proxy_answers *proxy;
         uint64_t now_us;

@@ -79,6 +79,13 @@ static void check_metrics(FILE *f, const struct report *r) {
                                 health_check_name(c), health_outcome_name(r->health->item[c].last));
 }
 
+static void identity_metrics(FILE *f, const struct report *r) {
+        if (!r->config->cluster)
+                return;
+        report_metric_head(f, "cluster_identity", "gauge", "1 for the result of the cluster identity check.");
+        fprintf(f, "triarch_cluster_identity{result=\"%s\"} 1\n", identity_state_name(r->identity));
+}
+
 static void clock_metrics(FILE *f, const struct report *r) {
         if (!r->clock)
                 return;
@@ -97,11 +104,13 @@ static void etcd_metrics(FILE *f, const struct report *r) {
 
         if (!r->etcd)
                 return;
-        /* A member that is down reports 0. Otherwise no alert would fire when all members are down. */
+        /* A member that is down or in another cluster reports 0. Otherwise no alert would fire when all
+         * members are down. */
         last = r->health->item[HEALTH_ETCD].last;
-        if (r->etcd->has_leader != ETCD_FLAG_UNKNOWN || last == HEALTH_REFUSED || last == HEALTH_TIMEOUT)
+        if (r->etcd->has_leader != ETCD_FLAG_UNKNOWN || last == HEALTH_REFUSED || last == HEALTH_TIMEOUT ||
+            last == HEALTH_DOWN)
                 gauge(f, "etcd_has_leader", "1 if the local etcd member has a leader.",
-                      r->etcd->has_leader == ETCD_FLAG_YES);
+                      r->etcd->has_leader == ETCD_FLAG_YES && last != HEALTH_DOWN);
         if (r->etcd->is_learner != ETCD_FLAG_UNKNOWN)
                 gauge(f, "etcd_is_learner", "1 if the local etcd member is a learner.", r->etcd->is_learner);
 }
@@ -159,6 +168,7 @@ int report_metrics(const struct report *r, char **ret, size_t *ret_size) {
               (double)(r->now_us - r->started_us) / 1e6);
         class_metrics(f, r);
         check_metrics(f, r);
+        identity_metrics(f, r);
         clock_metrics(f, r);
         etcd_metrics(f, r);
         space_metrics(f, &r->space);

@@ -8,6 +8,7 @@
 #include "agent/failover/health/checks.h"
 #include "agent/failover/health/exchange_wire.h"
 #include "agent/failover/health/expiry.h"
+#include "agent/failover/health/identity.h"
 #include "agent/failover/health/probe.h"
 #include "agent/failover/health/summary.h"
 #include "agent/failover/status/history.h"
@@ -71,6 +72,7 @@ struct report { /* all pointers are borrowed */
         const struct report_transport *transports;
         size_t n_transports;
         const struct health *health;
+        enum identity_state identity;
         const struct clock_state *clock; /* NULL: not checked */
         const struct etcd_facts *etcd;   /* NULL: not checked */
         struct etcd_space space;         /* of the local etcd member */

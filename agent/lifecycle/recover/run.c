@@ -79,9 +79,12 @@ static int remove_lost(struct recover *x, struct error *e) {
 static int change_data(struct recover *x, struct error *e) {
         int r = recover_pods_stop(x, e);
 
-        return r < 0 || (r = recover_ring_apply(x, e)) < 0 || (r = recover_data_swap(x, e)) < 0
-                       ? r
-                       : recover_lock_reset(x, e);
+        if (r < 0 || (r = recover_ring_apply(x, e)) < 0 || (r = recover_data_swap(x, e)) < 0)
+                return r;
+        /* The operator has chosen this data, so its identity is recorded again. */
+        if ((r = remove_all(x, TRIARCH_CLUSTER_UID, e)) < 0)
+                return r;
+        return recover_lock_reset(x, e);
 }
 
 static int publish(struct recover *x, struct error *e) {

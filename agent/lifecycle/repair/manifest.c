@@ -1,6 +1,7 @@
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/text_file.h"
+#include "agent/state/render/etcd_data.h"
 #include "agent/state/render/hidden_manifest.h"
 #include "agent/state/render/static_pod.h"
 #include <errno.h>
@@ -58,6 +59,13 @@ char *repair_manifest_edit(const char *text, const char *initial_cluster) {
         return TAKE_PTR(edited);
 }
 
+/* Without the temporary flags, the manifest must have the lasting one. */
+static char *edit(const char *text, const char *initial_cluster) {
+        CLEANUP(freep) char *edited = repair_manifest_edit(text, initial_cluster);
+
+        return initial_cluster || !edited ? TAKE_PTR(edited) : etcd_manifest_guarded(edited);
+}
+
 static int edit_file(const char *initial_cluster, bool write, struct error *e) {
         CLEANUP(freep) char *text = NULL, *edited = NULL;
         char hidden[PATH_MAX];
@@ -66,9 +74,9 @@ static int edit_file(const char *initial_cluster, bool write, struct error *e) {
 
         if (r < 0)
                 return r;
-        if (!text || !(edited = repair_manifest_edit(text, initial_cluster)))
+        if (!text || !(edited = edit(text, initial_cluster)))
                 return error_file(e, -EINVAL, path,
-                                  "a repair needs the flag " FLAG
+                                  "triarch needs the flag " FLAG
                                   "=LIST on a line of its own in the etcd manifest");
         return write && strcmp(text, edited) != 0 ? text_file_replace(path, 0600, edited, e) : 0;
 }
@@ -79,4 +87,8 @@ int repair_manifest_check(struct error *e) {
 
 int repair_manifest_set(const char *initial_cluster, struct error *e) {
         return edit_file(initial_cluster, true, e);
+}
+
+int repair_manifest_guard(struct error *e) {
+        return edit_file(NULL, true, e);
 }

@@ -12,5 +12,7 @@ char *repair_manifest_edit(const char *text, const char *initial_cluster);
 int repair_manifest_check(struct error *e);
 /* Edits this machine's manifest, also while it is hidden. */
 int repair_manifest_set(const char *initial_cluster, struct error *e);
+/* Removes the temporary flags, and adds ETCD_GUARD_FLAG if the manifest lacks it. */
+int repair_manifest_guard(struct error *e);
 
 #endif

@@ -7,6 +7,7 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/diagnostics/logs/masters.h"
+#include "agent/failover/health/identity.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/repair/damage.h"
 #include "agent/lifecycle/repair/data_dir.h"
@@ -15,16 +16,41 @@
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/retired.h"
+#include "agent/state/render/etcd_data.h"
 #include <libgen.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
 enum { CONFIRM_US = 10000000, RETRY_US = 30000000 };
 
+static void describe_missing(struct repair_facts *f, const char *dir) {
+        const struct disk disk = disk_of("", dir);
+
+        snprintf(f->last_error, sizeof f->last_error,
+                 disk.unmounted ? "%.80s has no data, and the disk %.60s is not mounted at %.50s"
+                                : "%.80s has no data; it is on the disk %.60s, mounted at %.50s",
+                 dir, disk.device, disk.mount_point);
+}
+
+static void probe_damage(struct repair_facts *f) {
+        struct identity id = { 0 };
+        struct etcd_dirs dirs;
+
+        (void)identity_read("", &id);
+        f->missing = etcd_data_find_missing("", &dirs);
+        f->other_cluster =
+                !f->missing && (id.state == IDENTITY_OTHER_ETCD || id.state == IDENTITY_SEPARATE_ETCD);
+        if (f->missing)
+                describe_missing(f, dirs.wal);
+        else if (f->other_cluster)
+                snprintf(f->last_error, sizeof f->last_error, "%s", id.reason);
+        f->damaged = f->missing || f->other_cluster || damage_find("", f->last_error);
+}
+
 bool repair_is_needed(struct repair_facts *ret) {
         struct error unused;
 
-        ret->damaged = damage_find("", ret->last_error);
+        probe_damage(ret);
         return (repair_journal_load(&ret->journal, &unused) == 0 && ret->journal.open) || ret->damaged;
 }
 
@@ -183,7 +209,8 @@ int repair_probe(struct repair *x, struct error *e) {
         if ((r = retired_refuse("", e)) < 0 || (r = repair_journal_load(&f->journal, e)) < 0 ||
             (r = probe_pod(x, e)) < 0 || (r = probe_disk(x, e)) < 0)
                 return r;
-        f->damaged = damage_find("", f->last_error);
+        probe_damage(f);
+        f->disk = disk_of("", *x->wal_dir ? x->wal_dir : x->data_dir);
         if (members_id_load(TRIARCH_MASTER_ID, &f->id) < 0)
                 (void)members_id_load(TRIARCH_MEMBER_ID, &f->id);
         return (r = find_majority(x, e)) <= 0 ? r : probe_cluster(x, e);

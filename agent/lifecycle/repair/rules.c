@@ -7,6 +7,10 @@ enum { SPARE_BYTES = 256 * MIB }; /* etcd preallocates two WAL files of 64 MB, a
 
 #define refuse(verdict, ...) (error_set(why, EXIT_FAILED, __VA_ARGS__), (verdict))
 
+const char *repair_damage_name(const struct repair_facts *f) {
+        return f->missing ? "missing" : f->other_cluster ? "wrong" : "damaged";
+}
+
 const struct membership_master *repair_own_member(const struct membership *all) {
         for (size_t i = 0; i < all->n; i++)
                 if (all->v[i].self)
@@ -28,8 +32,8 @@ static bool belongs(const struct repair_facts *f, const struct membership_master
 
         if (f->marked || (!strcmp(f->lock.node, f->node) && !strcmp(f->lock.step, REMOVAL_STEP)))
                 return false;
-        if (!j->open)
-                return own && own->who.id == f->id && !own->learner;
+        if (!j->open) /* another cluster may have replaced the stored ID with its own */
+                return own && (own->who.id == f->id || f->other_cluster) && !own->learner;
         if (j->cluster != f->cluster)
                 return false;
         return !own || own->who.id == f->id || own->who.id == j->member || (!j->member && own->learner);
@@ -66,6 +70,10 @@ static bool repaired_today(const struct repair_facts *f) {
 static const char *why_not_automatic(const struct repair_facts *f, const struct membership_master *own) {
         if (!f->enabled)
                 return "automatic repair is off (etcdAutoRepair)";
+        if (f->other_cluster && !f->journal.open)
+                return "data that an operator may have restored is not replaced automatically";
+        if (f->disk.unmounted)
+                return "etcd's disk is not mounted";
         if (f->paused)
                 return "automatic maintenance is paused";
         if (!f->journal.open)
@@ -82,6 +90,12 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
         const struct membership_master *own = repair_own_member(&f->members);
         const char *reason;
 
+        /* First, because the data probably still exists, and no other advice should be followed. */
+        if (f->missing && f->disk.unmounted && !f->journal.open && mode != REPAIR_FORCED)
+                return refuse(REPAIR_BLOCKED,
+                              "mount %s, and etcd starts by itself. If that disk is lost, mount "
+                              "a new one there",
+                              f->disk.mount_point);
         if (!f->members.agreed)
                 return refuse(
                         REPAIR_NO_MAJORITY,
@@ -97,7 +111,7 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
                         "%s is no longer a member of the other masters' etcd cluster. To use this machine "
                         "again, run `triarch reset` and then join the cluster",
                         f->node);
-        if (!f->journal.open && own && own->up)
+        if (!f->journal.open && own && own->up && !f->other_cluster)
                 return refuse(REPAIR_HEALTHY, "the etcd member of %s is healthy", f->node);
         if (!f->journal.open && !f->damaged && mode != REPAIR_FORCED)
                 return refuse(

@@ -4,6 +4,7 @@
 
 #include "agent/lifecycle/maintenance/lock_record.h"
 #include "agent/lifecycle/remove/membership.h"
+#include "agent/lifecycle/repair/disk.h"
 #include "agent/lifecycle/repair/journal.h"
 #include "agent/machine/runtime/log_tail.h"
 
@@ -18,7 +19,9 @@ struct repair_facts {
         const char *node;
         uint64_t id; /* its member ID when etcd last worked; 0: unknown */
         bool enabled, damaged;
-        char last_error[LOG_TAIL_SIZE];
+        bool missing, other_cluster; /* two kinds of damage: no data, or data that fails the identity check */
+        char last_error[LOG_TAIL_SIZE]; /* from etcd's log; for those two kinds, their description */
+        struct disk disk;
         struct repair_journal journal;
         uint64_t free_bytes;
         unsigned minor; /* of its etcd version; 0: unknown */
@@ -46,6 +49,7 @@ enum repair_verdict {
 /* Sets *why to the reason and the remedy, unless the repair is allowed. */
 enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode mode, struct error *why);
 
+const char *repair_damage_name(const struct repair_facts *f); /* "damaged", "missing" or "wrong" */
 /* Returns the member that has this machine's name or node IP, or NULL. */
 const struct membership_master *repair_own_member(const struct membership *all);
 /* Returns true if an open repair has a new member that has the data, so that nothing needs to be removed. */

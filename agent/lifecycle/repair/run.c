@@ -111,8 +111,8 @@ static int rebuild(struct repair *x, struct join *j, struct error *e) {
 static int promote(const struct repair *x, struct join *j, struct error *e) {
         int r;
 
-        say("restarting etcd with its original manifest");
-        if ((r = repair_pods_stop(x, e)) < 0 || (r = repair_manifest_set(NULL, e)) < 0 ||
+        say("restarting etcd without the temporary flags");
+        if ((r = repair_pods_stop(x, e)) < 0 || (r = repair_manifest_guard(e)) < 0 ||
             (r = hidden_manifest_restore("", "etcd", e)) < 0)
                 return r;
         return join_etcd_promote(j, e);
@@ -155,7 +155,8 @@ static int lock_machine(int *ret_phase, int *ret_state, struct error *e) {
 
 static int begin(struct repair *x, struct error *e) {
         struct repair_facts *f = &x->facts;
-        struct master_ref self = { .id = f->id };
+        const uint64_t id = f->journal.open ? f->id : repair_own_member(&f->members)->who.id;
+        struct master_ref self = { .id = id };
         struct error unused;
         int r;
 
@@ -165,11 +166,9 @@ static int begin(struct repair *x, struct error *e) {
         if (f->journal.open)
                 say("resuming the interrupted repair");
         else
-                f->journal = (struct repair_journal){ .open = true,
-                                                      .cluster = f->cluster,
-                                                      .damaged = f->id,
-                                                      .member = f->id,
-                                                      .began_s = f->now_s };
+                f->journal = (struct repair_journal){
+                        .open = true, .cluster = f->cluster, .damaged = id, .member = id, .began_s = f->now_s
+                };
         f->journal.attempts++;
         if ((r = repair_journal_store(&f->journal, e)) < 0 && f->journal.attempts == 1)
                 (void)peer_lock_release(&x->cluster.x.client, f->node, STEP, &unused);
@@ -232,13 +231,13 @@ int repair_run(struct repair *x, enum repair_mode mode, struct error *e) {
         if (r != REPAIR_ALLOWED)
                 return r < 0 ? r : -EBUSY;
         if (x->facts.damaged)
-                say("etcd's data is damaged: %s", x->facts.last_error);
+                say("etcd's data is %s: %s", repair_damage_name(&x->facts), x->facts.last_error);
         if ((r = begin(x, e)) < 0)
                 return r;
         if ((r = restore_member(x, e)) == 0 && (r = finish(x, e)) == 0) {
                 if ((r = wait_until_healthy(x, e)) == 0)
-                        progress_print("The etcd member of %s was repaired. Its old data is kept in %s.",
-                                       x->facts.node, x->data_dir);
+                        progress_print("The etcd member of %s was repaired. %s old data is kept in %s.",
+                                       x->facts.node, x->facts.missing ? "Any" : "Its", x->data_dir);
         } else if (!strstr(e->message, REMEDY))
                 text_append(e->message, sizeof e->message, ". " REMEDY);
         progress_clear();

@@ -2,6 +2,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/text.h"
+#include "agent/failover/health/identity.h"
 #include "agent/lifecycle/snapshot/store.h"
 #include "agent/state/keys/cluster_id.h"
 #include "agent/state/render/hidden_manifest.h"
@@ -132,6 +133,16 @@ static int make_prefix(const char *root, const struct config *c, char out[PREFIX
         return 0;
 }
 
+/* A week of snapshots of an empty cluster would replace all those that can restore the real one. */
+static int check_identity(const char *root, struct error *e) {
+        struct identity id;
+
+        if (!identity_read(root, &id) || !identity_is_fault(id.state))
+                return 0;
+        return error_set(e, EXIT_FAILED,
+                         "no snapshot of this master's etcd was taken: %s. See `triarch status`", id.reason);
+}
+
 /* Adds a snapshot to the series whose prefix ends with `suffix`. */
 static int add_to_series(const char *root, const struct config *c, const char *suffix, size_t kept,
                          snapshot_warn_fn warn, struct snapshot_day *ret, const char **ret_why,
@@ -148,7 +159,7 @@ static int add_to_series(const char *root, const struct config *c, const char *s
         if (root_path(dir, root, TRIARCH_SNAPSHOT_DIR) < 0 ||
             root_path(copies, root, c->snapshot_copies ? c->snapshot_copies : "") < 0)
                 return error_set(e, EXIT_INPUT, "the path of the snapshot directory is too long");
-        if ((r = make_prefix(root, c, prefix, e)) < 0)
+        if ((r = check_identity(root, e)) < 0 || (r = make_prefix(root, c, prefix, e)) < 0)
                 return r;
         text_append(prefix, sizeof prefix, "%s", suffix);
         if ((lock = open_dir(dir, e)) < 0)

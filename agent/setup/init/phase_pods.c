@@ -5,6 +5,7 @@
 #include "agent/setup/init/phase.h"
 #include "agent/state/keys/ring.h"
 #include "agent/state/members/masters.h"
+#include "agent/state/render/etcd_data.h"
 #include "agent/state/render/file_set.h"
 #include "agent/state/render/profile.h"
 #include <errno.h>
@@ -72,6 +73,17 @@ static int store_keys(struct phase_ctx *ctx, struct error *e) {
         return 0;
 }
 
+/* A repeated init must not replace a lost cluster with an empty one. */
+static int refuse_missing_data(const struct phase_ctx *ctx, struct error *e) {
+        struct etcd_dirs dirs;
+
+        if (ctx->join || *ctx->root || !etcd_data_find_missing("", &dirs))
+                return 0;
+        return error_file(e, -ENODATA, dirs.data,
+                          "this master already belongs to a cluster, but its etcd data is missing. `triarch "
+                          "status` shows how to get the data back");
+}
+
 int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
         CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *dir = ctx->config->etcd_data_dir;
@@ -83,6 +95,8 @@ int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return r;
         if (!render_wanted(v, "etcd"))
                 return register_external(ctx, e);
+        if ((r = refuse_missing_data(ctx, e)) < 0)
+                return r;
         r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : file_mkdir_p(real, 0700);
         if (r < 0)
                 return error_errno(e, r, dir, "failed to create the directory");

@@ -25,7 +25,8 @@ static const struct {
         { UNIT_RETIRE, true },    { UNIT_AGENT, true },           { UNIT_ENROLL_SOCKET, true },
         { UNIT_ENROLL, true },    { UNIT_BUNDLE_SOCKET, true },   { UNIT_LOGS_SOCKET, true },
         { UNIT_WORKERS, true },   { UNIT_NODE_SYNC_TIMER, true }, { UNIT_NODE_SYNC, true },
-        { UNIT_REPAIR, true },    { UNIT_CONTENT, true },         { UNIT_KUBELET, false },
+        { UNIT_REPAIR, true },    { UNIT_CONTENT, true },         { UNIT_ETCD_GUARD, true },
+        { UNIT_KUBELET, false },
 };
 
 /* Stops and optionally disables a unit. A static unit (the enrollment service) is never enabled, and a

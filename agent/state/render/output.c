@@ -2,6 +2,7 @@
 #include "agent/base/common/differences.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/util/file.h"
+#include "agent/state/render/etcd_data.h"
 #include "pki/kubelet.h"
 #include "templates/difference.h"
 #include <errno.h>
@@ -50,6 +51,14 @@ static bool same_flags(const char *path, const char *old, const char *wanted) {
         return flag_differences(old, wanted, differences, sizeof differences) == 0;
 }
 
+static bool same_but_guarded(const char *old, size_t n, const struct output_file *f) {
+        CLEANUP(freep)
+        char *guarded = strcmp(f->path, KUBE_ETCD_MANIFEST) ? NULL : etcd_manifest_guarded(f->text);
+        struct tmpl_error unused = { 0 };
+
+        return guarded && tmpl_equal(old, n, guarded, strlen(guarded), &unused) == 1;
+}
+
 int output_compare_file(const struct phase_ctx *ctx, const struct output_file *f, struct error *e) {
         CLEANUP(freep) char *old = NULL;
         struct tmpl_error why = { 0 };
@@ -63,7 +72,8 @@ int output_compare_file(const struct phase_ctx *ctx, const struct output_file *f
                 return 0;
         if (r < 0)
                 return error_errno(e, r, f->path, "failed to read");
-        if (ctx->upgraded || same_flags(f->path, old, f->text) || same_file(old, n, f, &why))
+        if (ctx->upgraded || same_flags(f->path, old, f->text) || same_file(old, n, f, &why) ||
+            same_but_guarded(old, n, f))
                 return 1;
         return error_file(e, -EEXIST, f->path,
                           "the file already exists and does not match this configuration: %s. "

@@ -98,3 +98,11 @@ def clock(lab, machine, variant):
     shell("bend", machine.name, variant)
     yield {}
     shell("bend", machine.name)
+
+
+@fault("empty-disk", 0, (1,))
+def empty_disk(lab, machine, variant):
+    """Boots a master without its etcd data. No seed draws it, because a master repairs itself only once a day."""
+    for fields in power_off([machine]):
+        shutil.rmtree(machine.root / "var/lib/etcd/member")
+        yield fields

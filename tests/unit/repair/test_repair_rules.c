@@ -155,12 +155,37 @@ static void test_an_interrupted_repair_continues(void **state) {
         expect_only_by_command(&f, "three attempts");
 }
 
+static void test_missing_data_waits_for_its_disk(void **state) {
+        struct repair_facts f = damaged_beside("uu");
+
+        (void)state;
+        f.missing = true;
+        expect_always(&f, REPAIR_ALLOWED, "");
+        f.disk = (struct disk){ "/dev/b", "/data", .unmounted = true };
+        expect(&f, REPAIR_AUTOMATIC, REPAIR_BLOCKED, "mount /data");
+        expect(&f, REPAIR_BY_COMMAND, REPAIR_BLOCKED, "mount /data");
+        expect(&f, REPAIR_FORCED, REPAIR_ALLOWED, "");
+        f.missing = false; /* etcd has already written to the directory below the mount point */
+        expect_only_by_command(&f, "not mounted");
+}
+
+static void test_data_of_another_cluster_needs_the_command(void **state) {
+        struct repair_facts f = damaged_beside("uu");
+
+        (void)state;
+        f.other_cluster = f.members.v[2].up = true;
+        f.id = NEW;
+        expect_only_by_command(&f, "may have restored");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_the_others_must_be_healthy),
                 cmocka_unit_test(test_the_member_must_be_damaged),
                 cmocka_unit_test(test_a_former_master_stays_out),
                 cmocka_unit_test(test_obstacles),
+                cmocka_unit_test(test_missing_data_waits_for_its_disk),
+                cmocka_unit_test(test_data_of_another_cluster_needs_the_command),
                 cmocka_unit_test(test_limits_of_the_automatic_repair),
                 cmocka_unit_test(test_an_interrupted_repair_continues),
         };

@@ -65,6 +65,7 @@ void pod_restart_resume(void) {
  * before the pod stops. A manifest that is missing, a link or not root's is changed in place. */
 static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
         const struct plan_file *file = &x->plan->parts[p].files[0];
+        CLEANUP(freep) char *guarded = NULL;
         struct paths paths = paths_of(p);
         struct stat st;
         int r;
@@ -76,9 +77,10 @@ static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
         if (!file->text[x->way] || lstat(paths.shown, &st) < 0 || !S_ISREG(st.st_mode) || st.st_uid ||
             st.st_gid)
                 return plan_put_files(x->plan, p, x->way, e);
+        guarded = plan_guarded_text(file, x->way);
         disk_reserve_draw("");
         if ((r = plan_keep_drifted(x->plan, file, x->way, e)) < 0 ||
-            (r = text_file_replace(paths.hidden, st.st_mode, file->text[x->way], e)) < 0)
+            (r = text_file_replace(paths.hidden, st.st_mode, guarded ?: file->text[x->way], e)) < 0)
                 return r;
         r = file_remove(paths.shown);
         return r < 0 ? error_errno(e, r, paths.shown, "failed to replace") : 0;

@@ -5,6 +5,7 @@
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
+#include "agent/failover/health/identity_probe.h"
 #include "agent/failover/health/kubelet_probe.h"
 #include "agent/lifecycle/rollout/control/watch_summary.h"
 #include "agent/lifecycle/rollout/core/feature.h"
@@ -124,6 +125,7 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
 /* The configuration is read again in each iteration, because a rollout may have rewritten it. */
 int watch_run(struct error *e) {
         CLEANUP(probing_done) struct probing probing = { 0 };
+        CLEANUP(identity_probe_stopp) struct identity_probe *identity = NULL;
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
         for (bool quiet = false;;) {
@@ -131,6 +133,8 @@ int watch_run(struct error *e) {
                 int r = config_load(TRIARCH_CONFIG_FILE, NULL, &s.own, e);
 
                 if (r < 0 || !s.own->cluster)
+                        return r;
+                if (!identity && (r = identity_probe_start(&identity, e)) < 0)
                         return r;
                 probe_if_due(&probing);
                 FEATURE_CALL(tick, s.own);

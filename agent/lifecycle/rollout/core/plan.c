@@ -1,7 +1,9 @@
 /* The plan in memory, and access to its files. plan_make.c creates the plan, and plan_file.c stores it. */
 #include "agent/lifecycle/rollout/core/plan.h"
 #include "agent/base/common/disk_reserve.h"
+#include "agent/base/common/paths.h"
 #include "agent/base/util/file.h"
+#include "agent/state/render/etcd_data.h"
 #include <assert.h>
 #include <errno.h>
 
@@ -88,9 +90,18 @@ int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error
 
 /* ---- the plan's files ---- */
 
+char *plan_guarded_text(const struct plan_file *file, enum plan_direction w) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+
+        if (!file->text[w] || strcmp(file->path, KUBE_ETCD_MANIFEST) != 0 ||
+            static_pod_load("", "etcd", &pod, NULL) < 0)
+                return NULL;
+        return etcd_pod_is_guarded(&pod) ? etcd_manifest_guarded(file->text[w]) : NULL;
+}
+
 static bool file_is_at(const struct plan_file *file, enum plan_direction w) {
-        CLEANUP(freep) char *now = NULL;
-        const char *text = file->text[w];
+        CLEANUP(freep) char *now = NULL, *guarded = plan_guarded_text(file, w);
+        const char *text = guarded ?: file->text[w];
 
         if (text_file_read(file->path, &now, NULL) < 0)
                 return false;
@@ -139,7 +150,8 @@ int plan_keep_drifted(const struct plan *plan, const struct plan_file *file, enu
 
 static int put_file(const struct plan *plan, const struct plan_file *file, enum plan_direction w,
                     struct error *e) {
-        const char *path = file->path, *text = file->text[w];
+        CLEANUP(freep) char *guarded = plan_guarded_text(file, w);
+        const char *path = file->path, *text = guarded ?: file->text[w];
         int r;
 
         if (file_is_at(file, w))

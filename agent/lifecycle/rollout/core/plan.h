@@ -116,6 +116,10 @@ bool plan_is_at(const struct plan *plan, enum plan_part p, enum plan_direction w
 /* Returns a file of the part that has drifted, matching neither the old nor the new content, or NULL.
  * Borrowed. */
 const char *plan_drift(const struct plan *plan, enum plan_part p);
+/* Returns the malloc'ed text with ETCD_GUARD_FLAG if the file is etcd's manifest and has that flag now, and
+ * otherwise NULL. The flag may be newer than the plan. It is not drift, and neither direction may remove it.
+ */
+char *plan_guarded_text(const struct plan_file *file, enum plan_direction w);
 /* Sets a part's `at`, and stores the plan. */
 int plan_mark(struct plan *plan, enum plan_part p, enum plan_at at, struct error *e);
 /* Writes the part's files. Drifted files are first copied to PLAN_OVERWRITTEN. */

@@ -1,0 +1,90 @@
+#include "agent/failover/health/identity.h"
+#include "agent/base/common/rootpath.h"
+#include "agent/base/util/file.h"
+#include "agent/state/members/vip_record.h"
+
+enum { FILE_SIZE = IDENTITY_REASON + 32 };
+
+const char *identity_state_name(enum identity_state s) {
+        static const char *const names[IDENTITY_STATES] = { "unrecorded",    "unverified", "verified",
+                                                            "noData",        "otherEtcd",  "separateEtcd",
+                                                            "otherAPIServer" };
+
+        return names[s];
+}
+
+bool identity_read(const char *root, struct identity *ret) {
+        CLEANUP(freep) char *text = NULL;
+        char path[PATH_MAX], *reason;
+
+        if (root_path(path, root, IDENTITY_FILE) < 0 || file_read(path, FILE_SIZE, &text, NULL) < 0)
+                return false;
+        reason = text;
+        strsep(&reason, " ");
+        for (enum identity_state s = 0; s < IDENTITY_STATES; s++)
+                if (!strcmp(text, identity_state_name(s))) {
+                        ret->state = s;
+                        snprintf(ret->reason, sizeof ret->reason, "%s", reason ?: "");
+                        return true;
+                }
+        return false;
+}
+
+int identity_write(const struct identity *id) {
+        char text[FILE_SIZE];
+
+        snprintf(text, sizeof text, "%s %s", identity_state_name(id->state), id->reason);
+        return file_write_text(IDENTITY_FILE, 0644, text);
+}
+
+struct identity identity_judge(const struct identity_facts *f) {
+        struct identity id = { .state = f->recorded ? IDENTITY_UNVERIFIED : IDENTITY_UNRECORDED };
+
+        if (f->missing_from) {
+                id.state = IDENTITY_NO_DATA;
+                snprintf(id.reason, sizeof id.reason, "the data is missing from %.120s", f->missing_from);
+        } else if (f->etcd == IDENTITY_DIFFERENT) {
+                id = (struct identity){ IDENTITY_OTHER_ETCD,
+                                        "the data belongs to a new or different cluster, "
+                                        "not to the one that this master joined" };
+        } else if (*f->apart_from) {
+                id.state = IDENTITY_SEPARATE_ETCD;
+                snprintf(id.reason, sizeof id.reason,
+                         "the member runs as a separate cluster, without %.63s and most other masters",
+                         f->apart_from);
+        } else if (f->api_server == IDENTITY_DIFFERENT) {
+                id = (struct identity){ IDENTITY_OTHER_API_SERVER,
+                                        "the API server serves a new or different cluster, not the one that "
+                                        "this master joined. Check its --etcd-servers and their data" };
+        } else if (f->etcd == IDENTITY_SAME || f->api_server == IDENTITY_SAME) {
+                id.state = IDENTITY_VERIFIED;
+        }
+        return id;
+}
+
+/* The UID is plain text in every storage format. Only the API server can read an encrypted object. */
+enum identity_evidence identity_of_stored(const char *value, size_t size, const char *uid) {
+        static const char encrypted[] = "k8s:enc:";
+
+        if (!value)
+                return IDENTITY_DIFFERENT;
+        if (size >= strlen(encrypted) && !memcmp(value, encrypted, strlen(encrypted)))
+                return IDENTITY_NO_ANSWER;
+        return memmem(value, size, uid, strlen(uid)) ? IDENTITY_SAME : IDENTITY_DIFFERENT;
+}
+
+/* Names count too, because etcd's peers may use another network than the node IPs. */
+static bool has_voter(const struct etcd_members *members, const struct vrrp_list_member *master) {
+        for (const struct etcd_member *m = members->v; m < members->v + members->n; m++)
+                if (!m->learner && !strcmp(m->name, master->name))
+                        return true;
+        return vip_record_voter(members, &master->address) != NULL;
+}
+
+bool identity_is_minority(const struct etcd_members *members, const struct vrrp_list *masters) {
+        size_t voters = 0;
+
+        for (size_t i = 0; i < masters->n; i++)
+                voters += has_voter(members, &masters->v[i]);
+        return 2 * voters < masters->n;
+}

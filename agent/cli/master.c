@@ -173,6 +173,9 @@ static int run(struct master *m, struct error *e) {
                 return error_file(e, r, *why.file ? why.file : NULL,
                                   "%.900s. Run the command on a master whose etcd member responds",
                                   why.message);
+        /* Checked first, because the other masters would be reported as not found. */
+        if (m->r.members.minority && !lists)
+                return membership_check_agreed(&m->r.members, e);
         if (m->r.members.agreed && (r = lost_read(&m->r.x.client, &m->lost, NULL, e)) < 0)
                 return r;
         return lists ? list(m, e) : !strcmp(verb, "remove") ? remove_one(m, e) : replace(m, e);

@@ -1,6 +1,7 @@
 #include "agent/cli/master_list.h"
 #include "agent/base/common/clean.h"
 #include "agent/cli/table.h"
+#include "agent/state/members/minority.h"
 #include <inttypes.h>
 
 static const char *role_word(const struct membership_master *m) {
@@ -44,10 +45,16 @@ static void print_table(const struct membership *all) {
 
 void master_list_text(const struct removal *r, const struct lost *lost) {
         print_table(&r->members);
+        if (r->members.minority) {
+                puts("This master's etcd does not list a majority of the masters, so it may have started "
+                     "with empty or old data. " MINORITY_ADVICE ".");
+                return;
+        }
         removal_print_quorum(r, NULL, stdout);
         if (!r->members.agreed)
-                puts("This is the last member list known to this machine, and it may be out of date. If most "
-                     "masters are permanently lost, run: triarch recover");
+                puts("This is the last member list known to this machine, and it may be out of date. This "
+                     "master may only be cut off, so run `triarch status` on the others. If most masters are "
+                     "permanently lost, see: triarch recover --help");
         for (const struct master_ref *m = r->open; m < r->open + r->n_open; m++)
                 clean_line(stdout,
                            "%s at %s is being removed. If the removal was interrupted, run: triarch master "

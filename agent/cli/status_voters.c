@@ -1,5 +1,6 @@
 #include "agent/cli/status_voters.h"
 #include "agent/base/common/jread.h"
+#include "agent/state/members/minority.h"
 #include "agent/state/members/vip_record.h"
 
 static bool is_listed(const json_t *listed, const struct vrrp_ip *address) {
@@ -41,7 +42,8 @@ json_t *status_voters_json(const struct etcd_members *members, const json_t *lis
         json_array_foreach(listed, i,
                            m) if (!votes(members, json_string_value(json_object_get(m, "address"))))
                 json_array_append(address, json_object_get(m, "name"));
-        return json_pack("{s:o, s:o}", "etcdOnly", etcd, "addressOnly", address);
+        return json_pack("{s:o, s:o, s:b}", "etcdOnly", etcd, "addressOnly", address, "minority",
+                         minority_by_count(members->n, json_array_size(listed)));
 }
 
 static void print_names(FILE *f, const json_t *names, const char *what) {
@@ -57,12 +59,18 @@ static void print_names(FILE *f, const json_t *names, const char *what) {
 }
 
 void status_voters_text(FILE *f, const json_t *voters) {
+        if (json_flag(voters, "minority")) {
+                print_names(f, json_object_get(voters, "addressOnly"),
+                            "unknown to this master's etcd, which may have started with empty or old "
+                            "data. " MINORITY_ADVICE);
+                return;
+        }
         print_names(f, json_object_get(voters, "etcdOnly"),
                     "voting in etcd, but not in the VIP's member list. Run `triarch reconcile` or `triarch "
                     "join` there");
         print_names(f, json_object_get(voters, "addressOnly"),
-                    "in the VIP's member list, but not voting in etcd. To remove a node, run `triarch reset` "
-                    "on it");
+                    "in the VIP's member list, but not voting in etcd. This is normal during a repair or a "
+                    "removal. If it lasts, run `triarch status` there");
 }
 
 static bool is_reachable(const json_t *member) {

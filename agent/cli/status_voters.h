@@ -8,8 +8,8 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* Returns {"etcdOnly": [names], "addressOnly": [names]}. Members are matched by IP address. `listed` is
- * "members" in the agent's report. */
+/* Returns {"etcdOnly": [names], "addressOnly": [names], "minority": boolean}. Members are matched by IP
+ * address. `listed` is "members" in the agent's report. With "minority", the local etcd is the suspect. */
 json_t *status_voters_json(const struct etcd_members *members, const json_t *listed);
 /* Prints a line for each of the two lists that is not empty. Tolerates missing fields. */
 void status_voters_text(FILE *f, const json_t *voters);

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Claim S5 with real agents, root services and etcds: two of three masters are given up, and come back together. Then a master
 # is removed. This test stands in for systemd and the kubelet. OLD_TRIARCH: the program of the lost machines' agents.
+# In the last part, one of three masters starts with an empty etcd.
 set -u
 . "$(dirname "$0")/hosts.sh"
 needs ip etcd openssl python3
@@ -169,4 +170,58 @@ for i in 2 3; do start_etcd $i new $i; start_agent $i; done
 must "of two recovered machines the later one has the address" eval 'lists 2 n3 && owner_is 3'
 must "and goes on" eval 'reconcile 3 >/dev/null 2>&1'
 must "the other retires" says 'is retired' reconcile 2
+
+# n1 loses its data, and its etcd creates a new cluster.
+on() { in_ns $1 sh -c 'mount --bind "$0/etc" /etc && mount -t tmpfs run /run && exec "$@"' "$dir/a$1" "$triarch" "${@:2}"; } # I ARGUMENT...
+prints() { if says "${@:2}"; then ok "$1"; else bad "$1" "$out"; fi; } # WHAT PATTERN COMMAND...: at the first attempt
+end ${agent[2]} ${agent[3]} ${etcd[2]} ${etcd[3]}
+for i in $hosts; do
+	install_master $i
+	cp "$dir/a$i/pki/"{etcd/,}ca.crt # recover looks for the cluster CA
+	cat >"$dir/a$i/etc/kubernetes/manifests/etcd.yaml" <<-END
+		{ apiVersion: v1, kind: Pod, spec: { containers: [{ command: [etcd, --name=n$i, --data-dir=$dir/a$i/data,
+		  "--initial-advertise-peer-urls=https://10.77.0.$i:2380", --trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt],
+		  volumeMounts: [{ name: data, mountPath: $dir }] }], volumes: [{ name: data, hostPath: { path: $dir } }] } }
+	END
+done
+for i in $hosts; do start_etcd $i new $hosts; done
+must "three masters again" says '^0$' call 1 once
+end ${etcd[1]}
+rm -r "$dir/a1/data"
+start_etcd 1 new 1
+start_agent 1
+must "n1's empty etcd has a quorum" says n1 kv 1 list
+must "and so have the others" says n3 kv 2 list
+must "n1's agent runs" lists 1 "n1 n2 n3"
+before=$(cat "$dir"/a1/etc/triarch/{members.json,master.id,vip.key})
+for verb in once leave rotate; do
+	prints "n1 refuses to reconcile: $verb" 'ENOLINK: etcd on n1 lists only 1 of the 3 masters' call 1 $verb
+done
+for key in members keys; do prints "the empty etcd gets no VIP $key" '^0 0' kv 1 get /triarch/vip/$key; done
+prints "n1's files are unchanged" '^$' cmp <(echo "$before") <(cat "$dir"/a1/etc/triarch/{members.json,master.id,vip.key})
+must "status suspects n1" says "n2, n3: unknown to this master's etcd.*Do not reset" on 1 status --socket "$dir/a1/agent.sock"
+[[ $out != *'triarch reset'* ]] || bad "status advises a reset" "$out"
+for words in list 'remove n2 --dry-run' 'replace n2'; do
+	must "so does master $words" says 'empty or old data. Do not reset' on 1 master $words
+done
+# Without --lost, no recovery can begin.
+must "recover finds the others' quorum" says 'is not lost: its etcd has a quorum without this master' on 1 recover
+kv 1 put /registry/namespaces/default 0 new >/dev/null
+prints "recover rejects the new database" 'unusable.*lists only 1 of the 3 masters' on 1 recover --check
+must "also as a --disk" says 'contains no keys of this cluster' on 1 recover --check --disk "$dir/a1/data"
+must "--from overrides that" says 'namespaces 1' on 1 recover --check --from "$dir/a1/data"
+must "n2 does not retire" eval 'reconcile 2 >/dev/null && ! retired 2'
+for i in {1..60}; do kv 1 put /filler/$i 0 x; done >/dev/null
+must "n2 counts n1 as down, despite its higher Raft index" says 'n1: the member follows a different leader.*2 of 3 up' on 2 master list
+install_host 4
+prints "a join skips n1's etcd" 'n2=https://10.77.0.2:2380' in_ns 3 "$client" join "$dir/a4" 10.77.0.4 add https://10.77.0.{1,2,3}:2379
+sed -i 's/advertiseAddress: 10.77.0.1/advertiseAddress: 10.77.0.9/' "$(own 1 config.yaml)"
+prints "recover is refused after an address change" 'no longer has its node IP 10.77.0.9' on 1 recover
+# The reset waits until n1 and n2 have confirmed the next member list.
+for i in 1 2; do
+	kv 2 delete /triarch/vip/seen/000000000000000$i
+	kv 2 put /triarch/vip/seen/000000000000000$i 0 '{"generation": 4, "keys": 0}'
+done >/dev/null
+prints "reset does not believe n1 that n3 has left" 'removed etcd member n3' in_ns 3 "$client" reset "$dir/a3"
+must "and n2 has really removed it" grep -q 'removed member' "$dir/a2/etcd"
 exit $failed

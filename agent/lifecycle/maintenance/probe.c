@@ -181,14 +181,37 @@ static int add_components(struct round *r, struct error *e) {
         return 0;
 }
 
-/* Evaluates each member against the one with the highest committed index. */
-static void evaluate_etcd(const struct round *r, struct cluster_probe *p) {
-        const struct etcd_status *most = NULL;
+static size_t count_followers(const struct round *r, uint64_t leader) {
+        size_t n = 0;
 
-        for (size_t i = 0; i < r->n; i++)
-                if (r->v[i].what == ASK_ETCD && r->v[i].good && r->v[i].status.leader &&
-                    (!most || r->v[i].status.committed > most->committed))
-                        most = &r->v[i].status;
+        for (const struct question *q = r->v; q < r->v + r->n; q++)
+                n += q->what == ASK_ETCD && q->good && q->status.leader == leader;
+        return n;
+}
+
+/* Returns the most advanced member of the largest group that has the same leader, or NULL. The index alone
+ * could select a member that has lost its data and leads a cluster of its own. */
+static const struct etcd_status *find_reference(const struct round *r) {
+        const struct etcd_status *best = NULL;
+        size_t largest = 0;
+
+        for (const struct question *q = r->v; q < r->v + r->n; q++) {
+                size_t n;
+
+                if (q->what != ASK_ETCD || !q->good || !q->status.leader)
+                        continue;
+                n = count_followers(r, q->status.leader);
+                if (!best || n > largest || (n == largest && q->status.committed > best->committed)) {
+                        best = &q->status;
+                        largest = n;
+                }
+        }
+        return best;
+}
+
+static void evaluate_etcd(const struct round *r, struct cluster_probe *p) {
+        const struct etcd_status *most = find_reference(r);
+
         for (size_t i = 0; i < r->n; i++) {
                 const struct question *q = &r->v[i];
                 struct master_probe *m = &p->v[q->master];

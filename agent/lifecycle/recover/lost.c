@@ -9,14 +9,60 @@
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/state/members/list.h"
+#include "agent/state/members/minority.h"
+#include "vrrp/link/address.h"
 #include <poll.h>
 
 enum { PORTS = 3, UNREACHABLE_US = 1500000 }; /* a lost SYN is retransmitted after one second */
+enum { OTHER_TIMEOUT_MS = 1000 };             /* check_ports_closed() catches a slower master */
+
+/* Without its node IP, this machine cannot tell whether the others are lost, and its etcd cannot start. */
+static int refuse_moved(const struct recover *x, struct error *e) {
+        struct vrrp_ip self;
+
+        if (vrrp_ip_parse(x->config->advertise_address, &self) < 0 || vrrp_address_is_here(&self))
+                return 0;
+        return error_set(e, EXIT_PREFLIGHT,
+                         "this machine no longer has its node IP %s, so the other masters may only seem "
+                         "lost. Restore that address, or see `triarch cluster readdress --help`",
+                         x->config->advertise_address);
+}
+
+/* The local member may be the only one that has failed. */
+static int refuse_other_quorum(const struct recover *x, struct error *e) {
+        char url[CONFIG_HOST_PORT_SIZE + 8];
+        struct etcd_client other = x->client;
+        struct etcd_members members;
+        struct vrrp_list list;
+
+        other.endpoint = url;
+        other.timeout_ms = OTHER_TIMEOUT_MS;
+        minority_load_list(x->root, &list);
+        for (const struct vrrp_list_member *m = list.v; m < list.v + list.n; m++) {
+                if (recover_is_self(x, m))
+                        continue;
+                config_url(vrrp_ip_text(&m->address).v, PORT_ETCD_CLIENTS, url);
+                if (minority_list_checked(x->root, &other, &members, e) == 0)
+                        return error_set(e, EXIT_PREFLIGHT,
+                                         "%s is not lost: its etcd has a quorum without this master, and a "
+                                         "recovery would discard its data. Keep it running, and run `triarch "
+                                         "master repair` here",
+                                         m->name);
+        }
+        return 0;
+}
 
 int recover_refuse_quorum(const struct recover *x, struct error *e) {
         struct etcd_members members;
+        int r;
 
-        if (*x->root || etcd_member_list(&x->client, &members, e) < 0 || (x->go_back && members.n == 1))
+        if (*x->root)
+                return 0;
+        if ((r = refuse_moved(x, e)) < 0)
+                return r;
+        if (minority_list_checked(x->root, &x->client, &members, e) < 0)
+                return refuse_other_quorum(x, e);
+        if (x->go_back && members.n == 1)
                 return 0;
         return error_set(
                 e, EXIT_PREFLIGHT, "etcd has a quorum, so there is nothing to recover. %s",
@@ -110,10 +156,11 @@ static int check_named(const struct recover *x, const struct vrrp_list *l, struc
 /* ---- checking that they are unreachable ---- */
 
 static int still_alive(const char *name, const char *sign, struct error *e) {
-        return error_set(e, EXIT_PREFLIGHT,
-                         "%s is not lost: %s. Repair it, which may restore the quorum, or power it off and "
-                         "run this command again",
-                         name, sign);
+        return error_set(
+                e, EXIT_PREFLIGHT,
+                "%s is not lost: %s. Run `triarch status` there: it may have newer data, and repairing it "
+                "may restore the quorum. To discard its data, power it off and run this command again",
+                name, sign);
 }
 
 static int check_agents_unreachable(const struct recover *x, struct error *e) {

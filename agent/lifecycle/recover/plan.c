@@ -4,6 +4,7 @@
 #include "agent/lifecycle/snapshot/files.h"
 #include "agent/state/keys/cluster_id.h"
 #include "agent/state/members/lost.h"
+#include "agent/state/members/minority.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
 
@@ -56,8 +57,23 @@ static bool is_better(struct recover *x, const struct source *s) {
         return better;
 }
 
+/* Rejects the data of a member that formed a cluster of its own. An API server fills even a new database
+ * with keys, and its Raft index may have overtaken the real one. */
+static int check_majority(const struct recover *x, const struct source *s, struct error *e) {
+        struct vrrp_list list;
+
+        minority_load_list(x->root, &list);
+        if (!minority_by_count(s->db.members.n, list.n))
+                return 0;
+        return error_file(e, -ENODATA, s->name,
+                          "the database lists only %zu of the %zu masters, so it may be a new, empty cluster "
+                          "or an old copy",
+                          s->db.members.n, list.n);
+}
+
 static int read_disk(struct recover *x, const char *dir, struct error *e) {
         CLEANUP(source_freep) struct source *s = NULL;
+        struct error why;
         int r = source_from_member(NULL, dir, &s, e);
 
         if (r == -ENOENT)
@@ -70,6 +86,10 @@ static int read_disk(struct recover *x, const char *dir, struct error *e) {
                 return error_at(e, dir, 0, 0,
                                 "the data belongs to another cluster or predates a recovery. Remove this "
                                 "directory from --disk");
+        if (check_majority(x, s, &why) < 0) {
+                warn(x, "%s is not used: %s", dir, why.message);
+                return 0;
+        }
         if (!x->source || is_better(x, s)) {
                 source_free(x->source);
                 x->source = TAKE_PTR(s);
@@ -89,8 +109,9 @@ static int skip_own(struct recover *x, int r, const struct error *why, struct er
         }
         if (!x->from && !x->disks)
                 return error_set(e, EXIT_PREFLIGHT,
-                                 "this machine's etcd data is unusable (%s: %s). Specify a snapshot with "
-                                 "--from FILE; `triarch snapshot list` shows the daily snapshots",
+                                 "this machine's etcd data is unusable (%s: %s). If another master still has "
+                                 "its data, recover there. Otherwise specify a snapshot with --from FILE; "
+                                 "`triarch snapshot list` shows the daily snapshots",
                                  why->file, why->message);
         if (!x->from || r != -ENOENT)
                 warn(x, "ignoring this machine's etcd data, which may have been newer (%s: %s)", why->file,
@@ -112,6 +133,8 @@ static int read_own(struct recover *x, struct error *e) {
                                 error_file(&why, -ENODATA, x->data_dir, "the etcd database contains no keys"),
                                 &why, e);
         x->own_revision = s->db.revision;
+        if ((r = check_majority(x, s, &why)) < 0)
+                return skip_own(x, r, &why, e);
         x->own_members = s->db.members;
         for (size_t i = 0; i < s->db.members.n && !s->member; i++) /* the WAL is in another directory */
                 if (!strcmp(s->db.members.v[i].peer_url, x->self.peer_url))
@@ -130,7 +153,8 @@ static int read_members(struct recover *x, struct error *e) {
                 r = read_disk(x, dir, e);
         if (r == 0 && (!x->source || !x->source->db.n_keys))
                 return error_set(e, EXIT_PREFLIGHT,
-                                 "the etcd data contains no keys. Specify a snapshot or backup with --from "
+                                 "the etcd data contains no keys of this cluster. Specify a snapshot or "
+                                 "backup with --from "
                                  "FILE"),
                        -ENODATA;
         return r;

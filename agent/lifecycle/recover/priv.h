@@ -28,6 +28,7 @@ int recover_machine_set_up(struct recover *x, struct error *e);
 int recover_check_origin(const struct recover *x, struct error *e);
 
 /* lost.c */
+/* Fails if the cluster has a quorum, with or without this master, or if this machine lacks its node IP. */
 int recover_refuse_quorum(const struct recover *x, struct error *e);
 /* Fills in journal.masters. Every master except this machine must be listed in --lost and be unreachable. */
 int recover_find_lost(struct recover *x, struct error *e);

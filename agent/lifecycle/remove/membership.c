@@ -12,9 +12,12 @@ static int read_members(const struct config *c, struct etcd_client client, struc
         int r;
 
         client.timeout_ms = PROBE_TIMEOUT_MS;
-        if ((r = masters_list(c, &client, m, e)) == -EAGAIN)
-                r = masters_list(c, &client, m, e);
+        if ((r = masters_list_checked("", c, &client, m, e)) == -EAGAIN)
+                r = masters_list_checked("", c, &client, m, e);
         ret->agreed = r == 0;
+        ret->minority = r == -ENOLINK;
+        if (ret->minority)
+                return 0;
         return r == -EAGAIN && !ret->external ? etcd_member_list_local(&client, m, e) : r;
 }
 

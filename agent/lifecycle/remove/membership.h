@@ -22,7 +22,8 @@ struct membership {
         struct membership_master v[ETCD_MAX_MEMBERS]; /* sorted by name */
         size_t n;
         bool external;
-        bool agreed; /* false: etcd has no quorum, and this is the queried member's own list */
+        bool agreed;   /* false: etcd has no quorum, and this is the queried member's own list */
+        bool minority; /* not agreed, because that list is too short (agent/state/members/minority.h) */
 };
 
 /* Reads the membership, blocking for a few seconds. Errors are as in agent/base/clients/etcd.h. */
@@ -44,6 +45,8 @@ struct membership_count {
 struct membership_count membership_count(const struct membership *all,
                                          const struct membership_master *without);
 
+/* Returns 0 if a majority of the masters confirms the membership, or -EBUSY with the remedy in *e. */
+int membership_check_agreed(const struct membership *all, struct error *e);
 /* Return 0, or -EBUSY with the reason and the remedy in *e. `old` is NULL if the master is no longer a
  * member. */
 int membership_may_remove(const struct membership *all, const struct membership_master *old, struct error *e);

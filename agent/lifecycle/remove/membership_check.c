@@ -1,4 +1,5 @@
 #include "agent/lifecycle/remove/membership.h"
+#include "agent/state/members/minority.h"
 #include <errno.h>
 
 #define refuse(e, ...) error_file(e, -EBUSY, NULL, __VA_ARGS__)
@@ -38,12 +39,15 @@ struct membership_count membership_count(const struct membership *all,
         return n;
 }
 
-static int check_agreed(const struct membership *all, struct error *e) {
-        return all->agreed
-                       ? 0
-                       : refuse(e,
-                                "etcd has no quorum, so its membership cannot change. Bring another master "
-                                "back. If most masters are permanently lost, use `triarch recover`");
+int membership_check_agreed(const struct membership *all, struct error *e) {
+        if (all->agreed)
+                return 0;
+        if (all->minority)
+                return refuse(e, "this master's etcd does not list a majority of the masters, so it may have "
+                                 "started with empty or old data. " MINORITY_ADVICE);
+        return refuse(e, "etcd has no quorum, so its membership cannot change. This master may only be cut "
+                         "off: run `triarch status` on the others, and start those that are off. If most "
+                         "masters are permanently lost, see `triarch recover --help`");
 }
 
 static int check_rest(const struct membership *all, const struct membership_master *old, struct error *e) {
@@ -70,7 +74,7 @@ static int check_rest(const struct membership *all, const struct membership_mast
 
 int membership_may_remove(const struct membership *all, const struct membership_master *old,
                           struct error *e) {
-        int k = check_agreed(all, e);
+        int k = membership_check_agreed(all, e);
 
         if (k < 0 || !old || old->learner)
                 return k;
@@ -85,7 +89,7 @@ int membership_may_remove(const struct membership *all, const struct membership_
 int membership_may_replace(const struct membership *all, const struct membership_master *old, bool destroyed,
                            struct error *e) {
         const struct membership_master *down = membership_count(all, old).down;
-        int k = check_agreed(all, e);
+        int k = membership_check_agreed(all, e);
 
         if (k < 0)
                 return k;

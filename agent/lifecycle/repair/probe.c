@@ -15,6 +15,7 @@
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/state/members/list.h"
+#include "agent/state/members/minority.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/etcd_data.h"
 #include <libgen.h>
@@ -136,7 +137,7 @@ static int find_majority(struct repair *x, struct error *e) {
                 config_url(vrrp_ip_text(&m->address).v, PORT_ETCD_CLIENTS, x->endpoint);
                 if (m->local)
                         continue;
-                if ((r = etcd_member_list(&etcd.client, &unused, e)) == 0)
+                if ((r = minority_list_checked("", &etcd.client, &unused, e)) == 0)
                         return 1;
                 if (r == -EACCES || r == -ENOKEY) /* a rejected certificate is no reason for a recovery */
                         return r;

@@ -99,18 +99,18 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
         if (!f->members.agreed)
                 return refuse(
                         REPAIR_NO_MAJORITY,
-                        "no healthy majority of etcd members is reachable to repair from. %s. If most "
-                        "members "
-                        "are damaged or lost, see `triarch recover --help`",
+                        "no healthy majority of etcd members is reachable to repair from. %s. If `triarch "
+                        "status` on the other masters confirms that most members are damaged or lost, see "
+                        "`triarch recover --help`",
                         f->knows_masters
                                 ? "Start any master that is off"
                                 : "If other masters work, name one with `triarch master repair --via IP`");
         if (!belongs(f, own))
-                return refuse(
-                        REPAIR_NOT_A_MEMBER,
-                        "%s is no longer a member of the other masters' etcd cluster. To use this machine "
-                        "again, run `triarch reset` and then join the cluster",
-                        f->node);
+                return refuse(REPAIR_NOT_A_MEMBER,
+                              "%s is no longer a member of the other masters' etcd cluster. Check with "
+                              "kubectl that those masters have your data. If so, run `triarch reset` here "
+                              "and then join the cluster",
+                              f->node);
         if (!f->journal.open && own && own->up && !f->other_cluster)
                 return refuse(REPAIR_HEALTHY, "the etcd member of %s is healthy", f->node);
         if (!f->journal.open && !f->damaged && mode != REPAIR_FORCED)

@@ -138,7 +138,8 @@ static int check_node(struct session *x) {
         }
         error_set(&e, EXIT_FAILED,
                   "the node name is in use: the cluster already has a node %s. Choose a different "
-                  "--node-name, or run `triarch reset` on that machine and then `kubectl delete node %s`",
+                  "--node-name. Only if you no longer need that node, run `triarch reset` on it and then "
+                  "`kubectl delete node %s`",
                   x->q.node_name, x->q.node_name);
         return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
 }
@@ -207,7 +208,7 @@ static int check_name(struct session *x) {
                         continue;
                 error_set(&e, EXIT_FAILED,
                           "the %s is in use: the cluster already has the member %s at %s. Choose a different "
-                          "--node-name, or run `triarch reset` on that machine. If that machine is lost, run "
+                          "--node-name or address. To replace that master with this machine, run "
                           "`triarch master replace %s`",
                           strcmp(m->name, x->q.node_name) ? "address" : "name", m->name, m->peer_url,
                           m->name);

@@ -43,7 +43,7 @@ static int host_members(void *userdata, struct etcd_members *ret, struct error *
         const struct enroll_host *h = userdata;
         struct etcd_client client = host_etcd(userdata, true);
 
-        return masters_list(h->config, &client, ret, e);
+        return masters_list_checked(h->root, h->config, &client, ret, e);
 }
 
 static bool host_changes(void *userdata, struct error *e) {

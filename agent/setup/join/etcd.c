@@ -1,6 +1,7 @@
 #include "agent/setup/join/etcd.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/ports.h"
+#include "agent/state/members/minority.h"
 #include <errno.h>
 
 enum { PAUSE_MS = 50, BRISK_S = 10, LATE_PAUSE_MS = 300 };
@@ -45,18 +46,31 @@ static void note_members(struct join_etcd *x, size_t answered) {
                         memcpy(s->endpoints[s->n_endpoints++], m->client_url, sizeof m->client_url);
 }
 
+static bool ask(struct join_etcd *x, size_t endpoint) {
+        x->client = etcd_client_with(&x->files, x->join->state.endpoints[endpoint], JOIN_ETCD_CALL_MS);
+        return minority_list_checked(x->join->root, &x->client, &x->members, &x->why) == 0;
+}
+
+/* A master that has lost its data may respond as a cluster of its own, and a new machine has no member list
+ * to detect that. But the cluster may also have shrunk, so a short list counts if there is no other. */
 bool join_etcd_list(struct join_etcd *x) {
-        const struct join_state *s = &x->join->state;
+        const size_t n = x->join->state.n_endpoints;
+        size_t fallback = n;
 
         x->own = NULL;
-        for (size_t i = 0; i < s->n_endpoints; i++) {
-                x->client = etcd_client_with(&x->files, s->endpoints[i], JOIN_ETCD_CALL_MS);
-                if (etcd_member_list(&x->client, &x->members, &x->why) == 0) {
+        for (size_t i = 0; i < n; i++) {
+                if (!ask(x, i))
+                        continue;
+                if (!minority_by_count(x->members.n, n)) {
                         note_members(x, i);
                         return true;
                 }
+                fallback = i;
         }
-        return false;
+        if (fallback == n || !ask(x, fallback))
+                return false;
+        note_members(x, fallback);
+        return true;
 }
 
 int join_etcd_pause(struct join_etcd *x, struct error *e) {

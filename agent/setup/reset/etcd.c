@@ -5,8 +5,8 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/setup/reset/steps.h"
-#include "agent/state/members/list.h"
 #include "agent/state/members/masters.h"
+#include "agent/state/members/minority.h"
 #include "agent/state/members/vip_record.h"
 #include "agent/state/render/static_pod.h"
 #include "vrrp/link/address.h"
@@ -75,11 +75,10 @@ static void add_endpoint(struct endpoints *l, const char *url) {
 /* Adds the VIP members, which are also the etcd members. After `kubeadm upgrade`, a manifest lists only
  * its own machine. */
 static void add_listed(const struct reset *r, const char *name, struct endpoints *l) {
-        char path[PATH_MAX], url[CONFIG_HOST_PORT_SIZE + 8];
+        char url[CONFIG_HOST_PORT_SIZE + 8];
         struct vrrp_list list;
 
-        if (root_path(path, r->root, TRIARCH_MEMBERS_FILE) < 0 || members_load(path, &list, NULL) < 0)
-                return;
+        minority_load_list(r->root, &list);
         for (size_t i = 0; i < list.n; i++) {
                 config_url(vrrp_ip_text(&list.v[i].address).v, PORT_ETCD_CLIENTS, url);
                 if (strcmp(list.v[i].name, name) != 0)
@@ -158,45 +157,49 @@ static bool is_other_machine(const struct etcd_member *listed, const struct rese
 
 /* Gets the member list from the first endpoint that can answer for the cluster. A partitioned or removed
  * member cannot, so asking only this node is not enough. */
-static int list_members(const struct etcd_files *f, const struct endpoints *l, struct etcd_members *ret,
-                        struct error *e) {
+static int list_members(const char *root, const struct etcd_files *f, const struct endpoints *l,
+                        struct etcd_members *ret, struct error *e) {
         int r = -ENOENT;
 
         for (size_t i = 0; i < l->n; i++) {
                 struct etcd_client c = etcd_client_with(f, l->v[i], CALL_TIMEOUT_MS);
 
-                if ((r = etcd_member_list(&c, ret, e)) == 0)
+                if ((r = minority_list_checked(root, &c, ret, e)) == 0)
                         return 0;
         }
         return r;
 }
 
 /* Tries the removal once through each of the other voters, until one succeeds. */
-static int remove_once(const struct etcd_files *f, const struct etcd_members *list,
+static int remove_once(const char *root, const struct etcd_files *f, const struct etcd_members *list,
                        const struct etcd_member *self, struct error *e) {
         int r = -ENOENT;
 
         for (size_t i = 0; i < list->n; i++) {
                 const struct etcd_member *m = &list->v[i];
                 struct etcd_client c = etcd_client_with(f, m->client_url, CALL_TIMEOUT_MS);
+                struct etcd_members theirs;
 
                 if (m == self || m->learner || !*m->client_url)
                         continue;
                 r = etcd_member_remove(&c, self->id, e);
+                /* A master that has lost its data does not know this member either. */
+                if (r == -ENOENT && minority_list_checked(root, &c, &theirs, e) == -ENOLINK)
+                        r = -EAGAIN;
                 if (r == 0 || r == -ENOENT)
                         return 0;
         }
         return r;
 }
 
-static int remove_self(const struct etcd_files *f, const struct etcd_members *list,
+static int remove_self(const char *root, const struct etcd_files *f, const struct etcd_members *list,
                        const struct etcd_member *self, struct error *e) {
         int r = -EAGAIN;
 
         for (unsigned i = 0; i < TRIES && r == -EAGAIN; i++) {
                 if (i)
                         wait_pause(1000);
-                r = remove_once(f, list, self, e);
+                r = remove_once(root, f, list, self, e);
         }
         return r;
 }
@@ -286,7 +289,7 @@ void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r
                 return;
         }
         collect(r, &m, l);
-        if (list_members(&f, l, list, &e) < 0) {
+        if (list_members(r->root, &f, l, list, &e) < 0) {
                 warn_not_removed(r, &m, &e);
                 return;
         }
@@ -299,7 +302,7 @@ void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r
                 puts("[reset] this node is the only etcd member; skipping member removal");
                 return;
         }
-        if (self && remove_self(&f, list, self, &e) < 0) {
+        if (self && remove_self(r->root, &f, list, self, &e) < 0) {
                 warn_not_removed(r, &m, &e);
                 return;
         }

@@ -5,6 +5,7 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/state/members/lost.h"
+#include "agent/state/members/minority.h"
 #include <errno.h>
 #include <sys/random.h>
 
@@ -78,6 +79,13 @@ int masters_list(const struct config *c, const struct etcd_client *client, struc
 
         return c->etcd_external.endpoints.n ? read_list(client, ret, &revision, e)
                                             : etcd_member_list(client, ret, e);
+}
+
+int masters_list_checked(const char *root, const struct config *c, const struct etcd_client *client,
+                         struct etcd_members *ret, struct error *e) {
+        if (c->etcd_external.endpoints.n)
+                return masters_list(c, client, ret, e);
+        return minority_list_checked(root, client, ret, e);
 }
 
 static int own_entry(const struct config *c, struct etcd_member *ret, struct error *e) {

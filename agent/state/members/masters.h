@@ -12,6 +12,9 @@
 /* Lists the masters. Errors are as in agent/base/clients/etcd.h. */
 int masters_list(const struct config *c, const struct etcd_client *client, struct etcd_members *ret,
                  struct error *e);
+/* Does the same, but returns -ENOLINK for a stacked etcd that is a minority of the masters (minority.h). */
+int masters_list_checked(const char *root, const struct config *c, const struct etcd_client *client,
+                         struct etcd_members *ret, struct error *e);
 /* Adds this machine to the list in an external etcd, with the node name and advertise address from `c`.
  * Replaces stale entries that have either of them. Does nothing with stacked etcd. Returns 1 if the
  * machine was added, and 0 if it was already listed. */

@@ -35,7 +35,7 @@ void reconcile_pick(struct reconcile *x) {
 }
 
 int reconcile_masters(struct reconcile *x, struct etcd_members *ret, struct error *e) {
-        return masters_list(x->config, &x->client, ret, e);
+        return masters_list_checked(x->root, x->config, &x->client, ret, e);
 }
 
 void reconcile_log(const struct reconcile *x, const char *fmt, ...) {

@@ -253,11 +253,12 @@ int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e) {
 }
 
 int reconcile_rotate_keys(struct reconcile *x, struct error *e) {
+        struct etcd_members members;
         uint64_t revision;
         int r;
 
         reconcile_pick(x);
-        if ((r = reconcile_lost_none(x, e)) < 0)
+        if ((r = reconcile_masters(x, &members, e)) < 0 || (r = reconcile_lost_none(x, e)) < 0)
                 return r;
         do
                 r = rotate_step(x, e);

@@ -79,10 +79,11 @@ static int majority_has(struct reconcile *x, const struct vip_record *record, st
 int reconcile_leave(struct reconcile *x, struct error *e) {
         struct vip_record next;
         struct reconcile_current now;
+        struct etcd_members members;
         int r, self;
 
         reconcile_pick(x);
-        if ((r = reconcile_read(x, &now, e)) < 0)
+        if ((r = reconcile_masters(x, &members, e)) < 0 || (r = reconcile_read(x, &now, e)) < 0)
                 return r == -EAGAIN ? 0 : r;
         self = vip_record_find(&now.record, &x->self);
         if (now.revision == 0 || (self >= 0 && now.record.list.n == 1))

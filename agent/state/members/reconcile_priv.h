@@ -22,6 +22,7 @@ void reconcile_pick(struct reconcile *x);
 void reconcile_log(const struct reconcile *x, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* reconcile.c */
+/* Lists the masters. Returns -ENOLINK if nothing in this etcd may be acted on (minority.h). */
 int reconcile_masters(struct reconcile *x, struct etcd_members *ret, struct error *e);
 /* Counts the members in `ids` that have at least generation `gen` on disk. */
 int reconcile_count_seen(struct reconcile *x, const uint64_t *ids, size_t n, uint64_t gen, size_t *ret,

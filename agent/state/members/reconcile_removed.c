@@ -70,7 +70,7 @@ static int check_removed(const struct reconcile *x, const struct etcd_client *cl
         struct etcd_members members;
         int r = k->id ? reconcile_marked(client, k->id, e) : 0;
 
-        if (r <= 0 || (r = masters_list(x->config, client, &members, e)) < 0)
+        if (r <= 0 || (r = masters_list_checked(x->root, x->config, client, &members, e)) < 0)
                 return r;
         for (size_t i = 0; i < members.n; i++)
                 if (members.v[i].id == k->id)

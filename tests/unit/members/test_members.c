@@ -241,7 +241,8 @@ static void test_status_tells_who_differs(void **state) {
         CLEANUP(freep) char *text = json_dumps(differ, JSON_SORT_KEYS | JSON_COMPACT);
 
         (void)state;
-        assert_string_equal(text, "{\"addressOnly\":[\"host4\"],\"etcdOnly\":[\"host2\",\"host3\"]}");
+        assert_string_equal(
+                text, "{\"addressOnly\":[\"host4\"],\"etcdOnly\":[\"host2\",\"host3\"],\"minority\":false}");
         json_decref(differ);
         json_decref(listed);
 }

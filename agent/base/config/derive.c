@@ -3,6 +3,7 @@
 #include "agent/base/config/effective.h"
 #include "agent/base/config/fields.h"
 #include "agent/base/config/flannel.h"
+#include "agent/base/config/local_addresses.h"
 #include "vrrp/protocol/seal.h"
 #include <ctype.h>
 #include <errno.h>
@@ -117,6 +118,10 @@ static int derive_group(struct config_reader *r, struct vip_config *v) {
                                       : (uint8_t)(PRIORITY_FIRST - self * PRIORITY_STEP);
         if (self < v->n_members)
                 v->self = v->members[self].address;
+        /* Older releases stored a label as the interface. While the node IP is unknown, a label selects it.
+         */
+        if (v->interface && (c->advertise_address || self < v->n_members))
+                local_label_strip(v->interface);
         return 0;
 }
 

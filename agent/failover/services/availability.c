@@ -1,12 +1,12 @@
 #include "agent/failover/services/availability.h"
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/config/local_addresses.h"
 #include "agent/base/config/vip_network.h"
 #include "agent/failover/services/service.h"
 #include "vrrp/link/address.h"
 #include "vrrp/link/neighbour.h"
 #include <dlfcn.h>
-#include <ifaddrs.h>
 #include <pthread.h>
 #include <stdarg.h>
 
@@ -76,50 +76,26 @@ static void report_probe(const struct probe *p, const struct pool_findings *find
                        ip.v, p->interface, strerror(-p->result));
 }
 
-static struct vrrp_ip ip_of(const struct sockaddr *address) {
-        struct sockaddr_storage copy = { 0 };
-
-        memcpy(&copy, address,
-               address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6));
-        return vrrp_ip_of_sockaddr(&copy);
-}
-
-static bool is_on_link(const struct ifaddrs *a, const struct vrrp_ip *ip) {
-        struct vrrp_ip own, mask;
-
-        if (!a->ifa_addr || !a->ifa_netmask || a->ifa_addr->sa_family != ip->family)
-                return false;
-        own = ip_of(a->ifa_addr);
-        mask = ip_of(a->ifa_netmask);
-        for (size_t i = 0; i < vrrp_ip_size(ip); i++)
-                if ((own.b[i] ^ ip->b[i]) & mask.b[i])
-                        return false;
-        return true;
-}
-
 /* Returns the interface whose network has the address, `preferred` if there are several, or NULL. */
-static const char *interface_for(const struct ifaddrs *all, const char *preferred, const struct vrrp_ip *ip) {
+static const char *interface_for(const struct local_addresses *all, const char *preferred,
+                                 const struct vrrp_ip *ip) {
         const char *found = NULL;
 
-        for (const struct ifaddrs *a = all; a && found != preferred; a = a->ifa_next) {
-                size_t n = strcspn(a->ifa_name, ":"); /* without the label of an alias */
-
-                if (is_on_link(a, ip))
-                        found = n == strlen(preferred) && !strncmp(a->ifa_name, preferred, n) ? preferred
-                                                                                              : a->ifa_name;
-        }
+        for (size_t i = 0; i < all->n && found != preferred; i++)
+                if (local_address_subnet_has(&all->v[i], ip))
+                        found = !strcmp(all->v[i].interface, preferred) ? preferred : all->v[i].interface;
         return found;
 }
 
 static void check_links(const struct vip_config *vip, const struct pool *from, const struct pool *to,
                         const struct pool_findings *findings) {
         const char *interface = vip->interface;
-        struct ifaddrs *all;
+        CLEANUP(local_addresses_done) struct local_addresses all = { 0 };
 
-        if (getifaddrs(&all) < 0)
+        if (local_addresses_read(&all) < 0)
                 return;
         for (size_t i = 0; i < to->n;) {
-                const char *found = interface_for(all, interface, &to->v[i]);
+                const char *found = interface_for(&all, interface, &to->v[i]);
                 char range[POOL_RANGE_SIZE];
 
                 if (found == interface || pool_find(from, &to->v[i]) >= 0 ||
@@ -133,7 +109,6 @@ static void check_links(const struct vip_config *vip, const struct pool *from, c
                        "probably not reach it. Choose addresses in a network of %s",
                        range, interface, found ? ", but in that of " : "", found ? found : "", interface);
         }
-        freeifaddrs(all);
 }
 
 void pool_check_network(const struct vip_config *vip, const struct pool *from, const struct pool *to,

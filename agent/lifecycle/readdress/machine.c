@@ -1,6 +1,8 @@
 /* This machine's role and node IP, and the programs that must not run while its files change. */
 #include "agent/base/clients/unit.h"
+#include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/config/node_ip.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/readdress/priv.h"
@@ -75,11 +77,22 @@ struct vrrp_ip readdress_node_ip(const struct config *c) {
         return text && vrrp_ip_parse(text, &ip) == 0 && ip.b[0] ? ip : (struct vrrp_ip){ 0 };
 }
 
+void readdress_warn(void *userdata, const char *text) {
+        (void)userdata;
+        clean_line(stderr, "triarch: warning: %s", text);
+}
+
 int readdress_check_node_ip(const struct readdress *x, struct error *e) {
         const struct vrrp_ip *old = &x->journal.address;
         const struct mapping_pair *pair = mapping_from(&x->journal.mapping, old);
+        const struct vrrp_ip *new = pair ? &pair->to : old;
+        const struct vrrp_ip_text text = vrrp_ip_text(new);
+        const struct node_ip_use use = { .address = text.v,
+                                         .config = x->config,
+                                         .master = x->config != NULL };
 
-        if (vrrp_ip_none(old) || vrrp_address_is_here(pair ? &pair->to : old))
+        node_ip_warnings(&use, readdress_warn, NULL);
+        if (vrrp_ip_none(old) || vrrp_address_is_here(new))
                 return 0;
         if (!pair)
                 return error_at(e, x->file, 0, 0,

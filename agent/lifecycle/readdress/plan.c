@@ -1,5 +1,6 @@
 /* A master's checks of the mapping. */
 #include "agent/base/common/jread.h"
+#include "agent/base/config/node_ip.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/failover/services/availability.h"
@@ -238,6 +239,7 @@ static int check_config(const struct readdress *x, const char *old, struct error
                 return error_at(e, x->file, 0, 0,
                                 "the mapping splits a range of serviceAddresses. Map each range to a range "
                                 "of the same size");
+        node_subnet_warnings(c, readdress_warn, NULL);
         return check_unused(x->config, c, e);
 }
 

@@ -35,6 +35,8 @@ int readdress_machine_read(struct readdress *x, struct error *e);
 /* Returns the configured node IP, or none if a worker's kubelet chooses it. */
 struct vrrp_ip readdress_node_ip(const struct config *c);
 int readdress_check_node_ip(const struct readdress *x, struct error *e);
+/* Prints a warning. Ignores `userdata`. */
+void readdress_warn(void *userdata, const char *text);
 /* Stops the services, the kubelet and the control plane. etcd and the services stay down after a reboot. */
 int readdress_stop(const struct readdress *x, struct error *e);
 int readdress_start_pods(const struct readdress *x, struct error *e);

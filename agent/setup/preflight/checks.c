@@ -78,6 +78,7 @@ static const struct preflight_check checks[] = {
         { "TimeSync", ALL, E, preflight_time, 0, NULL },
         { "ControlPlaneEndpoint", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_endpoint, 0, NULL },
         { "VIPInterface", BOTH, E, preflight_vip_interface, 0, NULL },
+        { "VIPSubnet", PREFLIGHT_JOINED, W, preflight_vip_subnet, 0, NULL }, /* init: with its input */
         { "VIPAvailable", PREFLIGHT_INIT, E, preflight_vip, 0, NULL },
         { "ServiceAddressAvailable", PREFLIGHT_INIT, E, preflight_pool, 0, NULL },
         { "ServiceAddressFilter", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_pool_library, 0, NULL },

@@ -150,6 +150,8 @@ void preflight_sealed_port(struct preflight *p, const struct preflight_check *c)
 void preflight_time(struct preflight *p, const struct preflight_check *c);
 void preflight_endpoint(struct preflight *p, const struct preflight_check *c);
 void preflight_vip_interface(struct preflight *p, const struct preflight_check *c);
+void preflight_vip_subnet(struct preflight *p, const struct preflight_check *c);
+void preflight_node_ip(struct preflight *p, const struct preflight_check *c);
 void preflight_vip(struct preflight *p, const struct preflight_check *c);
 void preflight_pool(struct preflight *p, const struct preflight_check *c);
 void preflight_pool_library(struct preflight *p, const struct preflight_check *c);

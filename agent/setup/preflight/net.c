@@ -1,11 +1,11 @@
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/ports.h"
+#include "agent/base/config/node_ip.h"
 #include "agent/setup/preflight/checks.h"
 #include "vrrp/link/neighbour.h"
 #include "vrrp/link/port.h"
 #include <arpa/inet.h>
 #include <errno.h>
-#include <ifaddrs.h>
 #include <net/if.h>
 
 /* Three default advertisement intervals of other vendors' routers take 3 s, but triarch and most other
@@ -99,37 +99,25 @@ void preflight_sealed_port(struct preflight *p, const struct preflight_check *c)
                 report_port(p, c, "UDP port", v->port, "the authenticated VIP transport", r);
 }
 
-static struct vrrp_ip host_address(const struct ifaddrs *i) {
-        struct sockaddr_storage sa = { 0 };
-        int family = i->ifa_addr ? i->ifa_addr->sa_family : AF_UNSPEC;
-
-        if (family != AF_INET && family != AF_INET6)
-                return (struct vrrp_ip){ 0 };
-        memcpy(&sa, i->ifa_addr,
-               family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6));
-        return vrrp_ip_of_sockaddr(&sa);
-}
-
 /* Returns true if `test` accepts an address of the VIP's family on the interface (NULL: any interface).
  * `seen` receives the last address tested, for the error message. */
 static bool interface_has(const char *interface, const struct vip_config *vip,
                           bool (*test)(const struct vip_config *vip, const struct vrrp_ip *a),
                           struct vrrp_ip_text *seen) {
-        struct ifaddrs *list = NULL;
+        CLEANUP(local_addresses_done) struct local_addresses all = { 0 };
         bool found = false;
 
-        if (getifaddrs(&list) < 0)
+        if (local_addresses_read(&all) < 0)
                 return false;
-        for (const struct ifaddrs *i = list; i && !found; i = i->ifa_next) {
-                struct vrrp_ip ip = host_address(i);
+        for (size_t i = 0; i < all.n && !found; i++) {
+                const struct local_address *a = &all.v[i];
 
-                if (ip.family != vip->addresses[0].ip.family ||
-                    (interface && strcmp(i->ifa_name, interface) != 0))
+                if (a->ip.family != vip->addresses[0].ip.family ||
+                    (interface && strcmp(a->interface, interface) != 0))
                         continue;
-                *seen = vrrp_ip_text(&ip);
-                found = test(vip, &ip);
+                *seen = vrrp_ip_text(&a->ip);
+                found = test(vip, &a->ip);
         }
-        freeifaddrs(list);
         return found;
 }
 
@@ -159,6 +147,31 @@ void preflight_vip_interface(struct preflight *p, const struct preflight_check *
                 preflight_add(p, c->level, c->name,
                               "the interface %s has no address in the network of %s/%u (it has %s)",
                               vip->interface, address.v, vip->addresses[0].prefix, seen.v);
+}
+
+struct running_check {
+        struct preflight *preflight;
+        const struct preflight_check *check;
+};
+
+static void add_finding(void *userdata, const char *text) {
+        const struct running_check *x = userdata;
+
+        preflight_add(x->preflight, x->check->level, x->check->name, "%s", text);
+}
+
+void preflight_vip_subnet(struct preflight *p, const struct preflight_check *c) {
+        if (!p->ctx->worker) /* a worker may be behind a router */
+                node_subnet_warnings(p->ctx->config, add_finding, &(struct running_check){ p, c });
+}
+
+void preflight_node_ip(struct preflight *p, const struct preflight_check *c) {
+        const struct config *config = p->ctx->config;
+        const struct node_ip_use use = { .address = config->advertise_address,
+                                         .config = config,
+                                         .master = !p->ctx->worker };
+
+        node_ip_warnings(&use, add_finding, &(struct running_check){ p, c });
 }
 
 static bool is_the_vip(const struct vip_config *vip, const struct vrrp_ip *a) {

@@ -1,4 +1,5 @@
 /* The cluster-wide checks of a preview: addresses, webhooks, add-ons, ConfigMaps and an external etcd. */
+#include "agent/base/config/node_ip.h"
 #include "agent/lifecycle/rollout/apply/addons.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/setup/preflight/checks.h"
@@ -193,6 +194,8 @@ static void check_warnings(const struct config *from, const struct config *to, j
 
         config_warnings(from, keep_warning, before);
         config_warnings(to, keep_warning, after);
+        node_subnet_warnings(from, keep_warning, before);
+        node_subnet_warnings(to, keep_warning, after);
         json_array_foreach(after, i, text) {
                 if (!names_have(before, json_string_value(text)))
                         finding_add(findings, FINDING_WARNING, "%s", json_string_value(text));

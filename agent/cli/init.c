@@ -2,12 +2,13 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/suggest.h"
-#include "agent/base/config/automation.h"
 #include "agent/base/config/flannel.h"
 #include "agent/base/config/schedule.h"
+#include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/cli/bundle_keys.h"
 #include "agent/cli/command.h"
+#include "agent/cli/init_input.h"
 #include "agent/cli/parse.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/bundle/source.h"
@@ -15,8 +16,6 @@
 #include "agent/setup/init/run_options.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/members/retired.h"
-#include "agent/state/render/encryption.h"
-#include "agent/state/render/file_set.h"
 #include "agent/state/render/live_config.h"
 #include <errno.h>
 
@@ -150,73 +149,6 @@ static int use_own_config(struct init *in, struct error *e) {
         return r;
 }
 
-/* Returns the version that replaces the default, or NULL. A second init must not follow a kubelet that was
- * upgraded since the first one. A stored version above the default is found by live_config_upgraded(). */
-static const char *replace_default_version(const char *root, char out[TMPL_VERSION_SIZE], bool *ret_stored) {
-        const char *kubelet = *root ? NULL : preflight_kubelet_fallback(out); /* --root: another machine */
-        char path[PATH_MAX];
-        CLEANUP(config_freep) struct config *own = NULL;
-        struct error unused;
-
-        *ret_stored = root_path(path, root, TRIARCH_CONFIG_FILE) == 0 &&
-                      config_load(path, NULL, &own, &unused) == 0 && own->cluster;
-        if (!*ret_stored || (kubelet && !strcmp(kubelet, own->kubernetes_version)))
-                return kubelet;
-        if (live_config_compare(own->kubernetes_version, CONFIG_DEFAULT_VERSION) >= 0)
-                return NULL;
-        snprintf(out, TMPL_VERSION_SIZE, "%s", own->kubernetes_version);
-        return out;
-}
-
-/* Loads the configuration. Unless it names a Kubernetes version, that is the version of the bundle, or else
- * one that suits the installed kubelet. */
-static int load_with_version(const struct init *in, struct config_flags *flags, struct config **ret,
-                             struct error *e) {
-        char version[TMPL_VERSION_SIZE];
-        bool stored = false;
-        int r;
-
-        if (in->bundle.file)
-                flags->kubelet_version = in->bundle.bundle.version;
-        else if (!flags->kubernetes_version)
-                flags->kubelet_version = replace_default_version(in->common.root, version, &stored);
-        r = config_load(in->config_file, flags, ret, e);
-        flags->kubelet_version = NULL;
-        if (r < 0)
-                return r;
-        if (!stored && !in->bundle.file)
-                preflight_kubelet_print_fallback(*ret);
-        return bundle_source_check(&in->bundle, *ret, e);
-}
-
-/* Only a new cluster takes the bundle's manifests from init. */
-static int inherit_content(const struct init *in, const struct config *stored, struct config *c) {
-        const struct manifest_set *given = &in->bundle.manifests;
-        int r = config_inherit_content(c, stored);
-
-        if (r < 0 || !given->n)
-                return r;
-        if (!stored)
-                return config_set_text(&c->bundle.manifests, given->ref);
-        if (!c->bundle.manifests || strcmp(c->bundle.manifests, given->ref) != 0)
-                warn(NULL, "the cluster does not get this bundle's manifests. To apply them, run `triarch "
-                           "config apply --bundle FILE`");
-        return 0;
-}
-
-static int inherit_stored(const struct init *in, struct config *c) {
-        CLEANUP(config_freep) struct config *stored = NULL;
-        char path[PATH_MAX];
-        struct error unused;
-
-        if (root_path(path, in->common.root, TRIARCH_CONFIG_FILE) == 0)
-                (void)config_load(path, NULL, &stored, &unused);
-        config_inherit_automation(c, stored && stored->cluster ? stored : NULL);
-        return config_inherit_bundle_keys(c, stored) < 0
-                       ? -ENOMEM
-                       : inherit_content(in, stored && stored->cluster ? stored : NULL, c);
-}
-
 static int verify_bundle(const struct init *in, struct error *e) {
         CLEANUP(config_freep) struct config *cluster = NULL;
         int r = bundle_source_given(&in->bundle) ? bundle_keys_config(in->common.root, &cluster, e) : 0;
@@ -224,33 +156,24 @@ static int verify_bundle(const struct init *in, struct error *e) {
         return cluster ? bundle_source_verify(&in->bundle, cluster, e) : r;
 }
 
-/* Loads and validates the configuration, so that invalid input is rejected before anything is written. */
-static int load(const struct init *in, bool placeless, struct config **ret, struct error *e) {
-        CLEANUP(config_freep) struct config *c = NULL;
+static int load(const struct init *in, struct init_input *input, struct error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+        const char *name = in->config_file ? config_file_name(in->config_file) : "";
         struct config_flags flags = in->flags;
+        size_t size = 0;
         int r;
 
-        flags.any_address = placeless;
+        flags.any_address = input->ctx.placeless;
         flags.runs = in->config_file == in->own_file;
-        if ((r = load_with_version(in, &flags, &c, e)) < 0 || (r = verify_bundle(in, e)) < 0)
+        if (in->config_file && (r = config_read_file(in->config_file, &text, &size, e)) < 0)
                 return r;
-        if (inherit_stored(in, c) < 0)
-                return error_memory(e);
+        if ((r = init_input_parse(input, text ? text : "", size, name, &flags, e)) < 0)
+                return r;
+        if (!in->bundle.file && !(input->stored && input->stored->cluster))
+                preflight_kubelet_print_fallback(input->config);
         if (in->schedule_on_masters)
-                config_schedule_on_masters(c);
-        if (placeless) {
-                *ret = TAKE_PTR(c);
-                return 0;
-        }
-        if (!*in->common.root)
-                r = config_resolve(c, e);
-        config_warnings(c, warn, NULL);
-        if (r < 0)
-                return r;
-        if ((r = phase_check_skips(c, e)) < 0)
-                return r;
-        *ret = TAKE_PTR(c);
-        return 0;
+                config_schedule_on_masters(input->config);
+        return verify_bundle(in, e);
 }
 
 static void print_next_steps(const struct config *c) {
@@ -278,13 +201,7 @@ static bool installs(const struct config *c, const struct phase *only) {
 
 /* Keeps what a repeated init must not change. The control plane's timeout also sets the startup probes in the
  * manifests, so a new timeout applies only to the wait. */
-static void keep_stored_settings(const char *root, struct config *c) {
-        CLEANUP(config_freep) struct config *stored = NULL;
-        char path[PATH_MAX];
-        struct error unused;
-
-        if (root_path(path, root, TRIARCH_CONFIG_FILE) < 0 || config_load(path, NULL, &stored, &unused) < 0)
-                return;
+static void keep_stored_settings(const struct config *stored, struct config *c) {
         if (config_keep_flannel(stored, c))
                 warn(NULL, "this cluster takes flannel's images from imageRepository. To change that to "
                            "flannel.imageRepository, use `triarch config apply`");
@@ -315,57 +232,54 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
         return 0;
 }
 
+/* Completes and validates the configuration, so that invalid input is rejected before anything is written. */
+static int prepare(struct init_input *input, struct error *e) {
+        struct phase_ctx *ctx = &input->ctx;
+        int r;
+
+        if (!*ctx->root && (r = init_input_resolve(input, e)) < 0)
+                return r;
+        if ((r = init_input_import(input, e)) < 0)
+                return r;
+        if (input->stored && !ctx->one_phase)
+                keep_stored_settings(input->stored, input->config);
+        if ((r = live_config_upgraded(ctx, &input->config, e)) < 0)
+                return r;
+        return init_input_check(input, e);
+}
+
 static int init_run(struct init *in, const struct phase *p, const char *sub, struct error *e) {
-        CLEANUP(config_freep) struct config *c = NULL;
-        CLEANUP(file_set_done) struct file_set files = { 0 };
-        CLEANUP(manifest_set_done) struct manifest_set manifests = { 0 };
-        CLEANUP(ring_done) struct ring ring = { 0 };
+        CLEANUP(init_input_done) struct init_input input = { .warn = warn };
         CLEANUP(closep) int lock = -1;
-        struct phase_ctx ctx = { .root = in->common.root,
-                                 .skip_token = in->skip_token,
-                                 .verbose = in->common.verbose };
-        bool placeless = is_placeless(in, p, sub);
+        struct phase_ctx *ctx = &input.ctx;
         uint32_t wait_us;
         int r;
 
-        if (p && !placeless && (r = use_own_config(in, e)) < 0)
+        *ctx = (struct phase_ctx){ .root = in->common.root,
+                                   .bundle = bundle_source_given(&in->bundle) ? &in->bundle : NULL,
+                                   .placeless = is_placeless(in, p, sub),
+                                   .one_phase = p != NULL,
+                                   .skip_token = in->skip_token,
+                                   .verbose = in->common.verbose };
+        if (p && !ctx->placeless && (r = use_own_config(in, e)) < 0)
                 return r;
-        if ((r = load(in, placeless, &c, e)) < 0 ||
-            (!placeless &&
-             ((r = file_set_import(ctx.root, c, &files, e)) < 0 ||
-              (r = manifest_set_import(c, &manifests, e)) < 0 ||
-              (r = encryption_at_init(ctx.root, c, c->profile == PROFILE_HARDENED, &ring, e)) < 0)))
+        if ((r = load(in, &input, e)) < 0)
                 return r;
-        if (c->witness && !p)
-                return error_set(e, EXIT_INPUT,
-                                 "a witness (witness: true) cannot initialize a cluster. Run `triarch init` "
-                                 "on a master, then run `triarch join --witness` on this machine");
-        wait_us = c->timeouts.control_plane_us;
-        if (!p)
-                keep_stored_settings(ctx.root, c);
-        ctx.config = c;
-        ctx.files = &files;
-        ctx.ring = &ring;
-        ctx.manifests = &manifests;
-        ctx.placeless = placeless;
-        ctx.one_phase = p != NULL;
-        ctx.bundle = bundle_source_given(&in->bundle) ? &in->bundle : NULL;
-        ctx.gets = ctx.bundle ? bundle_install_needs(&ctx) | PHASE_GETS_IMAGES : 0;
-        if (!placeless &&
-            ((r = live_config_upgraded(&ctx, &c, e)) < 0 || (r = render_validate(&ctx, e)) < 0 ||
-             (r = render_warnings(&ctx, warn, NULL, e)) < 0))
+        wait_us = ctx->config->timeouts.control_plane_us;
+        ctx->gets = ctx->bundle ? bundle_install_needs(ctx) | PHASE_GETS_IMAGES : 0;
+        if (!ctx->placeless && (r = prepare(&input, e)) < 0)
                 return r;
-        if ((r = retired_refuse(ctx.root, e)) < 0)
+        if ((r = retired_refuse(ctx->root, e)) < 0)
                 return r;
-        if (c->dry_run) /* a dry run does not even create the lock file */
-                return run_phases(&ctx, p, sub, wait_us, e);
+        if (phase_is_dry(ctx)) /* a dry run does not even create the lock file */
+                return run_phases(ctx, p, sub, wait_us, e);
         /* A user who cannot take the lock cannot write files either. Continue, so that preflight reports
          * this under the check's name. */
-        if ((r = phase_lock(ctx.root, &lock, e)) < 0 && (p || r != -EACCES))
+        if ((r = phase_lock(ctx->root, &lock, e)) < 0 && (p || r != -EACCES))
                 return r;
         if (lock >= 0)
-                phase_sweep(ctx.root, c->cert_dir);
-        return run_phases(&ctx, p, sub, wait_us, e);
+                phase_sweep(ctx->root, ctx->config->cert_dir);
+        return run_phases(ctx, p, sub, wait_us, e);
 }
 
 int cmd_init(int argc, char **argv) {

@@ -6,6 +6,10 @@ target_link_libraries(etcdclient PRIVATE triarch-agent-cli)
 add_executable(tokenclient net/tokenclient.c)
 target_link_libraries(tokenclient PRIVATE triarch-agent-cli)
 
+# The node IP of a join, through agent/setup/join/run.h.
+add_executable(joinsource net/joinsource.c)
+target_link_libraries(joinsource PRIVATE triarch-agent-cli)
+
 # What a container runtime goes by, through agent/machine/runtime/cri.h.
 add_executable(cristatus net/cristatus.c)
 target_link_libraries(cristatus PRIVATE triarch-agent-cli)

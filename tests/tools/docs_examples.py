@@ -86,6 +86,7 @@ class Configurations(unittest.TestCase):
         text = example.read_text().replace("directory: /root/cluster-files", f"directory: {files}")
         self.assertEqual(schema_errors(text), [])
         warnings = json.loads(triarch("config", "validate", self.write(text), "-o", "json").stdout)["warnings"]
+        warnings = [w for w in warnings if "may be valid elsewhere" not in w]  # this machine is not in the example's network
         self.assertEqual([w for w in warnings if "does not exist" not in w], [])  # the operator's files, such as a CA
         if "ClusterConfiguration" not in text:
             return

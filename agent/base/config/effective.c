@@ -117,6 +117,22 @@ bool config_urls_have_host(const char *urls, const char *address) {
         return false;
 }
 
+struct vrrp_ip config_implied_node_ip(const struct config *c) {
+        static const char *const flags[] = { "listen-peer-urls", "listen-client-urls" };
+        const char *advertised = config_argument(&c->api_server.extra_args, "advertise-address");
+        struct listen_url url;
+        struct vrrp_ip ip;
+
+        if (advertised && vrrp_ip_parse(advertised, &ip) == 0 && config_is_host(&ip))
+                return ip;
+        for (size_t i = 0; i < ARRAY_SIZE(flags); i++)
+                for (const char *urls = config_argument(&c->etcd.extra_args, flags[i]);
+                     urls && next_url(&urls, &url);)
+                        if (vrrp_ip_parse(url.host, &ip) == 0 && config_is_host(&ip))
+                                return ip;
+        return (struct vrrp_ip){ 0 };
+}
+
 static const char *loopback(const struct config *c) {
         return c->advertise_address && strchr(c->advertise_address, ':') ? "::1" : "127.0.0.1";
 }

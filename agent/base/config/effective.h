@@ -17,6 +17,8 @@ bool config_contradicts(const struct config *c, enum config_part part, const cha
 
 /* Tells whether the IP address is the host of one of the URLs in "https://HOST:PORT,...". */
 bool config_urls_have_host(const char *urls, const char *address);
+/* Returns the node IP that the arguments of kube-apiserver or etcd require, or none. */
+struct vrrp_ip config_implied_node_ip(const struct config *c);
 
 /* Points the agent's health checks of etcd and the kubelet to the endpoints that their arguments select,
  * unless an endpoint was set explicitly. Returns 0 or -ENOMEM. */

@@ -13,13 +13,14 @@ int config_parse_any(const char *text, size_t size, const char *name,
         int r = config_parse(text, size, name, &init, &cluster, e);
 
         if (cluster && cluster->witness)
-                config_warn(&w, "this file is for a witness, so `triarch init` would reject it");
+                config_warn(&w, "this file is for a witness, so " CONFIG_INIT_REJECTS);
         if (config_parse(text, size, name, &agent, ret, &agent_error) == 0) {
                 if (r == -EINVAL && (*ret)->vips.n > 0)
-                        config_warn(&w,
-                                    "this file is valid only for an agent without a cluster. `triarch init` "
-                                    "would reject it: %s",
-                                    e->message);
+                        config_warn(
+                                &w,
+                                "this file is valid only for an agent without a cluster. " CONFIG_INIT_REJECTS
+                                ": %s",
+                                e->message);
                 if (r == 0 && !(*ret)->cluster) /* config_warnings() will not know about init */
                         config_warn_ports(&w, cluster);
                 return 0;

@@ -1,5 +1,6 @@
 /* Warnings about settings that are valid but questionable. */
 #include "agent/base/config/fields.h"
+#include "agent/base/config/validate.h"
 #include "agent/base/config/vip_network.h"
 #include "agent/base/config/warner.h"
 #include "vrrp/protocol/class.h"
@@ -145,8 +146,7 @@ void config_warnings(const struct config *c, void (*warn)(void *userdata, const 
         struct vrrp_ip self;
 
         if (c->cluster && !c->endpoint_host)
-                config_warn(&w,
-                            "neither vip.address nor controlPlaneEndpoint is set, so init will need --vip");
+                config_warn(&w, "neither vip.address nor controlPlaneEndpoint is set, so " CONFIG_NEEDS_VIP);
         if (c->cluster)
                 config_warn_cluster(&w, c);
         if (!v)

@@ -231,6 +231,8 @@ static void check_host(struct adopt *a) {
                 { "Port", PREFLIGHT_BOTH, PREFLIGHT_ERROR, preflight_metrics_port, 0, NULL },
                 { "Port", PREFLIGHT_BOTH, PREFLIGHT_WARNING, preflight_port, PORT_LOGS,
                   "`triarch logs` on the other masters" },
+                { "NodeIP", PREFLIGHT_BOTH, PREFLIGHT_WARNING, preflight_node_ip, 0, NULL },
+                { "VIPSubnet", PREFLIGHT_BOTH, PREFLIGHT_WARNING, preflight_vip_subnet, 0, NULL },
                 { "TimeSync", PREFLIGHT_BOTH, PREFLIGHT_ERROR, preflight_time, 0, NULL },
         };
         struct error e;

@@ -1,5 +1,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
+#include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/init/phase_kube.h"
 #include "agent/state/render/addon.h"
@@ -102,8 +103,9 @@ static int put_addon(struct phase_ctx *ctx, const struct render_values *v, struc
         return 0;
 }
 
+static const char *const addons[] = { "coredns", "kube-proxy", "flannel" };
+
 int phase_addon(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        static const char *const addons[] = { "coredns", "kube-proxy", "flannel" };
         CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r;
@@ -117,4 +119,32 @@ int phase_addon(struct phase_ctx *ctx, const char *sub, struct error *e) {
                         if ((r = put_addon(ctx, v, k, addons[i], e)) < 0)
                                 return r;
         return 0;
+}
+
+static int check_addon(const struct addon_source *from, const char *addon, struct error *e) {
+        const struct addon_part *part;
+
+        for (size_t i = 0; (part = addon_part(addon, i)); i++) {
+                CLEANUP(jread_decref) json_t *objects = NULL;
+                CLEANUP(freep) char *text = NULL;
+                size_t size;
+                int r;
+
+                if ((r = addon_render(from, part, &text, &size, e)) < 0 ||
+                    (r = kube_objects_parse(text, size, part->name, &objects, e)) < 0)
+                        return r;
+        }
+        return 0;
+}
+
+int phase_addon_check(const struct phase_ctx *ctx, struct error *e) {
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
+        int r = render_values_new(ctx, &v, e);
+        const struct addon_source from = { ctx->config, v, ADDON_DNS_REPLICAS, "/opt/cni/bin", ctx->root };
+
+        for (size_t i = 0; i < ARRAY_SIZE(addons) && r >= 0; i++)
+                if (!addon_unwanted(ctx->config, addons[i]) &&
+                    !host_phase_skipped(ctx->config, "addon", addons[i]))
+                        r = check_addon(&from, addons[i], e);
+        return r;
 }

@@ -37,4 +37,8 @@ int phase_mark_worker(struct phase_ctx *ctx, struct kube *k, struct error *e);
 void phase_kube_report(struct phase_ctx *ctx, const char *phase, enum kube_outcome outcome,
                        const char *object);
 
+/* Render and parse the objects of the phases upload-config and addon, without applying or printing them. */
+int phase_upload_config_check(struct phase_ctx *ctx, struct error *e);
+int phase_addon_check(const struct phase_ctx *ctx, struct error *e);
+
 #endif

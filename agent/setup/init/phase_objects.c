@@ -25,7 +25,11 @@ static bool wants(const char *sub, const char *name) {
 
 /* ---- upload-config ---- */
 
-static int upload_kubeadm(struct phase_ctx *ctx, struct kube *k, struct error *e) {
+/* phase_kube_apply(), or only_parse(). */
+typedef int apply_fn(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
+                     const struct tmpl_pair *pairs, struct error *e);
+
+static int upload_kubeadm(struct phase_ctx *ctx, struct kube *k, apply_fn *apply, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         int r = render_cluster(ctx->config, &text, &size, e);
@@ -34,7 +38,7 @@ static int upload_kubeadm(struct phase_ctx *ctx, struct kube *k, struct error *e
                 return r;
         const struct tmpl_pair pairs[] = { { "cluster_configuration", text }, { 0 } };
 
-        return phase_kube_apply(ctx, "upload-config", k, "kubeadm-config", pairs, e);
+        return apply(ctx, "upload-config", k, "kubeadm-config", pairs, e);
 }
 
 /* Computes kubeadm's hash over the values of the ConfigMap's data. Here there is only one value. */
@@ -48,7 +52,7 @@ static int config_hash(const char *text, char out[HASH_TEXT]) {
         return 0;
 }
 
-static int upload_kubelet(struct phase_ctx *ctx, struct kube *k, struct error *e) {
+static int upload_kubelet(struct phase_ctx *ctx, struct kube *k, apply_fn *apply, struct error *e) {
         CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(freep) char *text = NULL;
         char hash[HASH_TEXT];
@@ -66,7 +70,7 @@ static int upload_kubelet(struct phase_ctx *ctx, struct kube *k, struct error *e
                 { 0 },
         };
 
-        return phase_kube_apply(ctx, "upload-config", k, "kubelet-config", pairs, e);
+        return apply(ctx, "upload-config", k, "kubelet-config", pairs, e);
 }
 
 int phase_upload_config(struct phase_ctx *ctx, const char *sub, struct error *e) {
@@ -79,11 +83,30 @@ int phase_upload_config(struct phase_ctx *ctx, const char *sub, struct error *e)
                 return r;
         if (wants(sub, "kubeadm") &&
             ((!k && (r = phase_kube_apply(ctx, "upload-config", k, "cluster-admins", NULL, e)) < 0) ||
-             (r = upload_kubeadm(ctx, k, e)) < 0))
+             (r = upload_kubeadm(ctx, k, phase_kube_apply, e)) < 0))
                 return r;
         if (wants(sub, "kubeadm") && ctx->config->api_service_on_vip && (r = api_service_put(ctx, k, e)) < 0)
                 return r;
-        return wants(sub, "kubelet") ? upload_kubelet(ctx, k, e) : 0;
+        return wants(sub, "kubelet") ? upload_kubelet(ctx, k, phase_kube_apply, e) : 0;
+}
+
+static int only_parse(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
+                      const struct tmpl_pair *pairs, struct error *e) {
+        CLEANUP(jread_decref) json_t *objects = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
+        size_t size;
+        int r = render_objects(name, pairs, &text, &size, e);
+
+        (void)ctx;
+        (void)phase;
+        (void)k;
+        return r < 0 ? r : kube_objects_parse(text, size, name, &objects, e);
+}
+
+int phase_upload_config_check(struct phase_ctx *ctx, struct error *e) {
+        int r = upload_kubeadm(ctx, NULL, only_parse, e);
+
+        return r < 0 ? r : upload_kubelet(ctx, NULL, only_parse, e);
 }
 
 /* ---- mark-control-plane ---- */

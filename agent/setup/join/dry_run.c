@@ -53,7 +53,7 @@ static int check_master(struct join *j, struct error *e) {
         struct tls_conn conn = { 0 };
         char local[ENROLL_ADDRESS_SIZE], server[CONFIG_HOST_PORT_SIZE];
         CLEANUP(closep)
-        int fd = enroll_connect(j->host, j->port, j->flags.advertise_address, JOIN_CONNECT_MS, local, e);
+        int fd = join_connect(j, local, e);
         int r = fd;
 
         if (r < 0 || (r = tls_context_client(&trust, &tls, e)) < 0)

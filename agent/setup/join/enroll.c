@@ -66,10 +66,9 @@ static bool worth_another_try(unsigned cuts, int64_t deadline_us) {
 }
 
 static int one_try(struct join *j, struct enroll_joiner *joiner, struct enroll_result *ret, struct error *e) {
-        const char *advertised = j->flags.advertise_address;
         char local[ENROLL_ADDRESS_SIZE];
         CLEANUP(closep)
-        int fd = enroll_connect(j->host, j->port, advertised, JOIN_CONNECT_MS, local, e);
+        int fd = join_connect(j, local, e);
         int r;
 
         if (fd < 0)

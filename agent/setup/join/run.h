@@ -57,6 +57,9 @@ void join_leave_by_journal(struct reset *r);
 void join_done(struct join *j);
 
 enum { JOIN_CONNECT_MS = 10000 }; /* timeout for connecting to the master */
+/* Connects to the master from the node IP, which it chooses unless it is given. Returns as enroll_connect()
+ * does. */
+int join_connect(const struct join *j, char ret_node_ip[ENROLL_ADDRESS_SIZE], struct error *e);
 
 /* Runs the join for j->flags.dry_run, without writing anything or using the token. j->state must be
  * loaded. */

@@ -1,0 +1,50 @@
+/* The connection to the master. Its source address becomes the node IP. */
+#include "agent/base/common/clean.h"
+#include "agent/base/config/node_ip.h"
+#include "agent/setup/join/run.h"
+#include "vrrp/link/address.h"
+
+static void warn(void *userdata, const char *text) {
+        (void)userdata;
+        clean_line(stderr, "triarch: warning: %s", text);
+}
+
+/* The master may already know the address of an interrupted attempt. */
+static struct vrrp_ip choose_node_ip(const struct join *j, const char *source) {
+        struct vrrp_ip ip = { 0 };
+
+        if (vrrp_ip_parse(j->state.address, &ip) == 0 && vrrp_address_is_here(&ip))
+                return ip;
+        (void)vrrp_ip_parse(source, &ip);
+        return node_ip_for_source(&ip);
+}
+
+/* Replaces the connection if the kernel chose the wrong source, unless only that source reaches the master.
+ */
+static int reconnect(const struct join *j, int fd, char source[ENROLL_ADDRESS_SIZE]) {
+        const struct vrrp_ip ip = choose_node_ip(j, source);
+        const struct vrrp_ip_text wanted = vrrp_ip_text(&ip);
+        int other;
+
+        if (!strcmp(wanted.v, source))
+                return fd;
+        other = enroll_connect(j->host, j->port, wanted.v, JOIN_CONNECT_MS, source, NULL);
+        if (other < 0)
+                return fd;
+        close(fd);
+        return other;
+}
+
+int join_connect(const struct join *j, char ret_node_ip[ENROLL_ADDRESS_SIZE], struct error *e) {
+        const char *given = j->flags.advertise_address;
+        const struct node_ip_use use = { .address = ret_node_ip, .detected = !given, .master = !j->worker };
+        int fd = enroll_connect(j->host, j->port, given, JOIN_CONNECT_MS, ret_node_ip, e);
+
+        if (fd < 0)
+                return fd;
+        if (!given)
+                fd = reconnect(j, fd, ret_node_ip);
+        if (strcmp(ret_node_ip, j->state.address) != 0) /* not for each retry */
+                node_ip_warnings(&use, warn, NULL);
+        return fd;
+}

@@ -136,11 +136,21 @@ int vrrp_neighbour_announce(int fd, const struct vrrp_neighbour *n, bool router)
         return send_frame(fd, arp_frame, sizeof arp_frame);
 }
 
-bool vrrp_neighbour_forwards(const char *interface) {
+static bool ipv6_setting(const char *interface, const char *name, bool if_missing) {
         char path[64 + IF_NAMESIZE], value = '0';
         CLEANUP(closep) int fd = -1;
 
-        snprintf(path, sizeof path, "/proc/sys/net/ipv6/conf/%.*s/forwarding", IF_NAMESIZE, interface);
+        snprintf(path, sizeof path, "/proc/sys/net/ipv6/conf/%.*s/%s", IF_NAMESIZE, interface, name);
         fd = open(path, O_RDONLY | O_CLOEXEC);
-        return fd >= 0 && read(fd, &value, 1) == 1 && value != '0';
+        if (fd < 0)
+                return errno == ENOENT && if_missing;
+        return read(fd, &value, 1) == 1 && value != '0';
+}
+
+bool vrrp_neighbour_forwards(const char *interface) {
+        return ipv6_setting(interface, "forwarding", false);
+}
+
+bool vrrp_neighbour_ipv6_disabled(const char *interface) {
+        return ipv6_setting(interface, "disable_ipv6", true);
 }

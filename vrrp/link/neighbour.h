@@ -27,6 +27,8 @@ int vrrp_neighbour_receive(int fd, uint8_t family, struct vrrp_neighbour *ret);
 int vrrp_neighbour_announce(int fd, const struct vrrp_neighbour *n, bool router);
 /* Checks whether the interface forwards IPv6, which determines the Router flag of announcements. */
 bool vrrp_neighbour_forwards(const char *interface);
+/* Checks whether a sysctl, a small MTU or the kernel's configuration disables IPv6 on the interface. */
+bool vrrp_neighbour_ipv6_disabled(const char *interface);
 
 /* Checks whether another host owns the address, without changing any neighbor cache (IPv4: RFC 5227
  * section 2.1.1; IPv6: like RFC 4862 section 5.4.2). Blocks for up to timeout_ms. Returns 1 and sets *mac,

@@ -122,11 +122,30 @@ int vrrp_netlink_delete(struct vrrp_netlink *n, const struct vrrp_nl_address *a)
         return change(n, buf, vrrp_nl_delete(buf, ++n->seq, a));
 }
 
+/* The kernel checks the permission before it notices that there is no interface with index 0. */
+bool vrrp_netlink_is_privileged(struct vrrp_netlink *n) {
+        return vrrp_netlink_delete(n, &(struct vrrp_nl_address){ .address.family = AF_INET }) != -EPERM;
+}
+
 static int query(struct vrrp_netlink *n, const void *request, size_t size, vrrp_nl_fn *fn, void *userdata) {
         _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         struct transaction t = { .fn = fn, .userdata = userdata, .seq = n->seq };
 
         return transact(n, request, size, &t, buf, sizeof buf);
+}
+
+static void note_port(const struct vrrp_nl *m, void *userdata) {
+        bool *found = userdata;
+
+        *found |= m->kind == VRRP_NL_LINK && m->running;
+}
+
+bool vrrp_netlink_has_port(struct vrrp_netlink *n, unsigned bridge) {
+        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+        bool found = false;
+
+        (void)query(n, buf, vrrp_nl_dump_ports(buf, ++n->seq, bridge), note_port, &found);
+        return found;
 }
 
 static void scan_link(const struct vrrp_nl *m, void *userdata) {
@@ -136,6 +155,9 @@ static void scan_link(const struct vrrp_nl *m, void *userdata) {
                 return;
         found->ifindex = m->ifindex;
         found->running = m->running;
+        found->port_of = m->port ? m->master : 0;
+        found->bridge = m->bridge;
+        found->no_arp = m->no_arp;
         memcpy(found->mac, m->mac, sizeof found->mac);
         found->mtu = m->mtu;
 }
@@ -191,7 +213,7 @@ static int scan(struct vrrp_netlink *n, const char *name, struct vrrp_interface 
         struct scan s = { .found = ret };
         int r;
 
-        ret->ifindex = 0;
+        ret->ifindex = ret->port_of = 0;
         ret->running = false;
         ret->n_addresses = 0;
         r = query(n, buf, vrrp_nl_get_link(buf, ++n->seq, name), scan_link, ret);
@@ -339,11 +361,21 @@ int vrrp_address_flush(const struct vrrp_ip *vip, const char *interface, unsigne
         return remove_found(&n, &s, ret_removed);
 }
 
-bool vrrp_address_is_here(const struct vrrp_ip *vip) {
+size_t vrrp_address_find(const struct vrrp_ip *ip, struct vrrp_nl_address *ret, size_t max) {
         CLEANUP(vrrp_netlink_close) struct vrrp_netlink n = { 0 };
-        struct search s = { .vip = vip };
+        struct search s = { .vip = ip };
 
-        return search(&n, &s, NULL) == 0 && s.n > 0;
+        if (search(&n, &s, NULL) < 0)
+                return 0;
+        s.n = s.n < max ? s.n : max;
+        memcpy(ret, s.found, s.n * sizeof *ret);
+        return s.n;
+}
+
+bool vrrp_address_is_here(const struct vrrp_ip *vip) {
+        struct vrrp_nl_address found;
+
+        return vrrp_address_find(vip, &found, 1) > 0;
 }
 
 int vrrp_address_remove(const struct vrrp_ip *vip, uint8_t prefix, const char *interface) {

@@ -21,6 +21,12 @@ void vrrp_netlink_close(struct vrrp_netlink *n);
  * address does not exist, and -ENODEV if the interface does not. */
 int vrrp_netlink_add(struct vrrp_netlink *n, const struct vrrp_nl_address *a);
 int vrrp_netlink_delete(struct vrrp_netlink *n, const struct vrrp_nl_address *a);
+/* Checks whether this process may add and delete addresses. */
+bool vrrp_netlink_is_privileged(struct vrrp_netlink *n);
+/* Checks whether a bridge has a running port. */
+bool vrrp_netlink_has_port(struct vrrp_netlink *n, unsigned bridge);
+/* Finds up to `max` copies of an address on all interfaces. Returns their number, or 0 after an error. */
+size_t vrrp_address_find(const struct vrrp_ip *ip, struct vrrp_nl_address *ret, size_t max);
 
 struct vrrp_found { /* an address of an interface */
         struct vrrp_ip address;
@@ -28,8 +34,9 @@ struct vrrp_found { /* an address of an interface */
         bool ours, secondary, unusable; /* as in struct vrrp_nl */
 };
 struct vrrp_interface {
-        unsigned ifindex; /* 0: no interface of that name */
-        bool running;
+        unsigned ifindex;             /* 0: no interface of that name */
+        unsigned port_of;             /* the bridge or bond that receives its packets, or 0 */
+        bool running, bridge, no_arp; /* as in struct vrrp_nl */
         uint8_t mac[6];
         uint32_t mtu;
         struct vrrp_found *addresses; /* owned; freed by vrrp_interface_done() */

@@ -13,6 +13,24 @@ static bool attributes(const struct nlmsghdr *h, size_t header, mnl_attr_cb_t fn
                                       mnl_nlmsg_get_payload_len(h) - header, fn, userdata) == MNL_CB_OK;
 }
 
+static bool is_text(const struct nlattr *a, const char *text) {
+        size_t size = strlen(text) + 1;
+
+        return mnl_attr_get_payload_len(a) == size && memcmp(mnl_attr_get_payload(a), text, size) == 0;
+}
+
+/* A VRF is a master too, but its members keep their addresses and packets. */
+static int kind_attribute(const struct nlattr *a, void *userdata) {
+        struct vrrp_nl *m = userdata;
+
+        if (mnl_attr_get_type(a) == IFLA_INFO_KIND)
+                m->bridge = is_text(a, "bridge");
+        else if (mnl_attr_get_type(a) == IFLA_INFO_SLAVE_KIND)
+                m->port = is_text(a, "bridge") || is_text(a, "bond") || is_text(a, "team") ||
+                          is_text(a, "openvswitch");
+        return MNL_CB_OK;
+}
+
 static int link_attribute(const struct nlattr *a, void *userdata) {
         struct vrrp_nl *m = userdata;
         size_t size = mnl_attr_get_payload_len(a);
@@ -32,6 +50,13 @@ static int link_attribute(const struct nlattr *a, void *userdata) {
                         return MNL_CB_ERROR;
                 m->mtu = mnl_attr_get_u32(a);
                 break;
+        case IFLA_MASTER:
+                if (mnl_attr_validate(a, MNL_TYPE_U32) < 0)
+                        return MNL_CB_ERROR;
+                m->master = mnl_attr_get_u32(a);
+                break;
+        case IFLA_LINKINFO:
+                return mnl_attr_parse_payload(mnl_attr_get_payload(a), size, kind_attribute, m);
         }
         return MNL_CB_OK;
 }
@@ -44,6 +69,7 @@ static bool parse_link(const struct nlmsghdr *h, struct vrrp_nl *m) {
         m->kind = VRRP_NL_LINK;
         m->ifindex = (unsigned)info->ifi_index;
         m->running = (info->ifi_flags & IFF_UP) && (info->ifi_flags & IFF_RUNNING);
+        m->no_arp = info->ifi_flags & (IFF_LOOPBACK | IFF_NOARP);
         /* A bridge reports its ports in its own family. Such a message describes only the port's
          * membership. */
         return info->ifi_family == AF_UNSPEC && attributes(h, sizeof *info, link_attribute, m);
@@ -200,6 +226,14 @@ size_t vrrp_nl_dump_addresses(void *buf, uint32_t seq, unsigned ifindex) {
 
         info->ifa_family = AF_UNSPEC;
         info->ifa_index = ifindex;
+        return h->nlmsg_len;
+}
+
+size_t vrrp_nl_dump_ports(void *buf, uint32_t seq, unsigned master) {
+        struct nlmsghdr *h = vrrp_nl_request(buf, VRRP_NL_REQUEST_MAX, RTM_GETLINK, NLM_F_DUMP, seq);
+
+        mnl_nlmsg_put_extra_header(h, sizeof(struct ifinfomsg));
+        mnl_attr_put_u32(h, IFLA_MASTER, master);
         return h->nlmsg_len;
 }
 

@@ -21,6 +21,10 @@ struct vrrp_nl {
         char name[IF_NAMESIZE];
         uint8_t mac[6]; /* zero unless the link has a 6-byte address */
         uint32_t mtu;
+        unsigned master; /* IFLA_MASTER, or 0 */
+        bool port;       /* the master is a bridge or bond, which receives this link's packets */
+        bool bridge;
+        bool no_arp; /* has no neighbors: a loopback, dummy or tunnel interface */
         /* ADDRESS */
         struct vrrp_ip address;
         uint8_t prefix;
@@ -54,5 +58,7 @@ size_t vrrp_nl_delete(void *buf, uint32_t seq, const struct vrrp_nl_address *a);
 /* Dumps the addresses of both families. ifindex 0 selects all interfaces. */
 size_t vrrp_nl_dump_addresses(void *buf, uint32_t seq, unsigned ifindex);
 size_t vrrp_nl_get_link(void *buf, uint32_t seq, const char *name);
+/* Dumps the links that have this master. */
+size_t vrrp_nl_dump_ports(void *buf, uint32_t seq, unsigned master);
 
 #endif

@@ -59,6 +59,8 @@ struct vrrp_router_ops {
         /* Writes the list to disk outside the event loop, then calls vrrp_router_list() (lease rule 12).
          * Returns 0, or a negative errno if that is not possible now; the request is then repeated later. */
         int (*store_list)(void *userdata, const struct vrrp_list *list);
+        /* Reports that the result of vrrp_router_interface() may have changed. */
+        void (*interface_changed)(void *userdata);
 };
 
 struct vrrp_peer { /* ip: any sender of advertisements; sealed: every other listed member */
@@ -97,6 +99,7 @@ struct vrrp_router_status {
         } counters;
 };
 
+struct vrrp_interface;
 struct vrrp_router;
 /* Creates a router without starting it. It first removes stale VIPs (unless `keep` is set), then opens its
  * sockets. The caller owns *ret. Errors:
@@ -131,6 +134,15 @@ void vrrp_router_list(struct vrrp_router *r, const struct vrrp_list *list);
  * 16). */
 void vrrp_router_lost(struct vrrp_router *r, bool any);
 void vrrp_router_status(const struct vrrp_router *r, struct vrrp_router_status *ret);
+/* Moves the router to another interface. It gives up the VIPs first, and keeps its promises to other
+ * members. Move its sealed transport before. Call it periodically: with the same name, it retries whatever
+ * has failed, including the opening of sockets. */
+void vrrp_router_set_interface(struct vrrp_router *r, const char *name);
+/* Returns the last known state of the router's interface (link/netlink.h). */
+const struct vrrp_interface *vrrp_router_interface(const struct vrrp_router *r);
+/* Returns true if something on this machine keeps the router from holding its VIPs, or a witness from
+ * voting. Writes the cause and the remedy, or "". */
+bool vrrp_router_obstacle(const struct vrrp_router *r, char *out, size_t size);
 /* Stops and frees the router. Accepts NULL. */
 void vrrp_router_free(struct vrrp_router *r);
 

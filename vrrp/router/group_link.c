@@ -14,9 +14,9 @@ static bool is_any_vip(const struct vrrp_router *self, const struct vrrp_ip *a) 
         return false;
 }
 
-/* Checks whether the source address must be link-local. IPv6 advertisements use the link-local address
- * (RFC 9568 sections 5.1.2.1 and 7.2), unless their destinations are not link-local. */
-static bool wants_link_local(const struct vrrp_router *r) {
+/* IPv6 advertisements use the link-local address (RFC 9568 sections 5.1.2.1 and 7.2), unless their
+ * destinations are not link-local. */
+bool vrrp_router_wants_link_local(const struct vrrp_router *r) {
         return r->p.transport == VRRP_TRANSPORT_IP && r->p.vips[0].family == AF_INET6 &&
                (r->p.n_peers == 0 || vrrp_ip_link_local(&r->p.peers[0]));
 }
@@ -29,14 +29,15 @@ static int fitness(const struct vrrp_router *r, const struct vrrp_found *f) {
 
         if (f->unusable || is_any_vip(r, &f->address))
                 return 0;
-        if (!vrrp_ip_none(&r->p.self) && (!wants_link_local(r) || vrrp_ip_link_local(&r->p.self)))
+        if (!vrrp_ip_none(&r->p.self) && (!vrrp_router_wants_link_local(r) || vrrp_ip_link_local(&r->p.self)))
                 return vrrp_ip_equal(&f->address, &r->p.self) ? 3 : 0;
         if (f->address.family != vip->family || f->ours ||
-            (f->address.family == AF_INET6 && vrrp_ip_link_local(&f->address) != wants_link_local(r)))
+            (f->address.family == AF_INET6 &&
+             vrrp_ip_link_local(&f->address) != vrrp_router_wants_link_local(r)))
                 return 0;
         if (f->secondary)
                 return 1;
-        return wants_link_local(r) || vrrp_ip_same_network(&f->address, vip, f->prefix) ? 3 : 2;
+        return vrrp_router_wants_link_local(r) || vrrp_ip_same_network(&f->address, vip, f->prefix) ? 3 : 2;
 }
 
 struct vrrp_ip vrrp_router_self(const struct vrrp_router *r, const struct vrrp_interface *i) {
@@ -63,6 +64,8 @@ static const char *why_unusable(const struct vrrp_router *r, const struct vrrp_i
                 return "the interface was removed";
         if (!now->running)
                 return "link down";
+        if (now->port_of) /* it can still send, but receives nothing */
+                return "the interface became a port of a bridge or bond";
         if (vrrp_ip_none(&self))
                 return no_address;
         if (r->usable && now->ifindex != r->link->now.ifindex)
@@ -82,6 +85,19 @@ static bool in_grace_period(struct vrrp_router *r) {
         return now < r->self_until_us;
 }
 
+/* Leaves the election and removes the VIPs. Returns 0, or a negative errno if one may remain. */
+static int leave(struct vrrp_router *r, const char *reason) {
+        int k;
+
+        r->usable = false;
+        r->self_until_us = VRRP_NEVER;
+        if (r->started)
+                r->election->link(r, false, reason);
+        k = vrrp_router_release(r);
+        vrrp_router_schedule(r);
+        return k;
+}
+
 bool vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now) {
         const char *reason = r->usable ? why_unusable(r, now) : NULL;
 
@@ -90,11 +106,7 @@ bool vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_inte
         r->self_until_us = VRRP_NEVER;
         if (!reason)
                 return false;
-        r->usable = false;
-        if (r->started)
-                r->election->link(r, false, reason);
-        vrrp_router_release(r);
-        vrrp_router_schedule(r);
+        leave(r, reason);
         return true;
 }
 
@@ -160,7 +172,9 @@ static void enter(struct vrrp_router *r) {
 
         if (k >= 0 && r->p.sealed)
                 k = vrrp_router_sealed_members(r);
+        r->open_error = k;
         if (k < 0) {
+                r->usable = false;
                 vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->self, "failed to open sockets on %s: %s",
                                    r->link->name, strerror(-k));
                 return;
@@ -201,10 +215,7 @@ static void repair_carrier(struct vrrp_router *r) {
                                    k < 0 ? strerror(-k) : "");
                 return; /* the link event that follows restores the VIPs */
         }
-        r->usable = false;
-        if (r->started)
-                r->election->link(r, false, removed);
-        vrrp_router_release(r);
+        leave(r, removed);
         vrrp_router_close(r);
         enter(r);
 }
@@ -243,4 +254,42 @@ void vrrp_router_scanned(struct vrrp_router *r, struct vrrp_link *l, int error) 
                         vrrp_router_announce_again(r);
         }
         vrrp_router_schedule(r);
+        if (r->ops.interface_changed)
+                r->ops.interface_changed(r->userdata);
+}
+
+/* Replaces the link of a router that holds no VIP. Takes over the caller's reference. */
+static void replace_link(struct vrrp_router *r, struct vrrp_link *to) {
+        vrrp_router_close(r);
+        vrrp_link_put(r->carrier);
+        vrrp_link_put(r->link);
+        r->link = r->carrier = to;
+        to->refs++;
+        r->p.interface = to->name;
+        r->refusals = 0;
+}
+
+static void move(struct vrrp_router *r, const char *name) {
+        struct vrrp_link *to;
+
+        /* The guard and the retries know only one interface, so stay until the VIPs are gone. */
+        if (leave(r, "the node IP moved to another interface") < 0)
+                return;
+        if (vrrp_link_get(r->host, name, &to) < 0)
+                return;
+        replace_link(r, to);
+        r->election->again(r); /* ends a backoff that the old interface caused */
+        vrrp_router_scanned(r, to, 0);
+}
+
+void vrrp_router_set_interface(struct vrrp_router *r, const char *name) {
+        vrrp_host_wake(r->host);
+        if (strcmp(r->link->name, name) != 0)
+                move(r, name);
+        else if (!r->usable && r->open_error < 0 && r->link->now.running)
+                enter(r);
+}
+
+const struct vrrp_interface *vrrp_router_interface(const struct vrrp_router *r) {
+        return &r->link->now;
 }

@@ -1,6 +1,6 @@
 /* The router's internals. They are shared only by group.c (life cycle), group_fsm.c and group_lease.c
  * (elections), group_wire.c and group_sealed.c (transports), group_address.c (VIPs), group_announce.c
- * (announcements), group_link.c (interface), and the host's files (see host_priv.h). */
+ * (announcements), group_link.c and group_obstacle.c (interface), and the host's files (see host_priv.h). */
 #ifndef VRRP_ROUTER_GROUP_PRIV_H
 #define VRRP_ROUTER_GROUP_PRIV_H
 
@@ -78,6 +78,7 @@ struct vrrp_router {
         struct vrrp_ip self;          /* node IP; none: the interface has none */
         uint64_t self_until_us;       /* deadline for a missing node IP to return; else VRRP_NEVER */
         bool ready, open;             /* fully created; sockets are open */
+        int open_error;               /* of the last attempt to reopen them */
         bool usable;                  /* open, link running, and has a node IP */
         uint8_t mac[6];               /* as last announced */
         bool link_up;                 /* as last reported by link_changed */
@@ -174,6 +175,8 @@ void vrrp_router_close(struct vrrp_router *r);
 bool vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now);
 /* Handles a scan of l, which is r->link or r->carrier. `error` is 0 if the scan succeeded. */
 void vrrp_router_scanned(struct vrrp_router *r, struct vrrp_link *l, int error);
+/* Checks whether the source address must be link-local. */
+bool vrrp_router_wants_link_local(const struct vrrp_router *r);
 /* Selects the node IP among the interface's addresses. Returns the empty address if there is none. */
 struct vrrp_ip vrrp_router_self(const struct vrrp_router *r, const struct vrrp_interface *i);
 

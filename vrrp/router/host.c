@@ -31,6 +31,7 @@ int vrrp_host_new(sd_event *loop, struct vrrp_host **ret) {
         h->suspended_us = vrrp_suspended_us();
         if ((r = subscribe(h)) < 0 || (r = vrrp_host_timer_new(h)) < 0 || (r = vrrp_abort_new(&h->abort)) < 0)
                 return r;
+        h->privileged = vrrp_netlink_is_privileged(&h->netlink);
         *ret = TAKE_PTR(h);
         return 0;
 }

@@ -56,6 +56,7 @@ struct vrrp_host {
         struct vrrp_guard *guard; /* created with the first router that uses a lease */
         struct vrrp_abort *abort; /* aborts the connections of lost VIPs */
         bool abort_told;
+        bool privileged; /* may add addresses */
         int64_t suspended_us;
         bool waking;
 };

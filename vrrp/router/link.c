@@ -259,6 +259,7 @@ static bool changes_state(const struct vrrp_link *l, const struct vrrp_nl *m) {
         if (m->kind == VRRP_NL_LINK)
                 return m->ifindex == now->ifindex
                                ? m->removed || m->running != now->running || m->mtu != now->mtu ||
+                                         (m->port ? m->master : 0) != now->port_of ||
                                          memcmp(m->mac, now->mac, sizeof m->mac) != 0 ||
                                          strcmp(m->name, l->name) != 0
                                : !m->removed && strcmp(m->name, l->name) == 0;

@@ -230,7 +230,7 @@ static void drop_unwanted(struct vrrp_sealed *s, const struct wanted *w) {
         s->n = kept;
 }
 
-/* Closes the sockets if the interface was recreated, because they are bound to the old one. The sessions
+/* Closes the sockets if the interface was replaced, because they are bound to the old one. The sessions
  * are kept. */
 static void follow_interface(struct vrrp_sealed *s) {
         unsigned now = if_nametoindex(s->interface);
@@ -270,6 +270,26 @@ int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list) {
         }
         count_unknown_senders(s);
         return result;
+}
+
+bool vrrp_sealed_set_interface(struct vrrp_sealed *s, const char *interface) {
+        if (!strcmp(s->interface, interface))
+                return false;
+        snprintf(s->interface, sizeof s->interface, "%s", interface);
+        return true;
+}
+
+int vrrp_sealed_error(const struct vrrp_sealed *s) {
+        int error = 0;
+
+        for (size_t i = 0; i < s->n; i++) {
+                if (s->peers[i]->lost)
+                        continue;
+                if (s->peers[i]->fd >= 0)
+                        return 0;
+                error = s->peers[i]->fd;
+        }
+        return error;
 }
 
 void vrrp_sealed_set_lost(struct vrrp_sealed *s, const struct vrrp_sealed_lost *lost, size_t n) {

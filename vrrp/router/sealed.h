@@ -72,6 +72,10 @@ void vrrp_sealed_free(struct vrrp_sealed *s);
  * call with the same list retries the missing sockets, or reopens all of them if the interface was
  * recreated. */
 int vrrp_sealed_set_list(struct vrrp_sealed *s, const struct vrrp_list *list);
+/* Selects the interface for the next vrrp_sealed_set_list(). Returns true if it is a different one. */
+bool vrrp_sealed_set_interface(struct vrrp_sealed *s, const char *interface);
+/* Returns a negative errno if there are other members and none of them has a socket, otherwise 0. */
+int vrrp_sealed_error(const struct vrrp_sealed *s);
 /* The machines that a recovery removed (lease rule 16), at most VRRP_LIST_MEMBERS. The next
  * vrrp_sealed_set_list() opens their sockets, unless a member has the same id or address. They are sent
  * only messages addressed to VRRP_LIST_LOST, only their lists are delivered, and vrrp_sealed_peers() omits

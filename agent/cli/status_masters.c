@@ -135,6 +135,8 @@ static void read_vips(const json_t *report, struct status_cluster *c) {
         for (size_t i = 0; (vip = group_at(report, i)); i++) {
                 c->has_vip = true;
                 c->majority_election |= has(vip, "election", "majority");
+                if (*json_text(vip, "obstacle"))
+                        c->vip_problem = json_text(vip, "obstacle");
                 if (*json_text(vip, "problem"))
                         c->vip_problem = json_text(vip, "problem");
                 else if (!*json_text(vip, "owner") && !*json_text(vip, "ownerName"))

@@ -67,6 +67,9 @@ left() { ! has eth0 10.1.0.4; }
 until_ok 5 left || bad "its own address is gone for good" "$(ip -o addr)"
 out=$(tail -n 4 "$dir/log")
 expect "its own address is gone for good: it leaves" "the interface has no primary address"
+reported() { out=$("$triarch" status --socket "$dir/sock" -o json); [[ $out = *'"obstacle": "eth0 has no node IP'* ]]; }
+until_ok 10 reported || bad "the group's obstacle" "$out"
+expect "the groups on eth1 keep the node healthy" '^  "class": "healthy"'
 kill $!
 wait $!
 

@@ -196,6 +196,19 @@ expect "and its pod" both_have_pods
 ip -n h0 link set "port$second" down
 stop_master "$second" KILL
 expect "after a power loss, it takes over" answers $b "pod$first 10.77.0.4"
+ip -n "h$first" -batch - <<-END
+	link add br-ex up type bridge
+	link set eth0 master br-ex
+	addr del 10.77.0.$first/24 dev eth0
+	addr add 10.77.0.$first/24 dev br-ex
+	addr del fd77::$first/64 dev eth0
+	addr add fd77::$first/64 dev br-ex nodad
+	route replace default dev br-ex
+END
+expect "the address follows the node IP to a bridge" says " $b/32 " ip -n "h$first" addr show dev br-ex
+expect "and answers there" answers $b "pod$first 10.77.0.4"
+resolves() (exec_on "$first" "$triarch" certs generate-csr --config /etc/triarch/config.yaml)
+expect "commands accept the outdated vip.interface" resolves
 long || exit "$failed"
 
 # --- a changed configuration, lost claims, and many Services

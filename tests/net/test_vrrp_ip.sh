@@ -140,12 +140,13 @@ lines[42]="  preempt: always"$'\n'"  unicast: true"$'\n'"  $(members 4 4 1 2 3)"
 lines[44]="  preempt: always"
 configure 4
 start_agent 4 "${nobody[@]}" $(only net_raw)
-wait_for 10 said 4 "active -> backup: 10.77.0.44: failed to add the VIP: Operation not permitted" || fail "it did not give up"
+wait_for 10 said 4 "active -> backup: 10.77.0.42: failed to add the VIP: Operation not permitted" || fail "it did not give up"
 wait_for 5 said 1 "dropped: the sender is not a listed member" || fail "an unlisted sender was heard"
 await 5 moved 4 44 || fail "nobody has the address"
 rest 1
 moved 4 44 && now_has 1 42 || fail "not as before"
-[ "$(grep -c -- '-> active: 10.77.0.44' "$dir/4")" = 1 ] || fail "it keeps trying"
+[ "$(grep -c -- '-> active: 10.77.0.44' "$dir/4")" = 0 ] || fail "it preempts the owner"
+said 4 "failed: link: the agent may not add addresses to eth0" || fail "it calls itself healthy"
 end_agent 4
 ok "$case" "gave up, stood back; not heard where it is not listed"
 in_ns 4 timeout 10 "${nobody[@]}" --bounding-set=-all "$triarch" agent --config "$dir/a4/config.yaml" >"$dir/4" 2>&1 && fail "started without rights"

@@ -1,6 +1,7 @@
 /* Resolution of the values that depend on this host: the interface in the VIP's network, and the node IP
  * on it. */
 #include "agent/base/config/fields.h"
+#include "agent/base/config/follow.h"
 #include "agent/base/config/node_ip.h"
 #include "agent/base/util/text.h"
 #include <errno.h>
@@ -273,6 +274,7 @@ int config_resolve(struct config *c, struct error *e) {
 
         if (getifaddrs(&all) < 0)
                 return listing_failed(-errno, e);
+        config_follow_node_ips(c);
         k = config_resolve_from(c, all, e);
         freeifaddrs(all);
         return k;

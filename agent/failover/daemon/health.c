@@ -1,6 +1,6 @@
 /* The glue that feeds probe results into the health state and passes the health status to the routers. */
 #include "agent/base/common/monotonic.h"
-#include "agent/failover/daemon/priv.h"
+#include "agent/failover/daemon/links.h"
 
 enum {
         ACCURACY_US = 1,
@@ -102,21 +102,14 @@ static int on_health_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         return 0;
 }
 
-/* A group releases its VIP by itself when its link is down. The whole node fails only when all links are
- * down. */
 void agent_health_link(struct agent *a) {
-        bool up = false, any = false;
+        char detail[HEALTH_REASON];
+        bool up = agent_links_check(a, detail);
 
-        for (size_t i = 0; i < a->n_groups; i++) {
-                bool counts = a->groups[i].router || a->keep;
-
-                any |= counts;
-                up |= counts && a->groups[i].link_up;
-        }
-        if (any)
+        if (a->n_groups > 0)
                 on_report(a, HEALTH_LINK,
                           &(struct health_result){ .outcome = up ? HEALTH_OK : HEALTH_DOWN,
-                                                   .detail = up ? "link is up" : "link is down",
+                                                   .detail = detail,
                                                    .started_us = (uint64_t)monotonic_us() });
 }
 

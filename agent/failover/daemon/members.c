@@ -100,11 +100,21 @@ static bool several_interfaces(const struct config *c) {
         return false;
 }
 
+/* Prefers the configured name, so that the stored list is still found after the node IP has moved. */
+static const char *list_name(const struct agent_transport *t) {
+        const struct agent *a = t->agent;
+
+        for (size_t i = 0; i < a->n_groups; i++)
+                if (a->groups[i].vip == t->vip && *a->groups[i].configured)
+                        return a->groups[i].configured;
+        return t->vip->interface;
+}
+
 static void set_path(struct agent_transport *t) {
         const struct config *c = t->agent->config;
 
         if (t->agent->several_interfaces)
-                snprintf(t->path, sizeof t->path, "%s/members-%s.json", c->state_dir, t->vip->interface);
+                snprintf(t->path, sizeof t->path, "%s/members-%s.json", c->state_dir, list_name(t));
         else
                 snprintf(t->path, sizeof t->path, "%s/members.json", c->state_dir);
 }

@@ -14,6 +14,7 @@
 #include "agent/failover/status/report.h"
 #include "vrrp/protocol/keyring.h"
 #include "vrrp/router/host.h"
+#include <net/if.h>
 
 struct agent;
 struct lost;
@@ -58,6 +59,8 @@ struct agent_group {
         bool link_up, standby;             /* standby: configured or requested */
         bool standby_for_step;             /* only a maintenance step wants the standby */
         char problem[AGENT_PROBLEM];
+        char configured[IF_NAMESIZE]; /* vip.interface before it followed the node IP, or "" */
+        struct vrrp_ip node_ip;       /* as last seen on the interface */
         uint64_t became_active, lost_active;
         char released[INFO_REASON]; /* why this node last gave up the VIP */
         uint64_t released_us;       /* when, by vrrp_now_us(); 0: never */
@@ -99,6 +102,7 @@ struct agent {
         char retired[AGENT_PROBLEM]; /* why this machine is retired, or "" */
         struct agent_group *groups;
         size_t n_groups;
+        sd_event_source *links_timer;
         struct worker *worker;
         sd_event_source *disk_timer;
         sd_event_source *certs_timer;
@@ -187,7 +191,7 @@ int agent_health_init(struct agent *a);
 int agent_probes_open(struct agent *a, struct error *e);
 int agent_probe_fault_init(struct agent *a);
 void agent_probes_close(struct agent *a);
-/* Updates the link check, which fails if the links of all groups are down. */
+/* Updates the link check (links.h). */
 void agent_health_link(struct agent *a);
 
 /* Arms the timer for the next deadline. */

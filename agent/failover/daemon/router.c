@@ -1,5 +1,5 @@
 /* The agent's virtual routers: their parameters and their event callbacks. */
-#include "agent/failover/daemon/priv.h"
+#include "agent/failover/daemon/links.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 #include <ifaddrs.h>
@@ -70,7 +70,8 @@ static void on_link(void *userdata, bool up) {
                                            .from = up ? "down" : "up",
                                            .to = up ? "up" : "down",
                                            .reason = g->vip->interface });
-        agent_health_link(g->agent);
+        if (!up)
+                agent_health_link(g->agent);
         if (up && g->transport) { /* a recreated interface needs new sockets */
                 g->transport->incomplete = true;
                 agent_recheck(g->agent);
@@ -90,7 +91,14 @@ static int on_store_list(void *userdata, const struct vrrp_list *list) {
         return agent_transport_store(g->transport, list);
 }
 
-static const struct vrrp_router_ops router_ops = { on_state, on_link, on_notice, on_store_list };
+static void on_interface(void *userdata) {
+        struct agent_group *g = userdata;
+
+        agent_links_changed(g->agent);
+}
+
+static const struct vrrp_router_ops router_ops = { on_state, on_link, on_notice, on_store_list,
+                                                   on_interface };
 
 /* ---- parameters ---- */
 
@@ -189,8 +197,10 @@ static bool has_family(const struct vip_config *v, uint8_t family) {
 }
 
 static void add_group(struct agent *a, struct vip_config *v, uint8_t family) {
-        a->groups[a->n_groups++] =
-                (struct agent_group){ .agent = a, .vip = v, .family = family, .standby = v->standby };
+        struct agent_group *g = &a->groups[a->n_groups++];
+
+        *g = (struct agent_group){ .agent = a, .vip = v, .family = family, .standby = v->standby };
+        snprintf(g->configured, sizeof g->configured, "%s", v->interface ? v->interface : "");
 }
 
 int agent_groups_init(struct agent *a) {
@@ -256,6 +266,11 @@ static int open_router(struct agent_group *g, struct error *e) {
         return 0;
 }
 
+static int resolve(struct agent_group *g, const struct ifaddrs *addresses, struct error *e) {
+        agent_links_locate(g);
+        return config_resolve_vip(g->agent->config, g->vip, addresses, e);
+}
+
 static int open_group(struct agent_group *g, const struct ifaddrs *addresses, struct error *e) {
         struct agent *a = g->agent;
         struct vrrp_router_status s;
@@ -263,7 +278,7 @@ static int open_group(struct agent_group *g, const struct ifaddrs *addresses, st
 
         if (*a->retired)
                 return not_yet(g, a->retired);
-        if (config_resolve_vip(a->config, g->vip, addresses, e) < 0)
+        if (resolve(g, addresses, e) < 0)
                 return not_yet(g, e->message); /* the interface or its address may appear later */
         if (g->vip->transport == VIP_TRANSPORT_SEALED && !g->transport &&
             (r = agent_transport_open(a, g->vip, &g->transport, e)) != 0)
@@ -278,6 +293,7 @@ static int open_group(struct agent_group *g, const struct ifaddrs *addresses, st
                 agent_lost_apply(g);
         vrrp_router_status(g->router, &s);
         g->link_up = s.link_up;
+        agent_links_changed(a);
         return 0;
 }
 
@@ -304,17 +320,26 @@ static bool wait_until_healthy(struct agent_group *g, const struct ifaddrs *addr
 
         if (!a->keep || a->health.published == VRRP_HEALTHY)
                 return false;
-        if (config_resolve_vip(a->config, g->vip, addresses, e) < 0)
+        if (resolve(g, addresses, e) < 0)
                 return not_yet(g, e->message);
         g->link_up = is_running(addresses, g->vip->interface);
-        return not_yet(g, "waiting for this machine to become healthy");
+        if (g->link_up)
+                return not_yet(g, "waiting for this machine to become healthy");
+        error_set(e, EXIT_FAILED, "link is down on %s. Set the interface up", g->vip->interface);
+        return not_yet(g, e->message);
+}
+
+static int watch_interfaces(struct agent *a) {
+        int r = vrrp_host_new(a->loop, &a->host);
+
+        return r < 0 ? r : agent_links_init(a);
 }
 
 int agent_groups_open(struct agent *a, struct error *e) {
         struct ifaddrs *addresses = NULL;
         int worst = 0, r = 0;
 
-        if (!a->host && (r = vrrp_host_new(a->loop, &a->host)) < 0)
+        if (!a->host && (r = watch_interfaces(a)) < 0)
                 return error_set(e, EXIT_FAILED, "failed to watch the network interfaces: %s", strerror(-r));
         if (getifaddrs(&addresses) < 0)
                 return error_set(e, EXIT_FAILED, "failed to list this machine's IP addresses: %s",
@@ -335,6 +360,7 @@ void agent_groups_stop(struct agent *a) {
 }
 
 void agent_groups_done(struct agent *a) {
+        agent_links_done(a);
         for (size_t i = 0; i < a->n_groups; i++)
                 vrrp_router_free(a->groups[i].router);
         vrrp_host_free(a->host); /* also frees the transports */

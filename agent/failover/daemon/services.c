@@ -100,9 +100,12 @@ static void hand_over(struct service_group *g) {
 }
 
 void services_place(struct agent_services *s) {
+        *s->obstacle = '\0';
         for (struct service_group *g = s->groups; g < s->groups + s->n; g++) {
                 const enum placement_health health = health_of(g);
 
+                if (g->router && !*s->obstacle)
+                        vrrp_router_obstacle(g->router, s->obstacle, sizeof s->obstacle);
                 if (g->router && health != g->health)
                         set_health(g, health);
                 if (g->active)
@@ -127,7 +130,9 @@ void agent_services_maintenance(struct agent *a, bool on) {
 /* ---- the routers ---- */
 
 static int open_group(struct service_group *g, const struct vip_config *v) {
-        static const struct vrrp_router_ops ops = { on_state, NULL, on_notice, on_store_list };
+        static const struct vrrp_router_ops ops = { .state_changed = on_state,
+                                                    .notice = on_notice,
+                                                    .store_list = on_store_list };
         const struct agent_services *s = g->services;
         const struct vrrp_router_params p = {
                 .group = pool_lease_group(g->ip),

@@ -42,7 +42,8 @@ struct agent_services {
         bool filtered, installing; /* the packet filter (agent/failover/services/filter.h) */
         uint64_t install_us;       /* the earliest time for another attempt */
         struct balance_kernel *nft;
-        char problem[AGENT_PROBLEM]; /* why this master cannot hold the addresses, or "" */
+        char problem[AGENT_PROBLEM];  /* why this master cannot hold the addresses, or "" */
+        char obstacle[AGENT_PROBLEM]; /* the same for the first running router that has a problem */
         struct http *http;
         struct proxy_probe proxy;
         struct proxy_sync proxy_sync; /* of kube-proxy's last answer; unknown while it is unhealthy */

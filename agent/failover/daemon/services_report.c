@@ -28,8 +28,8 @@ const struct report_services *agent_services_report(const struct agent *a, struc
                 return NULL;
         *ret = (struct report_services){ .n = s->n,
                                          .table = s->has_table ? &s->table : NULL,
-                                         .problem = s->problem };
-        if (!*s->problem && !s->has_table && !a->config->witness)
+                                         .problem = *s->problem ? s->problem : s->obstacle };
+        if (!*ret->problem && !s->has_table && !a->config->witness)
                 ret->problem = "the allocator has not reported yet. See `journalctl -u triarch-services`";
         for (size_t i = 0; i < s->n; i++)
                 fill_address(&s->groups[i], &ret->v[i]);

@@ -94,9 +94,9 @@ static void read_vips(const struct report *r, struct report_cluster *c) {
         for (const struct report_group *g = r->groups; g && g < r->groups + r->n_groups; g++) {
                 c->status.has_vip = true;
                 c->status.majority_election |= g->vip->election == VIP_ELECTION_MAJORITY;
-                if (!g->routing) {
-                        c->status.vip_problem = *g->problem ? g->problem : NULL;
-                } else if (!*report_owner_name(r, g) && vrrp_ip_none(&g->router.active)) {
+                if (g->problem && *g->problem)
+                        c->status.vip_problem = g->problem;
+                if (g->routing && !*report_owner_name(r, g) && vrrp_ip_none(&g->router.active)) {
                         c->unowned_vip = vrrp_ip_text(report_group_address(g));
                         c->status.unowned_vip = c->unowned_vip.v;
                 }

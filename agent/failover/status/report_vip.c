@@ -139,6 +139,8 @@ json_t *report_vip_json(const struct report *r, const struct report_group *g) {
 
         if (g->routing) {
                 add_state(o, r, g);
+                if (g->problem && *g->problem)
+                        set(o, "obstacle", json_string(g->problem));
         } else {
                 set(o, "state", json_string("initialize"));
                 set(o, "problem", json_string(g->problem));

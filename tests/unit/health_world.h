@@ -49,6 +49,7 @@ struct master {
         time_t silent_s;                        /* since the last update from the time source */
         uint64_t drift_us;
         bool lost;            /* no time source */
+        uint16_t stratum;     /* with CHRONY_ORPHAN_STRATUM, chronyd uses the local reference */
         int64_t system_ns;    /* its system clock is ahead by */
         bool cut;             /* hears and tells nobody */
         bool unproven[NODES]; /* has no session with that node, whose messages do not count */
@@ -225,6 +226,9 @@ static inline struct clock_state world_clock(const struct master *m) {
         struct chrony_tracking t = { .ref_id = 0x0a000001, .leap = m->lost ? 3 : 0, .update_interval = 1 };
         struct clock_state s;
 
+        t.stratum = m->stratum;
+        if (m->stratum == CHRONY_ORPHAN_STRATUM)
+                t.ref_id = CHRONY_REF_LOCAL;
         t.correction = m->correction_s;
         if (m->world->now_us > m->drift_us)
                 t.correction += m->drift * (double)(m->world->now_us - m->drift_us) / 1e6;

@@ -102,7 +102,7 @@ static int parse_header(struct vrrp_reader *r, uint32_t sequence, uint16_t want_
 static void parse_data(struct vrrp_reader *r, struct chrony_tracking *t) {
         t->ref_id = vrrp_read_u32(r);
         read_address(r, t->source);
-        vrrp_read_u16(r); /* stratum */
+        t->stratum = vrrp_read_u16(r);
         t->leap = vrrp_read_u16(r);
         t->ref_time = read_timespec(r);
         t->correction = read_float(r);
@@ -131,7 +131,7 @@ int chrony_parse_source(const uint8_t *data, size_t size, uint32_t sequence, tim
                         struct chrony_tracking *t) {
         struct vrrp_reader r = { .p = data, .left = size }, address;
         struct chrony_tracking source = *t;
-        uint16_t status, state, mode, reach;
+        uint16_t status, stratum, state, mode, reach;
         int k = parse_header(&r, sequence, COMMAND_SOURCE, REPLY_SOURCE, &status);
 
         if (k < 0)
@@ -139,7 +139,9 @@ int chrony_parse_source(const uint8_t *data, size_t size, uint32_t sequence, tim
         address = r;
         source.ref_id = vrrp_read_u32(&address);
         read_address(&r, source.source);
-        vrrp_read(&r, 4); /* poll, stratum */
+        vrrp_read_u16(&r); /* poll */
+        stratum = vrrp_read_u16(&r);
+        source.stratum = (uint16_t)(stratum + 1);
         state = vrrp_read_u16(&r);
         mode = vrrp_read_u16(&r);
         vrrp_read_u16(&r); /* flags */
@@ -149,6 +151,8 @@ int chrony_parse_source(const uint8_t *data, size_t size, uint32_t sequence, tim
         source.root_dispersion = read_float(&r);
         if (r.bad)
                 return -EBADMSG;
+        if (stratum == t->stratum + 1 && reach != 0)
+                memcpy(t->follower, source.source, sizeof t->follower);
         if (state != SOURCE_SELECTED || reach == 0)
                 return 0;
         if (mode == SOURCE_REFERENCE_CLOCK)

@@ -9,11 +9,14 @@
 #include <time.h>
 
 enum { CHRONY_REQUEST_SIZE = 104, CHRONY_REPLY_MAX = 512 };
+enum { CHRONY_ORPHAN_STRATUM = 10 }; /* of the master that the others follow without a time server */
 #define CHRONY_REF_LOCAL 0x7f7f0101U /* the reference ID of the "local" directive */
 
 struct chrony_tracking {
         uint32_t ref_id;
-        char source[46];          /* IP address of the source, or "" */
+        char source[46];   /* IP address of the source, or "" */
+        char follower[46]; /* with the local reference: a source that is one stratum below, or "" */
+        uint16_t stratum;
         uint16_t leap;            /* 3: not synchronized */
         struct timespec ref_time; /* last processed update, wall clock */
         double correction;        /* seconds; positive: the system clock is behind NTP time */
@@ -26,7 +29,8 @@ void chrony_request_tracking(uint8_t out[CHRONY_REQUEST_SIZE], uint32_t sequence
 int chrony_parse_tracking(const uint8_t *data, size_t size, uint32_t sequence, struct chrony_tracking *ret,
                           uint16_t *ret_status);
 /* Parses a SOURCE_DATA reply. If chronyd has selected this source, replaces the local reference in *t with it
- * and returns 1. Otherwise returns as chrony_parse_tracking() does. `now` is the system time. */
+ * and returns 1. Otherwise it may set t->follower, and returns as chrony_parse_tracking() does. `now` is the
+ * system time. */
 int chrony_parse_source(const uint8_t *data, size_t size, uint32_t sequence, time_t now,
                         struct chrony_tracking *t);
 
@@ -58,6 +62,7 @@ struct clock_state {
         double age;         /* seconds since the last update */
         char reason[160];   /* human-readable: offset, limit, source */
         bool from_chronyd;
+        bool orphan;     /* no time server: the time comes from this clock or from another master's */
         bool unverified; /* CLOCK_OFFSET only because the source has been silent for too long */
 };
 /* Returns true if the measured offset exceeds the limit. */

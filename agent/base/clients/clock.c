@@ -10,6 +10,7 @@
 #define SLEW_MIN_S         0.001 /* a smaller change of the offset is noise */
 #define SILENT_MIN_S       512.0 /* eight polls of 64 s */
 #define FUTURE_SLACK_S     10.0
+#define LOCAL_DISTANCE_S   1.0      /* chronyd uses the local reference beyond this error bound */
 #define KERNEL_MAXERROR_US 16000000 /* NTP_PHASE_LIMIT: nothing disciplines the clock */
 enum { LEAP_UNSYNCHRONISED = 3 };
 
@@ -42,6 +43,19 @@ static const char *source_name(const struct chrony_tracking *t, char out[64]) {
 
 static double seconds(struct timespec t) {
         return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+}
+
+/* Accepts the leader of orphan mode, which has no source by design. chronyd reports its error as zero, which
+ * would make it look better than any clock that still has a server. */
+static bool judge_leader(const struct chrony_tracking *t, double limit, struct clock_state *s) {
+        if (t->ref_id != CHRONY_REF_LOCAL || !*t->follower || fabs(t->correction) > limit)
+                return false;
+        s->verdict = CLOCK_GOOD;
+        s->error_bound += LOCAL_DISTANCE_S;
+        s->age = 0;
+        snprintf(s->reason, sizeof s->reason, "no time server is reachable, and %s follows this clock",
+                 t->follower);
+        return true;
 }
 
 static bool judge_unsynchronised(const struct chrony_tracking *t, struct clock_state *s) {
@@ -120,8 +134,9 @@ void clock_judge(const struct chrony_tracking *t, struct timespec now, double ma
 
         s.error_bound = fabs(t->correction) + t->root_dispersion + t->root_delay / 2;
         s.age = seconds(now) - seconds(t->ref_time);
-        if (!judge_unsynchronised(t, &s) && !judge_offset(t, max_offset, &s) &&
-            !judge_silent(t, max_offset, &s) && !judge_ahead(t, &s))
+        s.orphan = t->leap != LEAP_UNSYNCHRONISED && t->stratum >= CHRONY_ORPHAN_STRATUM;
+        if (!judge_leader(t, max_offset, &s) && !judge_unsynchronised(t, &s) &&
+            !judge_offset(t, max_offset, &s) && !judge_silent(t, max_offset, &s) && !judge_ahead(t, &s))
                 judge_good(t, &s);
         *ret = s;
 }

@@ -46,6 +46,7 @@ const struct exchange_peer *evidence_best(const struct exchange *x, enum vrrp_cl
 struct evidence_clock {                  /* the clock of one master */
         enum clock_verdict verdict;      /* the master's own verdict */
         double correction_s, distance_s; /* distance_s is INFINITY without a time source */
+        bool orphan;                     /* see struct clock_state; known only for the local clock */
         bool compared;                   /* the next three fields are valid */
         double offset_s, system_s;       /* its clock minus ours: corrected time, raw system clock */
         double error_s;                  /* error bound of both offsets */

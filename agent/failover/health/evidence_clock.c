@@ -75,6 +75,26 @@ static enum agreement compare(const struct evidence_clock *own, const struct evi
         return b > a ? b : a;
 }
 
+/* Without a time server, a correction only tells whom chronyd follows at the moment, and the masters change
+ * their leader minutes apart. Only the system clocks are compared then, and each of them counts. */
+static enum agreement compare_orphans(const struct evidence_clock *peers, size_t n, double limit_s,
+                                      double *ret_distance) {
+        struct series systems = { .n = 0 };
+
+        add(&systems, 0, 0);
+        for (size_t i = 0; i < n; i++)
+                if (peers[i].compared)
+                        add(&systems, peers[i].system_s, peers[i].error_s);
+        return agreement(&systems, limit_s, ret_distance);
+}
+
+static bool agrees_with_good_clock(const struct evidence_clock *peers, size_t n, double limit_s) {
+        for (const struct evidence_clock *p = peers; p < peers + n; p++)
+                if (p->verdict == CLOCK_GOOD && p->compared && fabs(p->system_s) - p->error_s <= limit_s)
+                        return true;
+        return false;
+}
+
 /* Returns the error bound of a clock. */
 static double bound(const struct evidence_clock *c) {
         return fabs(c->correction_s) + c->distance_s;
@@ -96,6 +116,9 @@ static bool is_better(const struct evidence_clock *own, const struct evidence_cl
 
 static bool any_better(const struct evidence_clock *own, const struct evidence_clock *peers, size_t n,
                        double limit_s) {
+        /* A follower calls its clock good, but that clock is no better than its leader's. */
+        if (own->orphan && agrees_with_good_clock(peers, n, limit_s))
+                return false;
         for (size_t i = 0; i < n; i++)
                 if (is_better(own, &peers[i], limit_s))
                         return true;
@@ -113,7 +136,8 @@ enum health_outcome evidence_clock(const struct evidence_clock *own, const struc
         enum health_outcome outcome = r->outcome;
         bool fault = outcome > HEALTH_MARGINAL, known;
         double distance_s = 0;
-        enum agreement k = compare(own, peers, n, limit_s, &distance_s);
+        enum agreement k = own->orphan ? compare_orphans(peers, n, limit_s, &distance_s)
+                                       : compare(own, peers, n, limit_s, &distance_s);
 
         if (k == OUTLIER) {
                 describe_outlier(distance_s, limit_s, detail);

@@ -275,6 +275,55 @@ static void test_one_loses_its_source(void **state) {
                 "[43007] address n1 -> n2: measured better\n");
 }
 
+/* n2 and n3 follow n1, whose chronyd has not noticed that yet. */
+static void init_orphans(struct world *w) {
+        world_init(w, false, true);
+        w->m[0].stratum = CHRONY_ORPHAN_STRATUM;
+        w->m[1].stratum = w->m[2].stratum = CHRONY_ORPHAN_STRATUM + 1;
+}
+
+static void test_orphans_that_agree_stay_healthy(void **state) {
+        struct world w;
+
+        (void)state;
+        init_orphans(&w);
+        world_run(&w, SEC(100));
+        w.m[1].silent_s = 600;
+        w.m[1].distance_s = 0.5;
+        world_run(&w, SEC(200));
+        w.m[2].cut = true;
+        w.m[1].silent_s = 0;
+        world_run(&w, SEC(300));
+        assert_string_equal(w.trace, "");
+}
+
+static void test_wrong_orphan_leader_is_found(void **state) {
+        struct world w;
+
+        (void)state;
+        init_orphans(&w);
+        w.m[0].system_ns = INT64_C(5000000000);
+        w.m[1].correction_s = 5; /* n3 has not polled it yet */
+        world_run(&w, SEC(100));
+        assert_non_null(strstr(w.trace, "n1 healthy -> degraded (clock: 5.000 s ahead"));
+        assert_null(strstr(w.trace, "n2 healthy ->"));
+        assert_null(strstr(w.trace, "n3 healthy ->"));
+}
+
+static void test_orphan_that_no_master_confirms_is_degraded(void **state) {
+        (void)state;
+        for (size_t peers = 0; peers <= 1; peers++) {
+                struct world w;
+
+                init_orphans(&w);
+                w.m[0].system_ns = INT64_C(5000000000);
+                w.m[1].cut = peers == 0;
+                w.m[2].cut = true;
+                world_run(&w, SEC(100));
+                assert_int_equal(w.m[0].health.item[HEALTH_CLOCK].class, VRRP_DEGRADED);
+        }
+}
+
 static void test_with_two_left_both_drifting_it_stays(void **state) {
         struct world w;
 
@@ -459,6 +508,9 @@ int main(void) {
                 cmocka_unit_test(test_one_backup_follows_a_liar),
                 cmocka_unit_test(test_all_lose_their_source),
                 cmocka_unit_test(test_one_loses_its_source),
+                cmocka_unit_test(test_orphans_that_agree_stay_healthy),
+                cmocka_unit_test(test_wrong_orphan_leader_is_found),
+                cmocka_unit_test(test_orphan_that_no_master_confirms_is_degraded),
                 cmocka_unit_test(test_with_two_left_both_drifting_it_stays),
                 cmocka_unit_test(test_alone_the_own_judgement_counts_but_nobody_is_there),
                 cmocka_unit_test(test_worst_root_distance),

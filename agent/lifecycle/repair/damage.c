@@ -11,7 +11,7 @@ enum { FRESH_S = 420 }; /* the kubelet restarts a container after at most five m
 static const char *const signs[] = {
         /* The write-ahead log. etcd reports most startup errors as "discovery failed". */
         "crc mismatch",
-        "discovery failed: proto: ",
+        "discovery failed: proto:", /* a space or a no-break space follows */
         "failed to read WAL, cannot be repaired",
         "max entry size limit exceeded",
         "wal: file not found",
@@ -29,6 +29,7 @@ static const char *const signs[] = {
         "invalid freelist page",
         "freepages: failed to get all reachable pages",
         "failed to unmarshal mvccpb.KeyValue",
+        "failed to Unmarshal lease proto item",
         /* The database is older than the log, or missing. */
         "snap: snapshot file doesn't exist",
         "does not match with snapshot (index",
@@ -58,11 +59,41 @@ static bool is_truncated_database(const char *log, size_t size) {
         return at && memmem(at, MIN(size - (size_t)(at - log), first_frames), frame, strlen(frame));
 }
 
+static const char *find(const char *from, const char *end, const char *text) {
+        return memmem(from, (size_t)(end - from), text, strlen(text));
+}
+
+/* Only bbolt's meta pages have checksums, so it follows the offsets in a garbled page until Go stops it. That
+ * counts only while etcd loads the database: a race in a running etcd could crash in the same way. */
+static bool is_garbled_page(const char *log, size_t size, const char *line) {
+        static const char *const crashes[] = {
+                "runtime error: slice bounds out of range",
+                "runtime error: index out of range",
+                "fatal error: fault",
+        };
+        static const char *const loaders[] = { "bbolt.Open(", "bbolt.(*DB).freepages",
+                                               "etcdserver.NewServer(" };
+        const char *end = log + size, *stack, *next_stack, *frame;
+
+        if (!contains_any(line, strlen(line), crashes, ARRAY_SIZE(crashes)))
+                return false;
+        /* Go prints the goroutine that crashed first. */
+        if (!(stack = find(log, end, " [running]:")))
+                return false;
+        if ((next_stack = find(stack, end, "goroutine ")))
+                end = next_stack;
+        frame = find(stack, end, "go.etcd.io/");
+        if (!frame || frame != find(stack, end, "go.etcd.io/bbolt"))
+                return false;
+        return contains_any(frame, (size_t)(end - frame), loaders, ARRAY_SIZE(loaders));
+}
+
 bool damage_in_log(const char *log, size_t size, char line[LOG_TAIL_SIZE]) {
         if (!log_tail_pick(log, size, line) ||
             contains_any(log, size, other_causes, ARRAY_SIZE(other_causes)))
                 return false;
-        return contains_any(line, strlen(line), signs, ARRAY_SIZE(signs)) || is_truncated_database(log, size);
+        return contains_any(line, strlen(line), signs, ARRAY_SIZE(signs)) ||
+               is_truncated_database(log, size) || is_garbled_page(log, size, line);
 }
 
 /* Files from the future are ignored: after a power cut, the clock may be years behind. */

@@ -12,6 +12,13 @@
 #define TORN             ZAP("fatal", "discovery failed", "walpb: crc mismatch")
 #define SIGBUS_IN(frame) LINE("fatal error: fault") LINE("[signal SIGBUS: bus error code=0x2]") LINE(frame)
 
+#define CRASH(message, frame, caller) LINE(message) LINE("goroutine 7 [running]:") LINE(frame) LINE(caller)
+#define BOUNDS                        "panic: runtime error: slice bounds out of range [::6703517582] with length 2147483647"
+#define BBOLT                         "go.etcd.io/bbolt.unsafeByteSlice(...)"
+#define OPEN                          "go.etcd.io/bbolt.Open({0xc0000, 0x1c}, 0x180)"
+#define NEW_SERVER                    "go.etcd.io/etcd/server/v3/etcdserver.NewServer({0x1})"
+#define APPLY                         "go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).apply(0x1)"
+
 static void expect_all(const char *const *logs, size_t n, bool damaged) {
         char line[LOG_TAIL_SIZE];
 
@@ -30,6 +37,13 @@ static void test_damage_is_recognized(void **state) {
                         LINE("panic: failed to open database"),
                 ZAP("panic", "failed to open database", "file size too small"),
                 LINE("panic: assertion failed: Page expected to be: 23, but self identifies as 0"),
+                CRASH(BOUNDS, BBOLT, OPEN),
+                CRASH(BOUNDS, "go.etcd.io/bbolt/internal/common.UnsafeByteSlice(...)", NEW_SERVER),
+                CRASH("panic: runtime error: index out of range [968419171995648]", BBOLT, OPEN),
+                CRASH("fatal error: fault", "bytes.Compare(...)", OPEN),
+                LINE("panic: failed to Unmarshal lease proto item; lease ID=694da2c34261393e"),
+                /* Newer protobuf libraries vary the space. */
+                ZAP("fatal", "discovery failed", "proto:\u00a0cannot parse invalid wire-format data"),
                 SIGBUS_IN("go.etcd.io/bbolt.(*page).fastCheck(0x7fa6a4017000, 0x17)"),
                 ZAP("panic", "failed to recover v3 backend from snapshot",
                     "failed to find database snapshot file (snap: snapshot file doesn't exist)"),
@@ -54,6 +68,12 @@ static void test_other_failures_are_not_damage(void **state) {
                 ZAP("warn", "server error", "the member has been permanently removed from the cluster"),
                 ZAP("warn", "failed to read a snap file", "snap: crc mismatch"),
                 SIGBUS_IN("runtime.memmove()"),
+                LINE(BOUNDS),
+                CRASH(BOUNDS, BBOLT, APPLY),
+                CRASH(BOUNDS, BBOLT, APPLY) LINE("goroutine 1 [select]:") LINE(NEW_SERVER),
+                CRASH(BOUNDS, APPLY, BBOLT) LINE(NEW_SERVER),
+                CRASH("panic: runtime error: invalid memory address or nil pointer dereference", BBOLT, OPEN),
+                CRASH("fatal error: runtime: out of memory", BBOLT, OPEN),
         };
 
         (void)state;

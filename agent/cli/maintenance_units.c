@@ -65,11 +65,16 @@ int cmd_maintenance_units(int argc, char **argv) {
         const struct command *self = tree_find("upkeep");
         struct error e = { .status = EXIT_FAILED };
         struct common common;
+        bool force = false;
+        const struct binding table[] = { { "force", &force }, { 0 } };
         int r;
 
         if (tree_walk(self, argv + 1, argc - 1).command == self)
                 return cmd_maintenance(argc, argv);
-        if ((r = command_parse_verb(argc, argv, self->path, NULL, &common, &e)) == 0)
-                r = run_unit(common.args[0], &e);
+        if ((r = command_parse_verb(argc, argv, self->path, table, &common, &e)) != 0)
+                return r < 0 ? error_print(&e) : EXIT_DONE;
+        if (force)
+                command_warn_unused(self->path, common.args[0], "force");
+        r = run_unit(common.args[0], &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

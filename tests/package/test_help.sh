@@ -50,17 +50,19 @@ sample() { # the name of a value in the help
 }
 
 checked=0
-check_command() { # COMMAND [internal]
+declare -A listed
+check_command() { # COMMAND [internal|former]
 	local words help short long value option sub
 	read -ra words <<<"$1"
 	help=$(./triarch "${words[@]}" --help)
 	[ "$1" = help ] || [ "$help" = "$(./triarch help "${words[@]}")" ] || holds "$1: \`help\` and --help are the same" false
 	help=$(./triarch help "${words[@]}")
-	grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; } ||
+	[ "${2:-}" = former ] || { grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; }; } ||
 		holds "$1 has its own help with examples" false
 	while IFS=';' read -r short long value; do
 		for option in $short $long; do
 			checked=$((checked + 1))
+			listed[$1 $option]=1
 			! refuses "$1" "$option" ${value:+"$(sample "$value")"} || holds "$1 accepts $option" false
 		done
 	done < <(sed -En '/^Options:/,$ { /--help/d; s/^  ((-.), |    )(--[a-z-]+)( ([^ ]+))?(  .*)?$/\2;\3;\5/p }' <<<"$help")
@@ -76,6 +78,16 @@ for command in enroll check-probe log-server reconcile "bundle serve" "node coor
 	check_command "$command" internal
 done
 holds "$checked options were checked" test "$checked" -gt 200
+
+# The former names of commands are not in the help.
+for command in "upkeep "{status,defragment} "config adopt"; do
+	check_command "$command" former
+done
+while IFS=: read -r command options; do
+	for option in $options; do
+		[ -n "${listed[$command $option]:-}" ] || holds "$command still has $option" false
+	done
+done < <(grep -v '^#' "$top/tests/package/released-options")
 
 # Controls: each style of refusal is recognized.
 holds "vip" refuses "vip status" --force

@@ -51,7 +51,7 @@ static int run_time(const struct common *common, struct error *e) {
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
         if ((r = config_load(file, NULL, &c, e)) < 0 || (r = phase_lock_try(common->root, &lock, e)) < 0)
                 return r;
-        return host_time_members(common->root, c, e);
+        return host_time_refresh(&(struct phase_ctx){ .config = c, .root = common->root }, e);
 }
 
 int cmd_reconcile(int argc, char **argv) {

@@ -328,13 +328,15 @@ const struct command tree_operate[] = {
           .usage = "",
           .description = "Performs the unfinished and due maintenance steps on this machine, and exits. "
                          "triarch-upkeep.service runs it after each boot, after each certificate renewal, "
-                         "and every hour." },
+                         "and every hour.",
+          .options = OPTIONS(FLAG("force", "has no effect")) },
         { .path = "upkeep watch",
           .internal = true,
           .usage = "",
           .description = "Starts triarch-upkeep.service when a configuration change or an upgrade needs this "
                          "master. It also sends the kubelet's probes to the API server; the master is "
-                         "degraded while they are rejected. triarch-watch.service runs it." },
+                         "degraded while they are rejected. triarch-watch.service runs it.",
+          .options = OPTIONS(FLAG("force", "has no effect")) },
         { .path = "upkeep dns",
           .internal = true,
           .usage = "",

@@ -101,7 +101,7 @@ expect "a committed move cannot be canceled" exited 1 'cannot be canceled'
 readdress host3
 expect_intact
 expect_no_old_address
-expect "chrony serves the new network" on host1 grep -x "allow $far_network.0/24" /etc/chrony/conf.d/triarch.conf
+expect "chrony follows the masters to the new network" on host1 grep "^server $far_network\." /etc/chrony/conf.d/triarch.conf
 run host1 config undo "${quickly[@]}"
 expect "config undo does not bring the old addresses back" [ "$status" != 0 ]
 

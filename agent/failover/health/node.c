@@ -197,6 +197,7 @@ void health_node_clock(struct health_node *n, const struct clock_state *s) {
         double distance_s = s->error_bound - fabs(s->correction), us = distance_s * 1e6;
 
         n->clock.verdict = s->verdict;
+        n->clock_orphan = s->orphan;
         n->clock.correction_ns = (int64_t)(s->correction * NS_PER_S);
         n->clock_distance_s = bound ? distance_s : INFINITY;
         n->clock.distance_us = !bound || us >= UINT32_MAX ? EXCHANGE_DISTANCE_NONE
@@ -207,6 +208,7 @@ void health_node_clock(struct health_node *n, const struct clock_state *s) {
 static enum health_outcome judge_clock(const struct health_node *n, const struct health_result *r,
                                        uint64_t now_us, char detail[HEALTH_REASON]) {
         struct evidence_clock own = { .verdict = n->clock.verdict,
+                                      .orphan = n->clock_orphan,
                                       .correction_s = (double)n->clock.correction_ns / NS_PER_S,
                                       .distance_s = n->clock_distance_s };
         struct evidence_clock peers[EXCHANGE_PEERS];

@@ -46,6 +46,7 @@ struct health_node {
         uint32_t serial[HEALTH_CHECKS], took_us[HEALTH_CHECKS];
         struct exchange_clock clock;
         double clock_distance_s; /* INFINITY: no time source */
+        bool clock_orphan;
 
         bool joined;
         struct exchange exchange;

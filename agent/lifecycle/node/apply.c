@@ -68,6 +68,21 @@ static int put_host(const struct sync *s, bool back, struct error *e) {
         return back ? host_change_roll_back(&c, e) : host_change_apply(&c, e);
 }
 
+void sync_refresh_time(const struct sync *s) {
+        CLEANUP(sync_config_done) struct sync_config applied;
+        struct phase_ctx ctx = { .config = &applied.c, .root = s->root, .join = true, .worker = true };
+        CLEANUP(closep) int lock = -1;
+        struct error e;
+
+        sync_config_make(s, &s->journal.applied, &applied);
+        if (applied.c.time_servers.n == 0)
+                return;
+        if (phase_lock_try(s->root, &lock, &e) < 0)
+                return; /* the next run tries again */
+        if (host_time_refresh(&ctx, &e) < 0)
+                host_warn("%s", e.message);
+}
+
 /* A full disk must not stop the rollback of a file that was never changed. */
 int sync_put_file(const struct sync *s, const char *file, const char *text, struct error *e) {
         CLEANUP(freep) char *now = NULL;

@@ -188,6 +188,9 @@ void sync_config_done(struct sync_config *c) {
 
 void sync_config_make(const struct sync *s, const struct node_spec *spec, struct sync_config *ret) {
         const struct vip_config *joined_vip = s->joined ? config_vip(s->joined) : NULL;
+        const bool load_balancer = s->joined && !joined_vip;
+        /* The spec omits a VIP that is the endpoint itself. */
+        const char *vip = *spec->vip || load_balancer ? spec->vip : spec->config->endpoint_host;
         CLEANUP(freep) char *flags = NULL;
         char path[PATH_MAX];
 
@@ -203,7 +206,7 @@ void sync_config_make(const struct sync *s, const struct node_spec *spec, struct
                 ret->vip.members = joined_vip->members;
                 ret->vip.n_members = joined_vip->n_members;
         }
-        if (vrrp_ip_parse(spec->vip, &ret->address.ip) == 0) {
+        if (vip && vrrp_ip_parse(vip, &ret->address.ip) == 0) {
                 ret->vip.addresses = &ret->address;
                 ret->vip.n_addresses = 1;
         }

@@ -135,6 +135,8 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
         if (strcmp(s->journal.applied.id, s->desired.spec.id) != 0)
                 return advance(s, mode, e);
         sync_clean_up(s); /* after a rollout that the masters rolled back */
+        if (mode != SYNC_REPORT && !s->desired.paused)
+                sync_refresh_time(s);
         return sync_report(s, SYNC_DONE, s->journal.kept, e);
 }
 

@@ -103,6 +103,9 @@ int sync_apply(struct sync *s, struct sync_plan *p, struct error *e);
 int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e);
 /* Rolls back the change in journal.undo, which stays set after an error. */
 int sync_roll_back(struct sync *s, struct error *e);
+/* Updates chrony's files if an older release wrote them, or if the VIP has changed. A failure is a warning.
+ */
+void sync_refresh_time(const struct sync *s);
 /* Deletes the files that were kept for a rollback. */
 void sync_discard_undo(const struct sync *s);
 /* Set the failure in memory, and add an error of the rollback to it. `spec` is a spec's ID. */

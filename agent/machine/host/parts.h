@@ -63,20 +63,20 @@ const char *host_names_block(const char *hosts, const char **ret_end);
 /* Returns true if `name` is in triarch's block. */
 bool host_names_ours(const char *hosts, const char *name);
 
-/* Renders chrony's configuration: the servers, the other masters, and the network that may query this node
- * ("" for none). A worker queries the masters and serves no clients. The result is malloc'ed; NULL means
+/* Renders chrony's configuration: the servers except the node IP `self` (may be NULL), and the other masters.
+ * A master serves the time to all nodes, and a worker serves no clients. The result is malloc'ed; NULL means
  * out of memory. */
 char *host_time_text(const struct str_list *servers, const char *const *peers, size_t n_peers,
-                     const char *network, bool worker);
+                     const char *self, bool worker);
 
 /* Parses one line of a sysctl.d file into key and value. Returns false if the line is not an assignment. */
 bool host_sysctl_line(const char *line, char key[128], char value[128]);
 
 /* --- after init or join --- */
 
-/* Updates chrony's peers after TRIARCH_MEMBERS_FILE has changed (triarch-time.service), so that the
- * masters' clocks follow one another. Does nothing unless the phase configured chrony. */
-int host_time_members(const char *root, const struct config *c, struct error *e);
+/* Updates chrony's files after a change of the masters, the VIP or triarch's package, and restarts chrony if
+ * they differed. Does nothing unless the phase configured chrony. */
+int host_time_refresh(struct phase_ctx *ctx, struct error *e);
 /* Restarts chrony, without waiting for it to synchronize. */
 int host_time_restart(struct phase_ctx *ctx, struct error *e);
 /* Returns chrony to the host's own configuration after timeSync.servers has become empty. */

@@ -17,12 +17,19 @@ enum { MAX_PEERS = 16, WAIT_S = 60 };
 static const char *const mains[] = { "/etc/chrony/chrony.conf", "/etc/chrony.conf" };
 static const char *const units[] = { "chrony.service", "chronyd.service" };
 
+/* What each main file includes, unless it reads our directory already. chrony before 4.0 has no confdir.
+ * reset leaves the line in a file that was also edited externally, and chronyd does not start if an included
+ * directory is missing, unless its name is a pattern. Debian's AppArmor profile forbids listing /etc. */
+static const char *const patterns[] = { "/etc/chrony/conf.[d]/*.conf", "/etc/chron[y]/conf.[d]/*.conf" };
+static const char old_directive[] = "confdir /etc/chrony/conf.d\n"; /* older releases appended it */
+
 /* Orphan mode (chrony.conf(5)): when no server is reachable, the masters follow the master with the lowest
- * reference ID and so stay in sync. This requires every master to query and serve every other. maxslewrate
- * limits the slewing, because the agent's timers run on the slewed clock and must stay within the lease's
- * tolerance (lease rule 1). */
+ * reference ID and so stay in sync. This requires every master to query and serve every other. All addresses
+ * may query, because a node can join from any subnet; "allow" gives no access to chronyd's commands.
+ * maxslewrate limits the slewing, because the agent's timers run on the slewed clock and must stay within the
+ * lease's tolerance (lease rule 1). */
 char *host_time_text(const struct str_list *servers, const char *const *peers, size_t n_peers,
-                     const char *network, bool worker) {
+                     const char *self, bool worker) {
         char *text = NULL;
         size_t size;
         FILE *f = open_memstream(&text, &size);
@@ -31,35 +38,19 @@ char *host_time_text(const struct str_list *servers, const char *const *peers, s
                 return NULL;
         fputs("# Written by triarch from timeSync; `triarch reset` removes it.\n", f);
         for (size_t i = 0; i < servers->n; i++)
-                fprintf(f, "server %s iburst\n", servers->items[i]);
+                if (!self || strcmp(servers->items[i], self) != 0)
+                        fprintf(f, "server %s iburst\n", servers->items[i]);
         if (n_peers > 0)
                 fputs(worker ? "# The masters.\n" : "# The other masters.\n", f);
         for (size_t i = 0; i < n_peers; i++)
                 fprintf(f, "server %s iburst\n", peers[i]);
-        if (*network && !worker)
-                fprintf(f, "allow %s\n", network);
-        fputs(worker ? "" : "local stratum 10 orphan\n", f);
+        if (!worker)
+                fprintf(f, "allow\nlocal stratum %d orphan\n", CHRONY_ORPHAN_STRATUM);
         fputs("maxslewrate 500\n", f);
         if (fclose(f) == 0)
                 return text;
         free(text);
         return NULL;
-}
-
-/* Formats the network of the VIP, which contains the masters. */
-static void network_text(const struct config *c, char out[64]) {
-        const struct vip_config *vip = config_vip(c);
-        struct vrrp_ip ip;
-        unsigned bits;
-
-        *out = '\0';
-        if (!vip || vip->n_addresses == 0)
-                return;
-        ip = vip->addresses[0].ip;
-        bits = vip->addresses[0].prefix;
-        for (size_t i = 0; i < vrrp_ip_size(&ip); i++)
-                ip.b[i] &= (uint8_t)(i * 8 >= bits ? 0 : i * 8 + 8 <= bits ? 0xff : 0xff00 >> (bits - i * 8));
-        snprintf(out, 64, "%s/%u", vrrp_ip_text(&ip).v, bits);
 }
 
 struct peers {
@@ -82,17 +73,21 @@ static void add_peer(struct peers *p, const struct config *c, const struct vrrp_
         p->n++;
 }
 
-/* Collects the other masters from the configuration and from the member list file. */
-static void find_peers(const char *root, const struct config *c, struct peers *p) {
+/* Collects the other masters from the configuration and from the member list file. A worker has no such file,
+ * and reaches a master through the VIP. */
+static void find_peers(const struct phase_ctx *ctx, struct peers *p) {
+        const struct config *c = ctx->config;
         const struct vip_config *vip = config_vip(c);
         struct vrrp_list list;
         char path[PATH_MAX];
 
         for (size_t i = 0; vip && i < vip->n_members; i++)
                 add_peer(p, c, &vip->members[i].address);
-        if (root_path(path, root, TRIARCH_MEMBERS_FILE) == 0 && members_load(path, &list, NULL) == 0)
+        if (root_path(path, ctx->root, TRIARCH_MEMBERS_FILE) == 0 && members_load(path, &list, NULL) == 0)
                 for (size_t i = 0; i < list.n; i++)
                         add_peer(p, c, &list.v[i].address);
+        if (ctx->worker && p->n == 0 && vip && vip->n_addresses > 0)
+                add_peer(p, c, &vip->addresses[0].ip);
 }
 
 /* Returns the number of the first directive after line `after` that begins with `word`, followed by `arg`
@@ -126,10 +121,23 @@ static void report_existing(const char *main, const char *text) {
                                main, line, words[i]);
 }
 
-/* Makes chrony's main file read ours. Debian's already has a confdir line; on Fedora one is appended.
- * confdir is used instead of include because reset may have to leave the line in place, if the file was
- * also edited externally: chronyd tolerates a missing directory, but does not start if an included file is
- * missing. */
+static void remove_old_directive(char *text) {
+        const size_t size = strlen(old_directive);
+
+        for (char *at = text; (at = strstr(at, old_directive)); at++)
+                if (at == text || at[-1] == '\n') {
+                        memmove(at, at + size, strlen(at + size) + 1);
+                        return;
+                }
+}
+
+static bool reads_ours(const char *text, const char *pattern) {
+        return find_line(text, "confdir", "/etc/chrony/conf.d", 0) ||
+               find_line(text, "include", pattern, 0) || find_line(text, "include", HOST_CHRONY_FILE, 0) ||
+               find_line(text, "include", "/etc/chrony/conf.d/*.conf", 0);
+}
+
+/* Makes chrony's main file read ours. Debian's does so already. */
 static int include_ours(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(mains); i++) {
                 CLEANUP(freep) char *text = NULL;
@@ -144,12 +152,13 @@ static int include_ours(struct phase_ctx *ctx, bool *ret_changed, struct error *
                         continue;
                 if (*ret_changed)
                         report_existing(mains[i], text);
-                if (find_line(text, "confdir", "/etc/chrony/conf.d", 0) ||
-                    find_line(text, "include", HOST_CHRONY_FILE, 0) ||
-                    find_line(text, "include", "/etc/chrony/conf.d/*.conf", 0))
+                if (managed_noted(ctx->root, "file", mains[i]))
+                        remove_old_directive(text);
+                if (reads_ours(text, patterns[i]))
                         return 0;
-                if (asprintf(&more, "%s%sconfdir /etc/chrony/conf.d\n", text,
-                             size > 0 && text[size - 1] != '\n' ? "\n" : "") < 0)
+                size = strlen(text);
+                if (asprintf(&more, "%s%sinclude %s\n", text, size > 0 && text[size - 1] != '\n' ? "\n" : "",
+                             patterns[i]) < 0)
                         return error_memory(e);
                 r = managed_put(ctx, "host",
                                 &(struct managed_file){
@@ -206,11 +215,9 @@ static int put_file(struct phase_ctx *ctx, struct error *e) {
         const struct config *c = ctx->config;
         CLEANUP(freep) char *text = NULL;
         struct peers peers = { 0 };
-        char network[64];
 
-        find_peers(ctx->root, c, &peers);
-        network_text(c, network);
-        text = host_time_text(&c->time_servers, peers.v, peers.n, network, ctx->worker);
+        find_peers(ctx, &peers);
+        text = host_time_text(&c->time_servers, peers.v, peers.n, c->advertise_address, ctx->worker);
         return text ? managed_own(ctx, "host", HOST_CHRONY_FILE, text, e) : error_memory(e);
 }
 
@@ -227,6 +234,20 @@ static int restart_chrony(struct phase_ctx *ctx, bool changed, struct error *e) 
         return 0;
 }
 
+static void warn_of_unknown_masters(const struct config *c) {
+        const struct vip_config *vip = config_vip(c);
+
+        if (config_by_majority(c) || (vip && vip->n_members > 0) || !c->advertise_address)
+                return;
+        for (size_t i = 0; i < c->time_servers.n; i++)
+                if (!strcmp(c->time_servers.items[i], c->advertise_address))
+                        return;
+        host_warn("chrony does not know the other masters, because this cluster has no VIP member list. To "
+                  "keep the "
+                  "clocks in sync while no time server responds, add the node IPs of all masters to "
+                  "timeSync.servers");
+}
+
 int host_time(struct phase_ctx *ctx, struct error *e) {
         bool changed;
         int r;
@@ -236,6 +257,8 @@ int host_time(struct phase_ctx *ctx, struct error *e) {
         if ((r = put_file(ctx, e)) < 0)
                 return r;
         changed = r > 0;
+        if (changed && !ctx->worker)
+                warn_of_unknown_masters(ctx->config);
         if ((r = include_ours(ctx, &changed, e)) < 0 || *ctx->root || ctx->config->dry_run)
                 return r;
         if (!ctx->worker && (r = host_converge_unit(ctx, "host", MEMBERS_WATCH, NULL, false, e)) < 0)
@@ -258,14 +281,20 @@ int host_time_end(struct phase_ctx *ctx, struct error *e) {
         return restart_chrony(ctx, true, e);
 }
 
-int host_time_members(const char *root, const struct config *c, struct error *e) {
-        struct phase_ctx ctx = { .config = c, .root = root };
+int host_time_refresh(struct phase_ctx *ctx, struct error *e) {
+        struct error why;
+        bool changed = false;
         int r;
 
-        if (c->time_servers.n == 0 || !managed_noted(root, "file", HOST_CHRONY_FILE))
+        if (ctx->config->time_servers.n == 0 || !managed_noted(ctx->root, "file", HOST_CHRONY_FILE))
                 return 0;
-        if ((r = put_file(&ctx, e)) <= 0 || *root)
-                return r < 0 ? r : 0;
+        if ((r = put_file(ctx, e)) < 0)
+                return r;
+        /* The sandbox of triarch-time.service cannot replace /etc/chrony.conf. */
+        if (include_ours(ctx, &changed, &why) < 0)
+                host_warn("%s", why.message);
+        if ((r == MANAGED_KEPT && !changed) || *ctx->root)
+                return 0;
         /* Nothing is signed next, so do not hold the lock until chrony has synchronized. */
-        return host_time_restart(&ctx, e);
+        return host_time_restart(ctx, e);
 }

@@ -69,16 +69,16 @@ static void test_block_of_hosts(void **state) {
 }
 
 static void test_file_of_chrony(void **state) {
-        char *items[] = { (char[]){ "ntp1.lan" }, (char[]){ "10.0.0.5" } };
-        const struct str_list servers = { items, 2 };
+        char *items[] = { (char[]){ "ntp1.lan" }, (char[]){ "10.0.0.5" }, (char[]){ "10.0.0.1" } };
+        const struct str_list servers = { items, 3 };
         const char *const peers[] = { "10.0.0.2" };
-        CLEANUP(freep) char *master = host_time_text(&servers, peers, 1, "10.0.0.0/24", false);
-        CLEANUP(freep) char *worker = host_time_text(&servers, peers, 1, "10.0.0.0/24", true);
+        CLEANUP(freep) char *master = host_time_text(&servers, peers, 1, "10.0.0.1", false);
+        CLEANUP(freep) char *worker = host_time_text(&servers, peers, 1, NULL, true);
 
         (void)state;
         assert_string_equal(master, "# Written by triarch from timeSync; `triarch reset` removes it.\n"
                                     "server ntp1.lan iburst\nserver 10.0.0.5 iburst\n# The other masters.\n"
-                                    "server 10.0.0.2 iburst\nallow 10.0.0.0/24\nlocal stratum 10 orphan\n"
+                                    "server 10.0.0.2 iburst\nallow\nlocal stratum 10 orphan\n"
                                     "maxslewrate 500\n");
         assert_null(strstr(worker, "allow"));
         assert_null(strstr(worker, "local"));
@@ -220,14 +220,51 @@ static void test_reset_leaves_chrony_able_to_start(void **state) {
         assert_int_equal(phase_host(&ctx, "time", &e), 0);
         snprintf(real, sizeof real, "%s/etc/chrony.conf", root);
         assert_int_equal(file_read(real, 4096, &text, &size), 0);
-        assert_non_null(strstr(text, "\nconfdir /etc/chrony/conf.d\n"));
+        assert_non_null(strstr(text, "\ninclude /etc/chron[y]/conf.[d]/*.conf\n"));
         assert_true(asprintf(&edited, "%sport 0\n", text) > 0);
         put(root, "/etc/chrony.conf", edited);
         assert_int_equal(managed_undo(root, NULL, NULL, no_warning, &n, &e), 0);
         assert_false(there(root, HOST_CHRONY_FILE));
         assert_int_equal(file_read(real, 4096, &left, &size), 0);
         assert_string_equal(left, edited);
-        assert_null(strstr(left, "include"));
+}
+
+static void expect_text(const char *root, const char *path, const char *expected) {
+        CLEANUP(freep) char *text = NULL;
+        char real[PATH_MAX];
+
+        snprintf(real, sizeof real, "%s%s", root, path);
+        assert_int_equal(file_read(real, 4096, &text, NULL), 0);
+        assert_string_equal(text, expected);
+}
+
+static void test_chrony_files_of_an_older_release(void **state) {
+        static const char old[] = "rtcsync\nconfdir /etc/chrony/conf.d\n";
+        const struct managed_file conf = { "/etc/chrony/chrony.conf", 0644, old, sizeof old - 1 };
+        char *items[] = { (char[]){ "ntp1.lan" } };
+        struct config c = { .time_servers = { items, 1 } };
+        struct phase_ctx ctx = { .config = &c, .root = *state };
+        CLEANUP(freep) char *current = host_time_text(&c.time_servers, NULL, 0, NULL, false);
+        struct error e = { 0 };
+        unsigned n;
+
+        put(ctx.root, conf.path, "rtcsync\n");
+        for (int refreshes = 0; refreshes <= 2; refreshes++) {
+                assert_int_equal(managed_put(&ctx, "host", &conf, &e), MANAGED_CHANGED);
+                assert_int_equal(managed_own(&ctx, "host", HOST_CHRONY_FILE, "allow 10.0.0.0/24\n", &e),
+                                 MANAGED_MADE);
+                for (int i = 0; i < refreshes; i++) {
+                        assert_int_equal(host_time_refresh(&ctx, &e), 0);
+                        expect_text(ctx.root, conf.path, "rtcsync\ninclude /etc/chrony/conf.[d]/*.conf\n");
+                        expect_text(ctx.root, HOST_CHRONY_FILE, current);
+                }
+                assert_int_equal(managed_undo(ctx.root, NULL, NULL, no_warning, &n, &e), 0);
+                expect_text(ctx.root, conf.path, "rtcsync\n");
+                assert_false(there(ctx.root, HOST_CHRONY_FILE));
+        }
+        put(ctx.root, conf.path, old); /* the distribution's own directive */
+        assert_int_equal(phase_host(&ctx, "time", &e), 0);
+        expect_text(ctx.root, conf.path, old);
 }
 
 static void test_swap_may_stay(void **state) {
@@ -295,6 +332,7 @@ int main(void) {
                 cmocka_unit_test(test_kubelet_values),
                 tmp_test(test_tree),
                 tmp_test(test_reset_leaves_chrony_able_to_start),
+                tmp_test(test_chrony_files_of_an_older_release),
                 tmp_test(test_swap_may_stay),
                 cmocka_unit_test(test_kinds_of_links),
         };

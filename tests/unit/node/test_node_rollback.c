@@ -305,8 +305,26 @@ static void test_master_restores_host_files(void **state) {
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
+static void test_chrony_of_an_older_release_learns_the_vip(void **state) {
+        struct sync *s = *state;
+        struct phase_ctx ctx = { .root = ROOT };
+        struct error e;
+
+        set_spec(&s->journal.applied, SERVERS, "v1.33.4", 110);
+        sync_refresh_time(s);
+        assert_string_equal(text_of(HOST_CHRONY_FILE), "missing");
+        ctx.config = s->journal.applied.config;
+        assert_int_equal(managed_own(&ctx, "host", HOST_CHRONY_FILE, "server ntp.example\n", &e),
+                         MANAGED_MADE);
+        sync_refresh_time(s);
+        assert_non_null(strstr(text_of(HOST_CHRONY_FILE), "\nserver 192.0.2.100 iburst\n"));
+        assert_null(strstr(text_of(HOST_CHRONY_FILE), "allow"));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test_setup_teardown(test_chrony_of_an_older_release_learns_the_vip, setup,
+                                                teardown),
                 TEST(test_full_disk),
                 TEST(test_no_free_inode),
                 TEST(test_reserve_is_taken_too),

@@ -107,32 +107,49 @@ static bool read_fresh_summary(struct summary *ret) {
                summary_parse(text, size, ret) == 0 && time(NULL) - ret->checked_s <= SUMMARY_STALE_S;
 }
 
-/* Prints the text output. `report` is NULL if the agent is not running; `c` may be NULL. */
-static void print_text(const json_t *report, const struct config *c, bool verbose) {
-        struct status_options options = { .verbose = verbose };
+/* What the verdict needs beyond the report. `options` borrows from the other fields. */
+struct local_state {
+        struct status_options options;
         struct retired retired;
         struct summary summary;
+};
+
+/* A running etcd does not notice that its files were deleted. */
+static bool etcd_data_is_missing(const struct config *c) {
+        char path[PATH_MAX];
+
+        if (!c->etcd_data_dir)
+                return false;
+        snprintf(path, sizeof path, "%s/member/snap/db", c->etcd_data_dir);
+        return access(path, F_OK) < 0 && errno == ENOENT;
+}
+
+/* `c` may be NULL. */
+static void read_local_state(const struct config *c, struct local_state *s) {
         struct error e;
 
-        if (c)
-                options.external_etcd = c->etcd_external.endpoints.n > 0;
+        s->options.external_etcd = c && c->etcd_external.endpoints.n > 0;
+        s->options.no_etcd_data = c && etcd_data_is_missing(c);
         if (root_has("", TRIARCH_RETIRED_FILE))
-                options.retired =
-                        retired_load("", &retired, &e) == 0 ? retired.reason : TRIARCH_RETIRED_FILE " exists";
-        if (read_fresh_summary(&summary)) {
-                options.lock_holder = summary.lock_holder;
-                options.lock_halted = summary.lock_halted;
+                s->options.retired = retired_load("", &s->retired, &e) == 0 ? s->retired.reason
+                                                                            : TRIARCH_RETIRED_FILE " exists";
+        if (read_fresh_summary(&s->summary)) {
+                s->options.lock_holder = s->summary.lock_holder;
+                s->options.lock_halted = s->summary.lock_halted;
         }
+}
+
+/* `report` is NULL if the agent is not running. */
+static void print_text(const json_t *report, const struct status_options *options) {
         status_shutdown_text(stdout, json_object_get(report, "shutdown"));
-        status_text(stdout, report, &options);
+        status_text(stdout, report, options);
         fflush(stdout);
 }
 
-static int print(json_t *report, const char *config_file, const struct common *common) {
-        CLEANUP(config_freep) struct config *c = NULL;
+/* Adds what the agent cannot know. `c` may be NULL. */
+static void complete_report(json_t *report, struct config *c) {
         struct error e;
-        bool cluster = config_load(config_file, NULL, &c, &e) == 0 &&
-                       json_is_object(json_object_get(report, "cluster"));
+        bool cluster = c && json_is_object(json_object_get(report, "cluster"));
         json_t *members = cluster ? etcd_members(c, report) : json_null();
 
         json_object_set_new(report, "etcdMembers", members);
@@ -157,39 +174,68 @@ static int print(json_t *report, const char *config_file, const struct common *c
                             json_object_get(members, "members") && !status_quorum_lost(report)
                                     ? status_shutdown_json(c)
                                     : json_null());
-        if (!common->json) {
-                print_text(report, c, common->verbose > 0);
-                return EXIT_DONE;
+}
+
+static enum status_check add_verdict(json_t *report, const struct status_options *options) {
+        static const char *const states[] = { "healthy", "degraded", "unavailable", "unknown" };
+        struct status_verdict v;
+        enum status_check state = status_check(report, options, &v);
+
+        json_object_set_new(report, "verdict",
+                            json_pack("{s:s, s:o?, s:s}", "state", states[state], "failureTolerance",
+                                      v.tolerance < 0 ? NULL : json_integer(v.tolerance), "message", v.line));
+        return state;
+}
+
+/* Returns the exit status without --check. Sets *ret_state only if it has printed a report. */
+static int show(const char *socket_path, const char *config_file, const struct common *common,
+                enum status_check *ret_state) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(jread_decref) json_t *report = NULL;
+        struct local_state local = { .options.verbose = common->verbose > 0 };
+        struct error e, other;
+        enum status_check state;
+        int r = agent_status(socket_path, &report, &e);
+
+        if (readdress_diagnose(config_file, &other) < 0) {
+                error_print(&other);
+                if (r < 0) /* the advice to start the agent would not help */
+                        return EXIT_FAILED;
+                local.options.address_changed = true;
         }
-        return print_json(json_incref(report), &e) < 0 ? error_print(&e) : EXIT_DONE;
+        (void)config_load(config_file, NULL, &c, &other); /* the user may not be allowed to read it */
+        read_local_state(c, &local);
+        if (r == -ENOENT && !common->json)
+                print_text(NULL, &local.options);
+        if (r < 0)
+                return error_print(&e);
+        complete_report(report, c);
+        state = add_verdict(report, &local.options);
+        if (!common->json)
+                print_text(report, &local.options);
+        else if (print_json(json_incref(report), &e) < 0)
+                return error_print(&e);
+        *ret_state = state;
+        return EXIT_DONE;
 }
 
 int cmd_status(int argc, char **argv) {
         const char *socket_path = TRIARCH_SOCKET, *config_file = TRIARCH_CONFIG_FILE;
-        json_t *report = NULL;
         struct common common = { .without = OPT_NO_ROOT };
-        struct error e, moved;
+        enum status_check state = STATUS_CHECK_UNKNOWN;
+        bool check = false;
+        struct error e;
         int r;
         const struct binding table[] = {
                 { "socket", &socket_path },
                 { "config", &config_file },
+                { "check", &check },
                 { 0 },
         };
 
         r = command_parse_only(argc, argv, "status", table, &common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
-        r = agent_status(socket_path, &report, &e);
-        if (readdress_diagnose(config_file, &moved) < 0) {
-                error_print(&moved);
-                if (r < 0) /* the advice to start the agent would not help */
-                        return EXIT_FAILED;
-        }
-        if (r == -ENOENT && !common.json)
-                print_text(NULL, NULL, false);
-        if (r < 0)
-                return error_print(&e);
-        r = print(report, config_file, &common);
-        json_decref(report);
-        return r;
+        r = show(socket_path, config_file, &common, &state);
+        return check ? (int)state : r;
 }

@@ -156,6 +156,18 @@ static void read_certificates(const json_t *report, struct status_cluster *c) {
         }
 }
 
+static void read_takeover(const json_t *list, struct takeover_problems *ret) {
+        for (; ret->n < json_array_size(list) && ret->n < TAKEOVER_PROBLEMS_MAX; ret->n++) {
+                const json_t *o = json_array_get(list, ret->n);
+                struct takeover_problem *p = &ret->v[ret->n];
+
+                p->kind = takeover_kind_parse(json_text(o, "kind"));
+                snprintf(p->node, sizeof p->node, "%s", json_text(o, "node"));
+                snprintf(p->seen_by, sizeof p->seen_by, "%s", json_text(o, "seenBy"));
+                snprintf(p->message, sizeof p->message, "%s", json_text(o, "message"));
+        }
+}
+
 static bool any(const json_t *list, const char *key, const char *except) {
         for (size_t i = 0; i < json_array_size(list); i++)
                 if (*json_text(json_array_get(list, i), key) && !has(json_array_get(list, i), key, except))
@@ -211,6 +223,7 @@ void status_masters_read(const json_t *report, bool external_etcd, struct status
                 .kubernetes = json_is_object(json_object_get(report, "cluster")),
                 .external_etcd = external_etcd,
                 .recoverable = !external_etcd && json_is_object(json_object_get(report, "etcd")),
+                .local_fault = json_is_null(json_at(report, "etcd", "hasLeader")),
                 .unprivileged = !external_etcd && !json_is_object(json_object_get(report, "etcdMembers")),
                 .nospace = json_is_object(json_object_get(report, "etcdFull")),
                 .rollout_halted = has(rollout, "stage", "halted"),
@@ -223,6 +236,7 @@ void status_masters_read(const json_t *report, bool external_etcd, struct status
         read_etcd(report, ret);
         read_vips(report, ret);
         read_certificates(report, ret);
+        read_takeover(json_object_get(report, "takeoverProblems"), &ret->takeover);
         status_nodes_warning(report, ret->nodes, sizeof ret->nodes);
         /* Without a local etcd member, only a majority election needs a quorum of masters. */
         ret->quorum_lost =

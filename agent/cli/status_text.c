@@ -175,16 +175,40 @@ static void print_details(FILE *f, const json_t *report, bool verbose, bool heal
                 print_history(f, json_object_get(report, "history"));
 }
 
+static void read_cluster(const json_t *report, const struct status_options *options,
+                         struct status_cluster *ret) {
+        *ret = (struct status_cluster){ .no_agent = true };
+        if (report)
+                status_masters_read(report, options->external_etcd, ret);
+        ret->retired = options->retired;
+        ret->lock_holder = options->lock_holder;
+        ret->lock_halted = options->lock_halted;
+        ret->local_fault |= options->address_changed || options->no_etcd_data;
+}
+
+enum status_check status_check(const json_t *report, const struct status_options *options,
+                               struct status_verdict *ret) {
+        struct status_cluster cluster;
+
+        read_cluster(report, options, &cluster);
+        status_verdict(&cluster, ret);
+        if (ret->unavailable)
+                return STATUS_CHECK_UNAVAILABLE;
+        /* These have lines of their own beside the verdict. */
+        if (options->address_changed || json_is_object(json_object_get(report, "shutdown")) ||
+            json_is_object(json_object_get(report, "etcdRepair")))
+                return STATUS_CHECK_DEGRADED;
+        if (ret->unknown)
+                return STATUS_CHECK_UNKNOWN;
+        return ret->healthy ? STATUS_CHECK_HEALTHY : STATUS_CHECK_DEGRADED;
+}
+
 void status_text(FILE *f, const json_t *report, const struct status_options *options) {
         CLEANUP(jread_decref) json_t *clean = report ? clean_copy(report) : NULL;
-        struct status_cluster cluster = { .no_agent = true };
+        struct status_cluster cluster;
         struct status_verdict verdict;
 
-        if (report)
-                status_masters_read(clean, options->external_etcd, &cluster);
-        cluster.retired = options->retired;
-        cluster.lock_holder = options->lock_holder;
-        cluster.lock_halted = options->lock_halted;
+        read_cluster(clean, options, &cluster);
         status_verdict(&cluster, &verdict);
         clean_line(f, "%s", verdict.line);
         if (!status_repair_text(f, json_object_get(clean, "etcdRepair")) && *verdict.note)
@@ -194,5 +218,7 @@ void status_text(FILE *f, const json_t *report, const struct status_options *opt
         fputc('\n', f);
         status_masters_text(f, &cluster, clean);
         fputc('\n', f);
+        for (size_t i = 0; i < cluster.takeover.n; i++)
+                fprintf(f, "takeover %s\n", cluster.takeover.v[i].message);
         print_details(f, clean, options->verbose, verdict.healthy);
 }

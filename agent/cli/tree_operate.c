@@ -19,9 +19,14 @@ const struct command tree_operate[] = {
                          "and what to do about any problem. A table of the masters follows. `-v` adds the "
                          "details: health checks, the VIP election and recent events.\n"
                          "The information comes from this machine's agent. Run the command as root on a "
-                         "master to include etcd, add-ons, certificates and snapshots.",
-          .examples = "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v",
-          .options = OPTIONS(SOCKET, CONFIG, OUTPUT,
+                         "master to include etcd, add-ons, certificates and snapshots.\n"
+                         "With `--check`, the exit status is 0 if the control plane is healthy, 1 if it is "
+                         "degraded or needs attention, 2 if it is unavailable or read-only, and 3 if its "
+                         "health is unknown. Without it, the exit status is 0 whenever the agent responds.",
+          .examples =
+                  "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v\n"
+                  "# Report the health to a script\ntriarch status --check -o json",
+          .options = OPTIONS(FLAG("check", "report the health in the exit status"), SOCKET, CONFIG, OUTPUT,
                              VERBOSE("show health checks, protocol details and recent events")) },
         { .path = "master",
           .alias = "member",

@@ -24,7 +24,7 @@ in_standby() {
 
 advises_recovery() {
         timed on "$survivor" triarch status
-        said '^Control plane is unavailable .*: quorum is lost' "triarch recover --lost ($first,$second|$second,$first)"
+        said '^Control plane is unavailable .*: quorum is lost' 'on them first.*triarch recover --help'
 }
 
 # The API server takes the user's name from a header only if it trusts the client's certificate as a front proxy.

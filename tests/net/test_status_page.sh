@@ -165,7 +165,7 @@ see master-down '#verdict' 'host3 is unreachable' h1 'degraded and cannot tolera
 	'#timeline .move' 'host1 → host3.*host3 → host[12]' '#timeline rect.unreachable' 'host3: unreachable' \
 	'#events' 'started, version .* stopped by SIGTERM .* active → backup'
 power_off 2
-see quorum-lost '#verdict' 'Quorum is lost \(1 of 3 masters reachable, 2 needed\)' '#verdict' 'triarch recover --lost host2,host3' \
+see quorum-lost '#verdict' 'Quorum is lost \(1 of 3 masters reachable, 2 needed\)' '#verdict' 'on them first.*triarch recover --help' \
 	'#vips' 'no known owner Reason no majority: 1 of 3 members reachable'
 [ $failed = 0 ] || tail -n 15 "$dir"/a?/log
 exit $failed

@@ -239,6 +239,7 @@ static void remove_stale_vips(struct agent *a) {
 static void agent_done(struct agent *a) {
         agent_disk_done(a);
         agent_certs_done(a);
+        agent_takeover_done(a);
         agent_probes_close(a);
         worker_free(a->worker);
         agent_balance_done(a);
@@ -276,7 +277,7 @@ static int start(struct agent *a, struct error *e) {
         if ((r = agent_groups_init(a)) < 0 || (r = agent_keys_init(a)) < 0 ||
             (r = agent_health_init(a)) < 0 || (r = agent_disk_init(a)) < 0 || (r = agent_certs_init(a)) < 0 ||
             (r = agent_balance_init(a)) < 0 || (r = agent_clients_init(a)) < 0 ||
-            (r = agent_services_init(a)) < 0)
+            (r = agent_services_init(a)) < 0 || (r = agent_takeover_init(a)) < 0)
                 return error_set(e, EXIT_FAILED, "failed to start the agent: %s", strerror(-r));
         /* This detects another running agent, whose VIP must not be removed as stale. */
         if ((r = agent_pages_open(a, e)) < 0)

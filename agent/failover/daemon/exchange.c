@@ -26,6 +26,7 @@ static void on_message(void *userdata, const struct vrrp_sealed_in *in) {
         health_node_receive(&a->node, in->src, in->body, in->size, agent_health_now());
         agent_clients_receive(a, in->body, in->size);
         agent_overview_receive(a, in->src, in->body, in->size);
+        agent_takeover_receive(a, in->src, in->body, in->size);
         agent_balance_changed(a);
         agent_health_arm(a);
 }

@@ -201,6 +201,7 @@ static int snapshot_init(const struct agent *a, struct snapshot *s) {
                 .history = &a->history,
                 .balance_problem = "",
                 .class_changes = a->class_changes,
+                .takeover = agent_takeover_problems(a),
         };
         r->balance = agent_balance_now(a, &r->balance_problem);
         agent_overview_fill(a, r);

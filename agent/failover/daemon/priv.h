@@ -110,6 +110,7 @@ struct agent {
         long told_days;                             /* days until the first expiry, as last logged */
         struct control *socket, *loopback, *remote; /* remote: the metrics for other machines */
         struct agent_overview *overview;
+        struct agent_takeover *takeover;
         struct control_ticket *waits_for_keys[AGENT_WAITING];
         size_t n_waits_for_keys;
         struct agent_move { /* a move request that was forwarded to the VIP owner */
@@ -142,6 +143,12 @@ void agent_overview_fill(const struct agent *a, struct report *r);
 /* Returns the recent information of a peer, or NULL. */
 const struct member_info *agent_overview_peer(const struct agent *a, uint64_t id);
 void agent_overview_done(struct agent *a); /* after the worker has stopped */
+
+/* takeover.c: the checks whether the other masters could take over */
+int agent_takeover_init(struct agent *a);
+void agent_takeover_receive(struct agent *a, uint64_t src, const uint8_t *body, size_t size);
+const struct takeover_problems *agent_takeover_problems(const struct agent *a);
+void agent_takeover_done(struct agent *a); /* before agent_probes_close() */
 
 /* balance.c: optional load balancing of new connections to the API server */
 int agent_balance_init(struct agent *a);

@@ -207,6 +207,7 @@ void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, siz
                 break;
         case EXCHANGE_CLIENTS: /* not decoded here */
         case EXCHANGE_INFO:
+        case EXCHANGE_TAKEOVER:
                 break;
         case EXCHANGE_MAINTENANCE:
                 p->maintenance_us = now.us;

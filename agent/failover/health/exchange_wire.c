@@ -91,6 +91,7 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
                 break;
         case EXCHANGE_CLIENTS:
         case EXCHANGE_INFO:
+        case EXCHANGE_TAKEOVER:
                 return 0;
         }
         return w.bad ? 0 : size - w.left;

@@ -16,6 +16,7 @@
  *   SPACE    Follows each report to all peers if the size of the sender's etcd database is known.
  *   CLIENTS  The connections to the VIP. agent/failover/daemon/clients_wire.h encodes and decodes it.
  *   INFO     Facts for the status page. agent/failover/status/info_wire.h encodes and decodes it.
+ *   TAKEOVER The results of the takeover checks. takeover_wire.h encodes and decodes it.
  *
  * Additions by newer releases (docs/hacking.md) are ignored. An unknown health status counts as failed, an
  * unknown outcome or chronyd state as unknown, and an unknown MOVED result as EXCHANGE_MOVED_UNFIT. A message
@@ -93,6 +94,7 @@ enum exchange_type {
         EXCHANGE_CLIENTS,
         EXCHANGE_INFO,
         EXCHANGE_IDLE,
+        EXCHANGE_TAKEOVER,
 };
 enum exchange_moved {
         EXCHANGE_MOVED_DONE,       /* the owner has released the VIP and named the successor */

@@ -1,5 +1,6 @@
 #include "agent/failover/health/verdict.h"
 #include "agent/base/util/macros.h"
+#include "agent/failover/health/tolerance.h"
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -94,14 +95,6 @@ static bool runs_api_server(const struct status_master *m) {
         return !m->witness && !is_learner(m);
 }
 
-static bool may_serve(const struct status_master *m) {
-        return runs_api_server(m) && !is_failed(m) && !is_unreachable(m);
-}
-
-static bool may_hold_vip(const struct status_master *m) {
-        return may_serve(m) && !m->standby;
-}
-
 static bool has_etcd_down(const struct status_master *m) {
         return m->etcd_down;
 }
@@ -160,32 +153,6 @@ static bool rollout_explains(const struct status_cluster *c, master_filter *filt
 
 /* ---- failure tolerance ---- */
 
-/* Returns how many more masters can fail, whichever they are, before etcd loses its quorum, the VIP
- * election loses its majority, or no API server is left to take the VIP. A master that is unhealthy or in
- * maintenance may still have a working etcd member; it is only counted if `optimistic` is set. The same
- * applies to a component whose check is disabled. */
-static int tolerance(const struct status_cluster *c, bool optimistic) {
-        int voters = 0, voters_up = 0, members = 0, members_up = 0, servers = 0, spare;
-
-        for (const struct status_master *m = c->masters; m < c->masters + c->n; m++) {
-                bool works = (m->health == STATUS_HEALTHY || m->minor_fault) && !m->maintenance;
-                bool up = optimistic ? !is_unreachable(m) : works;
-                bool votes = m->etcd != STATUS_ETCD_NONE && !is_learner(m);
-
-                voters += votes;
-                voters_up += votes && up && !m->etcd_down && (optimistic || !m->etcd_unchecked);
-                members += m->vip_member;
-                members_up += m->vip_member && !is_unreachable(m) && (optimistic || !m->maintenance);
-                servers += up && may_hold_vip(m) && (optimistic || !c->kubernetes || !m->api_unchecked);
-        }
-        spare = servers - 1;
-        if (c->kubernetes && !c->external_etcd)
-                spare = MIN(spare, voters_up - (voters / 2 + 1));
-        if (c->majority_election)
-                spare = MIN(spare, members_up - (members / 2 + 1));
-        return spare;
-}
-
 /* Returns the masters' filter for a disabled check on which the tolerance depends, or NULL. */
 static master_filter *unchecked(const struct status_cluster *c) {
         if (c->kubernetes && !c->external_etcd && count(c, has_etcd_unchecked))
@@ -194,14 +161,14 @@ static master_filter *unchecked(const struct status_cluster *c) {
 }
 
 static bool tolerance_is_unknown(const struct status_cluster *c) {
-        return !c->complete ||
-               (tolerance(c, false) <= 0 && (count(c, is_unknown) || unchecked(c)) && tolerance(c, true) > 0);
+        return !c->complete || (status_tolerance(c, false) <= 0 && (count(c, is_unknown) || unchecked(c)) &&
+                                status_tolerance(c, true) > 0);
 }
 
 /* Begins the line with the state and the failure tolerance. */
 static void summarize(const struct status_cluster *c, const char *state, char line[STATUS_LINE_SIZE]) {
         bool reduced = count(c, is_unreachable) || count(c, is_failed) || count(c, has_etcd_down);
-        int n = tolerance(c, false);
+        int n = status_tolerance(c, false);
 
         append(line, "%s %s", c->kubernetes ? "Control plane" : "VIP group", state);
         if (tolerance_is_unknown(c))
@@ -212,7 +179,8 @@ static void summarize(const struct status_cluster *c, const char *state, char li
         else
                 append(line, " %s %s tolerate the failure of %s %s",
                        strcmp(state, "is healthy") ? "and" : "but",
-                       tolerance(c, true) > 0 ? "might not" : "cannot", reduced ? "another" : "a", noun(c));
+                       status_tolerance(c, true) > 0 ? "might not" : "cannot", reduced ? "another" : "a",
+                       noun(c));
 }
 
 /* ---- rules: each returns true if it applies, and has then written the verdict ---- */
@@ -220,19 +188,36 @@ static void summarize(const struct status_cluster *c, const char *state, char li
 static bool no_local_view(const struct status_cluster *c, struct status_verdict *v) {
         if (c->retired) {
                 append(v->line, "This master is retired and no longer part of the control plane. To use it "
-                                "again, run `triarch reset` and then join the cluster.");
+                                "again, first check with `triarch status` on another master that the cluster "
+                                "works. Then run `triarch reset` here, and join the cluster.");
                 append(v->note, "Reason: %s", c->retired);
         } else if (c->no_agent)
                 append(v->line, "Control plane health is unknown: the agent is not running on this machine. "
                                 "Check `systemctl status triarch-agent`, or run `triarch status` on another "
                                 "master.");
-        return c->retired || c->no_agent;
+        v->unknown = c->retired || c->no_agent;
+        return v->unknown;
 }
 
 static void unavailable(const struct status_cluster *c, struct status_verdict *v) {
         v->unavailable = true;
         append(v->line, "%s is unavailable from this %s: ", c->kubernetes ? "Control plane" : "VIP group",
                noun(c));
+}
+
+static bool has_own_link_fault(const struct status_master *m) {
+        return m->self && names_check(m->reason, "link");
+}
+
+/* A master cannot tell whether the others are down or whether it is cut off from them. A recovery would then
+ * discard their newer data, so the note has no command to paste. */
+static void advise_on_lost_quorum(const struct status_cluster *c, char note[STATUS_LINE_SIZE]) {
+        if (!c->recoverable || (c->complete && !count(c, is_other)))
+                return;
+        append(note, "The other masters may still have a quorum without this one. Run `triarch status` on "
+                     "them first.");
+        if (!c->local_fault && !c->vip_problem && !count(c, has_own_link_fault))
+                append(note, " Only if most masters are permanently lost, see: triarch recover --help");
 }
 
 static bool quorum_lost(const struct status_cluster *c, struct status_verdict *v) {
@@ -248,15 +233,12 @@ static bool quorum_lost(const struct status_cluster *c, struct status_verdict *v
         if (all == 0 || reachable > all / 2) {
                 append(v->line, "quorum is lost (the local etcd member has no leader). Check etcd on the "
                                 "other masters.");
-                append(v->note, "If most of them are permanently lost, see: triarch recover --help");
+                advise_on_lost_quorum(c, v->note);
                 return true;
         }
         append(v->line, "quorum is lost (%zu of %zu %ss reachable, %zu needed). Start or reconnect %s.",
                reachable, all, noun(c), all / 2 + 1, names(c, is_unreachable, ", ").v);
-        /* A recovery keeps only this master, so it names all others. */
-        if (c->recoverable)
-                append(v->note, "If they are permanently lost, run: triarch recover --lost %s",
-                       names(c, is_other, ",").v);
+        advise_on_lost_quorum(c, v->note);
         return true;
 }
 
@@ -267,7 +249,7 @@ static bool no_vip_owner(const struct status_cluster *c, struct status_verdict *
         append(v->line, "no %s is known to hold the VIP %s. ", noun(c), c->unowned_vip);
         if (is_planned(c, runs_api_server))
                 append(v->line, "A planned restart is in progress. " FOLLOW);
-        else if (count(c, in_standby) && !count(c, may_hold_vip))
+        else if (count(c, in_standby) && !count(c, status_master_may_hold_vip))
                 append(v->line, "Run `triarch vip standby off` on %s.", names(c, in_standby, " or ").v);
         else if (count(c, is_unreachable))
                 append(v->line, "Check the network and triarch-agent.service on %s.",
@@ -281,7 +263,7 @@ static bool no_vip_owner(const struct status_cluster *c, struct status_verdict *
 }
 
 static bool no_api_server(const struct status_cluster *c, struct status_verdict *v) {
-        if (!c->kubernetes || !c->complete || count(c, may_serve))
+        if (!c->kubernetes || !c->complete || count(c, status_master_may_serve))
                 return false;
         unavailable(c, v);
         append(v->line, "no reachable master has a working API server. %s",
@@ -362,6 +344,36 @@ static bool master_condition(const struct status_cluster *c, struct status_verdi
         return false;
 }
 
+static const char *takeover_advice(const struct status_cluster *c, const struct takeover_problem *p) {
+        if (p->kind == TAKEOVER_OTHER_VIP)
+                return "Compare `vip` in their configuration files.";
+        if (p->kind == TAKEOVER_ELECTION)
+                return "Check the firewalls and the VIP keys of both.";
+        if (p->kind != TAKEOVER_NOT_READY)
+                return "Check the firewalls of both, and the network between them.";
+        if (c->lock_holder && !strcmp(c->lock_holder, p->node) && !c->lock_halted)
+                return "A planned restart is in progress. " FOLLOW;
+        return "Check the log and the certificates of that API server.";
+}
+
+static bool is_known_not_to_work(const struct status_master *m) {
+        return m->etcd_down || (m->health != STATUS_UNKNOWN && !status_master_works(m));
+}
+
+/* A master that does not work is more urgent, and is often the cause. */
+static bool takeover_fails(const struct status_cluster *c, struct status_verdict *v) {
+        if (count(c, is_known_not_to_work) || c->rollout_halted)
+                return false;
+        for (const struct takeover_problem *p = c->takeover.v; p < c->takeover.v + c->takeover.n; p++) {
+                if (status_problem_is_planned(c, p))
+                        continue;
+                summarize(c, "is degraded", v->line);
+                append(v->line, ": %s. %s", p->message, takeover_advice(c, p));
+                return true;
+        }
+        return false;
+}
+
 static bool router_stopped(const struct status_cluster *c, struct status_verdict *v) {
         if (!c->vip_problem)
                 return false;
@@ -386,6 +398,7 @@ static bool peers_unknown(const struct status_cluster *c, struct status_verdict 
         }
         if (c->complete && !count(c, is_unknown))
                 return false;
+        v->unknown = !c->warning && !*c->nodes;
         append(v->line, "This %s is healthy, but the health of ", noun(c));
         if (c->complete)
                 append(v->line, "%s", names(c, is_unknown, ", ").v);
@@ -402,7 +415,7 @@ static bool healthy(const struct status_cluster *c, struct status_verdict *v) {
                 append(v->line, ": %s. See below.", c->warning);
         else if (c->rollout_running)
                 append(v->line, ". A rollout is in progress; wait for it to finish.");
-        else if (tolerance(c, false) > 0)
+        else if (status_tolerance(c, false) > 0)
                 append(v->line, ".%s", *c->nodes ? "" : " No action is needed.");
         else if (unchecked(c) && tolerance_is_unknown(c))
                 append(v->line, ": the %s check is disabled on %s. Run `triarch master list` to check.",
@@ -414,6 +427,7 @@ static bool healthy(const struct status_cluster *c, struct status_verdict *v) {
                 append(v->line, ". For high availability, add nodes.");
         if (*c->nodes)
                 append(v->line, " %s.%s", c->nodes, c->warning ? "" : " See below.");
+        v->unknown = !c->warning && !*c->nodes && tolerance_is_unknown(c);
         v->healthy = !c->warning && !*c->nodes && !tolerance_is_unknown(c);
         return true;
 }
@@ -426,14 +440,15 @@ static void add_limits(const struct status_cluster *c, char note[STATUS_LINE_SIZ
                 append(note, "Run as root to also check etcd's members, certificates and rollouts.");
         else if (c->external_etcd)
                 append(note, "etcd is external, and its failure tolerance is not checked.");
-        else if (count(c, is_witness) && count(c, may_serve) == 2)
+        else if (count(c, is_witness) && count(c, status_master_may_serve) == 2)
                 append(note, "A witness runs no API server: if a master fails, only one API server remains.");
 }
 
 void status_verdict(const struct status_cluster *c, struct status_verdict *ret) {
         static bool (*const rules[])(const struct status_cluster *c, struct status_verdict *v) = {
-                no_local_view,  quorum_lost,      no_api_server,  no_vip_owner,  nospace, expired_certificate,
-                router_stopped, master_condition, rollout_halted, peers_unknown, healthy,
+                no_local_view,    quorum_lost,         no_api_server,  no_vip_owner,
+                nospace,          expired_certificate, router_stopped, takeover_fails,
+                master_condition, rollout_halted,      peers_unknown,  healthy,
         };
 
         *ret = (struct status_verdict){ 0 };
@@ -441,5 +456,7 @@ void status_verdict(const struct status_cluster *c, struct status_verdict *ret) 
                 if (rules[i](c, ret))
                         break;
         add_limits(c, ret->note);
-        ret->tolerance = ret->unavailable ? 0 : tolerance_is_unknown(c) ? -1 : MAX(tolerance(c, false), 0);
+        ret->tolerance = ret->unavailable          ? 0
+                         : tolerance_is_unknown(c) ? -1
+                                                   : MAX(status_tolerance(c, false), 0);
 }

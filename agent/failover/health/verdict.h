@@ -4,6 +4,7 @@
 #ifndef AGENT_HEALTH_VERDICT_H
 #define AGENT_HEALTH_VERDICT_H
 
+#include "agent/failover/health/takeover.h"
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -36,7 +37,8 @@ struct status_cluster {
         bool complete;      /* there are no other masters */
         bool kubernetes;    /* false: the agent only manages VIPs */
         bool external_etcd; /* etcd does not depend on the masters */
-        bool recoverable;   /* this master has etcd data for `triarch recover` */
+        bool recoverable;   /* this master has an etcd member, as `triarch recover` requires */
+        bool local_fault;   /* its member does not run, or it has lost its data or its node IP */
         bool unprivileged;  /* etcd, certificates and rollouts could not be checked */
         bool has_vip, majority_election;
         bool quorum_lost, nospace, rollout_halted, rollout_running, cert_expired, ca_expired;
@@ -48,12 +50,14 @@ struct status_cluster {
         bool lock_halted;                 /* the holder waits for the operator */
         const char *warning;              /* a lesser problem that is printed below the table, or NULL */
         char nodes[STATUS_LINE_SIZE / 4]; /* a sentence about the nodes that need attention, or "" */
+        struct takeover_problems takeover;
 };
 
 struct status_verdict {
-        bool healthy;                /* nothing needs the operator's attention */
-        bool unavailable;            /* the control plane is down or read-only */
-        int tolerance;               /* how many more masters can fail for certain; -1: unknown */
+        bool healthy;     /* nothing needs the operator's attention */
+        bool unavailable; /* the control plane is down or read-only */
+        bool unknown;     /* this machine knows of no problem, but cannot judge the control plane */
+        int tolerance;    /* how many more masters can fail for certain; -1: unknown */
         char line[STATUS_LINE_SIZE]; /* state, failure tolerance and next step */
         char note[STATUS_LINE_SIZE]; /* a second line, or "" */
 };

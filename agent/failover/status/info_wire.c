@@ -1,20 +1,10 @@
 #include "agent/failover/status/info_wire.h"
 #include "agent/failover/health/exchange_wire.h"
-#include "vrrp/protocol/bytes.h"
+#include "agent/failover/health/wire_text.h"
 #include <sys/param.h>
 
 enum { NUMBER_SIZE = 5 };
 #define NUMBER_MAX ((UINT64_C(1) << 8 * NUMBER_SIZE) - 1)
-
-static uint8_t printable(uint8_t c) {
-        return c >= ' ' && c <= '~' ? c : '?';
-}
-
-static void write_text(struct vrrp_writer *w, const char *text) {
-        vrrp_write_uint(w, strlen(text), 1);
-        for (; *text; text++)
-                vrrp_write_uint(w, printable((uint8_t)*text), 1);
-}
 
 static void write_number(struct vrrp_writer *w, uint64_t n) {
         vrrp_write_uint(w, MIN(n, NUMBER_MAX), NUMBER_SIZE);
@@ -26,9 +16,9 @@ size_t info_encode(const struct member_info *info, uint8_t buf[INFO_MESSAGE_MAX]
         vrrp_write_uint(&w, EXCHANGE_VERSION, 1);
         vrrp_write_uint(&w, EXCHANGE_INFO, 1);
         vrrp_write_uint(&w, 0, 8);
-        write_text(&w, info->version);
-        write_text(&w, info->kubernetes);
-        write_text(&w, info->certificate);
+        wire_text_write(&w, info->version);
+        wire_text_write(&w, info->kubernetes);
+        wire_text_write(&w, info->certificate);
         write_number(&w, (uint64_t)info->certificate_ends_s);
         vrrp_write_uint(&w, info->takes_snapshots, 1);
         write_number(&w, (uint64_t)info->snapshot_s);
@@ -37,18 +27,9 @@ size_t info_encode(const struct member_info *info, uint8_t buf[INFO_MESSAGE_MAX]
                 vrrp_write_uint(&w, g->vrid, 1);
                 vrrp_write_uint(&w, g->holds, 1);
                 write_number(&w, g->age_ms);
-                write_text(&w, g->reason);
+                wire_text_write(&w, g->reason);
         }
         return INFO_MESSAGE_MAX - w.left;
-}
-
-static void read_text(struct vrrp_reader *r, char *out, size_t size) {
-        size_t length = vrrp_read_u8(r), n = 0;
-        const uint8_t *text = vrrp_read(r, length);
-
-        for (; text && n < MIN(length, size - 1); n++)
-                out[n] = (char)printable(text[n]);
-        out[n] = '\0';
 }
 
 bool info_decode(const uint8_t *body, size_t size, struct member_info *ret) {
@@ -59,9 +40,9 @@ bool info_decode(const uint8_t *body, size_t size, struct member_info *ret) {
                 return false;
         memset(ret, 0, sizeof *ret);
         vrrp_read_zero(&r, 8);
-        read_text(&r, ret->version, sizeof ret->version);
-        read_text(&r, ret->kubernetes, sizeof ret->kubernetes);
-        read_text(&r, ret->certificate, sizeof ret->certificate);
+        wire_text_read(&r, ret->version, sizeof ret->version);
+        wire_text_read(&r, ret->kubernetes, sizeof ret->kubernetes);
+        wire_text_read(&r, ret->certificate, sizeof ret->certificate);
         ret->certificate_ends_s = (int64_t)vrrp_read_uint(&r, NUMBER_SIZE);
         ret->takes_snapshots = vrrp_read_u8(&r) & 1;
         ret->snapshot_s = (int64_t)vrrp_read_uint(&r, NUMBER_SIZE);
@@ -71,7 +52,7 @@ bool info_decode(const uint8_t *body, size_t size, struct member_info *ret) {
                 g->vrid = vrrp_read_u8(&r);
                 g->holds = vrrp_read_u8(&r) & 1;
                 g->age_ms = vrrp_read_uint(&r, NUMBER_SIZE);
-                read_text(&r, g->reason, sizeof g->reason);
+                wire_text_read(&r, g->reason, sizeof g->reason);
         }
         return !r.bad;
 }

@@ -11,6 +11,7 @@
 #include "agent/failover/health/identity.h"
 #include "agent/failover/health/probe.h"
 #include "agent/failover/health/summary.h"
+#include "agent/failover/health/takeover.h"
 #include "agent/failover/status/history.h"
 #include "agent/failover/status/info_wire.h"
 #include "agent/failover/status/report_nodes.h"
@@ -84,8 +85,9 @@ struct report { /* all pointers are borrowed */
         const struct balance *balance;   /* active apiServerLoadBalancing rules; NULL: disabled or unknown */
         const char *balance_problem;     /* "" if there is none */
         uint64_t class_changes;          /* since the agent started */
-        const struct report_services *services; /* NULL without serviceAddresses */
-        const struct loss_state *nodes;         /* NULL: unknown */
+        const struct report_services *services;   /* NULL without serviceAddresses */
+        const struct loss_state *nodes;           /* NULL: unknown */
+        const struct takeover_problems *takeover; /* NULL: none */
 };
 
 /* These set *ret to malloc'ed, NUL-terminated text. They return 0 or -ENOMEM. */

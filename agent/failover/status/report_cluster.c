@@ -165,6 +165,9 @@ void report_cluster(const struct report *r, struct report_cluster *ret) {
                 ret->status.lock_holder = r->summary->lock_holder;
                 ret->status.lock_halted = r->summary->lock_halted;
         }
+        if (r->takeover)
+                ret->status.takeover = *r->takeover;
+        ret->status.local_fault = r->etcd && r->etcd->has_leader == ETCD_FLAG_UNKNOWN;
         read_masters(r, ret);
         read_vips(r, ret);
         read_certificates(r, &ret->status);

@@ -92,6 +92,19 @@ static json_t *history_json(const struct report *r) {
         return a;
 }
 
+static json_t *takeover_json(const struct report *r) {
+        json_t *a = json_array();
+
+        for (size_t i = 0; r->takeover && i < r->takeover->n; i++) {
+                const struct takeover_problem *p = &r->takeover->v[i];
+
+                json_array_append_new(a, json_pack("{s:s, s:s, s:s, s:s}", "kind",
+                                                   takeover_kind_name(p->kind), "node", p->node, "seenBy",
+                                                   p->seen_by, "message", p->message));
+        }
+        return a;
+}
+
 static json_t *cluster_json(const struct report *r) {
         const struct config *c = r->config;
 
@@ -136,6 +149,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "loadBalancing", balance_json(r)) == 0 &&
             add(root, "services", report_services_json(r->services)) == 0 &&
             add(root, "nodes", report_nodes_json(r->nodes)) == 0 &&
+            add(root, "takeoverProblems", takeover_json(r)) == 0 &&
             add(root, "history", history_json(r)) == 0)
                 text = json_dumps(root, JSON_INDENT(2));
         json_decref(root);

@@ -68,7 +68,7 @@ static void test_members_text(void **state) {
 }
 
 /* Returns the text of a report in which two of three members are unreachable. */
-static char *text_of_lone_master(const char *etcd) {
+static char *text_of_lone_master(const char *etcd, const struct status_options *options) {
         CLEANUP(freep) char *input = NULL;
         char *text = NULL;
         size_t n;
@@ -85,25 +85,45 @@ static char *text_of_lone_master(const char *etcd) {
                          "{\"name\": \"n2\", \"session\": false}, {\"name\": \"n3\", \"session\": false}]}",
                          etcd) > 0);
         o = json_loads(input, 0, NULL);
-        status_text(f, o, &verbose);
+        status_text(f, o, options);
         fclose(f);
         json_decref(o);
         return text;
 }
 
 static void test_lost_quorum(void **state) {
-        CLEANUP(freep) char *lost = text_of_lone_master("{\"hasLeader\": false}");
-        CLEANUP(freep) char *agents_only = text_of_lone_master("{\"hasLeader\": true}");
-        CLEANUP(freep) char *external = text_of_lone_master("null");
+        CLEANUP(freep) char *lost = text_of_lone_master("{\"hasLeader\": false}", &verbose);
+        CLEANUP(freep) char *agents_only = text_of_lone_master("{\"hasLeader\": true}", &verbose);
+        CLEANUP(freep) char *external = text_of_lone_master("null", &verbose);
 
         (void)state;
         has_line(lost, "Control plane is unavailable from this master: quorum is lost (1 of 3 masters "
                        "reachable, 2 needed). Start or reconnect n2, n3.");
-        has_line(lost, "If they are permanently lost, run: triarch recover --lost n2,n3");
+        has_line(lost, "The other masters may still have a quorum without this one. Run `triarch status` on "
+                       "them first. Only if most masters are permanently lost, see: triarch recover --help");
         has_line(lost, "lease    no majority: 1 of 3 members reachable, 2 needed, list generation 5");
         assert_null(strstr(agents_only, "quorum"));
         assert_non_null(strstr(external, "quorum is lost"));
         assert_null(strstr(external, "recover"));
+}
+
+static void test_faulty_master_does_not_mention_recovery(void **state) {
+        static const struct {
+                const char *etcd;
+                struct status_options options;
+        } examples[] = {
+                { "{\"hasLeader\": false}", { .address_changed = true } },
+                { "{\"hasLeader\": false}", { .no_etcd_data = true } },
+                { "{\"hasLeader\": null}", { 0 } },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(examples); i++) {
+                CLEANUP(freep) char *text = text_of_lone_master(examples[i].etcd, &examples[i].options);
+
+                assert_non_null(strstr(text, "Run `triarch status` on them first."));
+                assert_null(strstr(text, "recover"));
+        }
 }
 
 /* Returns the default output for three healthy masters, after merging the JSON object `changes` into the
@@ -274,6 +294,7 @@ int main(void) {
                 cmocka_unit_test(test_text),
                 cmocka_unit_test(test_members_text),
                 cmocka_unit_test(test_lost_quorum),
+                cmocka_unit_test(test_faulty_master_does_not_mention_recovery),
                 cmocka_unit_test(test_healthy_summary),
                 cmocka_unit_test(test_problems_reach_the_summary),
                 cmocka_unit_test(test_old_rejections_are_not_shown),

@@ -182,7 +182,7 @@ static const struct example {
           "Control plane is unavailable from this master: quorum is lost (1 of 3 masters reachable, 2 "
           "needed).",
           "Start or reconnect n2, n3.",
-          "run: triarch recover --lost n2,n3" },
+          "on them first. Only if most masters are permanently lost, see: triarch recover --help" },
         { "DDD",
           { STACKED, .quorum_lost = true },
           "Control plane is unavailable from this master: quorum is lost",

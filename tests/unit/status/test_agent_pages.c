@@ -18,6 +18,7 @@ static void full_report(struct world *w) {
                 .problem = ""
         };
         static const struct loss_state nodes = { .v = { { .name = "w1" } }, .n = 1 };
+        static const struct takeover_problems takeover = { .n = 1 };
         static char text[] = "text";
 
         snapshot_sealed(w);
@@ -28,6 +29,7 @@ static void full_report(struct world *w) {
         w->report.summary = &summary;
         w->report.services = &services;
         w->report.nodes = &nodes;
+        w->report.takeover = &takeover;
         w->transport.unknown_sender_us = w->transport.unauthenticated_us = 1;
         w->transport.members[0].checks[HEALTH_ETCD].enabled = true;
         w->report.balance_problem = "";

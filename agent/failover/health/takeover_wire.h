@@ -1,0 +1,47 @@
+/* The TAKEOVER message, a health message (exchange_wire.h) that each agent sends to all members once a
+ * second. It has the sender's observations for takeover.h. Older releases ignore it. Pure.
+ *
+ *   1  version: 1
+ *   1  type: EXCHANGE_TAKEOVER
+ *   8  nonce: 0
+ *   2  etcd's peer port, if the sender can connect to it on its own node IP; otherwise 0
+ *   2  the same for the API server's port
+ *   4  checksum of the configured VIPs: see takeover_checksum()
+ *   1  number of members with a blocked path, at most 16; then for each:
+ *   8  - member ID
+ *   1  - flags: 1 no connection to its etcd, 2 none to its API server, 4 no message from its agent
+ *   1  length of the reason why the sender's API server is not ready; then printable ASCII
+ *
+ * Further bytes and unknown flags are ignored. */
+#ifndef AGENT_HEALTH_TAKEOVER_WIRE_H
+#define AGENT_HEALTH_TAKEOVER_WIRE_H
+
+#include "vrrp/protocol/list.h"
+
+enum {
+        TAKEOVER_PORTS = 2,
+        TAKEOVER_REASON = 160,
+        TAKEOVER_MESSAGE_MAX = 19 + 9 * VRRP_LIST_MEMBERS + TAKEOVER_REASON,
+};
+
+struct takeover_report {
+        uint16_t ports[TAKEOVER_PORTS]; /* by enum takeover_kind */
+        uint32_t vips;
+        struct takeover_blocked {
+                uint64_t id;
+                uint8_t kinds; /* bits 1 << enum takeover_kind */
+        } blocked[VRRP_LIST_MEMBERS];
+        size_t n_blocked;
+        char not_ready[TAKEOVER_REASON];
+};
+
+/* Returns the 32-bit FNV-1a hash of the router ID and the address. The checksum of several VIPs is the sum of
+ * their hashes, so their order does not matter. */
+uint32_t takeover_checksum(uint8_t vrid, const struct vrrp_ip *vip);
+
+/* Returns the length of the message. */
+size_t takeover_encode(const struct takeover_report *report, uint8_t buf[TAKEOVER_MESSAGE_MAX]);
+/* Returns false for a message of another type or version, and for a malformed one. */
+bool takeover_decode(const uint8_t *body, size_t size, struct takeover_report *ret);
+
+#endif

@@ -1,0 +1,182 @@
+/* The takeover checks, from the members' reports to the verdict. */
+#include "agent/base/util/macros.h"
+#include "agent/failover/health/verdict.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { MASTERS = 5 };
+
+struct world { /* the masters n0, n1, ... have the IDs 1, 2, ... */
+        struct takeover takeover;
+        struct takeover_report reports[MASTERS];
+        bool old_release[MASTERS];
+        struct status_cluster cluster;
+        struct status_verdict verdict;
+};
+
+static void setup(struct world *w, size_t n) {
+        *w = (struct world){ .takeover = { .list.n = n, .election_port = 7644 },
+                             .cluster = { .n = n,
+                                          .kubernetes = true,
+                                          .complete = true,
+                                          .has_vip = true,
+                                          .majority_election = true } };
+        for (size_t i = 0; i < n; i++) {
+                struct vrrp_list_member *m = &w->takeover.list.v[i];
+
+                m->id = i + 1;
+                snprintf(m->name, sizeof m->name, "n%zu", i);
+                w->takeover.members[i].reachable = true;
+                w->reports[i] = (struct takeover_report){ .ports = { 2380, 6443 }, .vips = 7 };
+                w->cluster.masters[i] = (struct status_master){
+                        .name = m->name, .reason = "", .vip_member = true, .health = STATUS_HEALTHY
+                };
+        }
+}
+
+static void block(struct world *w, size_t from, size_t to, enum takeover_kind kind) {
+        struct takeover_report *r = &w->reports[from];
+
+        r->blocked[r->n_blocked++] = (struct takeover_blocked){ to + 1, (uint8_t)(1U << kind) };
+}
+
+static int tolerance_after(struct world *w, int rounds) {
+        for (; rounds > 0; rounds--) {
+                for (size_t i = 0; i < w->cluster.n; i++)
+                        if (!w->old_release[i])
+                                takeover_store(&w->takeover, i + 1, &w->reports[i]);
+                takeover_judge(&w->takeover);
+        }
+        w->cluster.takeover = w->takeover.problems;
+        status_verdict(&w->cluster, &w->verdict);
+        return w->verdict.tolerance;
+}
+
+static void test_only_a_lasting_fault_counts(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 3);
+        block(&w, 1, 2, TAKEOVER_ETCD);
+        assert_int_equal(tolerance_after(&w, TAKEOVER_HOLD_ROUNDS - 1), 1);
+        assert_int_equal(tolerance_after(&w, 1), 0);
+        assert_string_equal(
+                w.verdict.line,
+                "Control plane is degraded and might not tolerate the failure of a master: n1 cannot connect "
+                "to etcd on n2 (TCP port 2380). Check the firewalls of both, and the network between them.");
+        assert_int_equal(tolerance_after(&w, 300), 0);
+        w.reports[1].n_blocked = 0;
+        assert_int_equal(tolerance_after(&w, 1), 1);
+}
+
+static void test_no_false_alarm(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 5);
+        block(&w, 0, 1, TAKEOVER_API);
+        w.reports[1].ports[TAKEOVER_API] = 0; /* its server is down */
+        block(&w, 0, 2, TAKEOVER_ELECTION);
+        w.takeover.members[2].reachable = false;
+        block(&w, 3, 4, TAKEOVER_ETCD);
+        tolerance_after(&w, 1);
+        w.old_release[3] = true; /* a downgrade */
+        tolerance_after(&w, TAKEOVER_HOLD_ROUNDS * 2);
+        assert_int_equal(w.takeover.problems.n, 0);
+}
+
+static void test_spare_masters_do_not_make_up_for_a_bad_successor(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 5);
+        block(&w, 0, 1, TAKEOVER_API);
+        assert_int_equal(tolerance_after(&w, TAKEOVER_HOLD_ROUNDS), 0);
+        w.cluster.masters[1].standby = true;
+        assert_int_equal(tolerance_after(&w, 1), 2);
+        snprintf(w.reports[2].not_ready, TAKEOVER_REASON, "/readyz: etcd failed");
+        assert_int_equal(tolerance_after(&w, TAKEOVER_HOLD_ROUNDS), 0);
+}
+
+static void test_vips_may_differ_only_in_a_rollout(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 3);
+        w.reports[2].vips++;
+        assert_int_equal(tolerance_after(&w, TAKEOVER_HOLD_ROUNDS), 0);
+        w.cluster.rollout_running = true;
+        assert_int_equal(tolerance_after(&w, 1), 1);
+        assert_true(w.verdict.healthy);
+}
+
+/* Tells whether a majority of the masters is alive and fully connected. All arguments are bit sets. */
+static bool has_quorum(const unsigned blocked[MASTERS], unsigned alive) {
+        for (unsigned set = alive; set; set = (set - 1) & alive) {
+                bool connected = true;
+
+                for (size_t i = 0; i < MASTERS; i++)
+                        connected &= !(set >> i & 1) || !(blocked[i] & set);
+                if (connected && __builtin_popcount(set) > MASTERS / 2)
+                        return true;
+        }
+        return false;
+}
+
+static void test_tolerance_holds_for_any_blocked_paths(void **state) {
+        struct world w;
+
+        (void)state;
+        for (unsigned paths = 0; paths < 1U << MASTERS * (MASTERS - 1) / 2; paths++) {
+                unsigned blocked[MASTERS] = { 0 }, rest = paths;
+                int tolerance;
+
+                setup(&w, MASTERS);
+                for (size_t i = 0; i < MASTERS; i++)
+                        for (size_t j = 0; j < i; j++, rest >>= 1)
+                                if (rest & 1) {
+                                        block(&w, i, j, TAKEOVER_ELECTION);
+                                        blocked[i] |= 1U << j;
+                                }
+                tolerance = tolerance_after(&w, TAKEOVER_HOLD_ROUNDS);
+                if (__builtin_popcount(paths) == 1)
+                        assert_int_equal(tolerance, 1);
+                for (unsigned alive = 0; tolerance > 0 && alive < 1U << MASTERS; alive++)
+                        if (__builtin_popcount(alive) == MASTERS - tolerance)
+                                assert_true(has_quorum(blocked, alive));
+        }
+}
+
+static void test_wire_format_is_stable(void **state) {
+        static const uint8_t message[] =
+                "\1\13\0\0\0\0\0\0\0\0\x09\x4c\x19\x2b\1\2\3\4\1\0\0\0\0\0\0\0\2\4\2no";
+        const struct takeover_report report = {
+                { 2380, 6443 }, 0x01020304, { { 2, 1U << TAKEOVER_ELECTION } }, 1, "no"
+        };
+        uint8_t buf[TAKEOVER_MESSAGE_MAX];
+        struct takeover_report decoded;
+
+        (void)state;
+        assert_int_equal(takeover_encode(&report, buf), sizeof message - 1);
+        assert_memory_equal(buf, message, sizeof message - 1);
+        for (size_t size = 0; size <= sizeof message; size++)
+                assert_int_equal(takeover_decode(message, size, &decoded), size >= sizeof message - 1);
+        assert_int_equal(takeover_checksum('f', &(struct vrrp_ip){ AF_INET, "ooba" }), 0x39aaa18a);
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_only_a_lasting_fault_counts),
+                cmocka_unit_test(test_no_false_alarm),
+                cmocka_unit_test(test_spare_masters_do_not_make_up_for_a_bad_successor),
+                cmocka_unit_test(test_vips_may_differ_only_in_a_rollout),
+                cmocka_unit_test(test_tolerance_holds_for_any_blocked_paths),
+                cmocka_unit_test(test_wire_format_is_stable),
+        };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -21,7 +21,7 @@ faults=(
         "api-without-etcd     warns  drop output oifname lo tcp dport 2379"
         "kubelet-port         can    drop input iifname host0 tcp dport 10250"
         "wrong-vip-key        warns  wrong_vip_key"
-        "wrong-vip            warns  edit_for_agent /etc/triarch/config.yaml s,$vip/,172.18.0.193/,"
+        "wrong-vip            warns  edit_for_agent /etc/triarch/config.yaml s/$vip/172.18.0.193/"
         "cert-expired         warns  serve_certificate ca -1 $vip"
         "cert-foreign         warns  serve_certificate front-proxy-ca 300 $vip"
         "cert-without-vip     warns  serve_certificate ca 300 127.0.0.1"
@@ -96,7 +96,7 @@ serve_certificate() { # CA DAYS SECOND_ADDRESS
 }
 
 mask() { # UNIT
-        script "systemctl -q mask --runtime --now $1"
+        script "systemctl stop $1; systemctl -q mask --runtime $1" # a masked unit loses its KillMode
         undo script "systemctl -q unmask --runtime $1; systemctl start $1"
 }
 
@@ -110,7 +110,7 @@ freeze() { # PROGRAM
 
 # Restarting the kubelet resets its back-off. The API server stops too, because the kubelet would wait for its answers.
 with_etcd_stopped() { # SCRIPT
-        script "systemctl stop kubelet; while pid=\$(pgrep -x 'etcd|kube-apiserver'); do kill -KILL \$pid || true; sleep 0.2; done
+        script "systemctl stop kubelet; while pid=\$(pgrep -x etcd || pgrep -x kube-apiserver); do kill -KILL \$pid || true; sleep 0.2; done
                 cd /var/lib/etcd; $1; systemctl start kubelet"
         poll 120 on "$broken" pgrep -x kube-apiserver
 }

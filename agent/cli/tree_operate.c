@@ -23,9 +23,8 @@ const struct command tree_operate[] = {
                          "With `--check`, the exit status is 0 if the control plane is healthy, 1 if it is "
                          "degraded or needs attention, 2 if it is unavailable or read-only, and 3 if its "
                          "health is unknown. Without it, the exit status is 0 whenever the agent responds.",
-          .examples =
-                  "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v\n"
-                  "# Report the health to a script\ntriarch status --check -o json",
+          .examples = "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v\n"
+                      "# Report the health to a script\ntriarch status --check -o json",
           .options = OPTIONS(FLAG("check", "report the health in the exit status"), SOCKET, CONFIG, OUTPUT,
                              VERBOSE("show health checks, protocol details and recent events")) },
         { .path = "master",

@@ -39,7 +39,7 @@ all_say() { # can|warns
         if [ "$1" = can ]; then
                 [ "${verdict[*]}" = "can can can" ]
         else
-                ! is_promised
+                ! is_promised || return 1
         fi
 }
 
@@ -47,7 +47,7 @@ all_keep_saying() { # can|warns
         local end=$((SECONDS + ${steady_s[$1]}))
 
         while all_say "$1"; do
-                [ $SECONDS -lt $end ] || return 0
+                [ "$SECONDS" -lt "$end" ] || return 0
                 sleep 2
         done
         return 1

@@ -205,8 +205,9 @@ static void unavailable(const struct status_cluster *c, struct status_verdict *v
                noun(c));
 }
 
-static bool has_own_link_fault(const struct status_master *m) {
-        return m->self && names_check(m->reason, "link");
+/* The etcd check fails, rather than degrades, only if the data is missing or of another cluster. */
+static bool lost_own_link_or_data(const struct status_master *m) {
+        return m->self && is_failed(m) && (names_check(m->reason, "link") || names_check(m->reason, "etcd"));
 }
 
 /* A master cannot tell whether the others are down or whether it is cut off from them. A recovery would then
@@ -216,7 +217,7 @@ static void advise_on_lost_quorum(const struct status_cluster *c, char note[STAT
                 return;
         append(note, "The other masters may still have a quorum without this one. Run `triarch status` on "
                      "them first.");
-        if (!c->local_fault && !c->vip_problem && !count(c, has_own_link_fault))
+        if (!c->local_fault && !c->vip_problem && !count(c, lost_own_link_or_data))
                 append(note, " Only if most masters are permanently lost, see: triarch recover --help");
 }
 

@@ -324,8 +324,27 @@ static void test_examples(void **state) {
         }
 }
 
+static void test_failed_master_mentions_recovery_only_with_its_data(void **state) {
+        static const char *const reasons[] = { "apiServer: refused", "etcd: another cluster", "link: down" };
+        struct status_cluster c = { STACKED, .quorum_lost = true, .n = 2,
+                                    .masters = { kinds['F'], kinds['U'] } };
+        struct status_verdict v;
+
+        (void)state;
+        c.masters[0].self = true;
+        c.masters[0].name = c.masters[1].name = c.masters[1].reason = "";
+        for (size_t i = 0; i < ARRAY_SIZE(reasons); i++) {
+                c.masters[0].reason = reasons[i];
+                status_verdict(&c, &v);
+                assert_int_equal(strstr(v.note, "recover") != NULL, i == 0);
+        }
+}
+
 int main(void) {
-        const struct CMUnitTest tests[] = { cmocka_unit_test(test_examples) };
+        const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_examples),
+                cmocka_unit_test(test_failed_master_mentions_recovery_only_with_its_data),
+        };
 
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -147,6 +147,7 @@ cluster_ensure
 flavor=tolerance # the next test must not reuse the modified backup
 prefer_broken_backup
 give_etcd_a_disk
+on "$broken" systemctl -q mask --runtime triarch-repair # it would heal an empty disk before the power cut
 add_row FAULT HOLDER BROKEN OTHER 'AFTER THE POWER CUT'
 for name in "${chosen[@]}"; do
         run_round "$name"

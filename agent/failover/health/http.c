@@ -31,6 +31,7 @@ struct http_call {
         http_done_fn done;
         void *userdata;
         size_t max_body, size, dropped;
+        struct curl_slist connect_to;
         char *body;
         bool hold;
         sd_event_source *closed; /* watches a held connection */
@@ -280,6 +281,12 @@ static void set_options(struct http_call *c, const struct http_request *q) {
                 curl_set(e, CURLOPT_CONNECT_ONLY, 1L);
         else
                 curl_set(e, CURLOPT_TIMEOUT_MS, ms);
+        if (q->connect_to) {
+                c->connect_to.data = (char *)q->connect_to;
+                curl_set(e, CURLOPT_CONNECT_TO, &c->connect_to);
+                curl_set(e, CURLOPT_FORBID_REUSE, 1L);
+                curl_set(e, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+        }
         set_tls(e, q);
 }
 

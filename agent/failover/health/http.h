@@ -19,6 +19,9 @@ struct http_request {                               /* borrowed: must outlive th
         uint32_t timeout_us;
         bool fresh;      /* use a new connection, because open ones use an older client certificate */
         size_t max_body; /* the rest is discarded; more than 4 MiB of it causes HTTP_BROKEN */
+        /* NULL, or "::ADDRESS:PORT" to connect there instead of to the URL's host, which the certificate must
+         * still name. Such a connection is never reused, so each request sees the current certificate. */
+        const char *connect_to;
 };
 enum http_failure {
         HTTP_ANSWERED, /* status is valid */

@@ -85,12 +85,26 @@ static bool has_default_check(const struct config *c) {
         return !strncmp(h->endpoint, url, n) && !strcmp(h->endpoint + n, "/livez?exclude=etcd");
 }
 
+/* The certificate need not name the VIP if clients use a DNS name. A rollout can change that name without
+ * restarting the agent, so it is not verified. */
+static const char *verified_host(const struct config *c) {
+        struct vrrp_ip endpoint;
+        bool is_ip = c->endpoint_host && vrrp_ip_parse(c->endpoint_host, &endpoint) == 0;
+
+        if (is_ip && c->vips.n && vrrp_ip_equal(&endpoint, &c->vips.items[0].addresses[0].ip))
+                return c->endpoint_host;
+        return c->advertise_address;
+}
+
 static void prepare_request(struct ready_probe *p, const struct config *c) {
         const struct http_check *h = &c->health.api_server;
-        char url[CONFIG_URL_SIZE];
+        char url[CONFIG_URL_SIZE], local[CONFIG_HOST_PORT_SIZE];
 
-        snprintf(p->url, sizeof p->url, "%s/readyz", config_api_url(c, url));
+        snprintf(p->url, sizeof p->url, "%s/readyz", config_url(verified_host(c), c->bind_port, url));
+        snprintf(p->connect_to, sizeof p->connect_to, "::%s",
+                 config_host_port(c->advertise_address, c->bind_port, local));
         p->request = (struct http_request){ .url = p->url,
+                                            .connect_to = p->connect_to,
                                             .timeout_us = READY_TIMEOUT_US,
                                             .max_body = READY_BODY,
                                             .ca_file = h->ca_file,

@@ -19,9 +19,10 @@ void port_probe_start(struct port_probe *p, sd_event *loop, const struct vrrp_ip
 enum port_state port_probe_finish(struct port_probe *p);
 
 /* A request for /readyz of the local API server. Unlike the apiServer check, it covers the server's
- * connection to etcd. It does nothing if that check is disabled or has an endpoint of the operator's. */
+ * connection to etcd, and whether its certificate is valid for the VIP. It does nothing if that check is
+ * disabled or has an endpoint of the operator's. */
 struct ready_probe {
-        char url[CONFIG_URL_SIZE + sizeof "/readyz"];
+        char url[CONFIG_URL_SIZE + sizeof "/readyz"], connect_to[CONFIG_URL_SIZE];
         struct http_request request;
         struct http_call *call;
         unsigned rest_rounds, failures;

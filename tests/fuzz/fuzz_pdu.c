@@ -45,6 +45,7 @@ static void try_both(const struct vrrp_packet *p) {
                 again(&got, p, &own);
         own.addresses = got.pdu.addresses;
         own.n_addresses = got.pdu.n_addresses;
+        own.password = got.pdu.password;
         if (vrrp_wire_decode(p, &own, &got) == VRRP_ACCEPT)
                 again(&got, p, &own);
 }

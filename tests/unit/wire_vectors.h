@@ -100,7 +100,8 @@ static inline size_t addresses_of(const struct vector *v, struct vrrp_ip out[2])
 
 static inline enum vrrp_reject decode(const struct vector *v, const uint8_t *msg, struct vrrp_received *got) {
         struct vrrp_ip list[2];
-        struct vrrp_wire_config own = { v->version, v->vrid, v->interval_us, list, addresses_of(v, list) };
+        struct vrrp_wire_config own = { v->version, v->vrid, v->interval_us, list, addresses_of(v, list),
+                                        { { 0 } } };
         struct vrrp_packet p = packet_of(v, msg);
 
         return vrrp_wire_decode(&p, &own, got);

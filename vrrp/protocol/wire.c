@@ -5,7 +5,9 @@ enum {
         TYPE_ADVERTISEMENT = 1,
         IPV4_HEADER = 20,
         PDU_HEADER = 8,
-        V2_AUTH_DATA = 8, /* zero bytes after the addresses, covered by the checksum */
+        V2_AUTH_DATA = 8, /* after the addresses, covered by the checksum */
+        V2_AUTH_NONE = 0,
+        V2_AUTH_PASSWORD = 1,
         V2_UNIT_US = 1000000,
         V3_UNIT_US = 10000,
         V3_UNITS_MAX = 4095,
@@ -23,6 +25,22 @@ struct vrrp_ip vrrp_group(uint8_t family) {
         static const struct vrrp_ip ipv6 = { AF_INET6, { 0xff, 2, [15] = 0x12 } };
 
         return family == AF_INET6 ? ipv6 : ipv4;
+}
+
+bool vrrp_password_is_set(const struct vrrp_password *p) {
+        return p->b[0] != 0;
+}
+
+bool vrrp_password_equal(const struct vrrp_password *a, const struct vrrp_password *b) {
+        unsigned difference = 0;
+
+        for (size_t i = 0; i < sizeof a->b; i++)
+                difference |= (unsigned)(a->b[i] ^ b->b[i]);
+        return difference == 0;
+}
+
+static uint8_t auth_type(const struct vrrp_password *p) {
+        return vrrp_password_is_set(p) ? V2_AUTH_PASSWORD : V2_AUTH_NONE;
 }
 
 static uint32_t sum_words(const uint8_t *p, size_t size, uint32_t sum) {
@@ -98,18 +116,22 @@ static uint8_t read_header(struct vrrp_reader *c, struct vrrp_pdu *pdu, uint8_t 
 }
 
 static enum vrrp_reject check_form(struct vrrp_reader *c, const struct vrrp_packet *p, uint8_t auth,
-                                   struct vrrp_received *ret) {
+                                   const struct vrrp_password *password, struct vrrp_received *ret) {
         struct vrrp_pdu *pdu = &ret->pdu;
 
         for (size_t i = 0; i < pdu->n_addresses; i++)
                 pdu->addresses[i] = read_address(c, pdu->family);
-        if (pdu->version == 2)
-                vrrp_read(c, V2_AUTH_DATA);
+        pdu->password = (struct vrrp_password){ 0 };
+        if (pdu->version == 2 && auth == V2_AUTH_PASSWORD)
+                vrrp_read_bytes(c, pdu->password.b, V2_AUTH_DATA);
+        else if (pdu->version == 2)
+                vrrp_read(c, V2_AUTH_DATA); /* ignored on reception (RFC 2338 section 5.3.6.1) */
         if (c->bad || c->left > 0)
                 return VRRP_REJECT_LENGTH;
         if (!checksum_matches(p, pdu->version, &ret->sum))
                 return VRRP_REJECT_CHECKSUM;
-        if (pdu->version == 2 && auth != 0)
+        if (pdu->version == 2 &&
+            (auth != auth_type(password) || !vrrp_password_equal(&pdu->password, password)))
                 return VRRP_REJECT_AUTH;
         if (pdu->version > 2 && pdu->n_addresses == 0)
                 return VRRP_REJECT_COUNT;
@@ -148,7 +170,7 @@ enum vrrp_reject vrrp_wire_decode(const struct vrrp_packet *p, const struct vrrp
                 return VRRP_REJECT_VERSION;
         if (type != TYPE_ADVERTISEMENT)
                 return VRRP_REJECT_TYPE;
-        if ((r = check_form(&c, p, auth, ret)) != VRRP_ACCEPT)
+        if ((r = check_form(&c, p, auth, &own->password, ret)) != VRRP_ACCEPT)
                 return r;
         return pdu->version == 2 ? check_v2(pdu, own) : VRRP_ACCEPT;
 }
@@ -191,7 +213,10 @@ size_t vrrp_wire_encode(const struct vrrp_pdu *pdu, const struct vrrp_ip *src, c
         vrrp_put_u16(buf + 6, 0);
         for (size_t i = 0; i < pdu->n_addresses; i++)
                 memcpy(buf + PDU_HEADER + each * i, pdu->addresses[i].b, each);
-        memset(buf + addresses_end, 0, length - addresses_end);
+        if (pdu->version == 2) {
+                buf[4] = auth_type(&pdu->password);
+                memcpy(buf + addresses_end, pdu->password.b, V2_AUTH_DATA);
+        }
         if (pdu->family == AF_INET6 || (pdu->version == 3 && sum == VRRP_SUM_PSEUDO_HEADER))
                 start = pseudo_header(src, dst, length);
         vrrp_put_u16(buf + 6, (uint16_t)~fold(sum_words(buf, length, start)));
@@ -224,7 +249,7 @@ const char *vrrp_wire_reject_text(enum vrrp_reject r) {
                 [VRRP_REJECT_VERSION] = "VRRP version differs from this node's",
                 [VRRP_REJECT_TYPE] = "type is not ADVERTISEMENT",
                 [VRRP_REJECT_CHECKSUM] = "invalid checksum",
-                [VRRP_REJECT_AUTH] = "authentication type is not 0",
+                [VRRP_REJECT_AUTH] = "authentication type or password differs from this node's",
                 [VRRP_REJECT_COUNT] = "address list is empty",
                 [VRRP_REJECT_INTERVAL] = "advertisement interval is 0",
                 [VRRP_REJECT_OTHER_INTERVAL] = "advertisement interval differs from this node's",

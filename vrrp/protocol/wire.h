@@ -1,5 +1,5 @@
 /* The VRRP packet codec: version 3 for IPv4 and IPv6 (RFC 9568 section 5), and version 2 for IPv4 (RFC
- * 3768). It uses no socket, clock, log or malloc.
+ * 3768, with the simple password of RFC 2338). It uses no socket, clock, log or malloc.
  *
  * The message is decoded separately from its IP header, because an IPv4 raw socket returns the header
  * (vrrp_wire_ipv4()) and an IPv6 raw socket does not. The checksum of version 3 over IPv4 has two forms:
@@ -23,6 +23,15 @@ struct vrrp_ip vrrp_group(uint8_t family);
 
 enum vrrp_sum { VRRP_SUM_PSEUDO_HEADER, VRRP_SUM_MESSAGE };
 
+/* The simple text password of version 2 (RFC 2338 section 5.3.6.2), padded with zeros. An empty password
+ * means no authentication. */
+struct vrrp_password {
+        uint8_t b[8];
+};
+bool vrrp_password_is_set(const struct vrrp_password *p);
+/* Compares in constant time. */
+bool vrrp_password_equal(const struct vrrp_password *a, const struct vrrp_password *b);
+
 struct vrrp_pdu {
         uint8_t version; /* 2, 3 */
         uint8_t family;  /* of the addresses and of the IP packet */
@@ -30,6 +39,7 @@ struct vrrp_pdu {
         uint32_t interval_us; /* version 2: 1..255 s; version 3: 10 ms..40.95 s, a multiple of 10 ms */
         uint8_t n_addresses;  /* version 2: 0..255; version 3: 1..255 */
         struct vrrp_ip addresses[VRRP_MAX_ADDRESSES];
+        struct vrrp_password password; /* version 2 */
 };
 
 /* A VRRP message and the fields of its IP header. */
@@ -50,7 +60,7 @@ enum vrrp_reject {
         VRRP_REJECT_VERSION,
         VRRP_REJECT_TYPE,
         VRRP_REJECT_CHECKSUM,
-        VRRP_REJECT_AUTH,           /* version 2: authentication type is not 0 */
+        VRRP_REJECT_AUTH,           /* version 2: another authentication type or password */
         VRRP_REJECT_COUNT,          /* version 3: no address (erratum 8299) */
         VRRP_REJECT_INTERVAL,       /* 0 (erratum 8301) */
         VRRP_REJECT_OTHER_INTERVAL, /* version 2: differs from the configured interval */
@@ -69,6 +79,7 @@ struct vrrp_wire_config {
         uint32_t interval_us;
         const struct vrrp_ip *addresses; /* borrowed */
         size_t n_addresses;
+        struct vrrp_password password;
 };
 struct vrrp_received {
         struct vrrp_ip src, dst;

@@ -156,8 +156,8 @@ static void random_pdus_survive_the_round_trip(void **state) {
         for (int i = 0; i < 2000; i++) {
                 struct vrrp_pdu pdu = random_pdu();
                 struct vrrp_ip src = random_ip(pdu.family), dst = random_ip(pdu.family);
-                struct vrrp_wire_config own = { pdu.version, pdu.vrid, pdu.interval_us, pdu.addresses,
-                                                pdu.n_addresses };
+                struct vrrp_wire_config own = { pdu.version,   pdu.vrid,        pdu.interval_us,
+                                                pdu.addresses, pdu.n_addresses, pdu.password };
                 enum vrrp_sum sum = rand() % 2 ? VRRP_SUM_MESSAGE : VRRP_SUM_PSEUDO_HEADER;
                 size_t n = vrrp_wire_encode(&pdu, &src, &dst, sum, buf, sizeof buf);
                 struct vrrp_packet p = { src, dst, 255, buf, n };

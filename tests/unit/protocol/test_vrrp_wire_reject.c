@@ -1,5 +1,6 @@
 /* Each reason to reject an advertisement, and what is just no reason: in the message, and in the IPv4 header
  * before it. */
+#include "agent/base/util/macros.h"
 #include "tests/unit/wire_vectors.h"
 
 /* Recompute the checksum, so that a change is rejected for its own reason; v6: the pseudo-header stays, so
@@ -231,6 +232,30 @@ static void padding_and_ip_options(void **state) {
         assert_memory_equal(p.msg, vectors[0].msg, 12);
 }
 
+static void only_equal_passwords_are_accepted(void **state) {
+        static const struct vrrp_password passwords[] = {
+                { "" }, { "42" }, { "1234567" }, { { '1', '2', '3', '4', '5', '6', '7', '8' } }
+        };
+        struct vrrp_pdu pdu = { .version = 2, .family = AF_INET, .vrid = 51, .interval_us = 1000000 };
+        struct vrrp_wire_config own = { .version = 2, .vrid = 51, .interval_us = 1000000 };
+        uint8_t msg[VRRP_PDU_MAX];
+        struct vrrp_packet p = { { AF_INET, { 10, 0, 0, 1 } }, vrrp_group(AF_INET), VRRP_HOPS, msg, 0 };
+        struct vrrp_received got;
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(passwords); i++) {
+                pdu.password = passwords[i];
+                p.size = vrrp_wire_encode(&pdu, &p.src, &p.dst, VRRP_SUM_MESSAGE, msg, sizeof msg);
+                assert_int_equal(msg[4], i > 0);
+                assert_memory_equal(msg + 8, passwords[i].b, 8);
+                for (size_t k = 0; k < ARRAY_SIZE(passwords); k++) {
+                        own.password = passwords[k];
+                        assert_int_equal(vrrp_wire_decode(&p, &own, &got),
+                                         i == k ? VRRP_ACCEPT : VRRP_REJECT_AUTH);
+                }
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(rejects_each_malformed_class),
@@ -238,6 +263,7 @@ int main(void) {
                 cmocka_unit_test(no_other_checksum_form),
                 cmocka_unit_test(v2_owner_may_have_other_addresses),
                 cmocka_unit_test(rejects_no_address),
+                cmocka_unit_test(only_equal_passwords_are_accepted),
                 cmocka_unit_test(rejects_hops),
                 cmocka_unit_test(version_2_has_no_ipv6),
                 cmocka_unit_test(rejects_every_flipped_bit_and_cut),

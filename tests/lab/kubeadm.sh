@@ -4,7 +4,7 @@
 # The machines are containers: their kernel is not theirs to check.
 kubeadm_options=(--ignore-preflight-errors SystemVerification)
 
-# As in kubeadm's guide to load balancing: an advertisement each second, and a script that checks the API server.
+# As in kubeadm's guide to load balancing: an advertisement each second, a password, and a script that checks the API server.
 keepalived_start() { # MACHINE
         on "$1" tee /etc/keepalived/check_apiserver >/dev/null <<'END'
 #!/bin/bash
@@ -28,6 +28,10 @@ vrrp_instance VI_1 {
         virtual_router_id 51
         priority $([ "$1" = host1 ] && echo 101 || echo 100)
         advert_int 1
+        authentication {
+                auth_type PASS
+                auth_pass hunter2-of-the-lab
+        }
         virtual_ipaddress {
                 $vip/$prefix
         }

@@ -93,9 +93,9 @@ probe_start 20
 sleep 2
 
 # ---- what is refused ----
-on host1 sed -i 's/advert_int 1/&\n authentication {\n auth_type PASS\n auth_pass secret\n }/' /etc/keepalived/keepalived.conf
+on host1 sed -i 's/advert_int 1/&\n authentication {\n auth_type AH\n auth_pass secret\n }/' /etc/keepalived/keepalived.conf
 adopt host1
-expect "authentication is refused: status 2" [ "$status" = 2 ]
+expect "AH authentication is refused: status 2" [ "$status" = 2 ]
 expect "by its name" grep -q 'ERROR Keepalived-Authentication' "$log"
 on host1 sed -i '/authentication/,/}/d' /etc/keepalived/keepalived.conf
 on host1 sh -c "sed 's/podSubnet: .*/podSubnet: 10.245.0.0\/16/' $kubeadm >/root/other.yaml"

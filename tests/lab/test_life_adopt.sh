@@ -1,6 +1,6 @@
 #!/bin/bash
-# triarch adopts a cluster that the real kubeadm and keepalived run, while clients keep working. Then a new master joins it,
-# and `adopt --finish` switches all masters to the lease.
+# triarch adopts a cluster that the real kubeadm and keepalived run with a VRRP password, while clients keep working. Then a new
+# master joins it, and `adopt --finish` switches all masters to the lease.
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -32,6 +32,11 @@ import json, sys
 vip = json.load(sys.stdin)["vip"]
 sys.exit(vip["election"] != sys.argv[1] or vip["standby"])' "$1" || return 1
         done
+}
+
+# Lists the files that contain the password, as text or in hexadecimal.
+password_files() { # MACHINE [PATH...]
+        on "$1" grep -rlE 'hunter2|68756e74657232' /etc/triarch /var/lib/triarch /var/lib/triarch-agent /var/lib/etcd "${@:2}"
 }
 
 # A measurement must start with healthy masters.
@@ -70,6 +75,10 @@ expect "config diff finds no drift" exited 0
 
 # ---- from VRRP to the lease ----
 expect "the new master preempts with its default priority" poll 60 holder_is host3
+expect "host1 writes a report, its configuration and its log" on host1 sh -ec 'mkdir /root/shown; cd /root/shown
+        triarch report >out; tar xf ./*.tar.gz; triarch config show >config; journalctl -u "triarch*" >log'
+expect "only one file has the password" [ "$(password_files host1 /root/shown)" = /etc/triarch/vrrp.key ]
+expect "the new master has that file" [ "$(on host3 stat -c %a:%U:%G /etc/triarch/vrrp.key)" = 640:root:triarch ]
 if [ "${TEST_LONG:-0}" = 1 ]; then
         on host1 iptables -I INPUT -p udp --dport 7644 -j DROP
         shown=12 run host2 adopt --finish
@@ -109,6 +118,9 @@ fi
 expect "all agents run the lease, and none is in standby" all_elect_by majority
 no_gap 1500
 expect "no control plane process restarted" [ "$(control_plane)" = "$processes" ]
+for name in "${machines[@]}"; do
+        expect "$name no longer has the password" [ -z "$(password_files "$name")" ]
+done
 run host1 adopt --finish
 expect "a second run has nothing to do" exited 0 'nothing to do'
 run host1 adopt --undo

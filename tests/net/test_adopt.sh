@@ -10,7 +10,7 @@ here=$(dirname "$0")
 . "$here/hosts.sh"
 needs keepalived openssl python3
 . "$here/agents.sh"
-all="v2_prefix24 v2_prefix32 v3_unicast_prefix32 v3_active_first"
+all="v2_password_prefix24 v2_prefix32 v2_password_unicast_active_first v3_unicast_prefix32 v3_active_first"
 probe=$BUILD/tests/probe
 [ -x "$probe" ] && [ -x "$triarch" ] || { echo "no $probe: build first"; exit 1; }
 
@@ -60,6 +60,7 @@ write_keepalived() { # I
 		printf 'global_defs {\n router_id n%s\n}\nvrrp_script api {\n script "/bin/true"\n weight 10\n}\n' $i
 		printf 'vrrp_instance VI_1 {\n state BACKUP\n interface eth0\n virtual_router_id 51\n version %s\n' $vrrp
 		printf ' priority %s\n advert_int 1\n' $((160 - 20 * i))
+		[ -z "${password:-}" ] || printf ' authentication {\n  auth_type PASS\n  auth_pass %s\n }\n' "$password"
 		if [ $unicast = 1 ]; then
 			printf ' unicast_src_ip 10.77.0.%s\n unicast_peer {\n' $i
 			for j in 1 2 3; do [ $j = $i ] || printf '  10.77.0.%s\n' $j; done
@@ -98,6 +99,8 @@ for d in docs:
         if key.endswith("File"):
             h["apiServer"][key] = sys.argv[3] + value
     h["apiServer"]["timeout"] = "3s"  # a machine that is busy is no fault here
+    if "keyFile" in d["vip"]:
+        d["vip"]["keyFile"] = sys.argv[3] + d["vip"]["keyFile"]
     d["socket"] = sys.argv[2] + "/agent.sock"
     d["stateDir"] = sys.argv[2]
     d["metrics"] = "127.0.0.1:7645"
@@ -146,6 +149,7 @@ one_case() {
 	case $1 in *prefix32*) prefix=32 ;; esac
 	case $1 in *unicast*) unicast=1 ;; esac
 	case $1 in *active_first*) steps=(1 '2 3') ;; esac
+	case $1 in *password_unicast*) password=42 ;; *password*) password='"hunter2 is long"' ;; esac
 	build_hosts 4 || return 1
 	copy_trees || return 1
 	for i in 1 2 3; do write_keepalived $i && api_server $i; done
@@ -175,6 +179,32 @@ go_back() {
 	wait_for 30 owner_is 1 $vip || { fail "undo: the address is at $(owners $vip)"; return 1; }
 	pause 1
 	measure "undo on the active machine" 3000
+}
+
+# keepalived on host 1 has a password. The agent on host 2 has another one, and the agent on host 3 has none.
+wrong_passwords() {
+	local i password passwords=([1]=hunter21 hunter22 '') key
+	case=passwords
+	vrrp=2 unicast=0 prefix=32
+	build_hosts 3 && copy_trees || { fail "failed to create the hosts"; return; }
+	for i in 1 2 3; do password=${passwords[i]} && write_keepalived $i; done
+	run_keepalived 1
+	for i in 2 3; do api_server $i && adopt_files $i || return; done
+	key=$dir/r2/etc/triarch/vrrp.key
+	[ "$(stat -c %a "$key")" = 640 ] || fail "the password file has mode $(stat -c %a "$key")"
+	mv "$key" "$dir/key"
+	for i in 2 3; do run_agent $i; done
+	wait_for 30 grep -qs 'failed to read the VRRP password' "$dir/a2/log" && wait_for 30 state_is 2 initialize || fail "the router starts without its password"
+	mv "$dir/key" "$key"
+	for i in 2 3; do
+		wait_for 30 grep -qs '10.77.0.1 dropped: authentication type or password differs' "$dir/a$i/log" || fail "agent $i does not report the difference"
+	done
+	wait_for 30 grep -q 'invalid passwd' "$dir/1" || fail "keepalived does not reject the wrong password"
+	ctl 2 status -o json >"$dir/status" || fail "status fails"
+	! grep -rE 'hunter2|68756e74657232' "$dir/status" "$dir"/a[23] "$dir/adopt2" || fail "a password is revealed"
+	stop_agent 2
+	"$triarch" reset --force --root "$dir/r2" >"$dir/out" 2>&1 && [ ! -e "$key" ] || fail "reset keeps the password: $(cat "$dir/out")"
+	[ $failed = 1 ] || ok "wrong and missing passwords are reported, and reset removes the file"
 }
 
 # On files alone: adopt --dry-run on host 1; its status, and what it says in $dir/out.
@@ -235,9 +265,9 @@ refusals() {
 	vrrp=2 unicast=0 prefix=24
 	build_hosts 1 && copy_trees && write_keepalived 1 || { fail "host 1 cannot be made"; return; }
 	k=$dir/r1/etc/keepalived/keepalived.conf
-	sed -i 's/ advert_int 1/&\n authentication {\n  auth_type PASS\n  auth_pass secret\n }/' "$k"
+	sed -i 's/ advert_int 1/&\n authentication {\n  auth_type AH\n  auth_pass secret\n }/' "$k"
 	"$triarch" adopt --root "$dir/r1" --kubeadm-config "$dir/kubeadm1.yaml" >"$dir/out" 2>&1
-	if [ $? = 2 ] && grep -q 'ERROR Keepalived-Authentication' "$dir/out" && ! grep -q secret "$dir/out"; then ok "authentication is refused by name"; else fail "authentication: $(cat "$dir/out")"; fi
+	if [ $? = 2 ] && grep -q 'ERROR Keepalived-Authentication' "$dir/out" && ! grep -q secret "$dir/out"; then ok "AH authentication is refused by name"; else fail "authentication: $(cat "$dir/out")"; fi
 	write_keepalived 1
 	sed -i 's/--leader-elect=true/--leader-elect=false/' "$dir/r1/etc/kubernetes/manifests/kube-scheduler.yaml"
 	rm "$dir/r1/etc/kubernetes/pki/apiserver-kubelet-client.key"
@@ -255,7 +285,7 @@ refusals() {
 if [ -n "${TREES:-}" ]; then
 	trees=$TREES
 	trap remove_hosts EXIT
-	case $1 in refusals | other_masters) $1 ;; *) one_case $1 || failed=1 ;; esac
+	case $1 in refusals | other_masters | wrong_passwords) $1 ;; *) one_case $1 || failed=1 ;; esac
 	exit $failed
 fi
 
@@ -263,4 +293,4 @@ TREES=$(mktemp -d /tmp/triarch-adopt-XXXXXX) dir=$TREES
 export TREES
 trap 'rm -rf "$TREES"' EXIT
 for i in 1 2 3; do make_tree $i || { bad "host $i" "its files cannot be made"; exit 1; }; done
-side_by_side ${@:-refusals other_masters $all}
+side_by_side ${@:-refusals other_masters wrong_passwords $all}

@@ -347,5 +347,6 @@ void vrrp_router_free(struct vrrp_router *r) {
         vrrp_link_put(r->carrier);
         vrrp_link_put(r->link);
         free(r->lease);
+        explicit_bzero(&r->p.password, sizeof r->p.password);
         free(r);
 }

@@ -44,6 +44,7 @@ struct vrrp_router_params {
          * the VIPs. They are kept, with any prefix length. If all are present, this router is active from
          * its first start. */
         bool keep;
+        struct vrrp_password password; /* ip, version 2 */
 };
 
 /* Callbacks to the owner of the router; each may be NULL. They are called from the event loop and from

@@ -44,6 +44,7 @@ void vrrp_router_wire_advertise(struct vrrp_router *r, uint8_t priority) {
                 .vrid = r->p.vrid,
                 .priority = priority,
                 .interval_us = r->p.interval_us,
+                .password = r->p.password,
         };
 
         put_addresses(&pdu, r->p.vips, r->p.n_vips);
@@ -122,7 +123,8 @@ static void on_packet(const struct vrrp_packet *packet, void *userdata) {
                                         .vrid = r->p.vrid,
                                         .interval_us = r->p.interval_us,
                                         .addresses = r->p.vips,
-                                        .n_addresses = r->p.n_vips };
+                                        .n_addresses = r->p.n_vips,
+                                        .password = r->p.password };
         struct vrrp_received got;
         enum vrrp_reject why = vrrp_wire_decode(packet, &own, &got);
         const char *complaint = why == VRRP_ACCEPT ? bad_source(r, &got) : NULL;

@@ -111,7 +111,7 @@ static int check_ip(struct config_reader *r, const struct vip_config *v) {
                 return config_blame(r, BLAME(&v->election, &v->transport),
                                     "vip.election: majority requires transport: sealed. With transport: ip, "
                                     "use election: priority");
-        if (v->key_file)
+        if (v->key_file && v->version != 2)
                 return config_blame(r, BLAME(&v->key_file, &v->transport),
                                     "vip.keyFile: transport: ip has no authentication (RFC 9568). Remove the "
                                     "field, or use transport: sealed");

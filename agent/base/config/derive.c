@@ -89,7 +89,7 @@ static int inherit(const struct config *c, const struct vip_config *first, struc
                 return -ENOMEM;
         if (!sealed || v->key_file)
                 return 0;
-        if (first->key_file)
+        if (first->key_file && first->transport == VIP_TRANSPORT_SEALED)
                 return set(&v->key_file, "%s", first->key_file);
         return c->cluster ? set(&v->key_file, TRIARCH_VIP_KEY) : 0;
 }

@@ -1,5 +1,6 @@
 /* The agent's virtual routers: their parameters and their event callbacks. */
 #include "agent/failover/daemon/links.h"
+#include "agent/state/members/passwords.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 #include <ifaddrs.h>
@@ -245,7 +246,12 @@ static int open_router(struct agent_group *g, struct error *e) {
         int r;
 
         set_params(g, &p);
+        /* Without its password, the router would ignore the others and become a second owner. */
+        if (p.transport == VRRP_TRANSPORT_IP && g->vip->key_file &&
+            passwords_load(g->vip->key_file, p.vrid, &p.password, e) < 0)
+                return not_yet(g, e->message);
         r = vrrp_router_new(g->agent->host, &p, &router_ops, g, &g->router);
+        explicit_bzero(&p.password, sizeof p.password);
         if (r == -ENODEV)
                 return not_yet(g, "the network interface does not exist yet");
         if (not_up(r)) {

@@ -1,6 +1,7 @@
 /* The conversion of keepalived's virtual routers into an AgentConfiguration. */
 #include "agent/base/common/duration.h"
 #include "agent/lifecycle/adopt/master.h"
+#include "agent/state/members/passwords.h"
 #include "templates/yaml_out.h"
 #include <arpa/inet.h>
 
@@ -154,6 +155,8 @@ static void group(struct yaml_out *o, const struct adopt_vip *v, const struct ke
         if (i->preempt_delay_us > 0)
                 duration(o, "preemptDelay", i->preempt_delay_us);
         number(o, "version", i->version);
+        if (vrrp_password_is_set(&i->password))
+                text(o, "keyFile", PASSWORDS_FILE);
         if (i->use_vmac)
                 pair(o, "virtualMAC", "true");
         /* A running cluster's endpoint does answer, so strict mode cannot have installed its firewall

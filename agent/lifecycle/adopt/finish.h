@@ -37,7 +37,8 @@ bool finish_node_release(const struct config *c);
 int finish_node_restart(const struct config *c, bool lease, struct error *e);
 /* Starts triarch-reconcile.service, without which no master can be removed from the member list. */
 int finish_node_start_reconcile(struct error *e);
-/* Ends the standby, starts the lease's services, and updates the generations in etcd. */
+/* Ends the standby, starts the lease's services, updates the generations in etcd, and removes VRRP's
+ * passwords. */
 int finish_node_resume(struct reconcile *x, struct error *e);
 /* Returns to VRRP, and removes the member list and the VIP key. */
 int finish_node_roll_back(const struct config *c, struct error *e);

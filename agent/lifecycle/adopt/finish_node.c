@@ -10,6 +10,7 @@
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/state/generation/record.h"
 #include "agent/state/members/list.h"
+#include "agent/state/members/passwords.h"
 #include "agent/state/members/vip_key.h"
 #include <errno.h>
 
@@ -25,6 +26,8 @@ int finish_convert(struct config *c, bool standby) {
                 v->standby = standby;
                 if (v->election == VIP_ELECTION_MAJORITY)
                         continue;
+                if (v->transport == VIP_TRANSPORT_IP)
+                        free(TAKE_PTR(v->key_file)); /* VRRP's passwords */
                 if (!v->key_file && !(v->key_file = strdup(TRIARCH_VIP_KEY)))
                         return -ENOMEM;
                 v->transport = VIP_TRANSPORT_SEALED;
@@ -296,7 +299,7 @@ int finish_node_resume(struct reconcile *x, struct error *e) {
             (r = unit_restart(bus, UNIT_RECONCILE, UNIT_S, e)) < 0 || (r = convert_generations(x, e)) < 0)
                 return r;
         (void)file_remove(FINISH_VRRP_CONFIG);
-        return 0;
+        return adopt_passwords_remove(e);
 }
 
 int finish_node_roll_back(const struct config *c, struct error *e) {

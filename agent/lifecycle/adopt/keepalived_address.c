@@ -93,7 +93,8 @@ static int take_address(struct keepalived_parsing *p, const struct kstatement *s
                 keepalived_add_note(
                         p, s, "RepeatedAddress",
                         "%.64s is listed twice, so it also appears twice in the advertisements that the "
-                        "other routers compare with their lists. Remove the duplicate on all routers",
+                        "other routers compare with their lists. Remove the "
+                        "duplicate. " KEEPALIVED_SAFE_CHANGE,
                         s->words[0]);
                 return 0;
         }

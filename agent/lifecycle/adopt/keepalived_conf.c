@@ -1,128 +1,13 @@
 /* The top level of keepalived.conf: global_defs and the blocks next to it. */
-#include "agent/base/common/decimal.h"
+#include "agent/base/util/file.h"
 #include "agent/lifecycle/adopt/keepalived_priv.h"
-#include <stdarg.h>
-
-/* Tells whether one of the first n notes is a refusal with this name. */
-static bool has_refusal(const struct keepalived_conf *c, size_t n, const char *refusal) {
-        for (size_t i = 0; i < n; i++)
-                if (c->notes[i].refusal && !strcmp(c->notes[i].refusal, refusal))
-                        return true;
-        return false;
-}
-
-/* Drops the last note that is informational or repeats an earlier refusal. A full table always has one,
- * because there are fewer names of refusals than notes. */
-static void drop_note(struct keepalived_conf *c) {
-        size_t i = c->n_notes - 1;
-
-        while (i > 0 && c->notes[i].refusal && !has_refusal(c, i, c->notes[i].refusal))
-                i--;
-        c->n_notes--;
-        memmove(&c->notes[i], &c->notes[i + 1], (c->n_notes - i) * sizeof c->notes[0]);
-}
-
-/* Adds a note. A full table keeps at least one refusal of each name, because each one blocks the adoption. */
-PRINTF_LIKE(5, 0)
-static void put_note(struct keepalived_conf *c, const struct kstatement *s, const char *refusal, bool read_as,
-                     const char *fmt, va_list ap) {
-        struct keepalived_note *n;
-
-        if (c->n_notes == KEEPALIVED_NOTES) {
-                c->n_notes_more++;
-                if (!refusal || has_refusal(c, c->n_notes, refusal))
-                        return;
-                drop_note(c);
-        }
-        n = &c->notes[c->n_notes++];
-        n->file = s->file;
-        n->line = s->line;
-        n->refusal = refusal;
-        n->read_as = read_as;
-        vsnprintf(n->text, sizeof n->text, fmt, ap);
-}
-
-void keepalived_add_note(struct keepalived_parsing *p, const struct kstatement *s, const char *refusal,
-                         const char *fmt, ...) {
-        va_list ap;
-
-        va_start(ap, fmt);
-        put_note(p->conf, s, refusal, false, fmt, ap);
-        va_end(ap);
-}
-
-void keepalived_read_as(struct keepalived_parsing *p, const struct kstatement *s, const char *fmt, ...) {
-        va_list ap;
-
-        va_start(ap, fmt);
-        put_note(p->conf, s, NULL, true, fmt, ap);
-        va_end(ap);
-}
-
-int keepalived_error(const struct keepalived_parsing *p, const struct kstatement *s, const char *what) {
-        return error_at(p->e, s->file, s->line, 0, "%s \"%.100s\": %s", s->words[0],
-                        s->n_words > 1 ? s->words[1] : "", what);
-}
-
-/* ---- values ---- */
-
-int keepalived_whole(const struct keepalived_parsing *p, const struct kstatement *s, uint64_t min,
-                     uint64_t max, uint64_t *ret) {
-        char text[64];
-
-        if (s->n_words > 1 && decimal_parse(s->words[1], min, max, ret))
-                return 0;
-        snprintf(text, sizeof text, "must be an integer from %llu to %llu", (unsigned long long)min,
-                 (unsigned long long)max);
-        return keepalived_error(p, s, text);
-}
-
-/* Parses seconds such as "1" or "0.25". Digits after the sixth decimal place are ignored. */
-bool keepalived_seconds(const char *text, uint64_t max_s, uint64_t *ret_us) {
-        const char *dot = strchr(text, '.');
-        uint64_t s, us = 0, digit = KEEPALIVED_SECOND_US / 10;
-        char before[16];
-
-        snprintf(before, sizeof before, "%.*s", dot ? (int)(dot - text < 15 ? dot - text : 15) : 15, text);
-        if (!decimal_parse(before, 0, max_s, &s) || (!dot && strlen(text) > 15))
-                return false;
-        for (const char *c = dot ? dot + 1 : ""; *c; c++, digit /= 10) {
-                if (*c < '0' || *c > '9')
-                        return false;
-                us += digit * (uint64_t)(*c - '0');
-        }
-        *ret_us = s * KEEPALIVED_SECOND_US + us;
-        return true;
-}
-
-/* Parses on|off|true|false|yes|no; a missing value means on. Returns -1 for anything else. */
-int keepalived_truth(const struct kstatement *s) {
-        static const char *const on[] = { "on", "true", "yes" }, *const off[] = { "off", "false", "no" };
-
-        if (s->n_words < 2)
-                return 1;
-        for (size_t i = 0; i < ARRAY_SIZE(on); i++) {
-                if (!strcmp(s->words[1], on[i]))
-                        return 1;
-                if (!strcmp(s->words[1], off[i]))
-                        return 0;
-        }
-        return -1;
-}
-
-int keepalived_interface(const struct keepalived_parsing *p, const struct kstatement *s, char out[16]) {
-        if (s->n_words < 2 || !*s->words[1] || strlen(s->words[1]) > 15)
-                return keepalived_error(p, s, "must be an interface name of at most 15 bytes");
-        snprintf(out, 16, "%s", s->words[1]);
-        return 0;
-}
 
 /* ---- global_defs ---- */
 
 unsigned keepalived_version(struct keepalived_parsing *p, const struct kstatement *s) {
         uint64_t v = 0;
 
-        if (s->n_words < 2 || !decimal_parse(s->words[1], 2, 3, &v))
+        if (s->n_words < 2 || !keepalived_number(s->words[1], 2, 3, &v))
                 keepalived_read_as(p, s, "%s \"%.20s\" is neither 2 nor 3, so keepalived ignores it",
                                    s->words[0], s->n_words > 1 ? s->words[1] : "");
         return (unsigned)v;
@@ -150,9 +35,9 @@ static const struct keepalived_keyword global_keywords[] = {
         { "vrrp_version", TAKEN, NULL, take_version },
         { "vrrp_strict", TAKEN, NULL, take_global_strict },
         { "default_interface", TAKEN, NULL, take_default_interface },
-        { "vrrp_mcast_group4", REFUSED, "triarch uses the standard multicast group, 224.0.0.18", NULL },
-        { "vrrp_mcast_group6", REFUSED, "triarch uses the standard multicast group, ff02::12", NULL },
-        { "net_namespace", REFUSED, "triarch runs in the network namespace in which it is started", NULL },
+        { "vrrp_mcast_group4", TAKEN, NULL, keepalived_take_group },
+        { "vrrp_mcast_group6", TAKEN, NULL, keepalived_take_group },
+        { "net_namespace", LEFT, "keepalived ignores it inside global_defs", NULL },
         { "router_id", NO_MATTER, NULL, NULL },
         { "process_names", NO_MATTER, NULL, NULL },
         { "script_user", NO_MATTER, NULL, NULL },
@@ -208,12 +93,15 @@ static int read_one(struct keepalived_parsing *p, const struct kstatement *s,
         const struct keepalived_keyword *k = find_keyword(table, n, s->words[0]);
 
         if (!k) {
-                keepalived_add_note(p, s, NULL, "%.60s: unknown to triarch", s->words[0]);
+                int length = (int)strcspn(s->words[0], "=: "); /* "auth_pass=x" contains a secret */
+
+                keepalived_add_note(p, s, NULL, "%.*s: unknown to triarch", length < 60 ? length : 60,
+                                    s->words[0]);
                 return 0;
         }
         if (k->meaning == LEFT)
                 keepalived_add_note(p, s, NULL, "%s: %s", k->word, k->why);
-        if (k->meaning == REFUSED)
+        if (k->meaning == REFUSED && (!s->opens || s->n_block > 0)) /* an empty block has no effect */
                 keepalived_add_note(p, s, k->word, "%s: %s", k->word, k->why);
         return k->meaning == TAKEN ? k->take(p, s) : 0;
 }
@@ -221,6 +109,8 @@ static int read_one(struct keepalived_parsing *p, const struct kstatement *s,
 static int read_global(struct keepalived_parsing *p, const struct kstatement *s) {
         int r = 0;
 
+        p->global.script_security |= kstatement_find(s, "enable_script_security") != NULL;
+        p->global.script_user |= kstatement_find(s, "script_user") != NULL;
         for (size_t i = 0; r == 0 && i < s->n_block; i++)
                 r = read_one(p, s->block[i], global_keywords, ARRAY_SIZE(global_keywords));
         return r;
@@ -265,13 +155,22 @@ static int read_instance(struct keepalived_parsing *p, const struct kstatement *
 static int read_sync_group(struct keepalived_parsing *p, const struct kstatement *s) {
         size_t n = 0;
 
-        for (size_t i = 0; i < s->n_block; i++)
-                if (!strcmp(s->block[i]->words[0], "group"))
-                        n += s->block[i]->n_block;
+        for (size_t i = 0; i < ktree_count(p->conf->tree); i++)
+                n += keepalived_in_sync_group(s, ktree_at(p->conf->tree, i));
         keepalived_add_note(
                 p, s, n > 1 ? "vrrp_sync_group" : NULL,
                 "vrrp_sync_group: with transport ip, triarch elects the owner of each virtual router "
                 "independently");
+        return 0;
+}
+
+static int read_virtual_server(struct keepalived_parsing *p, const struct kstatement *s) {
+        if (kstatement_find(s, "real_server"))
+                keepalived_add_note(p, s, "virtual_server",
+                                    "virtual_server: triarch does not provide IPVS load balancing, so it "
+                                    "would stop with keepalived");
+        else
+                keepalived_read_as(p, s, "virtual_server has no real_server, so keepalived ignores it");
         return 0;
 }
 
@@ -285,13 +184,13 @@ static const struct keepalived_keyword top_keywords[] = {
         { "bfd_instance", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
         { "garp_group", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "vrrp_sync_group", TAKEN, NULL, read_sync_group },
-        { "virtual_server", REFUSED,
-          "triarch does not provide IPVS load balancing, so it would stop with keepalived", NULL },
-        { "virtual_server_group", REFUSED, "triarch does not provide IPVS load balancing", NULL },
+        { "virtual_server", TAKEN, NULL, read_virtual_server },
+        { "virtual_server_group", LEFT, "triarch does not provide IPVS load balancing", NULL },
         { "static_ipaddress", REFUSED,
           "the address would be lost without keepalived. Move it to the system's network configuration",
           NULL },
         { "static_routes", REFUSED, "the routes would be lost without keepalived", NULL },
+        { "net_namespace", LEFT, "triarch runs in the network namespace in which it is started", NULL },
         { "static_rules", REFUSED, "the rules would be lost without keepalived", NULL },
 };
 
@@ -320,8 +219,11 @@ static int read_tree(struct keepalived_parsing *p) {
         return r;
 }
 
-static int read_conf(struct keepalived_conf *c, const char *name, struct error *e) {
-        struct keepalived_parsing p = { .conf = c, .global = { .version = 2 }, .e = e };
+static int read_conf(struct keepalived_conf *c, const char *name, const char *root, bool local,
+                     struct error *e) {
+        struct keepalived_parsing p = { .conf = c,
+                                        .global = { .root = root, .local = local, .version = 2 },
+                                        .e = e };
         int r = read_tree(&p);
 
         if (r < 0 || c->n_instances > 0)
@@ -335,16 +237,25 @@ static int read_conf(struct keepalived_conf *c, const char *name, struct error *
                         p.no_address->words[p.no_address->opens]);
 }
 
-int keepalived_conf_load(const char *root, const char *file, struct keepalived_conf **ret, struct error *e) {
+static int load(const char *root, const char *file, bool local, struct keepalived_conf **ret,
+                struct error *e) {
         CLEANUP(keepalived_conf_freep) struct keepalived_conf *c = calloc(1, sizeof *c);
         int r;
 
         if (!c)
                 return error_memory(e);
-        if ((r = ktree_load(root, file, &c->tree, e)) < 0 || (r = read_conf(c, file, e)) < 0)
+        if ((r = ktree_load(root, file, &c->tree, e)) < 0 || (r = read_conf(c, file, root, local, e)) < 0)
                 return r;
         *ret = TAKE_PTR(c);
         return 0;
+}
+
+int keepalived_conf_load(const char *root, const char *file, struct keepalived_conf **ret, struct error *e) {
+        return load(root, file, false, ret, e);
+}
+
+int keepalived_conf_load_local(const char *file, struct keepalived_conf **ret, struct error *e) {
+        return load("", file, true, ret, e);
 }
 
 int keepalived_conf_parse(const char *text, size_t size, const char *name, struct keepalived_conf **ret,
@@ -354,7 +265,8 @@ int keepalived_conf_parse(const char *text, size_t size, const char *name, struc
 
         if (!c)
                 return error_memory(e);
-        if ((r = ktree_parse(text, size, name, &c->tree, e)) < 0 || (r = read_conf(c, name, e)) < 0)
+        if ((r = ktree_parse(text, size, name, &c->tree, e)) < 0 ||
+            (r = read_conf(c, name, NULL, false, e)) < 0)
                 return r;
         *ret = TAKE_PTR(c);
         return 0;
@@ -367,18 +279,15 @@ unsigned keepalived_conf_line(const struct keepalived_conf *c, const struct keep
         for (size_t k = 0; !s && k < ktree_count(c->tree); k++)
                 if (ktree_at(c->tree, k)->line == i->line && ktree_at(c->tree, k)->file == i->file)
                         s = ktree_at(c->tree, k);
-        for (size_t k = s ? s->n_block : 0; k-- > 0;)
-                if (!strcmp(s->block[k]->words[0], word)) {
-                        *ret_file = s->block[k]->file;
-                        return s->block[k]->line;
-                }
-        *ret_file = i->file;
-        return i->line;
+        if (s)
+                s = kstatement_find(s, word);
+        *ret_file = s ? s->file : i->file;
+        return s ? s->line : i->line;
 }
 
 void keepalived_conf_free(struct keepalived_conf *c) {
         if (!c)
                 return;
         ktree_free(c->tree);
-        free(c);
+        secret_free_bytes(c, sizeof *c);
 }

@@ -1,12 +1,12 @@
 /* The interpreter for keepalived.conf(5) of version 2.x. It extracts only the settings that another router
  * with the same VRID must know. A setting that is not imported produces a note with its file and line. A
- * setting that cannot be dropped safely produces a named preflight error. Nothing outside the files is
- * inspected. */
+ * setting that cannot be dropped safely produces a named preflight error. No note or error
+ * contains a password. */
 #ifndef AGENT_ADOPT_KEEPALIVED_CONF_H
 #define AGENT_ADOPT_KEEPALIVED_CONF_H
 
 #include "agent/base/common/error.h"
-#include "vrrp/protocol/ip.h"
+#include "vrrp/protocol/wire.h"
 
 enum { KEEPALIVED_ADDRESSES = 32, KEEPALIVED_PEERS = 15, KEEPALIVED_INSTANCES = 16, KEEPALIVED_NOTES = 64 };
 
@@ -27,6 +27,7 @@ struct keepalived_instance {
         bool nopreempt, no_accept;
         bool strict; /* no_accept is only implied by strict mode */
         bool use_vmac;
+        struct vrrp_password password; /* empty unless keepalived sends it */
         uint32_t preempt_delay_us;
         struct vrrp_ip source; /* unicast_src_ip, mcast_src_ip; none: the interface's */
         struct vrrp_ip peers[KEEPALIVED_PEERS];
@@ -38,9 +39,9 @@ struct keepalived_instance {
 struct keepalived_note {
         const char *file; /* borrowed */
         unsigned line;
-        const char *refusal; /* static name for --ignore-preflight-errors; NULL: not an error */
+        const char *refusal; /* borrowed; for --ignore-preflight-errors; NULL: not an error */
         bool read_as;        /* true: keepalived's interpretation is used; false: not imported */
-        char text[256];
+        char text[384];
 };
 
 struct ktree;
@@ -48,8 +49,8 @@ struct keepalived_conf {
         struct ktree *tree;
         struct keepalived_instance instances[KEEPALIVED_INSTANCES];
         size_t n_instances;
-        struct keepalived_note notes[KEEPALIVED_NOTES]; /* in file order */
-        size_t n_notes, n_notes_more;                   /* n_notes_more: notes that did not fit */
+        struct keepalived_note notes[KEEPALIVED_NOTES];
+        size_t n_notes, n_notes_more; /* n_notes_more: notes that did not fit */
 };
 
 /* Returns the line and file of a statement in an instance (e.g. "priority"), or those of the instance
@@ -60,6 +61,9 @@ unsigned keepalived_conf_line(const struct keepalived_conf *c, const struct keep
 /* Loads a configuration file. Returns -EINVAL with *e (EXIT_INPUT), including file and line, if keepalived
  * itself would not start with it, or if no vrrp_instance has an address. `root` is as for ktree_load(). */
 int keepalived_conf_load(const char *root, const char *file, struct keepalived_conf **ret, struct error *e);
+/* Loads the file of a keepalived that sees this machine's programs and users. The priority then excludes the
+ * weights of the scripts that keepalived cannot run. */
+int keepalived_conf_load_local(const char *file, struct keepalived_conf **ret, struct error *e);
 /* Parses a configuration from memory. Includes are not supported. */
 int keepalived_conf_parse(const char *text, size_t size, const char *name, struct keepalived_conf **ret,
                           struct error *e);

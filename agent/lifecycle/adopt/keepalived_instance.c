@@ -23,6 +23,8 @@ static int take_vrid(struct keepalived_parsing *p, const struct kstatement *s) {
 static int take_version(struct keepalived_parsing *p, const struct kstatement *s) {
         unsigned v = keepalived_version(p, s);
 
+        if (v && p->version_given && v != p->instance->version)
+                return keepalived_ignored(p, s, "the version that an earlier line sets");
         if (v)
                 p->instance->version = (uint8_t)v;
         p->version_given |= v != 0;
@@ -62,14 +64,17 @@ static int take_strict(struct keepalived_parsing *p, const struct kstatement *s)
         int v = keepalived_truth(s);
 
         if (v < 0)
-                return keepalived_error(p, s, "must be on or off");
+                return keepalived_ignored(p, s, "on or off");
         p->strict = v;
         return 0;
 }
 
 static int take_vmac(struct keepalived_parsing *p, const struct kstatement *s) {
+        static const char standard[] =
+                "00:00:5e:00:0"; /* keepalived ignores an address in VRRP's own range */
+
         p->instance->use_vmac = true;
-        if (s->n_words > 2)
+        if (s->n_words > 2 && strncasecmp(s->words[2], standard, sizeof standard - 1) != 0)
                 keepalived_add_note(
                         p, s, "VirtualMAC",
                         "a custom virtual MAC is not supported; triarch uses the standard VRRP MAC address");
@@ -77,8 +82,11 @@ static int take_vmac(struct keepalived_parsing *p, const struct kstatement *s) {
 }
 
 static int take_source(struct keepalived_parsing *p, const struct kstatement *s) {
-        if (s->n_words < 2 || vrrp_ip_parse(s->words[1], &p->instance->source) < 0)
-                return keepalived_error(p, s, "must be an IP address");
+        struct vrrp_ip ip;
+
+        if (vrrp_ip_parse(kstatement_word(s, 1), &ip) < 0)
+                return keepalived_ignored(p, s, "an IP address");
+        p->instance->source = ip;
         p->source = s;
         return 0;
 }
@@ -113,13 +121,6 @@ static int take_peers(struct keepalived_parsing *p, const struct kstatement *s) 
         return r;
 }
 
-/* Records the block. finish_authentication() decides whether it applies, which depends on the version and
- * strict mode. */
-static int take_authentication(struct keepalived_parsing *p, const struct kstatement *s) {
-        p->authentication = s;
-        return 0;
-}
-
 const struct keepalived_keyword keepalived_words[] = {
         { "interface", TAKEN, NULL, take_interface },
         { "virtual_router_id", TAKEN, NULL, take_vrid },
@@ -137,20 +138,19 @@ const struct keepalived_keyword keepalived_words[] = {
         { "unicast_src_ip", TAKEN, NULL, take_source },
         { "mcast_src_ip", TAKEN, NULL, take_source },
         { "unicast_peer", TAKEN, NULL, take_peers },
-        { "authentication", TAKEN, NULL, take_authentication },
+        { "authentication", TAKEN, NULL, keepalived_take_authentication },
         { "virtual_ipaddress", TAKEN, NULL, keepalived_take_addresses },
-        { "track_script", TAKEN, NULL, keepalived_take_tracked },
-        { "track_interface", TAKEN, NULL, keepalived_take_tracked },
-        { "track_process", TAKEN, NULL, keepalived_take_tracked },
-        { "track_file", LEFT,
-          "triarch has its own health checks (docs/health.md); vip.priority does not include the file's "
-          "contribution to the priority",
-          NULL },
+        { "track_script", LATER, NULL, NULL },
+        { "track_interface", LATER, NULL, NULL },
+        { "track_process", LATER, NULL, NULL },
+        { "track_file", LATER, NULL, NULL },
+        { "vmac_xmit_base", LATER, NULL, NULL },
+        { "old_unicast_checksum", LATER, NULL, NULL },
         { "track_bfd", LEFT, "triarch has its own health checks (docs/health.md)", NULL },
         { "native_ipv6", NO_MATTER, NULL, NULL },
         { "skip_check_adv_addr", NO_MATTER, NULL, NULL },
         { "debug", NO_MATTER, NULL, NULL },
-        { "unicast_ttl", NO_MATTER, NULL, NULL },
+        { "unicast_ttl", LATER, NULL, NULL },
         { "check_unicast_src", NO_MATTER, NULL, NULL },
         { "garp_master_delay", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "garp_master_repeat", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
@@ -169,15 +169,9 @@ const struct keepalived_keyword keepalived_words[] = {
         { "virtual_routes", REFUSED, "triarch moves only addresses, not routes", NULL },
         { "virtual_rules", REFUSED, "triarch moves only addresses, not routing rules", NULL },
         { "use_ipvlan", REFUSED, "triarch supports only the interface itself or a virtual MAC", NULL },
-        { "use_vmac_addr", REFUSED, "triarch uses one virtual MAC per virtual router", NULL },
-        { "vmac_xmit_base", REFUSED, "triarch sends advertisements from the virtual MAC", NULL },
+        { "use_vmac_addr", NO_MATTER, NULL, NULL }, /* applies to addresses that AddressInterface refuses */
         { "vrf", REFUSED, "triarch does not support VRFs", NULL },
-        { "old_unicast_checksum", REFUSED,
-          "triarch does not support the checksum of old keepalived versions. Remove this option on all "
-          "routers",
-          NULL },
-        { "mcast_dst_ip", REFUSED, "triarch uses the standard multicast groups, 224.0.0.18 and ff02::12",
-          NULL },
+        { "mcast_dst_ip", TAKEN, NULL, keepalived_take_group },
         { "down_timer_adverts", LEFT, KEEPALIVED_THREE_INTERVALS, NULL },
         { "garp_extra_if", LEFT, KEEPALIVED_OWN_ANNOUNCEMENTS, NULL },
         { "notify_master_rx_lower_pri", LEFT, "triarch does not run scripts on state changes", NULL },
@@ -209,46 +203,10 @@ static void finish_interval(struct keepalived_parsing *p) {
                                    p->interval->words[1], (double)us / KEEPALIVED_SECOND_US, i->version);
         i->interval_us = (uint32_t)us;
         if (us > INTERVAL_MAX_US)
-                keepalived_add_note(
-                        p, p->interval, "AdvertisementInterval",
-                        "advert_int %.20s: triarch supports at most 40.95 s. Reduce it on all routers "
-                        "of this VRID first",
-                        p->interval->words[1]);
-}
-
-/* keepalived authenticates only in version 2, outside strict mode, and with both auth_type and auth_pass. */
-static void finish_authentication(struct keepalived_parsing *p) {
-        const struct kstatement *s = p->authentication;
-        const char *type = "", *why = NULL;
-        bool password = false;
-
-        for (size_t i = 0; s && i < s->n_block; i++) {
-                const struct kstatement *line = s->block[i];
-
-                if (!strcmp(line->words[0], "auth_type") && line->n_words > 1)
-                        type = line->words[1];
-                password |= !strcmp(line->words[0], "auth_pass") && line->n_words > 1;
-        }
-        if (!s)
-                return;
-        if (p->instance->version == 3)
-                why = "VRRP version 3 does not support it";
-        else if (p->strict)
-                why = "strict mode does not allow it";
-        else if (strcmp(type, "PASS") != 0 && strcmp(type, "AH") != 0)
-                why = "auth_type is neither PASS nor AH";
-        else if (!password)
-                why = "auth_pass is missing";
-        if (why)
-                keepalived_read_as(p, s, "authentication: %s, so keepalived does not authenticate either",
-                                   why);
-        else
-                keepalived_add_note(
-                        p, s, "Authentication",
-                        "authentication %.20s: triarch does not support VRRP version 2 authentication "
-                        "(a password sent in clear text gives no protection). Remove it on all "
-                        "routers of this VRID first, or switch to version 3",
-                        type);
+                keepalived_add_note(p, p->interval, "AdvertisementInterval",
+                                    "advert_int %.20s: triarch supports at most 40.95 s. Reduce "
+                                    "it. " KEEPALIVED_SAFE_CHANGE,
+                                    p->interval->words[1]);
 }
 
 /* Applies strict mode, which implies no_accept except for the VRRP address owner. */
@@ -289,7 +247,7 @@ int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstate
                 i->version = 3;
         keepalived_finish_election(p, s);
         finish_interval(p);
-        finish_authentication(p);
+        keepalived_finish_packet(p, s);
         finish_accept(p, s);
         return 0;
 }

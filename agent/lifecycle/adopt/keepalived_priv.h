@@ -1,5 +1,4 @@
-/* Internal definitions shared by keepalived_conf.c (the whole file) and keepalived_instance.c (one
- * vrrp_instance). */
+/* Internal definitions of the interpreter for keepalived.conf. */
 #ifndef AGENT_ADOPT_KEEPALIVED_PRIV_H
 #define AGENT_ADOPT_KEEPALIVED_PRIV_H
 
@@ -10,8 +9,19 @@ enum { KEEPALIVED_OWNER = 255 };
 #define KEEPALIVED_SECOND_US         UINT64_C(1000000)
 #define KEEPALIVED_THREE_INTERVALS   "triarch takes over after three intervals plus the skew time"
 #define KEEPALIVED_OWN_ANNOUNCEMENTS "triarch announces the VIP on its own schedule"
+#define KEEPALIVED_SAFE_CHANGE                                                                               \
+        "Routers that differ in this setting each take the VIP, so stop keepalived on all backups, edit "    \
+        "the file on all routers, reload keepalived on the VIP owner, and then start the backups"
 
+struct keepalived_group { /* a multicast group; all zero if it is not given */
+        const struct kstatement *statement;
+        struct vrrp_ip ip;
+};
 struct keepalived_global {
+        const char *root; /* of tracked files; NULL: they are not read */
+        bool local;       /* see keepalived_conf_load_local() */
+        struct keepalived_group group4, group6;
+        bool script_security, script_user;
         unsigned version;
         bool strict;
         char interface[16];
@@ -27,7 +37,8 @@ struct keepalived_parsing {
                 *source;
         unsigned priority;
         bool master, strict, vrid_given, version_given, unicast;
-        int weights; /* sum of the positive weights */
+        const char *auth_type, *auth_pass;
+        struct keepalived_group group;
 };
 
 /* How triarch treats a keyword. */
@@ -36,6 +47,7 @@ enum keepalived_meaning {
         LEFT,      /* not imported; produces a note */
         REFUSED,   /* cannot be dropped safely; an error named after the keyword */
         TAKEN,
+        LATER, /* looked up after the whole instance has been read */
 };
 struct keepalived_keyword {
         const char *word;
@@ -54,10 +66,13 @@ void keepalived_read_as(struct keepalived_parsing *p, const struct kstatement *s
         PRINTF_LIKE(3, 4);
 /* Reports an invalid statement. Returns -EINVAL with *p->e. */
 int keepalived_error(const struct keepalived_parsing *p, const struct kstatement *s, const char *what);
+/* Adds a note that keepalived ignores the statement because its value is not `expected`. Returns 0. */
+int keepalived_ignored(struct keepalived_parsing *p, const struct kstatement *s, const char *expected);
 
 /* Parse a value from the statement's second word, or from a string. */
 int keepalived_whole(const struct keepalived_parsing *p, const struct kstatement *s, uint64_t min,
                      uint64_t max, uint64_t *ret);
+bool keepalived_number(const char *text, uint64_t min, uint64_t max, uint64_t *ret);
 bool keepalived_seconds(const char *text, uint64_t max_s, uint64_t *ret_us);
 int keepalived_truth(const struct kstatement *s);
 int keepalived_interface(const struct keepalived_parsing *p, const struct kstatement *s, char out[16]);
@@ -81,7 +96,17 @@ int keepalived_take_priority(struct keepalived_parsing *p, const struct kstateme
 int keepalived_take_nopreempt(struct keepalived_parsing *p, const struct kstatement *s);
 int keepalived_take_preempt(struct keepalived_parsing *p, const struct kstatement *s);
 int keepalived_take_preempt_delay(struct keepalived_parsing *p, const struct kstatement *s);
-int keepalived_take_tracked(struct keepalived_parsing *p, const struct kstatement *s);
 void keepalived_finish_election(struct keepalived_parsing *p, const struct kstatement *s);
+
+/* keepalived_packet.c */
+int keepalived_take_authentication(struct keepalived_parsing *p, const struct kstatement *s);
+int keepalived_take_group(struct keepalived_parsing *p, const struct kstatement *s);
+void keepalived_finish_packet(struct keepalived_parsing *p, const struct kstatement *s);
+
+/* keepalived_track.c: returns what the trackers add to the priority of the instance `s`; it may be negative.
+ */
+int keepalived_weights(struct keepalived_parsing *p, const struct kstatement *s);
+/* Tells whether two top-level statements are a sync group and one of its instances. */
+bool keepalived_in_sync_group(const struct kstatement *group, const struct kstatement *instance);
 
 #endif

@@ -24,7 +24,8 @@ struct reader {
         unsigned line, depth;
         char word[WORD_MAX];
         size_t n_word;
-        bool again; /* return the same token again */
+        bool unclosed; /* the word lacks its closing quote */
+        bool again;    /* return the same token again */
         enum token token;
         struct error *e;
 };
@@ -43,40 +44,33 @@ static int put(struct reader *r, char c) {
         return 0;
 }
 
+/* Reads a word in double quotes. As in keepalived, a backslash and a single quote are ordinary characters. */
 static int read_quoted(struct reader *r) {
-        unsigned line = r->line;
-        char quote = *r->text++;
         int k;
 
-        for (; r->text < r->end && *r->text != quote; r->text++) {
-                if (*r->text == '\n' || *r->text == KLINES_BREAK)
-                        break;
-                if (*r->text == '\\' && r->text + 1 < r->end && r->text[1] != '\n')
-                        r->text++;
+        for (r->text++; r->text < r->end && !strchr("\"\n\v", *r->text); r->text++)
                 if ((k = put(r, *r->text)) < 0)
                         return k;
-        }
-        if (r->text == r->end || *r->text != quote)
-                return error_at(r->e, r->file, line, 0, "missing closing quote %c on this line", quote);
-        r->text++;
+        r->unclosed = r->text == r->end || *r->text != '"';
+        if (!r->unclosed)
+                r->text++;
         return 0;
 }
 
 static bool ends_word(char c) {
-        return strchr(" \t\r\n\v{}#!", c) != NULL;
+        return strchr(" \t\r\n\v{}#!\"", c) != NULL;
 }
 
 static int read_word(struct reader *r) {
         int k = 0;
 
+        secret_wipe(r->word, r->n_word); /* it may be a password */
         r->n_word = 0;
-        r->word[0] = '\0';
-        while (k == 0 && r->text < r->end && (!*r->text || !ends_word(*r->text))) {
-                if (*r->text == '"' || *r->text == '\'')
-                        k = read_quoted(r);
-                else
-                        k = put(r, *r->text++);
-        }
+        r->unclosed = false;
+        if (*r->text == '"')
+                return read_quoted(r);
+        while (k == 0 && r->text < r->end && (!*r->text || !ends_word(*r->text)))
+                k = put(r, *r->text++);
         return k;
 }
 
@@ -123,11 +117,22 @@ static int next(struct reader *r) {
 
 /* ---- statements ---- */
 
+const char *kstatement_word(const struct kstatement *s, size_t i) {
+        return i < s->n_words ? s->words[i] : "";
+}
+
+const struct kstatement *kstatement_find(const struct kstatement *s, const char *word) {
+        for (size_t i = s->n_block; i-- > 0;)
+                if (!strcmp(s->block[i]->words[0], word))
+                        return s->block[i];
+        return NULL;
+}
+
 static void statement_free(struct kstatement *s) {
         if (!s)
                 return;
         for (size_t i = 0; i < s->n_words; i++)
-                free(s->words[i]);
+                secret_free(s->words[i]);
         for (size_t i = 0; i < s->n_block; i++)
                 statement_free(s->block[i]);
         free(s->words);
@@ -141,6 +146,10 @@ static int no_memory(struct reader *r) {
 }
 
 static int append_word(struct reader *r, struct kstatement *s) {
+        if (r->unclosed && s->n_words > 1)
+                return 0; /* keepalived drops the word, and the statement still has a value */
+        if (r->unclosed)
+                return error_at(r->e, r->file, r->line, 0, "missing closing quote \" on this line");
         if (s->n_words == KTREE_MAX_WORDS)
                 return error_at(r->e, r->file, r->line, 0, "too many words in one statement: the limit is %d",
                                 KTREE_MAX_WORDS);
@@ -303,7 +312,8 @@ static int read_text(struct reader *r, const char *text, size_t size, const char
         r->text = r->end = copy;
         r->line = 1;
         k = read_block(r, into, 0);
-        free(r->source.made);
+        secret_free(r->source.made);
+        secret_wipe(copy, size);
         return k;
 }
 
@@ -311,7 +321,7 @@ static int read_text(struct reader *r, const char *text, size_t size, const char
  * statement. */
 static int load_into(struct reader *from, const char *file, struct kstatement *into) {
         struct reader r = { .tree = from->tree, .root = from->root, .depth = from->depth, .e = from->e };
-        CLEANUP(freep) char *text = NULL;
+        CLEANUP(secret_freep) char *text = NULL;
         char real[PATH_MAX];
         size_t size;
         int k = root_path(real, from->root, file);

@@ -20,6 +20,11 @@ struct kstatement {
         size_t n_block;
 };
 
+/* Returns the i-th word, or "". */
+const char *kstatement_word(const struct kstatement *s, size_t i);
+/* Returns the last statement in the block of `s` that begins with `word`, or NULL. */
+const struct kstatement *kstatement_find(const struct kstatement *s, const char *word);
+
 struct ktree;
 /* Parses a text. `name` is the file name for messages. Includes are rejected. */
 int ktree_parse(const char *text, size_t size, const char *name, struct ktree **ret, struct error *e);

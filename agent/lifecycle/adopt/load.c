@@ -351,6 +351,8 @@ static int load_keepalived(struct adopt *a, struct error *e) {
                 file = "/etc/keepalived/keepalived.conf";
         if (!*file || (root_path(real, a->root, file) == 0 && access(real, F_OK) < 0))
                 return no_keepalived(a, file, e);
+        if (!*a->root && !strcmp(a->unit, "keepalived.service")) /* another unit may start a container */
+                return keepalived_conf_load_local(file, &a->keepalived, e);
         return keepalived_conf_load(a->root, file, &a->keepalived, e);
 }
 

@@ -96,6 +96,9 @@ bool adopt_is_pod(const char *unit); /* true if `unit` is a manifest's path, not
 int adopt_state_load(const char *root, struct adopt_state *ret, struct error *e);
 int adopt_state_save(const char *root, const struct adopt_state *s, struct error *e);
 void adopt_state_remove(const char *root);
+/* Stores keepalived's passwords for the agent, if there are any (agent/state/members/passwords.h). */
+int adopt_passwords_save(struct adopt *a, struct error *e);
+int adopt_passwords_remove(struct error *e);
 
 /* supervisor.c: `unit` is as in struct adopt_state. adopt_supervisor_state() reports states such as
  * "active", like unit_state(). adopt_supervisor_stop() stops keepalived permanently and waits until it has

@@ -161,8 +161,8 @@ static int start_agent(struct handover *h, struct error *e) {
         struct adopt *a = h->a;
         int r;
 
-        if ((r = adopt_own_certs(a, e)) < 0 || (r = put_dropin(h, e)) < 0 ||
-            (r = phase_agent(&a->ctx, NULL, e)) < 0)
+        if ((r = adopt_own_certs(a, e)) < 0 || (r = adopt_passwords_save(a, e)) < 0 ||
+            (r = put_dropin(h, e)) < 0 || (r = phase_agent(&a->ctx, NULL, e)) < 0)
                 return r;
         return wait_for_agent(h, e);
 }
@@ -198,6 +198,7 @@ static void roll_back(struct handover *h) {
         remove_dropin(h, NULL);
         if (a->state.made_config)
                 file_remove(TRIARCH_CONFIG_FILE);
+        adopt_passwords_remove(NULL);
         adopt_state_remove(a->root);
 }
 
@@ -283,7 +284,8 @@ static int under_root(struct adopt *a, struct error *e) {
 
         a->state = (struct adopt_state){ .step = ADOPT_BEGUN, .made_config = true };
         snprintf(a->state.unit, sizeof a->state.unit, "%.255s", a->unit);
-        if ((r = adopt_state_save(a->root, &a->state, e)) < 0 || (r = adopt_own_certs(a, e)) < 0)
+        if ((r = adopt_state_save(a->root, &a->state, e)) < 0 || (r = adopt_own_certs(a, e)) < 0 ||
+            (r = adopt_passwords_save(a, e)) < 0)
                 return r;
         return phase_agent(&a->ctx, NULL, e);
 }
@@ -335,6 +337,8 @@ static int restore_keepalived(struct handover *h, const struct adopt_state *s, s
         measure_end(h);
         if (s->made_config && (r = file_remove(TRIARCH_CONFIG_FILE)) < 0 && r != -ENOENT)
                 return error_set(e, EXIT_FAILED, "%s: %s", TRIARCH_CONFIG_FILE, strerror(-r)), r;
+        if ((r = adopt_passwords_remove(e)) < 0)
+                return r;
         adopt_state_remove("");
         return 0;
 }

@@ -3,6 +3,8 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/adopt/master.h"
+#include "agent/state/members/passwords.h"
+#include "agent/state/members/vip_key.h"
 #include <errno.h>
 
 enum { FILE_MAX = 4096, VERSION = 1 };
@@ -66,6 +68,42 @@ void adopt_state_remove(const char *root) {
 
         if (root_path(path, root, ADOPT_FILE) == 0)
                 file_remove(path);
+}
+
+static int write_passwords(struct adopt *a, const char *text, size_t size, struct error *e) {
+        char path[PATH_MAX];
+        gid_t gid;
+        int r = phase_agent_gid(&a->ctx, &gid, e);
+
+        if (r < 0)
+                return r;
+        if ((r = root_mkdir(a->root, TRIARCH_CONFIG_DIR, 0755)) < 0 ||
+            (r = root_path(path, a->root, PASSWORDS_FILE)) < 0 ||
+            (r = file_write(path, VIP_KEY_MODE, gid, text, size, 0)) < 0)
+                return error_errno(e, r, PASSWORDS_FILE, "failed to write the file");
+        return 0;
+}
+
+int adopt_passwords_save(struct adopt *a, struct error *e) {
+        char text[KEEPALIVED_INSTANCES * PASSWORDS_LINE_SIZE];
+        size_t size = 0;
+        int r;
+
+        for (size_t i = 0; i < a->keepalived->n_instances; i++) {
+                const struct keepalived_instance *k = &a->keepalived->instances[i];
+
+                if (vrrp_password_is_set(&k->password))
+                        size += passwords_line(k->vrid, &k->password, text + size);
+        }
+        r = size > 0 ? write_passwords(a, text, size, e) : 0;
+        secret_wipe(text, size);
+        return r;
+}
+
+int adopt_passwords_remove(struct error *e) {
+        int r = file_remove(PASSWORDS_FILE);
+
+        return r < 0 && r != -ENOENT ? error_errno(e, r, PASSWORDS_FILE, "failed to remove the file") : 0;
 }
 
 void adopt_print_reset_note(const char *root) {

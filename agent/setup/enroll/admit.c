@@ -3,6 +3,7 @@
 #include "agent/base/util/file.h"
 #include "agent/setup/enroll/clock.h"
 #include "agent/setup/enroll/position.h"
+#include "agent/state/members/passwords.h"
 #include "agent/state/members/vip_key.h"
 #include "agent/state/render/named_files.h"
 #include "pki/node.h"
@@ -276,6 +277,13 @@ static bool uses_vip_key(const struct config *c) {
         return false;
 }
 
+static bool uses_passwords(const struct config *c) {
+        for (size_t i = 0; i < c->vips.n; i++)
+                if (c->vips.items[i].key_file && !strcmp(c->vips.items[i].key_file, PASSWORDS_FILE))
+                        return true;
+        return false;
+}
+
 static int read_entries(const struct enroll_server *s, struct enroll_payload *b, struct error *e) {
         bool external = s->external_etcd->endpoints.n > 0;
 
@@ -284,6 +292,8 @@ static int read_entries(const struct enroll_server *s, struct enroll_payload *b,
                 int r;
 
                 if (!enroll_entry_of(b->role, external, i))
+                        continue;
+                if (i == ENROLL_VRRP_PASSWORDS && !uses_passwords(s->config))
                         continue;
                 r = enroll_entry_path(i, s->root, s->cert_dir, s->external_etcd, path);
                 if (r == -ENOENT)

@@ -4,6 +4,7 @@
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/enroll/proto.h"
+#include "agent/state/members/passwords.h"
 #include "agent/state/members/vip_key.h"
 #include <errno.h>
 
@@ -22,7 +23,12 @@ static const struct enroll_entry_place places[ENROLL_ENTRIES] = {
         [ENROLL_EXTERNAL_ETCD_CA] = { "external-etcd-ca.crt", NULL, 0644, .etcd = ENROLL_EXTERNAL_ETCD },
         [ENROLL_EXTERNAL_ETCD_CRT] = { "external-etcd.crt", NULL, 0644, .etcd = ENROLL_EXTERNAL_ETCD },
         [ENROLL_EXTERNAL_ETCD_KEY] = { "external-etcd.key", NULL, 0600, .etcd = ENROLL_EXTERNAL_ETCD },
+        [ENROLL_VRRP_PASSWORDS] = { "vrrp.key", PASSWORDS_FILE, VIP_KEY_MODE, .agent = true },
 };
+
+static bool is_optional(enum enroll_entry i) {
+        return places[i].etcd == ENROLL_EXTERNAL_ETCD || i == ENROLL_VRRP_PASSWORDS;
+}
 
 const struct enroll_entry_place *enroll_entry_place(enum enroll_entry i) {
         return i < ENROLL_ENTRIES ? &places[i] : NULL;
@@ -53,8 +59,7 @@ static json_t *entries_to_json(const struct enroll_payload *b) {
         json_t *o = json_object();
 
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++) {
-                if (!enroll_entry_of(b->role, external, i) ||
-                    (places[i].etcd == ENROLL_EXTERNAL_ETCD && !b->entries[i]))
+                if (!enroll_entry_of(b->role, external, i) || (is_optional(i) && !b->entries[i]))
                         continue;
                 if (json_object_set_new(o, places[i].name, json_string(b->entries[i])) < 0) {
                         json_decref(o);
@@ -119,7 +124,7 @@ static int entries_from_json(const json_t *o, struct enroll_payload *b) {
 
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++)
                 if (enroll_entry_of(b->role, external, i) &&
-                    (places[i].etcd != ENROLL_EXTERNAL_ETCD || json_object_get(o, places[i].name)))
+                    (!is_optional(i) || json_object_get(o, places[i].name)))
                         fields[n++] =
                                 (struct jread_field)JFIELD_TEXT(places[i].name, &text[i], ENROLL_TEXT_MAX);
         if ((r = jread_object(o, fields, NULL)) < 0)

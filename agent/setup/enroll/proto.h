@@ -136,6 +136,7 @@ enum enroll_entry {
         ENROLL_EXTERNAL_ETCD_CA,
         ENROLL_EXTERNAL_ETCD_CRT,
         ENROLL_EXTERNAL_ETCD_KEY,
+        ENROLL_VRRP_PASSWORDS, /* only if the configuration names the file */
         ENROLL_ENTRIES
 };
 struct enroll_entry_place {

@@ -8,6 +8,7 @@
 #include "agent/setup/init/provided.h"
 #include "agent/setup/journal/join.h"
 #include "agent/setup/reset/steps.h"
+#include "agent/state/members/passwords.h"
 #include "agent/state/render/hidden_manifest.h"
 #include "agent/state/render/profile.h"
 #include "agent/state/render/static_pod.h"
@@ -270,11 +271,21 @@ static int empty_state(struct reset *r, struct error *e) {
 
 /* A repeated reset needs the last two files to find what to delete and what to keep. */
 static const char *const own_files[] = {
-        CLOCK_STAMP_FILE,     TRIARCH_ENROLL_DROPIN, TRIARCH_MEMBERS_FILE,
-        TRIARCH_MEMBER_ID,    TRIARCH_VIP_KEY,       TRIARCH_VIP_ENVELOPE_KEY,
-        TRIARCH_LOST_FILE,    TRIARCH_MASTER_ID,     TRIARCH_CLUSTER_UID,
-        TRIARCH_RETIRED_FILE, TRIARCH_SERVICES_FILE, (TRIARCH_CONFIG_FILE ".before-recovery"),
-        TRIARCH_CONFIG_FILE,  (GENERATED_KEYS_FILE),
+        CLOCK_STAMP_FILE,
+        TRIARCH_ENROLL_DROPIN,
+        TRIARCH_MEMBERS_FILE,
+        TRIARCH_MEMBER_ID,
+        TRIARCH_VIP_KEY,
+        PASSWORDS_FILE,
+        TRIARCH_VIP_ENVELOPE_KEY,
+        TRIARCH_LOST_FILE,
+        TRIARCH_MASTER_ID,
+        TRIARCH_CLUSTER_UID,
+        TRIARCH_RETIRED_FILE,
+        TRIARCH_SERVICES_FILE,
+        (TRIARCH_CONFIG_FILE ".before-recovery"),
+        TRIARCH_CONFIG_FILE,
+        (GENERATED_KEYS_FILE),
 };
 static const char *const own_dirs[] = {
         (PKI_KUBELET_DIR), PKI_KUBELET_HOME,  KUBE_MANIFESTS_DIR,        KUBE_RETIRED_DIR,    KUBE_DIR,

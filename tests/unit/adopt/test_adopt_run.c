@@ -4,6 +4,7 @@
  */
 #include "agent/base/clients/agent.h"
 #include "agent/base/clients/unit.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "tests/unit/pki_fixture.h"
@@ -284,7 +285,8 @@ static struct config *adopted_config(void) {
 typedef int (*command)(const struct adopt_input *in, struct config *c, struct error *e);
 
 static int adopt(const struct adopt_input *in, struct config *c, struct error *e) {
-        struct keepalived_conf keepalived = { 0 };
+        struct keepalived_conf keepalived = { .instances = { { .vrid = 51, .password = { "42" } } },
+                                              .n_instances = 1 };
         struct adopt a = { .in = in,
                            .root = "",
                            .keepalived = &keepalived,
@@ -331,6 +333,9 @@ static int run_until(void *state, command what, unsigned line) {
                 child(state, what, c);
         assert_int_equal(waitpid(pid, &status, 0), pid);
         assert_true(WIFEXITED(status));
+        /* The password is stored exactly as long as the adoption lasts. */
+        if (WEXITSTATUS(status) != KILLED)
+                assert_int_equal(root_has(state, "/etc/triarch/vrrp.key"), root_has(state, ADOPT_FILE));
         config_free(c);
         return WEXITSTATUS(status);
 }

@@ -82,17 +82,15 @@ static void everything_that_is_taken(void **state) {
 /* What keepalived sends while all is well is what the others compare with. */
 static void positive_weights_count(void **state) {
         CLEANUP(keepalived_conf_freep)
-        struct keepalived_conf *c =
-                parse(MINIMAL " priority 100\n track_script {\n good\n bad\n other weight 5\n }\n"
-                              " track_interface {\n eth1 weight 7\n eth2\n }\n}\n"
-                              "vrrp_script good { weight 20\n}\nvrrp_script bad { weight -30\n}\n"
-                              "vrrp_script other { weight 50\n}\n");
+        struct keepalived_conf *c = parse(
+                "vrrp_script good { script x\n weight 20\n}\nvrrp_script bad { script x\n weight -30\n}\n"
+                "vrrp_script other { script x\n weight 50\n}\n" MINIMAL
+                " priority 100\n track_script {\n good\n bad\n other weight 5\n }\n"
+                " track_interface {\n eth1 weight 7\n eth2\n }\n}\n");
 
         (void)state;
         assert_int_equal(c->instances[0].priority, 132);
         assert_non_null(find_note(c, "track_script good"));
-        expect_refusal(MINIMAL "track_script {\n x weight 3 reverse\n }\n}\nvrrp_script x {\n}\n", 6,
-                       "ReverseWeight");
 }
 
 static void what_is_left_is_said(void **state) {
@@ -112,15 +110,26 @@ static void what_cannot_be_left_is_refused(void **state) {
 
         (void)state;
         assert_null(find_note(c, "authentication")->refusal);
-        expect_refusal(MINIMAL " authentication {\n auth_type PASS\n auth_pass x\n }\n}", 5,
-                       "Authentication");
+        expect_refusal(
+                MINIMAL
+                " authentication { auth_type PASS\n auth_pass x }\n}\n"
+                "vrrp_instance b { interface eth1\n virtual_router_id 51\n virtual_ipaddress { 10.1.0.9 }\n"
+                " authentication { auth_type PASS\n auth_pass y }\n}",
+                11, "Authentication");
+        expect_refusal(MINIMAL " mcast_dst_ip 224.0.0.19\n}", 5, "mcast_dst_ip");
+        expect_refusal(MINIMAL " vmac_xmit_base\n use_vmac\n}", 5, "vmac_xmit_base");
+        expect_refusal(MINIMAL " old_unicast_checksum\n version 3\n unicast_peer { 10.0.0.2 }\n}", 5,
+                       "old_unicast_checksum");
         expect_refusal(MINIMAL " authentication { auth_type AH\n auth_pass x\n }\n}", 5, "Authentication");
         expect_refusal(MINIMAL " priority 255\n}", 5, "AddressOwner");
         expect_refusal(MINIMAL " virtual_routes { 10.0.0.0/8 via 10.0.0.1\n }\n}", 5, "virtual_routes");
         expect_refusal(MINIMAL " virtual_ipaddress_excluded { 10.0.0.10\n }\n}", 5,
                        "virtual_ipaddress_excluded");
-        expect_refusal(MINIMAL "}\nvirtual_server 10.0.0.9 443 {\n}\n", 6, "virtual_server");
-        expect_refusal(MINIMAL "}\nvrrp_sync_group g { group {\n a\n b\n }\n}\n", 6, "vrrp_sync_group");
+        expect_refusal(MINIMAL "}\nvirtual_server 10.0.0.9 443 {\n real_server 10.0.0.1 443 {\n }\n}\n", 6,
+                       "virtual_server");
+        expect_refusal(MINIMAL "}\nvrrp_sync_group g { group {\n a\n b\n }\n}\n"
+                               "vrrp_instance b { virtual_router_id 2 }\n",
+                       6, "vrrp_sync_group");
         expect_refusal("global_defs {\n vrrp_mcast_group4 224.0.0.19\n}\n" MINIMAL "}", 2,
                        "vrrp_mcast_group4");
         expect_refusal("vrrp_instance a {\n interface eth0\n virtual_router_id 1\n"
@@ -255,9 +264,9 @@ static void what_keepalived_passes_over(void **state) {
 static void weights_as_keepalived_adds_them(void **state) {
         CLEANUP(keepalived_conf_freep)
         struct keepalived_conf *c =
-                parse(MINIMAL " track_script {\n s\n s\n }\n track_process {\n p\n }\n}\n"
-                              "vrrp_script s {\n weight 20\n}\nvrrp_script s {\n weight 40\n}\n"
-                              "vrrp_track_process p {\n weight 7\n}\n");
+                parse("vrrp_script s { script x\n weight 20\n}\nvrrp_script s { script x\n weight 40\n}\n"
+                      "vrrp_track_process p { process x\n weight 7\n}\n" MINIMAL
+                      " track_script {\n s\n s\n }\n track_process {\n p\n }\n}\n");
 
         (void)state;
         assert_int_equal(c->instances[0].priority, 127);
@@ -292,7 +301,6 @@ static void mistakes_have_their_place(void **state) {
                 { "vrrp_instance a {\n virtual_ipaddress { 10.0.0.1 }\n}", "no virtual_router_id", 1 },
                 { "vrrp_instance a {\n virtual_router_id 1\n virtual_ipaddress {\n 10.0.0.300\n }\n}",
                   "not a valid IP address", 4 },
-                { MINIMAL " track_interface { a weight much }\n}", "weight", 5 },
                 { "x \"y\n", "quote", 1 },
                 { "x\ny ${_RANDOM 1 2}\n", "only keepalived can expand", 2 },
                 { "x\n~SEQ(N, 1, 3) y $N\n", "only keepalived can expand", 2 },
@@ -324,6 +332,21 @@ static void write_text(const char *dir, const char *name, const char *text) {
         assert_non_null(f = fopen(path, "we"));
         assert_true(fputs(text, f) >= 0);
         assert_int_equal(fclose(f), 0);
+}
+
+/* keepalived 2.2.7 disables a script that it cannot execute, and does not add its weight. */
+static void disabled_scripts_have_no_weight(void **state) {
+        CLEANUP(keepalived_conf_freep) struct keepalived_conf *c = NULL;
+        char path[PATH_MAX];
+
+        write_text(*state, "k.conf",
+                   "vrrp_script a { script /bin/true\n weight 1 }\n"
+                   "vrrp_script b { script \"true x\"\n weight 2 }\n"
+                   "vrrp_script c { script \"not-installed -0 x\"\n weight 4 }\n"
+                   "vrrp_script d { script /etc/passwd\n weight 8 }\n" MINIMAL
+                   " track_script { a\n b\n c\n d }\n}\n");
+        assert_int_equal(keepalived_conf_load_local(tmp_path(*state, "k.conf", path), &c, NULL), 0);
+        assert_int_equal(c->instances[0].priority, 103);
 }
 
 static void includes_are_followed(void **state) {
@@ -391,7 +414,7 @@ static void refusals_survive_a_full_table_of_notes(void **state) {
 
                 for (size_t k = 0; k < KEEPALIVED_NOTES; k++)
                         n += snprintf(text + n, sizeof text - (size_t)n, "%s", fillers[i]);
-                snprintf(text + n, sizeof text - (size_t)n, " use_ipvlan\n virtual_routes {\n }\n}\n");
+                snprintf(text + n, sizeof text - (size_t)n, " use_ipvlan\n virtual_routes { x\n }\n}\n");
                 expect_refusal(text, 5 + KEEPALIVED_NOTES, "use_ipvlan");
                 expect_refusal(text, 6 + KEEPALIVED_NOTES, "virtual_routes");
                 c = parse(text);
@@ -416,6 +439,7 @@ int main(void) {
                 cmocka_unit_test(weights_as_keepalived_adds_them),
                 cmocka_unit_test(ipv6_is_version_3),
                 cmocka_unit_test(mistakes_have_their_place),
+                tmp_test(disabled_scripts_have_no_weight),
                 tmp_test(includes_are_followed),
                 tmp_test(parameters_and_conditions),
         };

@@ -21,7 +21,8 @@ static void test_right_token_gets_the_payload(void **state) {
                 char path[PATH_MAX], *text;
                 size_t size;
 
-                if (enroll_entry_place((enum enroll_entry)i)->etcd == ENROLL_EXTERNAL_ETCD) {
+                if (enroll_entry_place((enum enroll_entry)i)->etcd == ENROLL_EXTERNAL_ETCD ||
+                    i == ENROLL_VRRP_PASSWORDS) {
                         assert_null(s->j.result.payload.entries[i]);
                         continue;
                 }

@@ -1,7 +1,7 @@
 #include "agent/failover/health/identity.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
-#include "agent/state/members/vip_record.h"
+#include "agent/base/util/macros.h"
 
 enum { FILE_SIZE = IDENTITY_REASON + 32 };
 
@@ -71,20 +71,4 @@ enum identity_evidence identity_of_stored(const char *value, size_t size, const 
         if (size >= strlen(encrypted) && !memcmp(value, encrypted, strlen(encrypted)))
                 return IDENTITY_NO_ANSWER;
         return memmem(value, size, uid, strlen(uid)) ? IDENTITY_SAME : IDENTITY_DIFFERENT;
-}
-
-/* Names count too, because etcd's peers may use another network than the node IPs. */
-static bool has_voter(const struct etcd_members *members, const struct vrrp_list_member *master) {
-        for (const struct etcd_member *m = members->v; m < members->v + members->n; m++)
-                if (!m->learner && !strcmp(m->name, master->name))
-                        return true;
-        return vip_record_voter(members, &master->address) != NULL;
-}
-
-bool identity_is_minority(const struct etcd_members *members, const struct vrrp_list *masters) {
-        size_t voters = 0;
-
-        for (size_t i = 0; i < masters->n; i++)
-                voters += has_voter(members, &masters->v[i]);
-        return 2 * voters < masters->n;
 }

@@ -8,7 +8,6 @@
 #ifndef AGENT_HEALTH_IDENTITY_H
 #define AGENT_HEALTH_IDENTITY_H
 
-#include "agent/base/clients/etcd.h"
 #include "vrrp/protocol/list.h"
 
 #define IDENTITY_FILE "/run/triarch-watch/identity"
@@ -52,7 +51,5 @@ struct identity_facts {
 struct identity identity_judge(const struct identity_facts *f);
 /* Compares the Namespace as etcd stores it. `value` is NULL if the key does not exist. */
 enum identity_evidence identity_of_stored(const char *value, size_t size, const char *uid);
-/* Tells whether fewer than half of the masters are voters in this list of etcd members. */
-bool identity_is_minority(const struct etcd_members *members, const struct vrrp_list *masters);
 
 #endif

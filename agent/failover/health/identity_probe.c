@@ -8,7 +8,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/failover/health/identity.h"
-#include "agent/state/members/list.h"
+#include "agent/state/members/minority.h"
 #include "agent/state/render/etcd_data.h"
 #include <errno.h>
 #include <pthread.h>
@@ -106,17 +106,19 @@ static void store_record(struct identity_probe *p, const char *uid) {
 
 /* A short member list alone is no fault: the operator may have rebuilt etcd with its own tools. It is one if
  * the larger cluster still runs, even without a quorum. */
-static void find_larger_cluster(struct identity_probe *p, struct etcd_client client,
-                                const struct vrrp_list *masters) {
+static void find_larger_cluster(struct identity_probe *p, struct etcd_client client) {
         char url[CONFIG_URL_SIZE];
         struct etcd_members theirs;
+        struct vrrp_list masters;
         struct error unused;
 
         client.endpoint = url;
-        for (const struct vrrp_list_member *m = masters->v; m < masters->v + masters->n; m++) {
+        minority_load_list("", &masters);
+        for (const struct vrrp_list_member *m = masters.v; m < masters.v + masters.n; m++) {
                 config_url(vrrp_ip_text(&m->address).v, PORT_ETCD_CLIENTS, url);
-                if (etcd_member_list_local(&client, &theirs, &unused) == 0 &&
-                    !identity_is_minority(&theirs, masters)) {
+                if (strcmp(m->name, p->config->node_name) != 0 &&
+                    etcd_member_list_local(&client, &theirs, &unused) == 0 &&
+                    !minority_by_count(theirs.n, masters.n)) {
                         memcpy(p->facts.apart_from, m->name, sizeof m->name);
                         return;
                 }
@@ -127,27 +129,26 @@ static void find_larger_cluster(struct identity_probe *p, struct etcd_client cli
  * gives no answer instead of a wrong one. */
 static bool ask_etcd(struct identity_probe *p) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        struct vrrp_list masters = { 0 };
         struct etcd_members members;
         struct etcd_client client;
         struct etcd_files files;
         struct error unused;
+        int r;
 
         p->members_agree = false;
         if (etcd_own_client(p->config, "", CALL_MS, &files, &client, &unused) < 0)
                 return false;
         client.kept = &p->connection;
-        /* First the masters: one that joins in between must not look absent from etcd. */
-        (void)members_load(TRIARCH_MEMBERS_FILE, &masters, NULL);
-        if (etcd_member_list(&client, &members, &unused) < 0)
+        r = minority_list_checked("", &client, &members, &unused);
+        if (r < 0 && r != -ENOLINK)
                 return false;
         if (*p->uid && *p->key && etcd_get(&client, p->key, &v, &unused) == 0)
                 p->facts.etcd = identity_of_stored(v.data, v.size, p->uid);
-        p->members_agree = !identity_is_minority(&members, &masters);
+        p->members_agree = r == 0;
         if (p->members_agree)
                 *p->facts.apart_from = '\0';
         else if (!*p->facts.apart_from && p->facts.etcd != IDENTITY_DIFFERENT)
-                find_larger_cluster(p, client, &masters);
+                find_larger_cluster(p, client);
         return true;
 }
 

@@ -153,7 +153,7 @@ class Schedules(unittest.TestCase):
         steps += [step for path in HERE.glob("*.schedule") for step in schedule.parse(path.read_text())]
         self.assertGreaterEqual(len(steps), 60)
         self.assertEqual({step["operation"] for step in steps}, set(OPERATIONS))
-        self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, {kind for kind in FAULTS if FAULTS[kind].weight})
+        self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, set(FAULTS))
 
     def test_the_short_test_suits_the_shared_cluster(self):
         steps, = schedules_of("test_chaos.sh")

@@ -115,14 +115,15 @@ static void test_the_best_of_those_who_answer_soon(void **state) {
 }
 
 /* --- clocks, rule by rule: own, then peers */
-#define GOOD(off)                                                                                            \
-        { CLOCK_GOOD, 0, 0.001, true, off, 0, 0.001 }
-#define BENT(cor, off)                                                                                       \
-        { CLOCK_OFFSET, cor, 0.001, true, off, 0, 0.001 }
-#define FAR(dist)                                                                                            \
-        { CLOCK_OFFSET, 0, dist, true, 0, 0, 0.001 }
-#define LOST                                                                                                 \
-        { CLOCK_UNSYNCHRONISED, 0, INFINITY, true, 0, 0, 0.001 }
+#define CLOCK(v, cor, dist, off)                                                                             \
+        {                                                                                                    \
+                .verdict = (v), .correction_s = (cor), .distance_s = (dist), .compared = true,               \
+                .offset_s = (off), .error_s = 0.001                                                          \
+        }
+#define GOOD(off)      CLOCK(CLOCK_GOOD, 0, 0.001, off)
+#define BENT(cor, off) CLOCK(CLOCK_OFFSET, cor, 0.001, off)
+#define FAR(dist)      CLOCK(CLOCK_OFFSET, 0, dist, 0)
+#define LOST           CLOCK(CLOCK_UNSYNCHRONISED, 0, INFINITY, 0)
 
 static void test_clock_rules(void **state) {
         static const struct {

@@ -140,14 +140,18 @@ static void test_clock_rules(void **state) {
                 { GOOD(0), { LOST, LOST }, 2, HEALTH_OK, HEALTH_OK },
                 { GOOD(0), { GOOD(5), LOST }, 2, HEALTH_OK, HEALTH_OK }, /* two comparable ones only */
                 { GOOD(0),
-                  { GOOD(5), { CLOCK_UNSYNCHRONISED, 0, INFINITY, true, 5, 0, 0.001 } },
+                  { GOOD(5), CLOCK(CLOCK_UNSYNCHRONISED, 0, INFINITY, 5) },
                   2,
                   HEALTH_OK,
                   HEALTH_OK },
                 { GOOD(0), { GOOD(5), GOOD(5), GOOD(0), GOOD(0) }, 4, HEALTH_OK, HEALTH_OK },
                 { GOOD(0), { GOOD(5), GOOD(5), GOOD(5), GOOD(0) }, 4, HEALTH_OK, HEALTH_OFFSET },
                 { GOOD(0), { GOOD(5), GOOD(5), GOOD(0) }, 3, HEALTH_OK, HEALTH_OK }, /* a draw */
-                { GOOD(0), { { CLOCK_GOOD, 0, 0.001, false, 5, 0, 0 }, GOOD(5) }, 2, HEALTH_OK, HEALTH_OK },
+                { GOOD(0),
+                  { { .verdict = CLOCK_GOOD, .distance_s = 0.001, .offset_s = 5 }, GOOD(5) },
+                  2,
+                  HEALTH_OK,
+                  HEALTH_OK },
                 /* the own system clock is off, the own idea of the time is not */
                 { BENT(5, 0), { GOOD(0), GOOD(0) }, 2, HEALTH_OFFSET, HEALTH_OFFSET },
                 { BENT(5, 0), { GOOD(0) }, 1, HEALTH_OFFSET, HEALTH_OFFSET },

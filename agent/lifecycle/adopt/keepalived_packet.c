@@ -1,6 +1,7 @@
 /* The settings that change keepalived's packets: authentication, the multicast group, the checksum and the
  * TTL. Each applies only in some instances, so they are evaluated after the whole instance has been read. */
 #include "agent/lifecycle/adopt/keepalived_priv.h"
+#include <netinet/ip.h>
 
 /* ---- authentication ---- */
 
@@ -94,23 +95,32 @@ static void finish_group(struct keepalived_parsing *p) {
 
 /* ---- unicast ---- */
 
+/* Without unicast_ttl, keepalived sends IPv4 with a TTL of 255, but IPv6 with the system's hop limit. */
+static void check_ttl(struct keepalived_parsing *p, const struct kstatement *instance) {
+        const struct kstatement *ttl = kstatement_find(instance, "unicast_ttl");
+        uint64_t hops = p->instance->addresses[0].ip.family == AF_INET ? VRRP_HOPS : IPDEFTTL;
+
+        if (ttl)
+                (void)keepalived_number(kstatement_word(ttl, 1), 0, VRRP_HOPS, &hops);
+        if (hops == VRRP_HOPS)
+                return;
+        keepalived_add_note(
+                p, ttl ?: instance, "unicast_ttl",
+                "keepalived sends advertisements with a TTL or hop limit of %u. triarch drops them, and "
+                "would become a second VIP owner. Set \"unicast_ttl 255\" on all routers first",
+                (unsigned)hops);
+}
+
 static void finish_unicast(struct keepalived_parsing *p, const struct kstatement *instance) {
         const struct kstatement *checksum = kstatement_find(instance, "old_unicast_checksum");
-        const struct kstatement *ttl = kstatement_find(instance, "unicast_ttl");
         const struct keepalived_instance *i = p->instance;
-        uint64_t hops;
 
+        check_ttl(p, instance);
         if (checksum && strcmp(kstatement_word(checksum, 1), "never") != 0 && i->version == 3 &&
             i->addresses[0].ip.family == AF_INET)
                 keepalived_add_note(p, checksum, "old_unicast_checksum",
                                     "old_unicast_checksum: triarch does not support the checksum of old "
                                     "keepalived versions. Remove this line. " KEEPALIVED_SAFE_CHANGE);
-        if (ttl && keepalived_number(kstatement_word(ttl, 1), 0, VRRP_HOPS - 1, &hops))
-                keepalived_add_note(
-                        p, ttl, NULL,
-                        "unicast_ttl %u: triarch drops advertisements with a TTL below 255, and would "
-                        "become a second VIP owner. Set it to 255 on all routers first",
-                        (unsigned)hops);
 }
 
 void keepalived_finish_packet(struct keepalived_parsing *p, const struct kstatement *s) {

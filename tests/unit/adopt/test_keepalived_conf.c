@@ -121,6 +121,10 @@ static void what_cannot_be_left_is_refused(void **state) {
         expect_refusal(MINIMAL " old_unicast_checksum\n version 3\n unicast_peer { 10.0.0.2 }\n}", 5,
                        "old_unicast_checksum");
         expect_refusal(MINIMAL " authentication { auth_type AH\n auth_pass x\n }\n}", 5, "Authentication");
+        expect_refusal(MINIMAL " unicast_ttl 64\n unicast_peer { 10.0.0.2 }\n}", 5, "unicast_ttl");
+        expect_refusal("vrrp_instance a {\n interface eth0\n virtual_router_id 51\n"
+                       " virtual_ipaddress { fd00::9 }\n unicast_peer { fd00::2 }\n}",
+                       1, "unicast_ttl");
         expect_refusal(MINIMAL " priority 255\n}", 5, "AddressOwner");
         expect_refusal(MINIMAL " virtual_routes { 10.0.0.0/8 via 10.0.0.1\n }\n}", 5, "virtual_routes");
         expect_refusal(MINIMAL " virtual_ipaddress_excluded { 10.0.0.10\n }\n}", 5,

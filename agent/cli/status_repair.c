@@ -44,7 +44,7 @@ static void advise_snapshot(bool restore, struct error *advice) {
                           "this is the only master, so first check whether that disk can be "
                           "brought back");
         if (snapshot_store_list(&store, &list, &unused) < 0 || list.n == 0)
-                text_append(advice->message, sizeof advice->message, ". There is no snapshot in %s",
+                text_append(advice->message, sizeof advice->message, ". No snapshot was found in %s",
                             store.dir);
         else
                 text_append(advice->message, sizeof advice->message,

@@ -1,4 +1,5 @@
 /* The rules of the cluster identity check, and its effect on the health status. */
+#include "agent/base/util/macros.h"
 #include "tests/unit/tree_file.h"
 
 #include "agent/failover/health/checks.h"

@@ -22,6 +22,8 @@ static const struct {
         [CHECK_FAILED] = { "failed", "The check failed", EXIT_FAILED },
 };
 
+enum { ADDON_TIMEOUT_S = 60 }; /* they start one after the other */
+
 static volatile sig_atomic_t stop_signal;
 
 static void print_text(const struct check_survey *s, const struct check_diagnosis *d) {
@@ -120,7 +122,7 @@ static int read_options(const char *timeout, struct check_options *options, stru
         const char *image = options->image;
         uint64_t us;
 
-        if (duration_parse(timeout, &us) < 0 || us < 1000000 || us / 1000000 > 3600)
+        if (duration_parse(timeout ?: "30s", &us) < 0 || us < 1000000 || us / 1000000 > 3600)
                 return error_set(e, EXIT_INPUT,
                                  "--timeout: invalid value \"%s\": expected a duration from 1s to 1h",
                                  timeout);
@@ -130,13 +132,14 @@ static int read_options(const char *timeout, struct check_options *options, stru
                         "--image: invalid value \"%s\": expected a name such as registry.k8s.io/pause:3.10",
                         image);
         options->start_timeout_s = (unsigned)(us / 1000000);
+        options->addon_timeout_s = timeout ? options->start_timeout_s : ADDON_TIMEOUT_S;
         return 0;
 }
 
 int cmd_check(int argc, char **argv) {
         struct check_options options = { .stop = &stop_signal };
         struct common common = { .without = OPT_NO_ROOT };
-        const char *timeout = "30s";
+        const char *timeout = NULL;
         const struct binding table[] = {
                 { "nodes", &options.nodes },
                 { "image", &options.image },

@@ -28,6 +28,23 @@ static int render(const char *template, const struct tmpl_pair *pairs, json_t **
         return 0;
 }
 
+static int create_when_admitted(struct check_objects *o, const json_t *object, json_t **ret,
+                                struct error *e) {
+        struct error why;
+        int r;
+
+        do {
+                r = kube_create(o->kube, object, ret, e);
+                if (r == 0 || !strstr(e->message, "failed calling webhook"))
+                        return r;
+        } while (!*o->stop && wait_more(&o->startup));
+        why = *e;
+        return error_set(e, EXIT_FAILED,
+                         "an admission webhook is down, so the tests cannot run. Check its pods, and the "
+                         "path from this master to its Service. %s",
+                         why.message);
+}
+
 static int create(struct check_objects *o, json_t *object, json_t **ret, struct error *e) {
         struct kube_ref ref;
         int r;
@@ -37,7 +54,7 @@ static int create(struct check_objects *o, json_t *object, json_t **ret, struct 
                                 json_pack("[{s:s, s:s, s:s, s:s}]", "apiVersion", "batch/v1", "kind", "Job",
                                           "name", o->survey->name, "uid", o->job_uid)) < 0)
                 return error_memory(e);
-        if ((r = kube_create(o->kube, object, ret, e)) != -EEXIST)
+        if ((r = create_when_admitted(o, object, ret, e)) != -EEXIST)
                 return r;
         /* The name is random, so the response to an earlier attempt was lost. */
         return (r = kube_ref_of(object, &ref, e)) < 0 ? r : kube_get(o->kube, &ref, ret, e);
@@ -176,8 +193,7 @@ static int delete_one(struct check_objects *o, const char *version, const char *
         return r == -ENOENT ? 0 : r;
 }
 
-/* The Job alone would be enough, but the garbage collector takes its time, and may be what is broken. */
-int check_objects_delete(struct check_objects *o, struct error *e) {
+static int delete_dependents(struct check_objects *o, struct error *e) {
         const struct check_survey *s = o->survey;
         int r = delete_one(o, "v1", "Service", s->name, e);
 
@@ -185,7 +201,13 @@ int check_objects_delete(struct check_objects *o, struct error *e) {
                 for (enum check_role role = 0; r == 0 && role < CHECK_ROLES; role++)
                         if (s->nodes[node].pods[role].state != CHECK_POD_ABSENT)
                                 r = delete_one(o, "v1", "Pod", check_pod_name(s, node, role).v, e);
-        if (r < 0 || (r = delete_one(o, "v1", "ServiceAccount", s->name, e)) < 0)
-                return r;
-        return delete_one(o, "batch/v1", "Job", s->name, e);
+        return r < 0 ? r : delete_one(o, "v1", "ServiceAccount", s->name, e);
+}
+
+/* The Job alone would be enough, but the garbage collector takes its time, and may be what is broken. */
+int check_objects_delete(struct check_objects *o, struct error *e) {
+        const int dependents = delete_dependents(o, e);
+        const int job = delete_one(o, "batch/v1", "Job", o->survey->name, e);
+
+        return job < 0 ? job : dependents;
 }

@@ -3,14 +3,18 @@
 #define AGENT_CHECK_OBJECTS_H
 
 #include "agent/base/clients/kube.h"
+#include "agent/base/common/wait.h"
 #include "agent/diagnostics/check/survey.h"
+#include <signal.h>
 
 #define CHECK_NAMESPACE "kube-system" /* the hardened profile allows hostPath volumes there */
 
 struct check_objects {
         struct kube *kube; /* borrowed, like the survey */
         struct check_survey *survey;
-        unsigned lifetime_s; /* Kubernetes deletes everything after this time */
+        unsigned lifetime_s;    /* Kubernetes deletes everything after this time */
+        struct waiting startup; /* until it is over, an admission webhook that is down may be starting */
+        const volatile sig_atomic_t *stop; /* ends that wait */
         char job_uid[64];
 };
 struct check_pod_name {

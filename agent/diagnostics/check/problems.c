@@ -114,8 +114,9 @@ const struct check_problem check_problems[] = {
                                   "that address. Check the firewall and `ss -ltn` there." },
         [PROBLEM_SOCKET_CLOSED] = { CHECK_TEST_PORTS, CHECK_WARNING, CHECK_TOWARD, "a port is closed",
                                     "triarch-enroll.socket or triarch-logs.socket is not running there, or a "
-                                    "firewall rejects the connection. Only joins and `triarch logs` need "
-                                    "these ports." },
+                                    "firewall rejects the connection. Joins need the first. `triarch logs`, "
+                                    "`triarch report --all` and `triarch cluster readdress` need the "
+                                    "second." },
         [PROBLEM_NO_SESSION] = { CHECK_TEST_PORTS, CHECK_FAILED, CHECK_BETWEEN,
                                  "the agents cannot reach each other",
                                  "A firewall blocks the port, an agent is stopped, or the VIP keys differ. "

@@ -6,18 +6,21 @@
 #include "agent/base/common/wait.h"
 #include "agent/diagnostics/check/objects.h"
 #include "agent/machine/runtime/cri.h"
+#include "agent/setup/init/addon_health.h"
 #include "agent/state/render/values.h"
 #include <errno.h>
 #include <pthread.h>
 #include <sys/random.h>
 
-enum { POLL_MS = 400, RETRY_MS = 3000, SPARE_S = 30 };
+enum { POLL_MS = 400, STARTUP_POLL_MS = 1000, RETRY_MS = 3000, SPARE_S = 30 };
+enum { WEBHOOK_MS = 35000 }; /* the API server waits up to 30 s for a webhook, and then names it */
 
 struct run {
         struct check_survey *survey;
         const struct check_options *options;
         struct check_objects objects;
         char image[512];
+        bool addon_timed_out;
 };
 
 struct log_reader {
@@ -72,6 +75,45 @@ static int find_dns(struct run *run, struct error *e) {
         return r;
 }
 
+static int fail_if_stopped(const struct run *run, int r, struct error *e) {
+        return *run->options->stop ? error_file(e, -EINTR, NULL, "the check was interrupted") : r;
+}
+
+/* An add-on counts as failing after a long outage too, although it is about to start. A failed request is
+ * left to the next step, which reports it. */
+static bool find_unready_addon(const struct run *run, struct addon_health *ret) {
+        const struct addon_query q = { .kube = run->objects.kube,
+                                       .root = "",
+                                       .node = run->survey->config->node_name,
+                                       .now = time(NULL) };
+        struct addon_healths all;
+
+        addon_health_read(&q, &all, &(struct error){ 0 });
+        for (size_t i = 0; i < all.n; i++)
+                if (all.v[i].state >= ADDON_STARTING) {
+                        *ret = all.v[i];
+                        return true;
+                }
+        return false;
+}
+
+/* The tests also run with an add-on that does not start, because they may show the reason. */
+static int await_addons(struct run *run, struct waiting w, struct error *e) {
+        struct addon_health addon;
+
+        while (!*run->options->stop && !run->addon_timed_out && find_unready_addon(run, &addon)) {
+                if (!run->options->quiet && wait_should_report(&w))
+                        clean_line(stderr, "Waiting for %s: %s", addon.name, addon.cause);
+                run->addon_timed_out = !wait_more(&w);
+                if (!run->options->quiet && run->addon_timed_out)
+                        clean_line(
+                                stderr,
+                                "%s is still not ready, so tests may fail. To wait longer, raise --timeout",
+                                addon.name);
+        }
+        return fail_if_stopped(run, 0, e);
+}
+
 static int read_cluster(struct run *run, unsigned seed, struct error *e) {
         CLEANUP(jread_decref) json_t *nodes = NULL, *pods = NULL;
         struct kube *k = run->objects.kube;
@@ -121,7 +163,7 @@ static int await_pods(struct run *run, bool servers, struct error *e) {
                 (!servers && any_pod(run->survey, servers, CHECK_POD_RUNNING))) &&
                wait_more(&w))
                 r = check_objects_refresh(&run->objects, e);
-        return *run->options->stop ? error_file(e, -EINTR, NULL, "the check was interrupted") : r;
+        return fail_if_stopped(run, r, e);
 }
 
 static int start_servers(struct run *run, struct error *e) {
@@ -203,7 +245,11 @@ static int measure(struct run *run, struct error *e) {
         if (!run->options->quiet)
                 fprintf(stderr, "Starting test pods on %zu of %zu nodes\n", run->survey->n_nodes,
                         run->survey->cluster_nodes);
+        run->objects.startup = wait_begin(run->options->start_timeout_s * UINT64_C(1000000), STARTUP_POLL_MS);
         if ((r = start_servers(run, e)) < 0)
+                return r;
+        /* Again, because a pod keeps the status from before a restart until its kubelet reports. */
+        if ((r = await_addons(run, run->objects.startup, e)) < 0)
                 return r;
         if (!run->options->quiet)
                 fputs("Running the tests\n", stderr);
@@ -228,10 +274,16 @@ int check_run(struct check_survey *s, const struct check_options *options, struc
                 return r;
         run.objects = (struct check_objects){ .kube = k,
                                               .survey = s,
-                                              .lifetime_s = 2 * options->start_timeout_s + CHECK_PROBE_MAX_S +
+                                              .stop = options->stop,
+                                              .lifetime_s = 3 * options->start_timeout_s + CHECK_PROBE_MAX_S +
                                                             SPARE_S };
+        /* First, because a node is not Ready without its network plugin. */
+        if ((r = await_addons(&run, wait_begin(options->addon_timeout_s * UINT64_C(1000000), STARTUP_POLL_MS),
+                              e)) < 0)
+                return r;
         if ((r = read_cluster(&run, id, e)) < 0)
                 return r;
+        kube_limits(k, WEBHOOK_MS, RETRY_MS);
         r = measure(&run, e);
         if (check_objects_delete(&run.objects, &leftover) < 0)
                 clean_line(stderr,

@@ -26,11 +26,13 @@ static int run(const char *timeout, bool cancel, bool yes, struct error *e) {
                         puts("No shutdown is in effect now. Stopped applications start again.");
                 return r;
         }
-        if (!yes)
+        if (!yes) {
+                shutdown_warn_about_rollout(c);
                 puts("This saves a snapshot and stops the applications on ALL nodes, regardless of "
                      "PodDisruptionBudgets.\n"
                      "Their pods are deleted, and lose their emptyDir volumes. New pods start when the "
                      "cluster resumes.");
+        }
         if ((r = change_confirm(&(struct change_flags){ .yes = yes }, e)) < 0)
                 return r;
         /* In a power failure, the operator's connection may be the first thing to go. */

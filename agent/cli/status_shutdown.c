@@ -28,12 +28,12 @@ void status_shutdown_text(FILE *f, const json_t *shutdown) {
 
         if (!strcmp(state, shutdown_state_word(SHUTDOWN_RESUMING)))
                 fputs("Cluster is resuming after a shutdown, on each node that is ready. Start or remove any "
-                      "other node.\n",
+                      "other node. If all are ready, see `journalctl -u triarch-watch`.\n",
                       f);
         else if (json_int(shutdown, "restarted") > 0)
                 fprintf(f,
                         "Cluster is starting after a shutdown: %d of %d nodes have restarted. The "
-                        "applications start within %d minutes.\n",
+                        "applications start within %d minutes after the first node that can run them.\n",
                         (int)json_int(shutdown, "restarted"), (int)json_int(shutdown, "nodes"),
                         SHUTDOWN_WAIT_S / 60);
         else if (!strcmp(state, shutdown_state_word(SHUTDOWN_STOPPED)))

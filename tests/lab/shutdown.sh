@@ -2,7 +2,11 @@
 # shellcheck shell=bash disable=SC2154 # the variables of lib.sh, cluster.sh and workload.sh
 
 shutdown_pods_run() {
-        [ "$(k --request-timeout 5s get pods -l test=shutdown --no-headers | grep -c '1/1 *Running')" = 3 ]
+        [ "$(k --request-timeout 5s get pods -l test=shutdown --no-headers | grep -c '1/1 *Running')" = 5 ]
+}
+
+queue_is_pending() {
+        [ "$(k get pods -l app=queue -o 'jsonpath={.items[*].status.phase}')" = "Pending Pending" ]
 }
 
 # Prints the UID and the tolerations of the pod without a controller.
@@ -37,7 +41,8 @@ shutdown_cluster() {
         expect "its snapshot is valid" on host1 triarch snapshot check "$(sed -n 's/^Saved the snapshot //p' "$log")"
         expect "the database had its grace period, and the DaemonSet stopped after it" \
                 [ "$(on "$worker" xargs -a /var/log/shutdown/order)" = "flushing flushed unmounted" ]
-        expect "neither has started again" [ -z "$(on "$worker" pgrep -f '^sleep 1d' || true)" ]
+        expect "both pods of the ordered StatefulSet have a pending replacement" poll 60 queue_is_pending
+        expect "no pod has started again" [ -z "$(on "$worker" pgrep -f '^sleep 1d' || true)" ]
         expect "the pod without a controller tolerates a late node" grep -qv tolerationSeconds <<<"$(bare_pod)"
         expect "status reports the shutdown" status_begins host2 "Cluster is shut down"
         expect "automatic maintenance is paused" told 's["paused"]'
@@ -46,9 +51,9 @@ shutdown_cluster() {
 expect_resumed() {
         expect "all nodes accept pods again" poll 300 tainted_are
         expect "the applications run" poll 180 shutdown_pods_run
-        expect "the pod without a controller is unchanged" [ "$(bare_pod)" = "$bare_before" ]
         expect "the operator's cordon remains" [ "$(k get nodes --field-selector spec.unschedulable=true -o name)" = node/host3 ]
         expect "status reports no shutdown" poll 60 status_begins host2 "Control plane"
+        expect "the pod without a controller is unchanged" [ "$(bare_pod)" = "$bare_before" ]
         expect "automatic maintenance is not paused" poll 60 told 'not s["paused"]'
 }
 

@@ -1,4 +1,4 @@
-# The pods of shutdown.sh. Those of the controllers log when they begin and complete their termination.
+# The pods of shutdown.sh. The database and the storage log when they begin and complete their termination.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: database, labels: {test: shutdown}}
@@ -16,6 +16,21 @@ spec:
         command: [sh, -c, 'trap "echo flushing >>/log/order; sleep 4; echo flushed >>/log/order; exit" TERM; sleep 1d & wait']
         volumeMounts: [{name: log, mountPath: /log}]
       volumes: [{name: log, hostPath: {path: /var/log/shutdown, type: DirectoryOrCreate}}]
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: queue, labels: {test: shutdown}}
+spec:
+  replicas: 2
+  serviceName: queue
+  selector:
+    matchLabels: {app: queue}
+  template:
+    metadata:
+      labels: {app: queue, test: shutdown}
+    spec:
+      containers:
+      - {name: queue, image: "lab.invalid/workload:1", command: [sh, -c, 'trap exit TERM; sleep 1d & wait']}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

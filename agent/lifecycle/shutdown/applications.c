@@ -1,29 +1,34 @@
 #include "agent/lifecycle/shutdown/applications.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
+#include "agent/lifecycle/node/drain.h"
 #include "agent/lifecycle/shutdown/nodes.h"
-#include "agent/lifecycle/shutdown/pods.h"
+#include "agent/lifecycle/shutdown/order.h"
+#include "agent/lifecycle/shutdown/writer.h"
 #include <errno.h>
 
+enum { REPLACEMENT_US = 30000000 }; /* covers the election of another controller manager */
+
 struct round {
-        const struct shutdown_applications *applications;
-        json_t *pods;
-        json_t *ready; /* the names of the ready nodes, as keys */
+        struct shutdown_applications *applications;
+        json_t *objects, *sets; /* the Pods and the StatefulSets */
+        json_t *incomplete;     /* the StatefulSets that lack a pod */
+        json_t *ready;          /* the names of the ready nodes, as keys */
+        struct shutdown_pods pods;
 };
 
 static void round_done(struct round *x) {
-        json_decref(x->pods);
+        json_decref(x->objects);
+        json_decref(x->sets);
+        json_decref(x->incomplete);
         json_decref(x->ready);
+        free(x->pods.v);
 }
 
 void shutdown_applications_done(struct shutdown_applications *a) {
-        json_decref(a->webhooks);
+        shutdown_providers_done(&a->providers);
         json_decref(a->original);
         *a = (struct shutdown_applications){ 0 };
-}
-
-static struct shutdown_pod pod_at(const struct round *x, size_t i) {
-        return shutdown_pod_of(json_array_get(x->pods, i), x->applications->webhooks);
 }
 
 /* Returns why a pod is not stopped, "" if that needs no explanation, or NULL if it must stop. */
@@ -38,19 +43,24 @@ static const char *exemption(const struct round *x, const struct shutdown_pod *p
 
         if (pod->role != SHUTDOWN_POD_APPLICATION)
                 return reasons[pod->role];
+        /* The kubelet unmounts a device only after its pod is gone, so there is no safe time to stop these.
+         */
+        if (json_object_get(x->applications->providers.storage, pod->uid))
+                return "it belongs to a storage system";
         if (!json_object_get(x->ready, pod->node))
                 return "its node is not ready";
         return json_object_get(x->applications->original, pod->uid) ? NULL
                                                                     : "it was created with a fixed nodeName";
 }
 
-static int begin(struct shutdown_applications *a, struct kube *k, const struct round *x,
+static int begin(struct shutdown_applications *a, struct kube *k, const json_t *pods,
                  const struct waiting *deadline, struct error *e) {
+        CLEANUP(shutdown_writer_done) struct shutdown_writer w = { .api.kube = k };
         CLEANUP(jread_decref) json_t *uids = json_object();
         int r;
 
-        for (size_t i = 0; i < json_array_size(x->pods); i++) {
-                const struct shutdown_pod pod = pod_at(x, i);
+        for (size_t i = 0; i < json_array_size(pods); i++) {
+                const struct shutdown_pod pod = shutdown_pod_of(json_array_get(pods, i), NULL);
 
                 if (json_object_set(uids, pod.uid, json_true()) < 0)
                         return error_memory(e);
@@ -58,72 +68,147 @@ static int begin(struct shutdown_applications *a, struct kube *k, const struct r
                         continue;
                 if (wait_is_over(deadline))
                         return error_set(e, EXIT_FAILED, "the timeout expired before a pod was stopped");
-                if ((r = shutdown_pod_protect(k, json_array_get(x->pods, i), e)) == -EBUSY)
+                if ((r = shutdown_pod_protect(&w, &pod)) == -EBUSY) {
+                        *e = w.failure;
                         return r;
+                }
                 if (r < 0)
                         clean_line(stderr,
-                                   "warning: Kubernetes may delete this pod if its node starts late: %s",
-                                   e->message);
+                                   "warning: Kubernetes may delete pod %s/%s if its node starts late: %s",
+                                   pod.ref.namespace, pod.ref.name, w.failure.message);
         }
-        if ((r = shutdown_webhook_pods(k, &a->webhooks, e)) == 0)
-                a->original = TAKE_PTR(uids);
-        return r;
+        if ((r = shutdown_providers_find(&a->providers, k, pods, e)) < 0)
+                return r;
+        a->original = TAKE_PTR(uids);
+        a->replacement = wait_begin(REPLACEMENT_US, 0);
+        return 0;
 }
 
-/* Deletes the pods up to that rank. A failure is left in *e, and does not hold up the other pods. */
-static void delete_pods(struct kube *k, const struct round *x, int64_t rank, const struct waiting *deadline,
-                        struct error *e) {
-        for (size_t i = 0; i < json_array_size(x->pods) && !wait_is_over(deadline); i++) {
-                const struct shutdown_pod pod = pod_at(x, i);
-                struct error why;
-                int r;
-
-                if (!exemption(x, &pod) && !pod.terminating && pod.rank <= rank &&
-                    (r = kube_delete(k, &pod.ref, &why)) < 0 && r != -ENOENT)
-                        *e = why;
-        }
-}
-
-/* Counts the pods that must stop, and finds one with the lowest rank. */
-static size_t count_remaining(const struct round *x, struct shutdown_pod *ret_first) {
-        size_t n = 0;
-
-        for (size_t i = 0; i < json_array_size(x->pods); i++) {
-                const struct shutdown_pod pod = pod_at(x, i);
-
-                if (!exemption(x, &pod) && (n++ == 0 || pod.rank < ret_first->rank))
-                        *ret_first = pod;
-        }
-        return n;
-}
-
-static void print_exemptions(const struct round *x) {
-        for (size_t i = 0; i < json_array_size(x->pods); i++) {
-                const struct shutdown_pod pod = pod_at(x, i);
-                const char *reason = exemption(x, &pod);
-
-                if (reason && *reason)
-                        clean_line(stdout, "Not stopped: pod %s/%s on %s, because %s", pod.ref.namespace,
-                                   pod.ref.name, pod.node, reason);
-        }
-}
-
-int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
-                               const struct waiting *deadline, struct error *e) {
-        CLEANUP(round_done) struct round x = { .applications = a, .ready = json_object() };
-        struct shutdown_pod first = { 0 };
+static int read_cluster(struct round *x, struct kube *k, const json_t *nodes, struct error *e) {
         const json_t *object;
-        size_t i, n;
+        size_t i;
         int r;
 
         json_array_foreach(nodes, i, object) {
                 const struct shutdown_node node = shutdown_node_of(object);
 
-                if (node.ready && json_object_set(x.ready, node.name, json_true()) < 0)
+                if (node.ready && json_object_set(x->ready, node.name, json_true()) < 0)
                         return error_memory(e);
         }
-        if ((r = kube_list(k, &(struct kube_ref){ "v1", "Pod", NULL, NULL }, &x.pods, e)) < 0 ||
-            (!a->original && (r = begin(a, k, &x, deadline, e)) < 0))
+        if ((r = kube_list(k, &(struct kube_ref){ "apps/v1", "StatefulSet", NULL, NULL }, &x->sets, e)) < 0)
+                return r;
+        return kube_list(k, &(struct kube_ref){ "v1", "Pod", NULL, NULL }, &x->objects, e);
+}
+
+/* Decides which pods are exempt, and which wait for others. */
+static int plan(struct round *x, struct error *e) {
+        struct shutdown_applications *a = x->applications;
+        json_t *object;
+        size_t i;
+
+        if (!(x->pods.v = calloc(json_array_size(x->objects) + 1, sizeof *x->pods.v)))
+                return error_memory(e);
+        json_array_foreach(x->objects, i, object) {
+                struct shutdown_pod pod = shutdown_pod_of(object, a->providers.webhooks);
+
+                pod.exemption = exemption(x, &pod);
+                /* A pod's own condition can lag behind its node's. */
+                pod.ready = pod.ready && json_object_get(x->ready, pod.node);
+                x->pods.v[x->pods.n++] = pod;
+        }
+        json_array_foreach(x->sets, i, object) {
+                const enum shutdown_set_state state =
+                        shutdown_order_set(x->pods, object, !wait_is_over(&a->replacement));
+
+                if (state == SHUTDOWN_SET_TERMINATING)
+                        a->replacement = wait_begin(REPLACEMENT_US, 0);
+                if (state == SHUTDOWN_SET_INCOMPLETE && json_array_append(x->incomplete, object) < 0)
+                        return error_memory(e);
+        }
+        shutdown_order_volumes(x->pods, &a->providers);
+        return 0;
+}
+
+/* A Job's pod is deleted even without the mark, because the power-off would make it fail too. */
+static int stop_pod(struct shutdown_writer *marks, struct shutdown_writer *deletions,
+                    const struct shutdown_pod *pod) {
+        const bool marked = shutdown_pod_mark(marks, pod) == 0;
+        int r = shutdown_pod_delete(deletions, pod);
+
+        if (r == 0 && !marked && !strcmp(drain_controller_of(pod->object), "Job"))
+                clean_line(stderr,
+                           "warning: pod %s/%s lacks the condition DisruptionTarget, so its Job counts a "
+                           "failure: %s",
+                           pod->ref.namespace, pod->ref.name, marks->failure.message);
+        return r;
+}
+
+/* Stops the pods up to that rank. A failure is left in *e, and does not hold up the other pods. */
+static void stop_pods(struct kube *k, const struct round *x, int64_t rank, const struct waiting *deadline,
+                      struct error *e) {
+        CLEANUP(shutdown_writer_done)
+        struct shutdown_writer marks = { .api.kube = k }, deletions = { .api.kube = k };
+
+        for (size_t i = 0; i < x->pods.n && !wait_is_over(deadline); i++) {
+                const struct shutdown_pod *pod = &x->pods.v[i];
+
+                if (pod->exemption || pod->waits || pod->terminating || pod->rank > rank)
+                        continue;
+                if (stop_pod(&marks, &deletions, pod) < 0)
+                        *e = deletions.failure;
+                else /* the pod may be gone before the next round */
+                        x->applications->replacement = wait_begin(REPLACEMENT_US, 0);
+        }
+}
+
+/* Counts the pods that must stop, and finds one with the lowest rank, if possible one that does not wait. */
+static size_t count_remaining(const struct round *x, struct shutdown_pod *ret_first) {
+        size_t n = 0;
+
+        for (size_t i = 0; i < x->pods.n; i++) {
+                const struct shutdown_pod *pod = &x->pods.v[i];
+
+                if (pod->exemption)
+                        continue;
+                if (n++ == 0 || pod->rank < ret_first->rank ||
+                    (pod->rank == ret_first->rank && ret_first->waits))
+                        *ret_first = *pod;
+        }
+        return n;
+}
+
+static void print_exemptions(const struct round *x) {
+        for (size_t i = 0; i < x->pods.n; i++) {
+                const struct shutdown_pod *pod = &x->pods.v[i];
+
+                if (pod->exemption && *pod->exemption)
+                        clean_line(stdout, "Not stopped: pod %s/%s on %s, because %s", pod->ref.namespace,
+                                   pod->ref.name, pod->node, pod->exemption);
+        }
+        for (size_t i = 0; i < json_array_size(x->incomplete); i++) {
+                const json_t *meta = json_object_get(json_array_get(x->incomplete, i), "metadata");
+
+                clean_line(stderr,
+                           "warning: StatefulSet %s/%s lacks a pod, which Kubernetes creates only when the "
+                           "lower ones are ready. If they need that pod, recreate the StatefulSet with "
+                           "podManagementPolicy: Parallel",
+                           json_text(meta, "namespace"), json_text(meta, "name"));
+        }
+}
+
+int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
+                               const struct waiting *deadline, struct error *e) {
+        CLEANUP(round_done)
+        struct round x = { .applications = a, .incomplete = json_array(), .ready = json_object() };
+        struct shutdown_pod first = { 0 };
+        size_t n;
+        int r;
+
+        if ((r = read_cluster(&x, k, nodes, e)) < 0)
+                return r;
+        if (!a->original && (r = begin(a, k, x.objects, deadline, e)) < 0)
+                return r;
+        if ((r = plan(&x, e)) < 0)
                 return r;
         if ((n = count_remaining(&x, &first)) == 0) {
                 print_exemptions(&x);
@@ -132,8 +217,8 @@ int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, 
         error_set(e, EXIT_FAILED, "%zu %s %s/%s on %s", n,
                   n == 1 ? "pod is still running:" : "pods are still running, including", first.ref.namespace,
                   first.ref.name, first.node);
-        /* The order ends at half time, so that a slow pod cannot use up the time of more important ones. */
-        delete_pods(k, &x, wait_seconds(deadline) < wait_left_s(deadline) ? first.rank : INT64_MAX, deadline,
-                    e);
+        /* The ranks end at half time, so that a slow pod cannot use up the time of more important ones. */
+        stop_pods(k, &x, wait_seconds(deadline) < wait_left_s(deadline) ? first.rank : INT64_MAX, deadline,
+                  e);
         return 1;
 }

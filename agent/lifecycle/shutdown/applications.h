@@ -5,10 +5,13 @@
 
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/wait.h"
+#include "agent/lifecycle/shutdown/providers.h"
 
-struct shutdown_applications { /* initially zero; sets of pod UIDs, as the keys of objects */
-        json_t *webhooks;
-        json_t *original; /* the pods of the first step; a later pod that has a node has bypassed the taint */
+struct shutdown_applications { /* initially zero */
+        struct shutdown_providers providers;
+        /* The UIDs of the first step's pods, as keys. A later pod that has a node has bypassed the taint. */
+        json_t *original;
+        struct waiting replacement; /* for a StatefulSet's missing pod */
 };
 void shutdown_applications_done(struct shutdown_applications *a);
 

@@ -2,6 +2,21 @@
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
+static bool is_general(const json_t *spec) {
+        const json_t *taint;
+        size_t i;
+
+        json_array_foreach(json_object_get(spec, "taints"), i, taint) {
+                const char *key = json_text(taint, "key");
+                const bool temporary =
+                        !strcmp(key, SHUTDOWN_TAINT) || strstr(key, "node.kubernetes.io/") == key;
+
+                if (!temporary && strcmp(json_text(taint, "effect"), "PreferNoSchedule") != 0)
+                        return false;
+        }
+        return !json_flag(spec, "unschedulable");
+}
+
 struct shutdown_node shutdown_node_of(const json_t *object) {
         const json_t *taints = json_at(object, "spec", "taints");
         const json_t *own = json_find(taints, "key", SHUTDOWN_TAINT);
@@ -14,6 +29,7 @@ struct shutdown_node shutdown_node_of(const json_t *object) {
                 .ready = !strcmp(json_text(kube_condition(object, "Ready"), "status"), "True") &&
                          !json_find(taints, "key", "node.kubernetes.io/not-ready") &&
                          !json_find(taints, "key", "node.kubernetes.io/unreachable"),
+                .general = is_general(json_object_get(object, "spec")),
         };
 }
 
@@ -55,10 +71,15 @@ struct shutdown_census shutdown_census_of(const json_t *nodes) {
                 const struct shutdown_node node = shutdown_node_of(object);
 
                 census.tainted += node.taint != NULL;
+                census.general_released += node.general && node.ready && !node.taint;
                 if (!node.taint || !*node.taint)
                         continue;
                 census.expected++;
-                census.returned += node.ready && strcmp(node.boot, node.taint) != 0;
+                census.general_expected += node.general;
+                if (!node.ready || !strcmp(node.boot, node.taint))
+                        continue;
+                census.returned++;
+                census.general_returned += node.general;
         }
         return census;
 }

@@ -13,6 +13,8 @@ struct shutdown_node { /* borrows from the Node */
         const char *name, *boot;
         const char *taint; /* its value; NULL: not tainted */
         bool ready;        /* and Kubernetes has removed its own taints for a failed node */
+        bool general; /* ordinary pods may run there: it has no cordon, and no taint of a role or the operator
+                       */
 };
 struct shutdown_node shutdown_node_of(const json_t *object);
 
@@ -22,8 +24,10 @@ int shutdown_node_taint(struct kube *k, const struct shutdown_node *node, const 
 
 struct shutdown_census {
         size_t tainted;
-        size_t expected; /* the nodes that were ready at the shutdown */
-        size_t returned; /* those of them that have restarted and are ready */
+        size_t expected;                           /* the nodes that were ready at the shutdown */
+        size_t returned;                           /* those of them that have restarted and are ready */
+        size_t general_expected, general_returned; /* the same, for the general nodes */
+        size_t general_released;                   /* ready, and without the taint */
 };
 struct shutdown_census shutdown_census_of(const json_t *nodes);
 

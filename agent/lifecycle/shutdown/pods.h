@@ -1,5 +1,4 @@
-/* The rules for which pods a shutdown stops, and in which order. Errors are as in
- * agent/base/clients/kube.h. */
+/* The classification of a single pod in a shutdown. Pure. */
 #ifndef AGENT_SHUTDOWN_PODS_H
 #define AGENT_SHUTDOWN_PODS_H
 
@@ -16,22 +15,18 @@ enum shutdown_role {
 };
 
 struct shutdown_pod { /* borrows from the Pod */
+        const json_t *object;
         struct kube_ref ref;
         const char *uid, *node;
         enum shutdown_role role;
         int64_t rank; /* lower ranks stop first: by priority, and DaemonSets after the pods that they serve */
-        bool terminating;
+        bool ready, terminating;
+
+        /* These depend on the other pods, and are initially zero. */
+        const char *exemption; /* why it is not stopped; "": that needs no explanation; NULL: it must stop */
+        bool waits;            /* another pod must stop first, however long that takes */
 };
-/* Classifies a Pod. `webhooks` is the result of shutdown_webhook_pods(), or NULL. Pure. */
+/* Classifies a Pod. `webhooks` has the UIDs of the webhooks' pods as its keys, or is NULL. */
 struct shutdown_pod shutdown_pod_of(const json_t *object, const json_t *webhooks);
-
-/* Finds the pods that serve admission webhooks. The keys of the object *ret are their UIDs. */
-int shutdown_webhook_pods(struct kube *k, json_t **ret, struct error *e);
-
-/* Removes the time limits of a pod's tolerations, and saves them in an annotation. Otherwise Kubernetes
- * deletes the pod if its node starts five minutes after the masters. */
-int shutdown_pod_protect(struct kube *k, const json_t *object, struct error *e);
-/* Restores the limits, if the pod has that annotation. */
-int shutdown_pod_unprotect(struct kube *k, const json_t *object, struct error *e);
 
 #endif

@@ -6,6 +6,7 @@
 #include "agent/lifecycle/shutdown/applications.h"
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/lifecycle/snapshot/daily.h"
+#include "agent/state/generation/record.h"
 #include <errno.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -91,6 +92,19 @@ static bool save_snapshot_within(const struct config *c, uint64_t limit_us) {
 
 /* ---- the steps ---- */
 
+void shutdown_warn_about_rollout(const struct config *c) {
+        CLEANUP(record_done) struct record rec = { 0 };
+        struct facts_etcd etcd;
+        struct error e;
+
+        if (facts_etcd_init(&etcd, c, &e) < 0 || record_load(&etcd.client, &rec, &e) < 0)
+                return;
+        if (record_desired(&rec))
+                clean_line(stderr, "warning: a rollout is in progress, and blocks `triarch cluster "
+                                   "readdress`. If the machines will get new addresses, cancel the shutdown, "
+                                   "and complete or undo the rollout first. See `triarch rollout status`");
+}
+
 static int begin(struct job *j, struct error *e) {
         int r = shutdown_record_set(&j->etcd.client, SHUTDOWN_STOPPING, e);
 
@@ -168,11 +182,12 @@ static int resume(struct job *j, struct error *e) {
         return r < 0 ? r : 0;
 }
 
-static int run_steps(struct job *j, struct error *e) {
+static int run_steps(struct job *j, const struct config *c, struct error *e) {
         int r = repeat(j, begin, e);
 
         if (r < 0)
                 return r;
+        shutdown_warn_about_rollout(c);
         puts("Paused automatic maintenance. Stopping the applications.");
         if ((r = repeat(j, stop_applications, e)) < 0)
                 return r;
@@ -189,7 +204,7 @@ int shutdown_stop(const struct config *c, uint64_t timeout_us, struct error *e) 
 
         if (r < 0)
                 return r;
-        if ((r = run_steps(&j, &why)) == -ECANCELED) {
+        if ((r = run_steps(&j, c, &why)) == -ECANCELED) {
                 /* This process may have tainted a node after the cancellation. */
                 r = repeat(&j, resume, e);
                 return r < 0 ? r : error_set(e, EXIT_FAILED, "the shutdown was canceled");

@@ -9,6 +9,8 @@
 #include "agent/base/common/error.h"
 #include "agent/base/config/settings.h"
 
+/* Prints a warning if a rollout is in progress. shutdown_stop() does so too. */
+void shutdown_warn_about_rollout(const struct config *c);
 /* Returns 0 if the snapshot is saved and the applications have stopped, or a negative errno with *e. An error
  * undoes nothing. The requests that are in progress at the timeout can add a few seconds. */
 int shutdown_stop(const struct config *c, uint64_t timeout_us, struct error *e);

@@ -1,6 +1,6 @@
 /* Which pods a cluster shutdown stops, when the cluster resumes, and when the clock is advanced at boot. */
 #include "agent/base/common/jread.h"
-#include "agent/lifecycle/shutdown/pods.h"
+#include "agent/lifecycle/shutdown/order.h"
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/machine/host/clock_floor.h"
 #include <setjmp.h>
@@ -56,6 +56,90 @@ static void test_pods_stop_by_priority_and_daemon_sets_last(void **state) {
         assert_true(rank_of("DaemonSet", 0) < rank_of("Job", 1));
 }
 
+/* Returns x if the pod stops now, w if it waits, e if it is exempt with a reason, and a dot if it is idle. */
+static char decision(const struct shutdown_pod *pod) {
+        if (pod->exemption)
+                return *pod->exemption ? 'e' : '.';
+        return pod->waits ? 'w' : 'x';
+}
+
+static void test_an_ordered_set_loses_only_a_pod_that_will_be_replaced(void **state) {
+        static const char *const names[] = { "a-1-9", "a-1-10", "a-1-11" };
+        static const struct {
+                const char *pods; /* ready, unready, terminating, completed, pending, or missing */
+                const char *policy, *decisions;
+                bool patient;
+        } cases[] = {
+                { "rrr", "Parallel", "xxx", true },      { "rrr", "OrderedReady", "wwx", true },
+                { "rrt", "OrderedReady", "wwx", false }, { "rrc", "OrderedReady", "ww.", false },
+                { "rrm", "OrderedReady", "ww", true },   { "rrm", "OrderedReady", "ee", false },
+                { "rrp", "OrderedReady", "wx.", true },  { "upp", "OrderedReady", "x..", true },
+                { "ump", "OrderedReady", "e.", true },   { "urr", "OrderedReady", "eee", true },
+                { "rru", "OrderedReady", "eee", true },  { "prr", "OrderedReady", ".ee", true },
+        };
+        CLEANUP(jread_decref)
+        json_t *owned = json_pack("{s:{s:[{s:s}]}}", "metadata", "ownerReferences", "uid", "u");
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                json_t *set = json_pack("{s:{s:s}, s:{s:i, s:s, s:{s:i}}}", "metadata", "uid", "u", "spec",
+                                        "replicas", 3, "podManagementPolicy", cases[i].policy, "ordinals",
+                                        "start", 9);
+                struct shutdown_pod v[3];
+                char decisions[4] = "";
+                size_t n = 0;
+
+                for (size_t j = 0; j < 3; j++) {
+                        const char c = cases[i].pods[j];
+                        const bool idle = c == 'p' || c == 'c';
+
+                        if (c != 'm')
+                                v[n++] = (struct shutdown_pod){ .object = owned,
+                                                                .ref.name = names[j],
+                                                                .node = c == 'p' ? "" : "a",
+                                                                .role = idle ? SHUTDOWN_POD_IDLE
+                                                                             : SHUTDOWN_POD_APPLICATION,
+                                                                .ready = c == 'r',
+                                                                .terminating = c == 't' || c == 'c',
+                                                                .exemption = idle ? "" : NULL };
+                }
+                shutdown_order_set((struct shutdown_pods){ v, n }, set, cases[i].patient);
+                json_decref(set);
+                for (size_t j = 0; j < n; j++)
+                        decisions[j] = decision(&v[j]);
+                assert_string_equal(decisions, cases[i].decisions);
+        }
+}
+
+static json_t *make_client(const char *claim) {
+        return json_pack("{s:{s:s}, s:{s:[{s:{s:s}}]}}", "metadata", "namespace", "a", "spec", "volumes",
+                         "persistentVolumeClaim", "claimName", claim);
+}
+
+/* Returns the decision about a pod beside a client of rank 0. */
+static char beside_client(const json_t *client, const char *exemption, const json_t *pod, int64_t rank) {
+        CLEANUP(jread_decref) json_t *claims = json_pack("{s:b}", "a/local", true);
+        struct shutdown_pod v[] = {
+                { .object = client, .role = SHUTDOWN_POD_APPLICATION, .exemption = exemption },
+                { .object = pod, .role = SHUTDOWN_POD_APPLICATION, .rank = rank }
+        };
+
+        shutdown_order_volumes((struct shutdown_pods){ v, 2 },
+                               &(struct shutdown_providers){ .local_claims = claims });
+        return decision(&v[1]);
+}
+
+static void test_possible_storage_outlives_its_clients(void **state) {
+        CLEANUP(jread_decref) json_t *remote = make_client("remote"), *local = make_client("local");
+
+        (void)state;
+        assert_int_equal(beside_client(remote, NULL, NULL, 1), 'w');
+        assert_int_equal(beside_client(remote, "stays", NULL, 1), 'e');
+        assert_int_equal(beside_client(remote, "stays", NULL, 0), 'x');
+        assert_int_equal(beside_client(remote, NULL, local, 1), 'x');
+        assert_int_equal(beside_client(local, "stays", NULL, 1), 'x');
+}
+
 static json_t *make_node(const char *key, const char *value, const char *ready) {
         return json_pack("{s:{s:[{s:s, s:s*}]}, s:{s:{s:s}, s:[{s:s, s:s}]}}", "spec", "taints", "key", key,
                          "value", value, "status", "nodeInfo", "bootID", "now", "conditions", "type", "Ready",
@@ -74,6 +158,33 @@ static void test_a_node_has_returned_when_it_is_ready_with_a_new_boot_id(void **
         assert_int_equal(census.tainted, 4);
         assert_int_equal(census.expected, 3);
         assert_int_equal(census.returned, 1);
+        assert_int_equal(census.general_returned, 1);
+        assert_int_equal(census.general_released, 0);
+}
+
+static void test_the_workers_have_a_wait_of_their_own(void **state) {
+        static const struct {
+                size_t returned, released;
+                int second;
+                bool wait;
+        } history[] = {
+                { 0, 0, 1, false }, /* a worker that stayed on */
+                { 1, 0, 600, true },  { 2, 0, 719, true },
+                { 3, 0, 719, false }, { 1, 1, 719, false }, /* another worker is already getting the pods */
+                { 2, 0, 720, false },
+        };
+        struct shutdown_watch w = { 0 };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(history); i++) {
+                const struct shutdown_census census = { .general_expected = 3,
+                                                        .general_returned = history[i].returned,
+                                                        .general_released = history[i].released };
+
+                assert_int_equal(
+                        shutdown_general_nodes_wait(&w, census, history[i].second * INT64_C(1000000)),
+                        history[i].wait);
+        }
 }
 
 static void test_the_cluster_resumes_only_after_a_restart(void **state) {
@@ -133,6 +244,9 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_applications_that_return_are_stopped),
                 cmocka_unit_test(test_pods_stop_by_priority_and_daemon_sets_last),
+                cmocka_unit_test(test_an_ordered_set_loses_only_a_pod_that_will_be_replaced),
+                cmocka_unit_test(test_possible_storage_outlives_its_clients),
+                cmocka_unit_test(test_the_workers_have_a_wait_of_their_own),
                 cmocka_unit_test(test_a_node_has_returned_when_it_is_ready_with_a_new_boot_id),
                 cmocka_unit_test(test_the_cluster_resumes_only_after_a_restart),
                 cmocka_unit_test(test_only_a_clock_that_starts_in_the_past_is_advanced),

@@ -111,7 +111,7 @@ dependencies() {
 resume_with_webhooks() {
 	local running
 	create "$(pod other/engine ReplicaSet '')"
-	webhook_down UPDATE nodes
+	webhook_down UPDATE 'nodes, pods'
 	"$triarch" cluster shutdown --cancel >"$dir/cancel.log" 2>&1 &
 	running=$!
 	until_ok 60 becomes first '{.spec.tolerations[?(@.key=="triarch.dev/shutdown")].value}' pod -n other engine

@@ -262,6 +262,14 @@ static bool take_extra_try(struct kube *k, long status, unsigned *pause_ms) {
         return true;
 }
 
+/* Such an attempt takes up to 30 s, which is too long for extra tries. */
+static bool webhook_timed_out(const struct kube_reply *reply) {
+        const char *cause = reply->size > 0 ? strstr(reply->body, "failed calling webhook") : NULL;
+
+        return cause && (strstr(cause, "deadline exceeded") || strstr(cause, "Timeout exceeded") ||
+                         strstr(cause, " timeout"));
+}
+
 int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e) {
         int64_t end = monotonic_us() + (int64_t)k->max_wait_ms * 1000;
         unsigned wait = PAUSE_MS, delay_ms;
@@ -276,7 +284,7 @@ int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *r
                         k->extra_tries = 0;
                         return 0;
                 }
-                status = ret->status;
+                status = webhook_timed_out(ret) ? 0 : ret->status;
                 kube_reply_done(ret);
                 if (delay_ms < wait)
                         delay_ms = wait;

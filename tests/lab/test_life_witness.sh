@@ -3,14 +3,19 @@
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
+# shellcheck source=tests/lab/webhook.sh
+source "$lab_dir/webhook.sh"
 
 # shellcheck source=/dev/null
 [ -z "$(flavor=moved left_by)" ] || source "$lab_state/host1/moved" # the addresses after test_life_move.sh
 workload_ensure
 masters= # no other test starts with a witness
+webhook_block DELETE nodes host3
 mark
 run host1 master remove host3
-expect "host3 is removed" exited 0
+expect "host3 is removed, although a webhook keeps its Node" exited 0 'warning: .*kubectl delete node host3'
+webhook_remove host3 host1 host2
+k delete node host3 --ignore-not-found >/dev/null
 expect "it stops its control plane" wait_until 120 on host3 test ! -e /etc/kubernetes/manifests/etcd.yaml
 [ "${TEST_LONG:-0}" = 1 ] || on host3 pkill -KILL -x kube-apiserver || true # without its etcd, it takes 30 s to stop
 run host3 reset --force

@@ -2,6 +2,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/clients/etcd_own.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
@@ -174,8 +175,21 @@ static bool is_taken_over(const struct removal *r, const struct master_ref *old,
         return m && m->who.id != old->id;
 }
 
-int removal_clean(struct removal *r, const struct master_ref *old, struct error *e) {
+static int remove_node(const char *name, struct error *e) {
+        const struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         CLEANUP(kube_freep) struct kube *api = NULL;
+        int k = kube_open(KUBE_ADMIN_CONF, NULL, &api, e);
+
+        if (k < 0)
+                return k;
+        kube_limits(api, ADMISSION_TIMEOUT_MS, 0);
+        do
+                k = traces_remove_node(api, name, e);
+        while (k == -EAGAIN && !admission_has_blocked(e) && wait_more(&w));
+        return k;
+}
+
+int removal_clean(struct removal *r, const struct master_ref *old, struct error *e) {
         int k;
 
         if (!is_taken_over(r, old, old->address) &&
@@ -183,8 +197,7 @@ int removal_clean(struct removal *r, const struct master_ref *old, struct error 
                 return k;
         if (is_taken_over(r, old, old->name))
                 return 0;
-        if ((k = kube_open(KUBE_ADMIN_CONF, NULL, &api, e)) < 0 ||
-            (k = traces_remove_node(api, old->name, e)) < 0)
+        if ((k = remove_node(old->name, e)) < 0)
                 return k;
         say("no Node, Lease, endpoint or pending request of %s remains in Kubernetes", old->name);
         return 0;
@@ -237,11 +250,23 @@ static int release_lock(struct removal *r, const struct master_ref *old, struct 
         return peer_lock_forget(&r->x.client, old->name, e);
 }
 
+/* A webhook may have run on the removed master. It must not keep the maintenance lock, which would block
+ * certificate renewals and rollouts on all masters. */
+static int clean_or_warn(struct removal *r, const struct master_ref *old, struct error *e) {
+        int k = removal_clean(r, old, e);
+
+        if (k >= 0 || !admission_has_blocked(e))
+                return k;
+        say("warning: %s. Run this command later: kubectl delete node %s --ignore-not-found", e->message,
+            old->name);
+        return 0;
+}
+
 int removal_finish(struct removal *r, const struct master_ref *old, struct error *e) {
         char key[KEY_SIZE];
         int k;
 
-        if ((k = rotate_key(r, old, e)) < 0 || (k = removal_clean(r, old, e)) < 0 ||
+        if ((k = rotate_key(r, old, e)) < 0 || (k = clean_or_warn(r, old, e)) < 0 ||
             (k = release_lock(r, old, e)) < 0 ||
             (k = etcd_delete(&r->x.client, key_of(REMOVAL_PREFIX, old, key), e)) < 0)
                 return k;

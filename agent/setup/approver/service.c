@@ -1,5 +1,6 @@
 #include "agent/setup/approver/service.h"
 #include "agent/base/clients/curl.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
@@ -12,7 +13,7 @@
 #include <errno.h>
 #include <time.h>
 
-enum { CALL_MS = 5000, WATCH_MS = 60000, RETRY_MS = 1000, KUBECONFIG_MAX = 1 << 20 };
+enum { WATCH_MS = 60000, RETRY_MS = 1000, KUBECONFIG_MAX = 1 << 20 };
 
 static const struct kube_ref requests = { .api_version = "certificates.k8s.io/v1",
                                           .kind = "CertificateSigningRequest" };
@@ -163,7 +164,7 @@ static int watch(const struct config *c, const struct kube_identity *who, struct
 
         if ((r = kube_new(who, &a.kube, e)) < 0 || (r = kube_watch_new(who, &a, &w, e)) < 0)
                 return r;
-        kube_limits(a.kube, CALL_MS, 0);
+        kube_limits(a.kube, ADMISSION_TIMEOUT_MS, 0);
         if ((r = kube_watch_add(w, &addresses_ref, on_record, e)) < 0 || (r = record_self(&a, e)) < 0 ||
             (r = kube_watch_add(w, &requests, on_request, e)) < 0)
                 return r;
@@ -204,7 +205,9 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
         if (!profile_signs_kubelets(c))
                 return SERVICE_LOOP_EXIT;
         /* -EAGAIN is the normal end of a watch, or a restart of the API server, which `status` reports. */
-        if (serve(c, e) != -EAGAIN && strcmp(logged, e->message) != 0) {
+        if (serve(c, e) == -EAGAIN && !admission_has_blocked(e))
+                return RETRY_MS;
+        if (strcmp(logged, e->message) != 0) {
                 clean_line(stdout, "%s; trying again", e->message);
                 memcpy(logged, e->message, sizeof e->message);
         }

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/rollout/apply/driver.h"
+#include "agent/base/common/progress.h"
 #include "agent/lifecycle/rollout/apply/observe.h"
 #include "agent/lifecycle/rollout/apply/pod_restart.h"
 #include "agent/lifecycle/rollout/apply/stage.h"
@@ -16,6 +17,7 @@ struct driver {
         struct step_watch watch;
         struct stage_memory memory;
         uint64_t observed_until_us; /* the end of this master's watch for a late failure; 0: there is none */
+        bool cordon_logged;
 };
 
 static void driver_free(struct step_ops *base) {
@@ -23,6 +25,17 @@ static void driver_free(struct step_ops *base) {
 
         plan_free(dr->plan);
         free(dr);
+}
+
+/* No command waits for this write, so only the log can name a webhook that keeps the node cordoned. */
+static bool uncordon(struct driver *dr, const struct lock_journal *j, bool healthy) {
+        struct error e;
+        const bool done = vacate_release(dr->config, j, healthy, &e);
+
+        if (!done && !dr->cordon_logged)
+                progress_print("failed to uncordon this node: %s; trying again", e.message);
+        dr->cordon_logged = !done;
+        return done;
 }
 
 static bool is_ours(const struct lock_journal *j) {
@@ -186,7 +199,7 @@ static struct lock_step_state probe(struct step_ops *base, const struct facts_et
         if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
                 follow(dr, etcd, j, f, &state, due);
         base->active |= is_ours(j);
-        base->active |= !vacate_release(dr->config, j, f->healthy);
+        base->active |= !uncordon(dr, j, f->healthy);
         return state;
 }
 

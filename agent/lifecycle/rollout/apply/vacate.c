@@ -82,14 +82,13 @@ static bool is_in_maintenance(const struct lock_journal *j, bool healthy) {
         return j->phase == LOCK_BEGUN || (j->phase == LOCK_VERIFYING && !healthy);
 }
 
-bool vacate_release(const struct config *c, const struct lock_journal *j, bool healthy) {
+bool vacate_release(const struct config *c, const struct lock_journal *j, bool healthy, struct error *e) {
         CLEANUP(jread_decref) json_t *cordoned = state_file_load("", CORDON_FILE);
         CLEANUP(kube_freep) struct kube *k = NULL;
-        struct error e;
 
         if (!cordoned || is_in_maintenance(j, healthy))
                 return true;
-        if (open_api(&k, &e) < 0 || drain_end(k, c->node_name, &e) < 0)
+        if (open_api(&k, e) < 0 || drain_end(k, c->node_name, e) < 0)
                 return false;
         state_file_remove("", CORDON_FILE);
         return true;

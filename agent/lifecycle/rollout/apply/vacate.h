@@ -20,7 +20,7 @@ struct vacate {
 bool vacate_step(struct vacate *v, struct error *e);
 
 /* Uncordons the node when the maintenance is over and the master is healthy, or when the maintenance was
- * cancelled. Returns false if that failed and has to be tried again. */
-bool vacate_release(const struct config *c, const struct lock_journal *j, bool healthy);
+ * cancelled. Returns false, with *e, if that failed and has to be tried again. */
+bool vacate_release(const struct config *c, const struct lock_journal *j, bool healthy, struct error *e);
 
 #endif

@@ -31,6 +31,10 @@ target_link_libraries(flood PRIVATE triarch-flags)
 add_executable(etcdmove net/etcdmove.c)
 target_link_libraries(etcdmove PRIVATE triarch-agent-cli)
 
+# New addresses in the objects of a real API server, through agent/lifecycle/readdress/priv.h.
+add_executable(objectmove net/objectmove.c)
+target_link_libraries(objectmove PRIVATE triarch-agent-cli)
+
 # A full etcd, through agent/base/clients/etcd_maintenance.h.
 add_executable(etcdcare net/etcdcare.c)
 target_link_libraries(etcdcare PRIVATE triarch-agent-remove)

@@ -1,16 +1,14 @@
 #include "agent/lifecycle/readdress/inventory.h"
 #include "agent/base/clients/etcd_own.h"
-#include "agent/base/clients/pb.h"
-#include "agent/lifecycle/recover/source.h"
+#include "agent/base/clients/etcd_tenant.h"
+#include "agent/base/util/file.h"
+#include "agent/lifecycle/readdress/encoded.h"
 #include "agent/state/generation/record.h"
 #include "agent/state/members/vip_record.h"
 #include <errno.h>
 
-#define NODES "/registry/minions/"
-#define MAGIC "k8s" /* with its NUL, it precedes a runtime.Unknown */
-
 enum { ETCD_MS = 3000 };
-enum { UNKNOWN_RAW = 2, NODE_STATUS = 3, STATUS_ADDRESSES = 5, ADDRESS_VALUE = 2 };
+enum { STATUS_ADDRESSES = 5, ADDRESS_VALUE = 2 };
 
 struct reader {
         struct readdress_inventory *inv;
@@ -19,6 +17,8 @@ struct reader {
 
 void readdress_inventory_done(struct readdress_inventory *inv) {
         free(inv->v);
+        secret_freep(&inv->generation);
+        source_freep(&inv->source);
 }
 
 const struct inventory_address *inventory_find(const struct readdress_inventory *inv,
@@ -40,28 +40,28 @@ static int add(struct readdress_inventory *inv, const struct vrrp_ip *ip, enum i
 }
 
 static int on_node(void *userdata, const struct database_key *key) {
-        struct pb_value node, status, f, value;
         struct readdress_inventory *inv = userdata;
-        char owner[sizeof inv->v->owner];
+        char owner[sizeof inv->v->owner], nodes[sizeof inv->prefix + sizeof "minions/"];
+        struct span status, address;
         int r = 0;
 
-        if (!span_begins(key->name, NODES) || key->value.size < sizeof MAGIC ||
-            memcmp(key->value.data, MAGIC, sizeof MAGIC) != 0 ||
-            pb_find(pb_in(key->value.data + sizeof MAGIC, key->value.size - sizeof MAGIC), UNKNOWN_RAW,
-                    &node) <= 0 ||
-            pb_find(pb_within(&node), NODE_STATUS, &status) <= 0)
+        snprintf(nodes, sizeof nodes, "%sminions/", inv->prefix);
+        if (!span_begins(key->name, nodes))
                 return 0;
-        snprintf(owner, sizeof owner, "the node IP of %.*s", (int)(key->name.size - strlen(NODES)),
-                 key->name.data + strlen(NODES));
-        for (struct pb_in in = pb_within(&status); r == 0 && pb_next(&in, &f) > 0;) {
-                CLEANUP(freep) char *text = NULL;
+        status = encoded_field(encoded_object(key->value), ENCODED_STATUS);
+        snprintf(owner, sizeof owner, "the node IP of %.*s", (int)(key->name.size - strlen(nodes)),
+                 key->name.data + strlen(nodes));
+        for (struct pb_in in = encoded_fields(status);
+             r == 0 && encoded_next(&in, STATUS_ADDRESSES, &address);) {
+                const struct span value = encoded_field(address, ADDRESS_VALUE);
+                char text[MAPPING_WORD];
                 struct vrrp_ip ip;
 
-                if (f.field == STATUS_ADDRESSES && pb_find(pb_within(&f), ADDRESS_VALUE, &value) > 0 &&
-                    pb_copy_text(&value, &text) == 0 && vrrp_ip_parse(text, &ip) == 0)
+                snprintf(text, sizeof text, "%.*s", (int)value.size, value.data);
+                if (vrrp_ip_parse(text, &ip) == 0)
                         r = add(inv, &ip, INVENTORY_NODE, owner);
         }
-        inv->has_nodes = true;
+        inv->has_nodes |= status.size > 0;
         return r;
 }
 
@@ -75,6 +75,8 @@ static int on_revision(void *userdata, struct span revision, struct span value) 
 
                 inv->in_rollout = record_parse((const char *)key.value.data, key.value.size, &rec) == 0 &&
                                   record_desired(&rec);
+                secret_freep(&inv->generation);
+                inv->generation = rec.current_gen ? strdup(generation_text(rec.current_gen)) : NULL;
         }
         return 0;
 }
@@ -110,9 +112,11 @@ int inventory_read(const struct config *c, const char *data_dir, struct readdres
         if ((r = etcd_own_client(c, "", ETCD_MS, &files, &client, e)) < 0 ||
             (r = source_from_member(&client, data_dir, &s, e)) < 0)
                 return r;
+        etcd_objects_prefix(c, ret->prefix);
         ret->members = s->db.members;
         if ((r = database_each(&s->db, on_node, ret)) < 0 || (r = add_configured(ret, c)) < 0 ||
             (r = bolt_buckets(&s->db.bolt, on_bucket, &(struct reader){ ret, &s->db.bolt })) < 0)
                 return source_read_failed(s, r, e);
+        ret->source = TAKE_PTR(s);
         return 0;
 }

@@ -4,6 +4,7 @@
 
 #include "agent/base/clients/etcd.h"
 #include "agent/base/config/settings.h"
+#include "agent/lifecycle/recover/source.h"
 
 enum inventory_source { INVENTORY_NODE, INVENTORY_MEMBER, INVENTORY_CONFIG };
 struct inventory_address {
@@ -17,6 +18,9 @@ struct readdress_inventory {
         size_t n;
         bool has_nodes; /* false if Nodes are encrypted */
         bool in_rollout;
+        char *generation; /* the configuration of the current generation, or NULL */
+        struct source *source;
+        char prefix[256]; /* of the API server's keys */
 };
 void readdress_inventory_done(struct readdress_inventory *inv);
 

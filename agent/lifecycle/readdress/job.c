@@ -133,6 +133,8 @@ static int move(struct readdress *x, struct error *e) {
         }
         if (r < 0 || (r = readdress_steps(x, e)) < 0)
                 return r;
+        if (x->config)
+                readdress_warn_of_services(x);
         progress_print("%s", x->config ? "All masters have moved. Run the same command on each worker, and "
                                          "then `triarch check`."
                                        : "This worker has moved.");
@@ -166,6 +168,9 @@ static int run(struct readdress *x, struct error *e) {
                 readdress_log("would change the peer URLs in %s, and the addresses in the cluster's "
                               "ConfigMaps and Services",
                               x->etcd.data);
+        if (x->old_site)
+                progress_print("The old addresses are still in use, so the new network was not checked. "
+                               "Repeat the dry run at the new site.");
         progress_print("Nothing was changed.");
         return 0;
 }

@@ -19,6 +19,7 @@
 /* Empty files for the conditions of systemd units. */
 #define READDRESS_PENDING READDRESS_DIR "/pending" /* triarch-readdress.service may start */
 #define READDRESS_HOLD    READDRESS_DIR "/hold"    /* the other services must not start */
+#define READDRESS_AGENT   READDRESS_DIR "/agent"   /* the agent is exempt from the hold */
 
 enum readdress_stage {
         READDRESS_NONE,
@@ -26,7 +27,7 @@ enum readdress_stage {
         READDRESS_STAGED,    /* everything is stopped, and the new files are next to the old ones */
         READDRESS_COMMITTED, /* all masters have staged, so the move can no longer be canceled */
         READDRESS_STARTED,   /* the new files are in use */
-        READDRESS_PUBLISHED, /* this machine has done its part for etcd's keys and the objects */
+        READDRESS_PUBLISHED, /* this machine has mapped its part of what triarch's services write */
         READDRESS_DONE,
         READDRESS_STAGES,
 };
@@ -60,7 +61,7 @@ int readdress_journal_parse(const char *text, size_t size, struct readdress_jour
 /* Frees what *j held, and loads the file. Without one, the stage is READDRESS_NONE. */
 int readdress_journal_load(struct readdress_journal *j, struct error *e);
 int readdress_journal_store(const struct readdress_journal *j, struct error *e);
-/* Creates or removes READDRESS_PENDING or READDRESS_HOLD. */
+/* Creates or removes one of the empty files. */
 int readdress_flag(const char *path, bool set, struct error *e);
 
 #endif

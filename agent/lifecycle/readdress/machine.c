@@ -1,10 +1,7 @@
-/* This machine's role and node IP, and the programs that must not run while its files change. */
+/* This machine's role, and the programs that must not run while its files change. */
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/config/node_ip.h"
-#include "agent/base/util/file.h"
-#include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/readdress/priv.h"
 #include "agent/lifecycle/repair/data_dir.h"
 #include "agent/lifecycle/repair/pods.h"
@@ -12,7 +9,7 @@
 #include "agent/state/render/hidden_manifest.h"
 #include "vrrp/link/address.h"
 
-enum { UNIT_S = 120, FLAGS_MAX = 1 << 16 };
+enum { UNIT_S = 120 };
 
 void readdress_done(struct readdress *x) {
         readdress_journal_done(&x->journal);
@@ -61,48 +58,9 @@ int readdress_machine_read(struct readdress *x, struct error *e) {
         return read_etcd(&x->etcd, e);
 }
 
-/* ---- the node IP ---- */
-
-struct vrrp_ip readdress_node_ip(const struct config *c) {
-        CLEANUP(freep) char *flags = NULL;
-        char *text = c ? c->advertise_address : NULL;
-        struct vrrp_ip ip;
-
-        if (!c && file_read(KUBELET_FLAGS_FILE, FLAGS_MAX, &flags, NULL) == 0 &&
-            (text = strstr(flags, "--node-ip="))) {
-                text += strlen("--node-ip=");
-                text[strcspn(text, ", \"\n")] = '\0';
-        }
-        /* "0.0.0.0" and "::" only select the family. */
-        return text && vrrp_ip_parse(text, &ip) == 0 && ip.b[0] ? ip : (struct vrrp_ip){ 0 };
-}
-
 void readdress_warn(void *userdata, const char *text) {
         (void)userdata;
         clean_line(stderr, "triarch: warning: %s", text);
-}
-
-int readdress_check_node_ip(const struct readdress *x, struct error *e) {
-        const struct vrrp_ip *old = &x->journal.address;
-        const struct mapping_pair *pair = mapping_from(&x->journal.mapping, old);
-        const struct vrrp_ip *new = pair ? &pair->to : old;
-        const struct vrrp_ip_text text = vrrp_ip_text(new);
-        const struct node_ip_use use = { .address = text.v,
-                                         .config = x->config,
-                                         .master = x->config != NULL };
-
-        node_ip_warnings(&use, readdress_warn, NULL);
-        if (vrrp_ip_none(old) || vrrp_address_is_here(new))
-                return 0;
-        if (!pair)
-                return error_at(e, x->file, 0, 0,
-                                "this machine no longer has its node IP %s, and the mapping does not list "
-                                "it. Add a line for it",
-                                vrrp_ip_text(old).v);
-        return error_at(e, x->file, pair->line, 1,
-                        "the node IP %s is mapped to %s, but this machine does not have that address. "
-                        "Correct the mapping, or configure the network first",
-                        vrrp_ip_text(old).v, vrrp_ip_text(&pair->to).v);
 }
 
 int readdress_diagnose(const char *config_file, struct error *e) {
@@ -137,7 +95,8 @@ int readdress_stop(const struct readdress *x, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if ((r = readdress_flag(READDRESS_HOLD, true, e)) < 0 || (r = unit_bus_open(&b, e)) < 0)
+        if ((r = readdress_flag(READDRESS_AGENT, false, e)) < 0 ||
+            (r = readdress_flag(READDRESS_HOLD, true, e)) < 0 || (r = unit_bus_open(&b, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(units) && r >= 0; i++)
                 r = unit_stop(b, units[i], UNIT_S, e);
@@ -156,16 +115,31 @@ int readdress_start_pods(const struct readdress *x, struct error *e) {
         return unit_start(b, UNIT_KUBELET, UNIT_S, e);
 }
 
-int readdress_start_services(struct error *e) {
-        static const char *const units[] = { UNIT_ENROLL_SOCKET, UNIT_AGENT, UNIT_RECONCILE };
+static int start_if_enabled(const char *unit, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         bool enabled;
         int r;
 
-        if ((r = readdress_flag(READDRESS_HOLD, false, e)) < 0 || (r = unit_bus_open(&b, e)) < 0)
+        if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_enabled(b, unit, &enabled, e)) < 0)
+                return r;
+        return enabled ? unit_start(b, unit, UNIT_S, e) : 0;
+}
+
+int readdress_start_agent(struct error *e) {
+        int r = readdress_flag(READDRESS_AGENT, true, e);
+
+        return r < 0 ? r : start_if_enabled(UNIT_AGENT, e);
+}
+
+/* Starting the agent also starts the services that it wants, even if it is already running. */
+int readdress_start_services(struct error *e) {
+        static const char *const units[] = { UNIT_ENROLL_SOCKET, UNIT_AGENT, UNIT_RECONCILE };
+        int r;
+
+        if ((r = readdress_flag(READDRESS_HOLD, false, e)) < 0 ||
+            (r = readdress_flag(READDRESS_AGENT, false, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(units) && r >= 0; i++)
-                if ((r = unit_enabled(b, units[i], &enabled, e)) == 0 && enabled)
-                        r = unit_start(b, units[i], UNIT_S, e);
+                r = start_if_enabled(units[i], e);
         return r;
 }

@@ -93,7 +93,7 @@ int mapping_permutation(const struct mapping *m, struct mapping *ret) {
 
 /* ---- parsing ---- */
 
-static bool is_host_address(const struct vrrp_ip *ip) {
+bool mapping_is_host_address(const struct vrrp_ip *ip) {
         if (ip->family == AF_INET)
                 return ip->b[0] != 0 && ip->b[0] != 127 && ip->b[0] < 224;
         return ip->b[0] != 0 && ip->b[0] != 0xff;
@@ -133,9 +133,9 @@ static int parse_range(const struct parser *p, char *word, struct range *ret) {
 static int add_pair(const struct parser *p, const struct mapping_pair *pair) {
         const struct mapping_pair *other;
 
-        if (!is_host_address(&pair->from) || !is_host_address(&pair->to))
+        if (!mapping_is_host_address(&pair->from) || !mapping_is_host_address(&pair->to))
                 return FAIL(p, p->line, "%s cannot be the address of a machine. Use a unicast address",
-                            vrrp_ip_text(is_host_address(&pair->to) ? &pair->from : &pair->to).v);
+                            vrrp_ip_text(mapping_is_host_address(&pair->to) ? &pair->from : &pair->to).v);
         if ((other = mapping_from(p->mapping, &pair->from)))
                 return FAIL(p, p->line, "the old address %s is already in line %u. List each address once",
                             vrrp_ip_text(&pair->from).v, other->line);

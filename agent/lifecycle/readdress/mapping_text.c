@@ -25,8 +25,7 @@ static bool is_image_name(const char *text, const char *s) {
         return false;
 }
 
-/* Finds the next address from s on. Returns its start, or NULL. */
-static const char *next_address(const char *text, const char *s, struct vrrp_ip *ret, size_t *ret_size) {
+const char *mapping_next_address(const char *text, const char *s, struct vrrp_ip *ret, size_t *ret_size) {
         for (; *s; s++)
                 if ((s == text || (!isalnum((unsigned char)s[-1]) && s[-1] != '.')) &&
                     ((*ret_size = address_of(s, "0123456789.", ret)) ||
@@ -74,7 +73,7 @@ char *mapping_apply(const struct mapping *m, const char *text) {
 
         if (!out)
                 return NULL;
-        for (; (at = next_address(text, s, &ip, &n)); s = at + n + more) {
+        for (; (at = mapping_next_address(text, s, &ip, &n)); s = at + n + more) {
                 const struct mapping_pair *pair = mapping_from(m, &ip);
 
                 fwrite(s, 1, (size_t)(at - s), out);
@@ -93,7 +92,7 @@ const struct mapping_pair *mapping_find_stale(const struct mapping *m, const cha
         struct vrrp_ip ip;
         size_t n;
 
-        for (const char *s = text; (s = next_address(text, s, &ip, &n)); s += n)
+        for (const char *s = text; (s = mapping_next_address(text, s, &ip, &n)); s += n)
                 if (mapping_from(m, &ip) && !mapping_to(m, &ip))
                         return mapping_from(m, &ip);
         return NULL;
@@ -102,4 +101,35 @@ const struct mapping_pair *mapping_find_stale(const struct mapping *m, const cha
 bool mapping_text_has(const char *text, const struct vrrp_ip *ip) {
         return mapping_find_stale(&(struct mapping){ &(struct mapping_pair){ .from = *ip }, 1 }, text) !=
                NULL;
+}
+
+static bool is_outdated(const struct mapping *m, const struct vrrp_ip *ip, uint8_t prefix) {
+        const bool listed = mapping_from(m, ip) || mapping_to(m, ip);
+
+        for (const struct mapping_pair *p = m->v; p < m->v + m->n; p++) {
+                if (vrrp_ip_same_network(ip, &p->from, prefix) && !vrrp_ip_same_network(ip, &p->to, prefix))
+                        return true;
+                if (!listed && p->from_prefix && p->to_prefix && prefix >= p->from_prefix &&
+                    vrrp_ip_same_network(ip, &p->from, p->from_prefix) &&
+                    !vrrp_ip_same_network(ip, &p->to, p->to_prefix))
+                        return true;
+        }
+        return false;
+}
+
+bool mapping_find_outdated(const struct mapping *m, const char *text, char out[MAPPING_WORD]) {
+        struct vrrp_ip ip;
+        size_t n;
+
+        for (const char *s = text; (s = mapping_next_address(text, s, &ip, &n)); s += n) {
+                const size_t digits = s[n] == '/' ? strspn(s + n + 1, "0123456789") : 0;
+                const unsigned long prefix = digits ? strtoul(s + n + 1, NULL, 10) : ULONG_MAX;
+                const bool is_cidr = prefix < vrrp_ip_bits(&ip) && !mapping_from(m, &ip);
+
+                if (is_outdated(m, &ip, is_cidr ? (uint8_t)prefix : vrrp_ip_bits(&ip))) {
+                        snprintf(out, MAPPING_WORD, "%.*s", (int)(is_cidr ? n + 1 + digits : n), s);
+                        return true;
+                }
+        }
+        return false;
 }

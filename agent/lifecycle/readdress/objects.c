@@ -1,15 +1,21 @@
 /* The Kubernetes objects that contain addresses. Each change also writes the move's ID into an annotation of
- * the object, so that a repeated run skips it. */
+ * the object, so that a repeated run skips it.
+ *
+ * An admission webhook is usually down now, because it needs the pod network and the workers. A rejected
+ * write therefore does not stop the others. Only the operator may relax the webhook. */
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
 #include "agent/failover/services/claims.h"
 #include "agent/lifecycle/node/spec.h"
 #include "agent/lifecycle/readdress/priv.h"
 #include "agent/setup/init/phase_kube.h"
 
-#define STATUS_ANNOTATION READDRESS_ANNOTATION "-status"
+#define STATUS_ANNOTATION  READDRESS_ANNOTATION "-status"
+#define SKIPPED_ANNOTATION READDRESS_ANNOTATION "-except" /* the Services that are left to the operator */
 
-enum { CONFLICTS_MAX = 10 };
+enum { PAUSE_MS = 200 };
 
 static const struct config_map {
         const char *namespace, *name;
@@ -18,21 +24,49 @@ static const struct config_map {
 } config_maps[] = {
         { "kube-system", "kube-proxy", 0, false },
         { "kube-system", "kubelet-config", 0, false },
-        { "kube-public", "cluster-info", 0, false },
         { "kube-system", NODE_CONFIG_MAP, 0, false },
         { "kube-system", "triarch-node-addresses", '_', false },
         { SERVICES_NAMESPACE, SERVICES_OBJECT, '-', false },
         { "kube-system", "kubeadm-config", 0, true },
 };
+static const struct config_map cluster_info = { "kube-public", "cluster-info", 0, false };
 
-/* An empty ConfigMap, whose annotation says that all objects are mapped. */
+/* An empty ConfigMap, whose annotations say which pods were restarted, and that all objects are mapped. */
 static const struct kube_ref completion = { "v1", "ConfigMap", "kube-system", "triarch-readdress" };
 
 struct mapper {
         const struct readdress_journal *journal;
         struct kube *kube;
-        bool failed; /* out of memory */
+        bool failed;            /* out of memory */
+        const json_t *progress; /* the ConfigMap `completion`, or NULL */
+        struct error postponed; /* the first failure that did not end the run */
+        char skipped[2048];
 };
+
+static bool is_temporary(int r, const struct error *e) {
+        return (r == -EBUSY || r == -EAGAIN) && !admission_has_blocked(e);
+}
+
+/* Records a lasting failure, and returns 0. After a temporary one, the whole run is repeated. */
+static int postpone(struct mapper *m, int r, const struct error *e) {
+        if (r >= 0 || is_temporary(r, e))
+                return r;
+        if (!*m->postponed.message)
+                m->postponed = *e;
+        return 0;
+}
+
+/* Sets an annotation of the ConfigMap `completion`. A NULL value removes it. */
+static int record(const struct mapper *m, const char *annotation, const char *value, struct error *e) {
+        CLEANUP(jread_decref) json_t *o = NULL;
+        int r;
+
+        o = json_pack("{s:s, s:s, s:{s:s, s:s, s:{s:s?}}}", "apiVersion", completion.api_version, "kind",
+                      completion.kind, "metadata", "namespace", completion.namespace, "name", completion.name,
+                      "annotations", annotation, value);
+        r = o ? kube_patch(m->kube, &completion, KUBE_PATCH_MERGE, o, NULL, e) : error_memory(e);
+        return r == -ENOENT ? kube_create(m->kube, o, NULL, e) : r;
+}
 
 static bool is_marked(const struct mapper *m, const json_t *object, const char *annotation) {
         return !strcmp(json_text(json_at(object, "metadata", "annotations"), annotation), m->journal->id);
@@ -134,13 +168,13 @@ static int map_service(struct mapper *m, json_t *listed, struct error *e) {
         CLEANUP(jread_decref) json_t *service = json_incref(listed), *patch = NULL;
         int r = map_requests(m, &ref, &service, e);
 
-        if (r == -EBUSY)
+        /* A policy may forbid the new address for good, and the cluster works without it. */
+        if (r == -EPERM || r == -EINVAL || (r < 0 && admission_has_blocked(e))) {
+                readdress_log("warning: %s", e->message);
+                text_append(m->skipped, sizeof m->skipped, "%s%s/%s", *m->skipped ? ", " : "", ref.namespace,
+                            ref.name);
+        } else if (r < 0)
                 return r;
-        if (r <
-            0) /* a webhook may reject the write, because its pods cannot run before the move is complete */
-                readdress_log(
-                        "warning: %s. Replace the old address later with `kubectl edit service -n %s %s`",
-                        e->message, ref.namespace, ref.name);
         patch = new_patch(m, service, STATUS_ANNOTATION);
         if (is_marked(m, service, STATUS_ANNOTATION) || !map_field(m, service, "status", patch))
                 return 0;
@@ -188,48 +222,136 @@ static int delete_pods(struct kube *k, const struct daemon *d, struct error *e) 
         return r == -ENOENT ? 0 : r;
 }
 
+/* Fails if a webhook that is down would block the new pods. A denial proves nothing, because a policy may
+ * treat the DaemonSet controller differently. */
+static int try_pod(struct kube *k, const struct daemon *d, struct error *e) {
+        CLEANUP(jread_decref) json_t *object = NULL, *pod = NULL;
+        int r = kube_get(k, &(struct kube_ref){ "apps/v1", "DaemonSet", d->namespace, d->name }, &object, e);
+        const json_t *template = json_at(object, "spec", "template");
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        pod = json_pack("{s:s, s:s, s:{s:s, s:s, s:O?}, s:O?}", "apiVersion", "v1", "kind", "Pod", "metadata",
+                        "namespace", d->namespace, "name", d->name, "labels",
+                        json_at(template, "metadata", "labels"), "spec", json_object_get(template, "spec"));
+        if (!pod)
+                return error_memory(e);
+        r = admission_try_create(k, pod, e);
+        return r < 0 && admission_webhook_is_down(e) ? r : 0;
+}
+
+static int update_daemon(struct mapper *m, const struct daemon *d, struct error *e) {
+        char annotation[64];
+        int r;
+
+        snprintf(annotation, sizeof annotation, READDRESS_ANNOTATION "-%s", d->name);
+        if (is_marked(m, m->progress, annotation))
+                return 0;
+        if ((r = try_pod(m->kube, d, e)) < 0 || (r = map_daemon(m, d, e)) < 0 ||
+            (r = delete_pods(m->kube, d, e)) < 0)
+                return r;
+        return record(m, annotation, m->journal->id, e);
+}
+
 /* ---- all objects ---- */
 
-static int map_objects(struct mapper *m, struct error *e) {
-        CLEANUP(jread_decref) json_t *old = NULL, *new = NULL, *services = NULL;
-        int r = kube_get(m->kube, &completion, &old, e);
+static bool is_key_of(const char *key, const char *resource, const char *namespace, const char *name) {
+        char own[128];
 
-        if ((r < 0 && r != -ENOENT) || is_marked(m, old, READDRESS_ANNOTATION))
+        snprintf(own, sizeof own, "%s/%s/%s", resource, namespace, name);
+        return !strcmp(key, own);
+}
+
+bool readdress_maps_object(const char *key) {
+        for (size_t i = 0; i < ARRAY_SIZE(config_maps); i++)
+                if (is_key_of(key, "configmaps", config_maps[i].namespace, config_maps[i].name))
+                        return true;
+        for (size_t i = 0; i < ARRAY_SIZE(daemons); i++)
+                if (is_key_of(key, "daemonsets", daemons[i].namespace, daemons[i].name))
+                        return true;
+        return is_key_of(key, "configmaps", cluster_info.namespace, cluster_info.name) ||
+               !strcmp(key,
+                       "validatingadmissionpolicies/" SERVICES_OBJECT); /* the allocator renders it again */
+}
+
+/* Maps the objects that can wait. kube-proxy and flannel come first, because a webhook may then recover. */
+static int map_others(struct mapper *m, struct error *e) {
+        CLEANUP(jread_decref) json_t *services = NULL;
+        int r = kube_list(m->kube, &(struct kube_ref){ "v1", "Service", NULL, NULL }, &services, e);
+
+        for (size_t i = 0; i < ARRAY_SIZE(daemons) && r == 0; i++)
+                r = postpone(m, update_daemon(m, &daemons[i], e), e);
+        for (size_t i = 0; i < json_array_size(services) && r == 0; i++)
+                r = postpone(m, map_service(m, json_array_get(services, i), e), e);
+        if (r == 0)
+                r = postpone(m, map_config_map(m, &cluster_info, e), e);
+        return r;
+}
+
+static int map_objects(const struct readdress_journal *j, struct kube *k, struct error *e) {
+        CLEANUP(jread_decref) json_t *progress = NULL;
+        int r = kube_get(k, &completion, &progress, e);
+        struct mapper m = { .journal = j, .kube = k, .progress = progress };
+
+        if ((r < 0 && r != -ENOENT) || is_marked(&m, progress, READDRESS_ANNOTATION))
                 return r;
-        if (m->journal->stage == READDRESS_DONE &&
-            strcmp(json_text(json_at(old, "metadata", "annotations"), READDRESS_ANNOTATION),
-                   m->journal->previous) != 0)
+        if (j->stage == READDRESS_DONE &&
+            strcmp(json_text(json_at(progress, "metadata", "annotations"), READDRESS_ANNOTATION),
+                   j->previous) != 0)
                 return error_file(
                         e, -ESTALE, NULL,
                         "the data is older than the last two moves, so no mapping applies to it. Correct the "
                         "addresses in the ConfigMaps, DaemonSets and Services manually");
         readdress_log("writing the new addresses into the cluster's objects");
+        /* These cannot wait: once triarch's services have written to them, a swap would be mapped twice. */
         for (size_t i = 0; i < ARRAY_SIZE(config_maps); i++)
-                if ((r = map_config_map(m, &config_maps[i], e)) < 0)
+                if ((r = map_config_map(&m, &config_maps[i], e)) < 0)
                         return r;
-        r = kube_list(m->kube, &(struct kube_ref){ "v1", "Service", NULL, NULL }, &services, e);
-        for (size_t i = 0; i < json_array_size(services) && r == 0; i++)
-                r = map_service(m, json_array_get(services, i), e);
-        for (size_t i = 0; i < ARRAY_SIZE(daemons) && r == 0; i++)
-                r = map_daemon(m, &daemons[i], e);
-        for (size_t i = 0; i < ARRAY_SIZE(daemons) && r == 0; i++)
-                r = delete_pods(m->kube, &daemons[i], e);
-        if (r < 0)
+        if ((r = map_others(&m, e)) < 0)
                 return r;
-        new = json_pack("{s:s, s:s, s:{s:s, s:s, s:{s:s}}}", "apiVersion", completion.api_version, "kind",
-                        completion.kind, "metadata", "namespace", completion.namespace, "name",
-                        completion.name, "annotations", READDRESS_ANNOTATION, m->journal->id);
-        return new ? kube_server_apply(m->kube, new, true, NULL, e) : error_memory(e);
+        if (*m.postponed.message) {
+                *e = m.postponed;
+                return READDRESS_INCOMPLETE;
+        }
+        if ((r = record(&m, SKIPPED_ANNOTATION, *m.skipped ? m.skipped : NULL, e)) < 0)
+                return r;
+        return record(&m, READDRESS_ANNOTATION, j->id, e);
 }
 
 int readdress_objects(const struct readdress *x, struct error *e) {
         struct phase_ctx ctx = { .config = x->config, .root = "" };
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r = phase_kube_open(&ctx, &k, e);
+        const struct waiting w = wait_begin(READDRESS_WAIT_S * UINT64_C(1000000), PAUSE_MS);
 
-        for (unsigned i = 0; k && i < CONFLICTS_MAX && (i == 0 || r == -EBUSY); i++)
-                r = map_objects(&(struct mapper){ &x->journal, k, false }, e);
+        if (!k)
+                return r;
+        /* The client's own retries would spend a minute on each write that a webhook blocks. */
+        kube_limits(k, ADMISSION_TIMEOUT_MS, 0);
+        do
+                r = map_objects(&x->journal, k, e);
+        while (is_temporary(r, e) && wait_more(&w));
+        if (r != 0 && admission_webhook_is_down(e))
+                text_append(e->message, sizeof e->message,
+                            ". Set `failurePolicy: Ignore` for that webhook until its pods run");
         return r;
+}
+
+void readdress_warn_of_services(const struct readdress *x) {
+        CLEANUP(jread_decref) json_t *progress = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        char url[CONFIG_URL_SIZE];
+        const char *skipped;
+        struct error unused;
+
+        if (kube_open(KUBE_ADMIN_CONF, config_api_url(x->config, url), &k, &unused) < 0 ||
+            kube_get(k, &completion, &progress, &unused) < 0)
+                return;
+        skipped = json_text(json_at(progress, "metadata", "annotations"), SKIPPED_ANNOTATION);
+        if (*skipped)
+                readdress_log("warning: the API server rejected the new addresses of these Services: %s. "
+                              "Replace the old addresses with `kubectl edit service`",
+                              skipped);
 }
 
 int readdress_restored(struct error *e) {
@@ -237,7 +359,10 @@ int readdress_restored(struct error *e) {
         int r = readdress_journal_load(&x.journal, e);
 
         if (r < 0 || x.journal.stage != READDRESS_DONE || x.journal.witness ||
-            (r = readdress_machine_read(&x, e)) < 0)
+            (r = readdress_machine_read(&x, e)) < 0 || !x.config)
                 return r;
-        return x.config ? readdress_objects(&x, e) : 0;
+        r = readdress_objects(&x, e);
+        if (r == 0)
+                readdress_warn_of_services(&x);
+        return r == READDRESS_INCOMPLETE ? -EIO : r;
 }

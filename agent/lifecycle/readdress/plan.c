@@ -1,19 +1,14 @@
 /* A master's checks of the mapping. */
 #include "agent/base/common/jread.h"
-#include "agent/base/config/node_ip.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
-#include "agent/failover/services/availability.h"
 #include "agent/lifecycle/readdress/inventory.h"
 #include "agent/lifecycle/readdress/priv.h"
 #include "agent/lifecycle/repair/journal.h"
 #include "agent/state/members/vip_record.h"
 #include "vrrp/link/address.h"
-#include "vrrp/link/neighbour.h"
 #include <inttypes.h>
 #include <openssl/evp.h>
-
-enum { PROBE_MS = 500 };
 
 void readdress_add_prefixes(struct mapping *m, const struct config *c) {
         for (size_t g = 0; g < c->vips.n; g++)
@@ -186,61 +181,45 @@ static int check_complete(const struct readdress *x, const struct readdress_inve
         return 0;
 }
 
-/* The configuration has only the first and the last address of a range. */
-static bool pool_is_mapped(const struct mapping *m, const struct pool *old, const struct pool *new) {
-        for (size_t i = 0; i < old->n; i++) {
-                const struct vrrp_ip ip = mapping_ip(m, &old->v[i]);
+static bool changes(const struct mapping *m, const struct vrrp_ip *ip) {
+        const struct vrrp_ip new = mapping_ip(m, ip);
 
-                if (pool_find(new, &ip) < 0)
+        return !vrrp_ip_equal(ip, &new);
+}
+
+/* Finds the half that a mapping of a dual-stack cluster lacks. A worker would notice it only after the
+ * masters have moved. */
+static void warn_of_other_family(const struct mapping *m, const struct readdress_inventory *inv) {
+        for (const struct inventory_address *a = inv->v; a < inv->v + inv->n; a++) {
+                if (mapping_from(m, &a->ip) || mapping_to(m, &a->ip) || vrrp_ip_link_local(&a->ip))
+                        continue;
+                for (const struct inventory_address *b = inv->v; b < inv->v + inv->n; b++)
+                        if (b->ip.family != a->ip.family && !strcmp(a->owner, b->owner) &&
+                            changes(m, &b->ip)) {
+                                readdress_log(
+                                        "warning: the mapping changes %s, but lacks %s, which is also %s. "
+                                        "Add a line for it. To keep the address, write it in both columns",
+                                        vrrp_ip_text(&b->ip).v, vrrp_ip_text(&a->ip).v, a->owner);
+                                break;
+                        }
+        }
+}
+
+/* Tells whether the masters that change their addresses still answer at the old ones. This shows the old site
+ * to a master that keeps its own address. */
+static bool peers_are_at_old_site(const struct readdress *x) {
+        struct readdress_peer peers[ETCD_MAX_MEMBERS];
+        struct readdress unmapped = *x; /* borrows everything */
+        bool found = false;
+
+        unmapped.journal.mapping.n = 0;
+        readdress_peers(&unmapped, peers);
+        for (size_t i = 0; i < x->journal.n_masters; i++) {
+                if (!peers[i].verified)
                         return false;
+                found |= changes(&x->journal.mapping, &x->journal.masters[i]);
         }
-        return old->n == new->n;
-}
-
-static void on_pool_finding(void *userdata, bool error, const char *text) {
-        if (error)
-                error_set(userdata, EXIT_PREFLIGHT, "%s", text);
-        else
-                readdress_log("warning: %s", text);
-}
-
-static int check_unused(const struct config *old, const struct config *new, struct error *e) {
-        const struct vip_config *vip = config_vip(new);
-        uint8_t mac[6];
-
-        for (size_t i = 0; vip && i < vip->n_addresses; i++) {
-                const struct vrrp_ip *ip = &vip->addresses[i].ip;
-
-                if (!config_is_vip(config_vip(old), ip) && pool_find(&old->pool, ip) < 0 &&
-                    vrrp_neighbour_probe(vip->interface, ip, PROBE_MS, mac) > 0)
-                        return error_set(e, EXIT_PREFLIGHT,
-                                         "the new VIP %s is already in use on %s. Choose an unused address",
-                                         vrrp_ip_text(ip).v, vip->interface);
-        }
-        *e->message = '\0';
-        if (vip)
-                pool_check_network(vip, &old->pool, &new->pool,
-                                   &(struct pool_findings){ on_pool_finding, e });
-        return *e->message ? -EADDRINUSE : 0;
-}
-
-static int check_config(const struct readdress *x, const char *old, struct error *e) {
-        CLEANUP(secret_freep) char *text = mapping_apply(&x->journal.mapping, old);
-        CLEANUP(config_freep) struct config *c = NULL;
-        struct error why;
-
-        if (!text)
-                return error_memory(e);
-        if (config_parse(text, strlen(text), TRIARCH_CONFIG_FILE, NULL, &c, &why) < 0 ||
-            config_resolve(c, &why) < 0)
-                return error_at(e, x->file, 0, 0, "with this mapping, the configuration is not valid: %.800s",
-                                why.message);
-        if (!pool_is_mapped(&x->journal.mapping, &x->config->pool, &c->pool))
-                return error_at(e, x->file, 0, 0,
-                                "the mapping splits a range of serviceAddresses. Map each range to a range "
-                                "of the same size");
-        node_subnet_warnings(c, readdress_warn, NULL);
-        return check_unused(x->config, c, e);
+        return found;
 }
 
 static int check_peers(const struct readdress *x, struct error *e) {
@@ -263,6 +242,14 @@ static int check_peers(const struct readdress *x, struct error *e) {
                                 peers[i].name);
         }
         return 0;
+}
+
+static int find_peers(struct readdress *x, struct error *e) {
+        int r = x->old_site ? 0 : check_peers(x, e);
+
+        if (r < 0 && x->dry_run && vrrp_address_is_here(&x->journal.address))
+                x->old_site = peers_are_at_old_site(x);
+        return x->old_site ? 0 : r;
 }
 
 int readdress_plan_master(struct readdress *x, const struct readdress_journal *last, struct error *e) {
@@ -288,14 +275,17 @@ int readdress_plan_master(struct readdress *x, const struct readdress_journal *l
                                            "this mapping was already applied, and the configuration has "
                                            "changed since. Use `triarch config apply` to change it again");
         if (inv.in_rollout || (repair_journal_load(&repair, e) == 0 && repair.open))
-                return error_set(e, EXIT_PREFLIGHT,
-                                 "%s is in progress. Restore the old addresses, and complete it first",
-                                 inv.in_rollout ? "a rollout" : "a repair of etcd");
-        if ((r = check_lost(x, inv.members.n, e)) < 0 || (r = readdress_check_node_ip(x, e)) < 0 ||
+                return error_set(e, EXIT_PREFLIGHT, "%s is in progress. %s",
+                                 inv.in_rollout ? "a rollout" : "a repair of etcd",
+                                 vrrp_address_is_here(&j->address)
+                                         ? "Complete it while all masters have their old addresses"
+                                         : "Restore the old addresses, and complete it first");
+        if ((r = check_lost(x, inv.members.n, e)) < 0 || (r = readdress_check_local(x, e)) < 0 ||
             (r = check_pairs(x, &inv, config, e)) < 0 || (r = check_complete(x, &inv, e)) < 0 ||
-            (r = check_peers(x, e)) < 0)
+            (r = find_peers(x, e)) < 0 || (r = readdress_check_config(x, &inv, config, e)) < 0)
                 return r;
-        return check_config(x, config, e);
+        warn_of_other_family(&j->mapping, &inv);
+        return readdress_warn_of_objects(x, &inv, e);
 }
 
 int readdress_check_unchanged(const struct readdress *x, struct error *e) {

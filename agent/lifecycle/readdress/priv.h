@@ -4,6 +4,7 @@
 
 #include "agent/base/common/progress.h"
 #include "agent/base/config/settings.h"
+#include "agent/lifecycle/readdress/inventory.h"
 #include "agent/lifecycle/readdress/job.h"
 #include "agent/lifecycle/readdress/journal.h"
 #include "agent/lifecycle/readdress/member.h"
@@ -17,7 +18,7 @@
         "safe place, give this machine its old address, run `triarch reset`, and then `triarch recover "     \
         "--from SNAPSHOT`"
 
-enum { READDRESS_ALREADY = 1, READDRESS_WAIT_S = 300 };
+enum { READDRESS_ALREADY = 1, READDRESS_INCOMPLETE, READDRESS_WAIT_S = 300 };
 
 struct readdress {
         struct readdress_journal journal;
@@ -26,21 +27,37 @@ struct readdress {
         const char *file;        /* of the mapping, for messages */
         const char *lost;        /* old addresses of masters that take no part, or NULL */
         bool service, dry_run;
+        bool old_site; /* a dry run has found that the machines still have their old addresses */
 };
 void readdress_done(struct readdress *x);
 
 /* machine.c */
 /* Fills in config and etcd, again after the files have changed. */
 int readdress_machine_read(struct readdress *x, struct error *e);
-/* Returns the configured node IP, or none if a worker's kubelet chooses it. */
-struct vrrp_ip readdress_node_ip(const struct config *c);
-int readdress_check_node_ip(const struct readdress *x, struct error *e);
 /* Prints a warning. Ignores `userdata`. */
 void readdress_warn(void *userdata, const char *text);
 /* Stops the services, the kubelet and the control plane. etcd and the services stay down after a reboot. */
 int readdress_stop(const struct readdress *x, struct error *e);
 int readdress_start_pods(const struct readdress *x, struct error *e);
+/* Starts only the agent, which writes neither etcd keys nor objects. */
+int readdress_start_agent(struct error *e);
 int readdress_start_services(struct error *e);
+
+/* plan_local.c */
+/* Returns the configured node IP, or none if a worker's kubelet chooses it. */
+struct vrrp_ip readdress_node_ip(const struct config *c);
+/* Checks that this machine has its new addresses. A dry run also accepts the old ones, and sets x->old_site.
+ */
+int readdress_check_local(struct readdress *x, struct error *e);
+
+/* plan_config.c: checks the configuration that the mapping makes of the text `old`. */
+int readdress_check_config(const struct readdress *x, const struct readdress_inventory *inv, const char *old,
+                           struct error *e);
+
+/* plan_objects.c: warns about objects that keep an old address, and about webhooks that can block the move.
+ */
+int readdress_warn_of_objects(const struct readdress *x, const struct readdress_inventory *inv,
+                              struct error *e);
 
 /* plan.c, worker.c: check x->journal.mapping, and fill in the rest of the journal. They change nothing. They
  * return READDRESS_ALREADY if `last` is this move. */
@@ -98,6 +115,12 @@ int readdress_steps(struct readdress *x, struct error *e);
 
 /* keys.c, objects.c */
 int readdress_keys(struct readdress *x, struct error *e);
+/* Maps every object that the API server allows. Returns READDRESS_INCOMPLETE, with the first failure in *e,
+ * if objects remain, but triarch's services and the workers do not depend on them. */
 int readdress_objects(const struct readdress *x, struct error *e);
+/* Warns about the Services that readdress_objects(), on any master, has left to the operator. */
+void readdress_warn_of_services(const struct readdress *x);
+/* Tells whether triarch updates the object with this etcd key, which lacks the prefix "/registry/". */
+bool readdress_maps_object(const char *key);
 
 #endif

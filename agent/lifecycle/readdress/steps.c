@@ -33,13 +33,21 @@ static int commit(struct readdress *x, struct error *e) {
         return readdress_start_pods(x, e);
 }
 
+/* The agent comes first: whatever fails later, the operator and the workers can then reach the VIP. */
 static int publish(struct readdress *x, struct error *e) {
-        int r = readdress_barrier(x, READDRESS_WAIT_S, e);
+        const int publishes = readdress_barrier(x, READDRESS_WAIT_S, e);
+        int r;
 
-        if (r <= 0 || (r = readdress_keys(x, e)) < 0 ||
+        if (publishes < 0)
+                return publishes;
+        r = readdress_start_agent(e);
+        if (r < 0 || !publishes)
+                return r;
+        if ((r = readdress_keys(x, e)) < 0 ||
             (r = phase_wait_api_server(&(struct phase_ctx){ .config = x->config, .root = "" }, e)) < 0)
                 return r;
-        return readdress_objects(x, e);
+        r = readdress_objects(x, e);
+        return r == READDRESS_INCOMPLETE ? 0 : r; /* finish() tries again */
 }
 
 static void on_omitted(const char *path, const char *text) {
@@ -57,14 +65,31 @@ static void take_snapshot(const struct config *c) {
                 readdress_log("warning: %s. Take a snapshot with `triarch snapshot save FILE`", why.message);
 }
 
-static int finish(struct readdress *x, struct error *e) {
-        int r;
+static int map_remaining_objects(const struct readdress *x, struct error *e) {
+        int r = readdress_objects(x, e);
 
-        if ((r = readdress_barrier(x, READDRESS_WAIT_S, e)) < 0 || (r = readdress_start_services(e)) < 0 ||
-            (r = readdress_verify_node(x, e)) < 0 || !x->config)
+        if (r != READDRESS_INCOMPLETE)
+                return r;
+        text_append(e->message, sizeof e->message,
+                    ". The control plane is running, and the workers can move");
+        return -EIO;
+}
+
+static int finish(struct readdress *x, struct error *e) {
+        int publishes, r;
+
+        /* An older release reaches this stage without the agent, and the VIP needs a majority of them. */
+        if ((r = readdress_start_agent(e)) < 0)
+                return r;
+        if ((publishes = readdress_barrier(x, READDRESS_WAIT_S, e)) < 0)
+                return publishes;
+        if ((r = readdress_start_services(e)) < 0 || (r = readdress_verify_node(x, e)) < 0 || !x->config)
                 return r;
         progress_clear();
         if ((r = phase_wait(&(struct phase_ctx){ .config = x->config, .root = "" }, NULL, e)) < 0)
+                return r;
+        r = publishes ? map_remaining_objects(x, e) : 0;
+        if (r < 0)
                 return r;
         if (!x->config->witness)
                 take_snapshot(x->config);

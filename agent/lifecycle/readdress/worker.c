@@ -11,6 +11,7 @@
 #include "vrrp/link/address.h"
 
 enum { CALL_MS = 3000, PAUSE_MS = 500, KUBECONFIG_MAX = 1 << 20, API_PORT = 6443 };
+enum { PUBLISH_S = 60 }; /* from the first response of the API server until the objects are mapped */
 
 static int get(const char *server, const struct kube_ref *ref, json_t **ret, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
@@ -22,14 +23,19 @@ static int get(const char *server, const struct kube_ref *ref, json_t **ret, str
         return kube_get(k, ref, ret, e);
 }
 
-/* Reads the ID of the cluster's last move into the journal. */
+/* Reads the ID of the cluster's last move into the journal. Returns READDRESS_INCOMPLETE if the cluster's
+ * configuration still has an old address. */
 static int read_id(struct readdress_journal *j, const char *server, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         int r = get(server, &(struct kube_ref){ "v1", "ConfigMap", "kube-system", "kubeadm-config" }, &o, e);
 
         snprintf(j->id, sizeof j->id, "%s",
                  json_text(json_at(o, "metadata", "annotations"), READDRESS_ANNOTATION));
-        return r;
+        if (r < 0)
+                return r;
+        return mapping_find_stale(&j->mapping, json_text(json_object_get(o, "data"), "ClusterConfiguration"))
+                       ? READDRESS_INCOMPLETE
+                       : 0;
 }
 
 /* The endpoint may be a name that still resolves to the old VIP. Then any master in the mapping will do. */
@@ -48,11 +54,25 @@ static int ask_cluster(struct readdress_journal *j, const char *server, unsigned
         return r;
 }
 
+/* The masters serve the VIP before they write the move's ID. */
+static int await_id(struct readdress_journal *j, const char *server, unsigned port, struct error *e) {
+        const struct waiting w = wait_begin(PUBLISH_S * UINT64_C(1000000), PAUSE_MS);
+        struct progress progress = { .phase = "readdress" };
+        int r = 0;
+
+        while (!readdress_id_has(j->id, &j->mapping) && wait_more(&w)) {
+                progress_update(&progress, &w, "for the masters to complete their move", NULL);
+                r = ask_cluster(j, server, port, &w, e);
+        }
+        return r;
+}
+
 static int await_cluster(struct readdress *x, unsigned port, struct error *e) {
         const struct waiting w = wait_begin(READDRESS_WAIT_S * UINT64_C(1000000), PAUSE_MS);
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         CLEANUP(secret_freep) char *text = NULL;
         struct progress progress = { .phase = "readdress" };
+        bool was_down = false;
         struct error why;
         size_t size;
         int r;
@@ -60,8 +80,12 @@ static int await_cluster(struct readdress *x, unsigned port, struct error *e) {
         if ((r = file_read(KUBE_KUBELET_CONF, KUBECONFIG_MAX, &text, &size)) < 0 ||
             (r = pki_kubeconfig_parse(text, size, &k, why.message)) < 0)
                 return error_errno(e, r, KUBE_KUBELET_CONF, "failed to read");
-        while ((r = ask_cluster(&x->journal, k.server, port, &w, &why)) < 0 && wait_more(&w))
+        while ((r = ask_cluster(&x->journal, k.server, port, &w, &why)) < 0 && wait_more(&w)) {
                 progress_update(&progress, &w, "for the masters, which must move first", why.message);
+                was_down = true;
+        }
+        if (r == READDRESS_INCOMPLETE || (r == 0 && was_down))
+                r = await_id(&x->journal, k.server, port, &why);
         return r < 0 ? error_set(e, EXIT_PREFLIGHT,
                                  "the cluster does not answer at its new address: %.800s. Check the mapping, "
                                  "and move the masters first",
@@ -88,9 +112,9 @@ int readdress_plan_worker(struct readdress *x, const struct readdress_journal *l
         unsigned port = API_PORT;
         int r;
 
-        if (repeats && read_id(j, NULL, e) == 0 && !strcmp(j->id, last->id))
+        if (repeats && read_id(j, NULL, e) >= 0 && !strcmp(j->id, last->id))
                 return READDRESS_ALREADY;
-        if ((r = read_worker(j, &port, e)) < 0 || (r = readdress_check_node_ip(x, e)) < 0 || x->dry_run ||
+        if ((r = read_worker(j, &port, e)) < 0 || (r = readdress_check_local(x, e)) < 0 || x->dry_run ||
             (r = await_cluster(x, port, e)) < 0)
                 return r;
         if (repeats && !strcmp(j->id, last->id))

@@ -94,12 +94,36 @@ static void test_only_a_swap_without_a_master_is_ambiguous(void **state) {
         assert_false(mapping_is_ambiguous(&move, &swap.v[0].from, 1));
 }
 
+static void test_outdated_addresses_and_networks_are_found(void **state) {
+        static const char *const cases[][2] = {
+                { "nfs://10.0.0.1/data", "10.0.0.1" },
+                { "10.0.0.1/8", "10.0.0.1" },
+                { "10.0.0.77:2049", "10.0.0.77" },
+                { "10.0.0.128/25", "10.0.0.128/25" },
+                { "10.0.0.0/16", "10.0.0.0/16" },
+                { "[fd00::2]:80", "fd00::2" },
+                { "0.0.0.0/0 ::/0 10.0.0.0/8 10.0.0.5 10.0.1.1 10.1.0.1", "" },
+        };
+        CLEANUP(mapping_done)
+        struct mapping m = parse("10.0.0.1 10.1.0.1\n10.0.0.5 10.0.0.5\n10.0.0.9/24 10.1.0.9/24\nfd00::1 "
+                                 "fd00::2\nfd00::2 fd00::1");
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                char found[MAPPING_WORD] = "";
+
+                assert_int_equal(mapping_find_outdated(&m, cases[i][0], found), *cases[i][1] != '\0');
+                assert_string_equal(found, cases[i][1]);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_whole_addresses_are_replaced_once),
                 cmocka_unit_test(test_notation_does_not_change_the_digest),
                 cmocka_unit_test(test_errors_name_the_position),
                 cmocka_unit_test(test_only_a_swap_without_a_master_is_ambiguous),
+                cmocka_unit_test(test_outdated_addresses_and_networks_are_found),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,8 +10,9 @@ import os
 import shutil
 import signal
 import subprocess
+import time
 
-from lab import NODES, shell
+from lab import NODES, Api, shell
 
 Fault = collections.namedtuple("Fault", "inject weight seconds variants")
 FAULTS = {}
@@ -106,3 +107,32 @@ def empty_disk(lab, machine, variant):
     for fields in power_off([machine]):
         shutil.rmtree(machine.root / "var/lib/etcd/member")
         yield fields
+
+
+def insist(api, expected, *request):
+    """Repeats a request until it gets one of the expected statuses, because an API server may be restarting."""
+    end = time.monotonic() + 180
+    while (response := api.request(*request))[0] not in expected:
+        if time.monotonic() > end:
+            raise RuntimeError(f"{request[:2]}: {response}")
+        time.sleep(0.2)
+
+
+@fault("webhook", 0, (20,), ("applications", "everything"))
+def webhook(lab, machine, variant):
+    """Registers an admission webhook that fails closed and has no pods. Only "everything" includes kube-system. Leases and status updates
+    pass, or Kubernetes itself would stop. Only webhook.schedule has it, because a weight would change the schedule of every seed."""
+    path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+    groups = ["", "apps", "certificates.k8s.io", "discovery.k8s.io", "rbac.authorization.k8s.io"]
+    hook = {"name": "chaos.triarch.dev", "failurePolicy": "Fail", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+            "clientConfig": {"service": {"namespace": "default", "name": "absent"}},
+            "rules": [{"apiGroups": groups, "apiVersions": ["*"], "operations": ["CREATE", "UPDATE", "DELETE"], "resources": ["*", "pods/eviction"]}]}
+    if variant == "applications":
+        hook["namespaceSelector"] = {"matchExpressions": [{"key": "kubernetes.io/metadata.name", "operator": "NotIn", "values": ["kube-system"]}]}
+    probe = "POST", "/api/v1/namespaces/default/configmaps?dryRun=All", {"metadata": {"name": "chaos-probe"}}
+    with contextlib.closing(Api(lab.vip, machine, 10)) as api:
+        insist(api, (201, 409), "POST", path, {"metadata": {"name": "chaos"}, "webhooks": [hook]})
+        insist(api, (500,), *probe)
+        yield {}
+        insist(api, (200, 404), "DELETE", path + "/chaos")
+        insist(api, (201,), *probe)

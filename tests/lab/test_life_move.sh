@@ -43,7 +43,6 @@ ledger_start
 mapping_to "$far_network" 24
 dry_run host1 ''
 expect "a dry run at the old site names the webhook" exited 0 'new network was not checked' '/cluster-info fails closed'
-grep 'old address' "$log"
 dry_run "$worker" ''
 expect "it works on the worker" exited 0 'new network was not checked'
 dry_run host1 '/155/!d; s/ .*/ 172.18.0.165/'

@@ -92,9 +92,11 @@ static void load_joined(struct sync *s) {
         CLEANUP(freep) char *text = NULL;
         struct error unused;
         size_t size;
+        /* The masters may have allowed it since the join, for a move. */
+        const struct config_flags flags = { .allow_network_overlap = "true" };
 
         if (join_file_get(s->root, JOIN_CONFIG, &text, &size, &unused) == 0)
-                (void)config_parse(text, size, JOIN_CONFIG, NULL, &s->joined, &unused);
+                (void)config_parse(text, size, JOIN_CONFIG, &flags, &s->joined, &unused);
 }
 
 int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, struct error *e) {

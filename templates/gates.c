@@ -125,8 +125,17 @@ static const struct gates locked_on[] = {
               "ExecProbeTimeout ImageMaximumGCAge InPlacePodVerticalScaling JobManagedBy "
               "PodObservedGenerationTracking PreferSameTrafficDistribution SupplementalGroupsPolicy "
               "SystemdWatchdog" },
-        { 36, "CSIServiceAccountTokenSecrets KubeletFineGrainedAuthz TopologyManagerPolicyOptions "
-              "VolumeAttributesClass" },
+        { 36, "CSIServiceAccountTokenSecrets DRAAdminAccess DeclarativeValidation "
+              "DisableNodeKubeProxyVersion ExternalServiceAccountTokenSigner ImageVolume InOrderInformers "
+              "KubeletFineGrainedAuthz KubeletPSI KubeletPodResourcesDynamicResources "
+              "KubeletPodResourcesGet MutableCSINodeAllocatableCount NodeLogQuery ProcMountType "
+              "SELinuxChangePolicy SELinuxMountReadWriteOncePod TopologyManagerPolicyOptions "
+              "UserNamespacesSupport VolumeAttributesClass" },
+        { 37, "DRAExtendedResource DRAPrioritizedList DRAResourceClaimDeviceStatus "
+              "DisableCPUQuotaWithExclusiveCPUs HPAConfigurableTolerance HostnameOverride "
+              "InPlacePodVerticalScalingInitContainers NodeDeclaredFeatures PLEGOnDemandRelist "
+              "PodReadyToStartContainersCondition RelaxedServiceNameValidation "
+              "WatchCacheInitializationPostStartHook" },
 };
 
 static const struct gates locked_off[] = {
@@ -134,6 +143,8 @@ static const struct gates locked_off[] = {
         { 32, "AllowServiceLBStatusOnNonLB" },
         { 33, "WatchFromStorageWithoutResourceVersion" },
         { 35, "AllowOverwriteTerminationGracePeriodSeconds" },
+        { 36, "GitRepoVolumeDriver SeparateCacheWatchRPC" },
+        { 37, "DeclarativeValidationTakeover" },
 };
 
 /* One item of a list. Kubernetes ignores blanks around the name and the value. */

@@ -56,6 +56,7 @@ static const struct name {
         VAR(scheduler_livez),
         VAR(named_port),
         VAR(proxy_mode),
+        VAR(ipv6_first),
         VAR(keys_mark),
 };
 
@@ -153,6 +154,19 @@ static int init_controller_manager(struct tmpl_vars *vars) {
         return init_loopback(vars, &v->controller_manager);
 }
 
+/* Tests for a dual-stack pod network on nodes whose primary address, a pod's status.hostIP, is IPv6. */
+static bool is_ipv6_first(const struct tmpl_values *v) {
+        const struct tmpl_extra kubelet = { .args = v->kubelet_extra_args,
+                                            .n_args = v->n_kubelet_extra_args };
+        const char *node_ips = tmpl_extra_arg(&kubelet, "node-ip");
+
+        if (!v->pod_subnet || !strchr(v->pod_subnet, ','))
+                return false;
+        if (!node_ips)
+                node_ips = v->advertise_address;
+        return node_ips[strcspn(node_ips, ":,")] == ':';
+}
+
 /* Computes the variables that all components share. */
 static int init_common(struct tmpl_vars *vars) {
         const struct tmpl_values *v = vars->v;
@@ -168,6 +182,7 @@ static int init_common(struct tmpl_vars *vars) {
         vars->scheduler_livez = tmpl_vars_has(vars, TMPL_SCHEDULER_LIVEZ) ? "" : NULL;
         vars->named_port = tmpl_vars_has(vars, TMPL_PROBE_PORT) ? "" : NULL;
         vars->proxy_mode = tmpl_vars_has(vars, TMPL_PROXY_MODE) ? "" : NULL;
+        vars->ipv6_first = is_ipv6_first(v) ? "" : NULL;
         vars->bind_port = tmpl_print("%u", v->bind_port);
         vars->advertise_host = tmpl_print(ipv6 ? "[%s]" : "%s", v->advertise_address);
         vars->startup_failures = tmpl_print("%u", (timeout + PROBE_PERIOD_S - 1) / PROBE_PERIOD_S);

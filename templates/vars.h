@@ -18,7 +18,7 @@ struct tmpl_vars {
         const char *probe_scheme, *loopback_host, *authorization_config, *flexvolume_dir;
         const char *proxy_bind_address, *keys_mark;
         /* Flags: "" if true, NULL if false. */
-        const char *etcd_livez, *etcd_36, *scheduler_livez, *named_port, *proxy_mode;
+        const char *etcd_livez, *etcd_36, *scheduler_livez, *named_port, *proxy_mode, *ipv6_first;
 };
 
 /* The component that a template describes, which selects its extra arguments and its probe. */

@@ -88,6 +88,8 @@ spec:
         - --kube-subnet-mgr
         - --healthz-port=8081
         - --iface=$(NODE_IP)
+        # In dual stack, flanneld crashes on an IPv6 address in --iface unless this flag has it too.
+        - ${?ipv6_first}--public-ipv6=$(NODE_IP)
         ports:
         - name: healthz
           containerPort: 8081

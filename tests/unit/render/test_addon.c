@@ -264,6 +264,21 @@ static void test_networks_and_backends(void **state) {
         done(&f);
 }
 
+static void test_flannel_with_ipv6_first(void **state) {
+        struct name_value node_ip = { .name = (char *)"node-ip", .value = (char *)"192.0.2.1,fd00:18::1" };
+        struct fixture f = begin(*state, "10.1.0.0/16,fd00:10::/56");
+
+        expect(&f, "flannel", "flannel-daemonset", "--public-ipv6", false);
+        set(&f.c->advertise_address, "fd00:18::1");
+        expect(&f, "flannel", "flannel-daemonset", "--public-ipv6=$(NODE_IP)", true);
+        f.c->kubelet_extra_args = (struct name_values){ .items = &node_ip, .n = 1 };
+        expect(&f, "flannel", "flannel-daemonset", "--public-ipv6", false);
+        f.c->kubelet_extra_args = (struct name_values){ 0 };
+        set(&f.c->pod_subnet, "fd00:10::/56");
+        expect(&f, "flannel", "flannel-daemonset", "--public-ipv6", false);
+        done(&f);
+}
+
 static void test_what_is_not_wanted(void **state) {
         struct fixture f = begin(*state, "10.244.0.0/16");
 
@@ -392,6 +407,7 @@ int main(void) {
                 tmp_test(test_coredns_of_each_version),
                 tmp_test(test_networks_and_backends),
                 tmp_test(test_flannel_where_containerd_looks),
+                tmp_test(test_flannel_with_ipv6_first),
                 tmp_test(test_what_is_not_wanted),
                 tmp_test(test_image_list_follows),
                 tmp_test(test_coredns_is_patched),

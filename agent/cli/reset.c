@@ -106,7 +106,8 @@ static void print_result(const struct reset *r) {
                    "Not changed: container images, logs, the pods' directories in %s/pods, the CNI "
                    "configuration in /etc/cni/net.d, and your own kubeconfig.",
                    reset_kubelet_dir(r->config));
-        puts("kube-proxy's rules (iptables, nftables or IPVS) and the pod network's interfaces and routes "
+        puts("kube-proxy's rules (iptables, nftables or IPVS) and any remaining interfaces and routes of the "
+             "pod network "
              "stay in the kernel. Reboot the machine to remove them.");
 }
 

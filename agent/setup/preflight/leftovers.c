@@ -118,10 +118,11 @@ void preflight_cni_config(struct preflight *p, const struct preflight_check *c) 
         }
         for (size_t i = 0; i < ARRAY_SIZE(interfaces) && !p->rerun && !*p->ctx->root; i++)
                 if (if_nametoindex(interfaces[i]))
-                        preflight_add(p, c->level, c->name,
-                                      "the interface %s of an earlier pod network can keep pods from "
-                                      "starting. Run `ip link delete %s`, or reboot",
-                                      interfaces[i], interfaces[i]);
+                        preflight_add(
+                                p, c->level, c->name,
+                                "the interface %s of an earlier pod network can keep pods from "
+                                "starting. Run `ip link delete %s; rm -f /run/flannel/subnet.env`, or reboot",
+                                interfaces[i], interfaces[i]);
 }
 
 void preflight_other_kubernetes(struct preflight *p, const struct preflight_check *c) {

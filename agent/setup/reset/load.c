@@ -106,6 +106,8 @@ int reset_machine(struct reset *r, struct unit_bus *b, struct error *e) {
         if (k < 0)
                 return k;
         r->removed += (unsigned)k;
+        if ((k = reset_pod_network(r, e)) < 0)
+                return k;
         k = host_undo(r->root, b, on_warning, r, &n, e);
         r->removed += n;
         if (k < 0 || (k = reset_files(r, e)) < 0 || (k = disk_sync_node(r->root, e)) < 0)

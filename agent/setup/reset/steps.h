@@ -61,6 +61,8 @@ int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e
 int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e);
 /* Restores the host's settings and calls reset_files(). This is the last step. */
 int reset_machine(struct reset *r, struct unit_bus *b, struct error *e);
+/* Deletes flannel's interfaces and its subnet file. Call it after the pods have stopped. */
+int reset_pod_network(struct reset *r, struct error *e);
 /* Deletes the static pod manifests. If `etcd` is set, then moves etcd's to RESET_ETCD_MANIFEST. */
 int reset_manifests(struct reset *r, bool etcd, struct error *e);
 /* Waits at most a minute, and only if the kubelet is running, until the ports of the deleted static pods

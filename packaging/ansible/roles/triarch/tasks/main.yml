@@ -39,6 +39,10 @@
   register: triarch_survey
   changed_when: false
 
+- name: Check that these machines belong to one cluster
+  ansible.builtin.include_tasks: cluster.yml
+  when: triarch_members | length > 1
+
 - name: Install or upgrade the package
   ansible.builtin.import_tasks: package.yml
 
@@ -53,4 +57,4 @@
 # An unchanged master is not checked: the unhealthy one may be a later machine whose join this run completes.
 - name: Verify the change
   ansible.builtin.include_tasks: health.yml
-  when: inventory_hostname in triarch_voters and (triarch_install is changed or triarch_state != 'member')
+  when: inventory_hostname in triarch_voters and (triarch_changes_version | bool or triarch_state != 'member')

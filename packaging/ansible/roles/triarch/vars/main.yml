@@ -14,15 +14,20 @@ triarch_packagers:
     offered: [dpkg-deb, --showformat, "installed ${Version}", --show]
     install: [apt-get, install, --yes, -o, DPkg::Lock::Timeout=120]
     keep_versions: [--no-upgrade]
+    any_version: [--allow-downgrades]
+    refresh: [apt-get, update]
   rpm:
     dependencies: [chrony, iptables, libarchive, nftables]
     installed: [rpm, --query, triarch]
     offered: [rpm, --query, --package]
     install: [dnf, install, --assumeyes]
     keep_versions: [--nobest]
+    any_version: []
+    refresh: [dnf, makecache, --refresh]
 triarch_format: "{{ triarch_package.split('.') | last }}"
 triarch_packager: "{{ triarch_packagers[triarch_format] }}"
 triarch_package_copy: "{{ triarch_cache_dir }}/triarch.{{ triarch_format }}"
+triarch_changes_version: "{{ triarch_installed.stdout != triarch_offered.stdout }}"
 
 # From the survey in tasks/main.yml.
 triarch_state: "{{ (triarch_survey.results | selectattr('item', 'eq', inventory_hostname) | first).stdout }}"

@@ -16,13 +16,16 @@ workstation_triarch() {
 # Creates $lab_state/bundles/MINOR.tar unless it exists: the real kubelet and kubectl, Debian's containerd, runc and CNI plugins,
 # and the lab's images.
 bundle_ensure() { # MINOR
-        local dir=$lab_state/bundles/$1 node=$lab_state/layer.node options images
+        local dir=$lab_state/bundles/$1 node=$lab_state/layer.node options images name
 
         [ ! -e "$dir.tar" ] || return 0
-        options=(--config "$lab_dir/node/cluster.yaml" --kubernetes-version "$(kube_version_of "$1")")
+        options=(--config "$lab_state/cluster.yaml" --kubernetes-version "$(kube_version_of "$1")")
         mkdir -p "$dir"
         ln -sf "$(kube_dir "$1")"/{kubelet,kubectl} "$node"/usr/bin/{containerd,containerd-shim-runc-v2,ctr} "$node/usr/sbin/runc" "$dir/"
         ln -sfn "$node/usr/lib/cni" "$dir/cni"
+        for name in "$(kube_dir "$1")"/{containerd,containerd-shim-runc-v2,ctr,cni}; do
+                [ ! -e "$name" ] || ln -sfT "$name" "$dir/${name##*/}"
+        done
         mapfile -t images < <(workstation_triarch config images list "${options[@]}")
         "$lab_dir/images.py" --oci "$dir/images.tar" "$1" "${images[@]}" lab.invalid/workload:1
         workstation_triarch bundle create --from "$dir" --images "$dir/images.tar" "${options[@]}" "$dir.tar" >"$dir.log" 2>&1 ||

@@ -48,6 +48,11 @@ def content(name, minor):
         return ["sh", "-c", "trap exit TERM; sleep infinity & wait"], {}, {}
     if name == "coredns":
         return ["coredns"], {f"{BIN}/coredns": COREDNS.format(program=f"/opt/kube/{minor}/coredns").encode()}, {}
+    if name == "flannel":
+        links = {f"opt/bin/{program}": f"/opt/kube/default/{program}" for program in ("flanneld", "install-conf")}
+        return ["/opt/bin/flanneld"], {}, {**links, **IPTABLES}
+    if name == "flannel-cni-plugin":
+        return ["sh"], {}, {"flannel": "/opt/kube/default/flannel"}
     if name == "workload":
         return ["python3", "-u", "/usr/lib/triarch-lab/workload.py"], {}, {}
     return [name], {}, {f"{BIN}/{name}": f"/opt/kube/{minor}/{name}", **(IPTABLES if name == "kube-proxy" else {})}

@@ -287,21 +287,20 @@ vm_ssh() {
         ssh -F "$lab_dir/vm/ssh_config" -i "$lab_state/ssh" -S "$lab_state/$1/ssh" "${machine_address[$1]}" "${@:2}"
 }
 
-# The pod network. Each machine has a /24 of its own, and a route to that of every other machine.
+# The pod network. Each machine has a /24 of its own, and a route to that of every other machine, unless flannel runs.
 machine_pod_network() {
         local root=$lab_state/$1/root name
 
         mkdir -p "$root/etc/cni/net.d"
+        printf '\n[Route]\nGateway=%s\n' "$server_address" >>"$root/etc/systemd/network/10-host0.network"
+        ! lab_has_flannel || return 0
         cat >"$root/etc/cni/net.d/10-lab.conflist" <<END
 {"cniVersion": "1.0.0", "name": "lab", "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "dataDir": "/run/cni",
  "subnet": "10.244.${1#host}.0/24", "routes": [{"dst": "0.0.0.0/0"}]}}]}
 END
-        {
-                printf '\n[Route]\nGateway=%s\n' "$server_address"
-                for name in "${!machine_address[@]}"; do
-                        [ "$name" = "$1" ] || printf '\n[Route]\nDestination=10.244.%s.0/24\nGateway=%s\n' "${name#host}" "${machine_address[$name]}"
-                done
-        } >>"$root/etc/systemd/network/10-host0.network"
+        for name in "${!machine_address[@]}"; do
+                [ "$name" = "$1" ] || printf '\n[Route]\nDestination=10.244.%s.0/24\nGateway=%s\n' "${name#host}" "${machine_address[$name]}"
+        done >>"$root/etc/systemd/network/10-host0.network"
 }
 
 # What tells one machine from another: written before its first boot alone.

@@ -3,6 +3,7 @@
 # Clusters run the default version. Tests of upgrades start from the minor version before it.
 #
 #   KUBE_BIN_DIR   the programs of another default version. What the directory lacks (etcd, coredns) comes from the packages
+#                  With flanneld, install-conf and flannel, the pod network is flannel. Bundles take containerd and cni/ from it
 #   KUBE_MINORS    further minor versions to install, such as 1.34
 # shellcheck shell=bash disable=SC2154,SC2034 # the variables of lib.sh
 
@@ -23,6 +24,10 @@ kube_version_in() {
 
 kube_version_of() { # MINOR
         kube_version_in "$(kube_dir "$1")"
+}
+
+lab_has_flannel() {
+        [ -x "$(kube_dir "$kube_minor")/flanneld" ]
 }
 
 # Sets kube_version (v1.33.4), kube_minor (1.33) and kube_old_minor (1.32).

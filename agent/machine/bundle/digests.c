@@ -67,6 +67,38 @@ static const char *split_line(char *line, char **ret_name) {
         return pinned ? end : line;
 }
 
+/* Reads X.Y.Z from a name that contains `before`, that version and `after`. */
+static bool version_between(const char *name, const char *before, const char *after,
+                            char ret[DIGEST_VERSION]) {
+        const char *s = strstr(name, before);
+        int n = 0;
+
+        if (!s)
+                return false;
+        s += strlen(before);
+        (void)sscanf(s, "%*4[0-9].%*4[0-9].%*4[0-9]%n", &n);
+        if (n == 0 || strcmp(s + n, after) != 0)
+                return false;
+        snprintf(ret, DIGEST_VERSION, "%.*s", n, s);
+        return true;
+}
+
+/* Finds the release that a line names. runc's file name has no version, so only its URL counts: a local
+ * directory could be named after any version. */
+static void find_release(const char *path, struct digest_line *line) {
+        char containerd[64], runc[64], cni[64];
+
+        snprintf(containerd, sizeof containerd, "-linux-%s.tar.gz", oci_arch());
+        snprintf(runc, sizeof runc, "/runc.%s", oci_arch());
+        snprintf(cni, sizeof cni, "cni-plugins-linux-%s-v", oci_arch());
+        if (version_between(path, "containerd-static-", containerd, line->version))
+                line->component = BUNDLE_CONTAINERD;
+        else if (version_between(path, "runc/releases/download/v", runc, line->version))
+                line->component = BUNDLE_RUNC;
+        else if (version_between(path, cni, ".tgz", line->version))
+                line->component = BUNDLE_CNI;
+}
+
 static int parse_line(char *text, const char *file, struct digest_line *ret, struct error *e) {
         const char *digest, *own = base_name(file), *suffix = strstr(own, ".sha256");
         char *name;
@@ -83,6 +115,9 @@ static int parse_line(char *text, const char *file, struct digest_line *ret, str
                 normalize_name(name, ret->first_word);
         } else if (suffix)
                 snprintf(ret->name, sizeof ret->name, "%.*s", (int)(suffix - own), own);
+        find_release(name, ret);
+        if (!ret->component)
+                find_release(ret->name, ret);
         return 0;
 }
 
@@ -145,6 +180,19 @@ bool digests_find(const struct digests *d, const char *name, char ret[OCI_DIGEST
         return false;
 }
 
+const char *digests_release(const struct digests *d, const char *component, const char *least) {
+        const char *newest = least;
+
+        for (size_t i = 0; i < d->n; i++) {
+                const struct digest_line *line = &d->lines[i];
+
+                if (line->component && !strcmp(line->component, component) &&
+                    strverscmp(line->version, newest) > 0)
+                        newest = line->version;
+        }
+        return newest;
+}
+
 void digests_confirm(struct digests *d, const char *actual) {
         for (size_t i = 0; i < d->n; i++)
                 if (!strcmp(d->lines[i].digest, actual))
@@ -204,6 +252,10 @@ static const char *why_unused(const struct digest_line *line, const struct bundl
         if (bundle_has_image(b, line->name))
                 return "the image in the archive has another digest. Either the image differs, or the line "
                        "has the digest of a multi-platform index, which only a download can verify";
+        if (line->component || !strncmp(line->name, "containerd-", strlen("containerd-")))
+                return "the command read no file with this name or digest. A download uses the newest listed "
+                       "release unless the default is newer, and for containerd the archive "
+                       "containerd-static-*";
         return "the command read no file or image with this name or digest";
 }
 

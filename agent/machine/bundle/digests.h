@@ -6,7 +6,7 @@
 
 #include "agent/machine/bundle/manifest.h"
 
-/* The releases that a downloaded bundle contains. known_digests.c must have their digests. */
+/* The releases that a downloaded bundle contains by default. known_digests.c must have their digests. */
 #define BUNDLE_CONTAINERD_VERSION "2.3.4"
 #define BUNDLE_RUNC_VERSION       "1.4.3"
 #define BUNDLE_CNI_VERSION        "1.9.1"
@@ -14,10 +14,13 @@
 /* Looks up a release of a component for this machine's architecture. `version` has no leading "v". */
 bool digests_known(const char *component, const char *version, char ret[OCI_DIGEST]);
 
+enum { DIGEST_VERSION = 24 };
 struct digest_line {
         char digest[OCI_DIGEST];
         char name[OCI_NAME];       /* a full image name, a file name without its directory, or "" */
         char first_word[OCI_NAME]; /* the same for the name's first word, in case the rest is a remark */
+        const char *component;     /* containerd, runc or CNI, if the line names a release file; else NULL */
+        char version[DIGEST_VERSION]; /* of that release */
         unsigned number;
         bool verified;
 };
@@ -34,6 +37,9 @@ void digests_done(struct digests *d);
 int digests_parse(const char *text, const char *file, struct digests *ret, struct error *e);
 int digests_load(const char *file, struct digests *ret, struct error *e);
 bool digests_find(const struct digests *d, const char *name, char ret[OCI_DIGEST]);
+/* Returns the newest release of a component that the lines name for this machine's architecture, or `least`
+ * if none is newer. The result is borrowed. */
+const char *digests_release(const struct digests *d, const char *component, const char *least);
 
 /* Marks the lines with this digest as verified, whatever their names are. */
 void digests_confirm(struct digests *d, const char *actual);

@@ -7,26 +7,31 @@
 #include <fcntl.h>
 
 /* Formats the original address of a release file without "https://", and returns the release's number. */
-static const char *place_of(const char *component, const char *kubernetes, char out[512]) {
+static const char *place_of(const struct digests *d, const char *component, const char *kubernetes,
+                            char out[512]) {
+        const char *version;
+
         if (!strcmp(component, BUNDLE_CONTAINERD)) {
+                version = digests_release(d, component, BUNDLE_CONTAINERD_VERSION);
                 snprintf(out, 512,
-                         "github.com/containerd/containerd/releases/download/v" BUNDLE_CONTAINERD_VERSION
-                         "/containerd-static-" BUNDLE_CONTAINERD_VERSION "-linux-%s.tar.gz",
-                         oci_arch());
-                return BUNDLE_CONTAINERD_VERSION;
+                         "github.com/containerd/containerd/releases/download/v%s/"
+                         "containerd-static-%s-linux-%s.tar.gz",
+                         version, version, oci_arch());
+                return version;
         }
         if (!strcmp(component, BUNDLE_RUNC)) {
-                snprintf(out, 512,
-                         "github.com/opencontainers/runc/releases/download/v" BUNDLE_RUNC_VERSION "/runc.%s",
+                version = digests_release(d, component, BUNDLE_RUNC_VERSION);
+                snprintf(out, 512, "github.com/opencontainers/runc/releases/download/v%s/runc.%s", version,
                          oci_arch());
-                return BUNDLE_RUNC_VERSION;
+                return version;
         }
         if (!strcmp(component, BUNDLE_CNI)) {
+                version = digests_release(d, component, BUNDLE_CNI_VERSION);
                 snprintf(out, 512,
-                         "github.com/containernetworking/plugins/releases/download/v" BUNDLE_CNI_VERSION
-                         "/cni-plugins-linux-%s-v" BUNDLE_CNI_VERSION ".tgz",
-                         oci_arch());
-                return BUNDLE_CNI_VERSION;
+                         "github.com/containernetworking/plugins/releases/download/v%s/"
+                         "cni-plugins-linux-%s-v%s.tgz",
+                         version, oci_arch(), version);
+                return version;
         }
         snprintf(out, 512, "dl.k8s.io/release/%s/bin/linux/%s/%s", kubernetes, oci_arch(), component);
         return kubernetes + 1;
@@ -69,20 +74,26 @@ static int ask_origin(const struct download *d, const char *place, const char *n
 int download_program(const struct download *d, const char *component, const char *kubernetes,
                      char ret_digest[OCI_DIGEST], struct error *e) {
         char place[512], url[MIRROR_URL];
-        const char *version = place_of(component, kubernetes, place), *name = strrchr(place, '/') + 1;
+        const char *version = place_of(d->digests, component, kubernetes, place);
+        const char *name = strrchr(place, '/') + 1;
         const struct web_file f = { mirror_file(d->mirror, place, url), ret_digest, name, 0 };
+        const bool given = digests_find(d->digests, name, ret_digest);
         const char *source = "--digests";
         int r;
 
-        if (!digests_find(d->digests, name, ret_digest)) {
+        if (!given) {
                 bool known = digests_known(component, version, ret_digest);
 
                 source = known ? "the built-in table" : "the original host";
                 if (!known && (r = ask_origin(d, place, name, ret_digest, e)) < 0)
                         return r;
         }
-        if ((r = web_download(d->web, &f, d->store, e)) < 0 ||
-            (r = digests_verify(d->digests, name, ret_digest, e)) < 0)
+        r = web_download(d->web, &f, d->store, e);
+        if (r == -EBADMSG && given && !strcmp(component, BUNDLE_RUNC))
+                progress_print("[bundle] if the digest is not that of runc v%s, replace %s in %s with the "
+                               "file's URL, which has the version",
+                               version, name, d->digests->file);
+        if (r < 0 || (r = digests_verify(d->digests, name, ret_digest, e)) < 0)
                 return r;
         progress_print("[bundle] downloaded %s v%s, verified with the digest from %s", component, version,
                        source);

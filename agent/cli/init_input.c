@@ -1,7 +1,9 @@
 #include "agent/cli/init_input.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/automation.h"
+#include "agent/base/config/image_policy.h"
 #include "agent/base/config/node_ip.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/init/phase_kube.h"
@@ -55,6 +57,20 @@ static int inherit_content(const struct init_input *in) {
         return 0;
 }
 
+/* Only a new cluster gets the policy, so that a repeated init finds its files unchanged. */
+static int set_image_policy(const struct init_input *in) {
+        bool added = false;
+        int r = 0;
+
+        if (stored_cluster(in))
+                r = image_policy_inherit(in->config, in->stored);
+        else if (in->ctx.bundle && !in->ctx.one_phase)
+                r = image_policy_add(in->config, &added);
+        if (added)
+                progress_print("[init] " IMAGE_POLICY_NOTICE);
+        return r;
+}
+
 int init_input_parse(struct init_input *in, const char *text, size_t size, const char *name,
                      const struct config_flags *flags, struct error *e) {
         const struct bundle_source *bundle = in->ctx.bundle;
@@ -75,7 +91,8 @@ int init_input_parse(struct init_input *in, const char *text, size_t size, const
                 return r;
         in->ctx.config = in->config;
         config_inherit_automation(in->config, stored_cluster(in));
-        if (config_inherit_bundle_keys(in->config, in->stored) < 0 || inherit_content(in) < 0)
+        if (config_inherit_bundle_keys(in->config, in->stored) < 0 || inherit_content(in) < 0 ||
+            set_image_policy(in) < 0)
                 return error_memory(e);
         return 0;
 }

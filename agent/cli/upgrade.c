@@ -1,3 +1,4 @@
+#include "agent/base/config/image_policy.h"
 #include "agent/cli/change.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
@@ -34,10 +35,29 @@ static int deliver(const struct session *s, const struct input *in, struct propo
         return route_replace_goal(&s->record, p->route, goal, e);
 }
 
+static int add_image_policy(const struct session *s, struct proposal *p, struct error *e) {
+        CLEANUP(config_freep) struct config *goal = NULL;
+        bool added;
+        int r = generation_config(route_goal(p->route), s->own, &goal, e);
+
+        if (r < 0)
+                return r;
+        if (image_policy_add(goal, &added) < 0)
+                return error_memory(e);
+        if (!added)
+                return 0;
+        finding_add(p->findings, FINDING_WARNING, IMAGE_POLICY_NOTICE);
+        return route_replace_goal(&s->record, p->route, goal, e);
+}
+
 static int propose(const struct session *s, const struct input *in, const char *version, struct proposal *p,
                    struct error *e) {
+        const bool loads_images = bundle_source_given(&in->bundle) || in->flags.archive;
+        int r;
+
         *p = (struct proposal){ .kind = RECORD_UPGRADE, .findings = json_array() };
-        return route_to_version(&s->record, s->own, version, in->intermediate, &p->route, p->findings, e);
+        r = route_to_version(&s->record, s->own, version, in->intermediate, &p->route, p->findings, e);
+        return r < 0 || !loads_images ? r : add_image_policy(s, p, e);
 }
 
 /* Formats the newest known patch release of `minor`, or "" if no supported one is newer than `now`. */

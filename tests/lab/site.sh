@@ -16,7 +16,7 @@ site_create() {
 
         machines_fresh "${site_machines[@]}"
         install_libnftables "${machines[@]}"
-        on host1 sed -i "/^cni: none/a serviceAddresses: [$site_address]" /root/lab/cluster.yaml
+        on host1 sed -i "/^cni:/a serviceAddresses: [$site_address]" /root/lab/cluster.yaml
         begin=$SECONDS
         timed on host1 triarch init "${init_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "init exited with $status"; }

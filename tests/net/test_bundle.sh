@@ -150,6 +150,25 @@ check "the built-in digest refuses another containerd" exited 1 'containerd-stat
 create '' missing.tar --mirror $mirror --kubernetes-version v1.36.2
 check "a release that the mirror lacks is named" exited 1 'v1.36.2.*HTTP status 404'
 
+# --- newer releases of the runtime
+mkdir -p www/github.com/{containerd/containerd,containernetworking/plugins,opencontainers/runc}/releases/download/v10.0.10
+program newer/bin/containerd && program newer/bin/containerd-shim-runc-v2 && program newer/cni/loopback
+tar -C newer -czf "www/github.com/containerd/containerd/releases/download/v10.0.10/containerd-static-10.0.10-linux-$arch.tar.gz" bin
+tar -C newer/cni -czf "www/github.com/containernetworking/plugins/releases/download/v10.0.10/cni-plugins-linux-$arch-v10.0.10.tgz" .
+program "www/github.com/opencontainers/runc/releases/download/v10.0.10/runc.$arch"
+sha256sum www/github.com/*/*/*/*/v10.0.10/* >newer-digests
+printf '%064d  containerd-static-%s.tar.gz\n' 0 "10.0.9-linux-$arch" 0 11.0.0-linux-s390x 0 "11.0.0-rc.1-linux-$arch" >>newer-digests
+create '' newer.tar --digests newer-digests
+check "--digests selects the newest releases for this architecture" [ "$status $(grep -c 'downloaded .* v10.0.10,' <<<"$out")" = "0 3" ]
+check "and the bundle has them" cmp <(tar -xOf newer.tar containerd/containerd) newer/bin/containerd
+sed 's|www/.*/||' newer-digests >bare-digests
+create '' bare-name.tar --digests bare-digests
+check "runc needs its URL" exited 1 "replace runc.$arch in bare-digests with the file's URL"
+{ cat digests && printf '%064d  %s\n' 0 "cni-plugins-linux-$arch-v1.0.0.tgz"; } >older-digests
+create '' older.tar --digests older-digests
+check "an older release is not selected" exited 0 'v1.0.0.tgz was not verified.*unless the default is newer'
+rm -r www/github.com/*/*/*/*/v10.0.10 newer newer.tar older.tar
+
 create handshake retried.tar
 check "a failed TLS handshake is retried" cmp origin.tar retried.tar
 SSL_CERT_FILE=nowhere create '' bad.tar --mirror cn
@@ -217,6 +236,18 @@ run init phase install --root downloaded --download --digests wrong --kubernetes
 check "--digests also applies to an earlier download" exited 1 'kubelet does not match this digest'
 run bundle check origin.tar --digests wrong
 check "and to check" exited 1 'kubelet does not match this digest'
+
+# --- the kubelet's policy for loaded images
+init_tree() { # ROOT OPTION...
+        mkdir -p "$1"
+        run init --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11 --node-name n1 --kubernetes-version $version --root "$@"
+}
+init_tree offline --bundle origin.tar
+check "with a bundle, the kubelet uses each image that is present" grep 'Policy: NeverVerify$' offline/var/lib/kubelet/config.yaml
+init_tree offline
+check "a repeated init keeps that policy" exited 0 'nothing was changed'
+init_tree online
+check "without a bundle, the kubelet keeps its default" [ "$status $(grep -c NeverVerify online/var/lib/kubelet/config.yaml)" = "0 0" ]
 
 # --- the operator's own files
 tar -xOf origin.tar images/images.tar >images.tar

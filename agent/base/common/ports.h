@@ -12,6 +12,7 @@
 #define PORT_PROXY_HEALTHZ       10256
 #define PORT_CONTROLLER_MANAGER  10257
 #define PORT_SCHEDULER           10259
+#define PORT_FLANNEL_HEALTHZ     8081
 #define PORT_FLANNEL_VXLAN       8472 /* UDP, like the next two: flannel's defaults */
 #define PORT_FLANNEL_WIREGUARD   51820
 #define PORT_FLANNEL_WIREGUARD_6 51821 /* its tunnel over IPv6 */

@@ -2,6 +2,7 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/config/node_ip.h"
 #include "agent/setup/preflight/checks.h"
+#include "agent/state/render/addon.h"
 #include "vrrp/link/neighbour.h"
 #include "vrrp/link/port.h"
 #include <arpa/inet.h>
@@ -89,6 +90,12 @@ void preflight_metrics_port(struct preflight *p, const struct preflight_check *c
         check_port(p, c, config->metrics_port,
                    (struct in_addr){ htonl(config->metrics_family ? INADDR_ANY : INADDR_LOOPBACK) },
                    "the agent's metrics");
+}
+
+void preflight_flannel_port(struct preflight *p, const struct preflight_check *c) {
+        if (!addon_unwanted(p->ctx->config, "flannel"))
+                check_port(p, c, PORT_FLANNEL_HEALTHZ, (struct in_addr){ INADDR_ANY },
+                           "flannel. This node has no pod network until you free the port");
 }
 
 void preflight_sealed_port(struct preflight *p, const struct preflight_check *c) {

@@ -27,6 +27,8 @@ static void test_warnings(void **state) {
                 { IN_CLUSTER("enrollPort: 10256"), "used by kube-proxy's healthzBindAddress" },
                 { IN_CLUSTER("enrollPort: 10256") "proxy: {disabled: true}", NULL },
                 { IN_CLUSTER("") PROXY "metricsBindAddress: 0.0.0.0:7645", "port 7645 is also used" },
+                { IN_CLUSTER("enrollPort: 8081"), "enrollPort: port 8081 is also used by flannel" },
+                { IN_CLUSTER("enrollPort: 8081\ncni: none"), NULL },
                 { IN_CLUSTER("enrollPort: 8472"), NULL },
                 { WITH_VIP("port: 8472"), "vip.port: port 8472 is also used by flannel" },
                 { WITH_VIP("port: 7646"), NULL },

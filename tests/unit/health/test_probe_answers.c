@@ -1,4 +1,5 @@
 /* What answers mean to the probes, and what is told of them: of an API server, etcd and chronyd. */
+#include "agent/failover/health/kubelet_probe.h"
 #include "pki/cert.h"
 #include "pki/key.h"
 #include "tests/unit/probe_server.h"
@@ -127,6 +128,25 @@ static void test_errors_are_told(void **state) {
         spin_until_reports(&f.seen, 4); /* by the interval */
         end(pid);
         close_probe(&f);
+}
+
+/* From 1.36, /livez fails for up to a minute while the watch caches fill. A rollout fails after 30 s of any
+ * other outcome. */
+static void test_filling_caches_are_only_not_ready(void **state) {
+        const struct pod_probe probe = { .field = "startupProbe",
+                                         .type = POD_PROBE_HTTP,
+                                         .host = "127.0.0.1",
+                                         .port = 11080,
+                                         .path = "/livez" };
+        pid_t pid = serve(
+                "HTTP/1.1 500 No\r\nContent-Length: 41\r\n\r\n[-]poststarthook/storage-readiness failed");
+        struct kubelet_probe_result result;
+
+        (void)state;
+        kubelet_probe_send(&probe, 60000, NULL, &result);
+        end(pid);
+        assert_int_equal(result.status, 500);
+        assert_int_equal(result.outcome, KUBELET_PROBE_NOT_READY);
 }
 
 static void expect_told(const char *body, const char *told) {
@@ -262,6 +282,7 @@ int main(void) {
                 cmocka_unit_test(test_urls),
                 cmocka_unit_test(test_an_answer_without_end_is_cut),
                 cmocka_unit_test(test_errors_are_told),
+                cmocka_unit_test(test_filling_caches_are_only_not_ready),
                 cmocka_unit_test(test_the_fault_is_told),
                 cmocka_unit_test(test_an_ended_certificate_is_named),
                 cmocka_unit_test(test_missing_files_are_no_evidence),

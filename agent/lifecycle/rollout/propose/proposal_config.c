@@ -1,6 +1,7 @@
 /* The proposed configuration, as read from the operator's file. */
 #include "agent/base/common/paths.h"
 #include "agent/base/config/automation.h"
+#include "agent/base/config/image_policy.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/lifecycle/rollout/propose/proposal.h"
@@ -318,7 +319,8 @@ static int read_config(struct reading *x, struct config **ret) {
                    "/v1beta3")) /* which lacks this field */
                 c->certificate_validity_s = x->current_gen->certificate_validity_s;
         if (config_inherit_bundle_keys(c, x->current_gen) < 0 ||
-            config_inherit_content(c, x->current_gen) < 0 || config_render(c, true, &text, &size) < 0)
+            image_policy_inherit(c, x->current_gen) < 0 || config_inherit_content(c, x->current_gen) < 0 ||
+            config_render(c, true, &text, &size) < 0)
                 return error_memory(x->e);
         if ((r = fields_differing(x->current_text, text, check_field, x)) < 0 || (r = check_whole(x, c)) < 0)
                 return r;

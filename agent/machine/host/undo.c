@@ -2,6 +2,7 @@
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
+#include "agent/machine/host/syn_timeout.h"
 
 enum { TIMEOUT_S = 90 };
 
@@ -52,6 +53,8 @@ int host_undo(const char *root, struct unit_bus *b, void (*on_warning)(void *use
         };
         struct undoing u = { b, on_warning, userdata };
 
+        if (!*root && syn_timeout_set(false, e) < 0)
+                on_warning(userdata, e->message);
         checkpoint_discard_all(root);
         return managed_undo(root, undoers, &u, warn, ret, e);
 }

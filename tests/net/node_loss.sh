@@ -47,7 +47,7 @@ start_api_server() { # 1 or 2
 		--service-account-issuer https://kubernetes.default.svc --service-account-key-file $pki/sa.pub --authorization-mode RBAC \
 		--service-account-signing-key-file $pki/sa.key --disable-admission-plugins TaintNodesByCondition,ServiceAccount
 }
-start_api_with_etcd() {
+create_credentials() {
 	local phase
 	configure_member 1 report
 	mkdir -p "$dir/root/etc/triarch" "$dir/kubelets"
@@ -56,6 +56,9 @@ start_api_with_etcd() {
 	done
 	must mount -t overlay -o "lowerdir=$dir/root/etc:/etc" over /etc
 	sed -n 's/^ *client-.*-data: //p' /etc/kubernetes/super-admin.conf | base64 -d >"$dir/admin.pem"
+}
+start_api_with_etcd() {
+	create_credentials
 	serve etcd --data-dir "$dir/etcd" --unsafe-no-fsync --listen-client-urls https://127.0.0.1:2379,https://10.77.0.1:2379 \
 		--advertise-client-urls https://10.77.0.1:2379 --cert-file $pki/etcd/server.crt --key-file $pki/etcd/server.key
 	start_api_server 1

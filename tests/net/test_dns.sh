@@ -28,7 +28,7 @@ terminating() { k get pods -o 'jsonpath={.items[?(@.metadata.deletionTimestamp)]
 is_terminating() { [ "$(terminating)" = "$1" ]; } # NODE
 count_probes() { # I MEMBER
 	in_ns "$1" nft "add table inet probes; delete table inet probes; add table inet probes; add chain inet probes input { type filter hook input priority -1; };
-		add rule inet probes input ip saddr 10.77.0.$2 tcp dport 10250 tcp flags syn counter"
+		add rule inet probes input ip saddr 10.77.0.$2 tcp dport ${port:-10250} tcp flags syn counter"
 }
 was_probed() { [ "$(in_ns "$1" nft list table inet probes | grep -oP 'packets \K\d+')" -ge "$2" ]; } # I TIMES
 await_rounds() { # I MEMBER ROUNDS
@@ -142,7 +142,7 @@ expect "a listening kubelet does not see the probes" test "$(wc -l <"$dir/accept
 
 rm "$dir/kubelets/n5"
 block 5 10.77.0.1
-await_rounds 5 1 12
+port=10248 await_rounds 5 1 11 # the unanswered probes of port 10250 are retransmitted
 expect "one member's vote is not enough, even if the kubelet is stopped" is "" recorded
 unblock 5
 power_on 5

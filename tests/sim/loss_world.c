@@ -195,8 +195,9 @@ static void exchange(struct world *w, unsigned self) {
 static void judge(struct world *w, unsigned self, unsigned i) {
         struct voter *m = &w->member[self];
         struct cached_node *n = m->cache.nodes.v[i];
-        const struct loss_view view = { w->now_ms, ballot_members(&m->cache, w->node[self].name), n->votes,
-                                        i < w->members && agent_reaches(w, self, i), w->may_act };
+        const struct loss_view view = { w->now_ms,  ballot_members(&m->cache, w->node[self].name),
+                                        n->votes,   i < w->members && agent_reaches(w, self, i),
+                                        w->may_act, false };
         const bool was_lost = n->evidence.lost;
         enum loss_action action;
 

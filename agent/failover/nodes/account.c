@@ -2,9 +2,14 @@
 #include "agent/base/clients/kube_apply.h"
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/jread.h"
+#include "agent/failover/services/admission.h"
 #include <errno.h>
 
 const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOSS_OBJECT };
+
+/* An empty ConfigMap that exists only with LOSS_ACCESS_ACT. The workers' own ConfigMap would not do: it
+ * changes only in a rollout, and an upgrade of the package starts none. */
+#define ENABLED LOSS_OBJECT "-enabled"
 
 // clang-format off
 #define WRITER LOSS_OBJECT "-endpoints"
@@ -21,7 +26,12 @@ static const char *const objects[] = {
         [LOSS_ACCESS_WATCH] =
                 OBJECT("v1", "ServiceAccount", LOSS_OBJECT, IN("kube-system"))
                 "automountServiceAccountToken: false\n"
-                GRANT("ClusterRole", "", "apiGroups: [''], resources: [nodes], verbs: [list, watch]"),
+                GRANT("ClusterRole", "", "apiGroups: [''], resources: [nodes], verbs: [list, watch]")
+                RBAC("Role", ENABLED, IN("kube-system"))
+                "rules: [{apiGroups: [''], resources: [configmaps], resourceNames: [" ENABLED "], verbs: [get]}]\n"
+                RBAC("RoleBinding", ENABLED, IN("kube-system"))
+                "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: " ENABLED "}\n"
+                "subjects: [{apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:nodes'}]\n",
         [LOSS_ACCESS_REPORT] =
                 OBJECT("v1", "ConfigMap", LOSS_OBJECT, IN("kube-system"))
                 GRANT("Role", IN("kube-system"),
@@ -35,7 +45,9 @@ static const char *const objects[] = {
                 "- {apiGroups: [''], resources: [pods], verbs: [list]}\n"
                 "- {apiGroups: [''], resources: [pods/status, nodes/status], verbs: [patch]}\n"
                 BINDING("RoleBinding", "ClusterRole", WRITER, IN("kube-system")), /* for CoreDNS */
-        [LOSS_ACCESS_ACT] = BINDING("ClusterRoleBinding", "ClusterRole", WRITER, ""),
+        [LOSS_ACCESS_ACT] =
+                BINDING("ClusterRoleBinding", "ClusterRole", WRITER, "")
+                OBJECT("v1", "ConfigMap", ENABLED, IN("kube-system")),
 };
 // clang-format on
 
@@ -44,9 +56,16 @@ static int reconcile_object(struct kube *k, const json_t *object, bool wanted, s
         int r;
 
         if (wanted)
-                return kube_server_apply(k, object, true, NULL, e);
+                return admission_apply_if_changed(k, object, e);
         if ((r = kube_ref_of(object, &ref, e)) == 0)
                 r = kube_delete(k, &ref, e);
+        return r == -ENOENT ? 0 : r;
+}
+
+int loss_read_enabled(struct kube *k, bool *ret, struct error *e) {
+        int r = kube_get(k, &(struct kube_ref){ "v1", "ConfigMap", "kube-system", ENABLED }, NULL, e);
+
+        *ret = r == 0;
         return r == -ENOENT ? 0 : r;
 }
 

@@ -15,5 +15,8 @@ extern const struct kube_ref loss_ballots_ref;
 /* Grants this access, revokes any wider one, and requests a token. *ret_token is malloc'ed and secret. Errors
  * are as in agent/base/clients/kube.h. */
 int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e);
+/* Reads whether nodeFailover is enabled, with a kubelet's credentials. Returns -EPERM if all masters run an
+ * older release. */
+int loss_read_enabled(struct kube *k, bool *ret, struct error *e);
 
 #endif

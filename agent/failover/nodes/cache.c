@@ -67,6 +67,7 @@ static void clear(struct cache_table *t) {
 void cache_forget(struct cache *c) {
         clear(&c->slices);
         clear(&c->publishing);
+        clear(&c->headless);
         c->endpoints = 0;
         c->too_large = false;
         for (size_t i = 0; i < c->nodes.n; i++)
@@ -110,6 +111,10 @@ static void read_identity(struct cached_node *n, const json_t *object) {
                 evidence_reboot(&n->evidence);
 }
 
+static bool opts_out(const json_t *map) {
+        return json_object_get(map, LOSS_OPT_OUT) && strcmp(json_text(map, LOSS_OPT_OUT), "enabled") != 0;
+}
+
 static void read_state(struct cached_node *n, const json_t *object) {
         const json_t *meta = json_object_get(object, "metadata");
         const json_t *labels = json_object_get(meta, "labels"), *notes = json_object_get(meta, "annotations");
@@ -120,6 +125,7 @@ static void read_state(struct cached_node *n, const json_t *object) {
                 n->evidence.lease.alive_ms = 0;
         n->member = json_object_get(labels, "node-role.kubernetes.io/control-plane") ||
                     json_object_get(labels, CONFIG_WITNESS_ROLE);
+        n->evidence.exempt = opts_out(labels) || opts_out(notes);
         n->ready = parsed.ready;
         n->ready_since = parsed.ready_since;
         n->marked = !n->ready && !strcmp(json_text(kube_condition(object, "Ready"), "reason"), LOSS_REASON);
@@ -205,6 +211,7 @@ static int add_slice(struct cache *c, const char *key, const json_t *object) {
         json_array_foreach(endpoints, i, endpoint) {
                 s->v[i].node = pack(&space, json_text(endpoint, "nodeName"));
                 s->v[i].pod = pack(&space, target_of(endpoint, owner));
+                s->v[i].has_hostname = *json_text(endpoint, "hostname");
                 s->v[i].ready = !json_is_false(json_at(endpoint, "conditions", "ready")); /* missing: true */
         }
         c->endpoints += s->n + 1;
@@ -228,14 +235,21 @@ int cache_slice(void *userdata, const json_t *object, bool deleted) {
         return 0;
 }
 
+static int set_membership(struct cache_table *t, const char *key, bool member) {
+        drop(t, cache_find(t, key));
+        return !member || add(t, key, sizeof(char *)) ? 0 : -ENOMEM;
+}
+
 int cache_service(void *userdata, const json_t *object, bool deleted) {
         const json_t *meta = json_object_get(object, "metadata");
+        const json_t *spec = deleted ? NULL : json_object_get(object, "spec");
         struct cache *c = userdata;
         char key[KEY_SIZE];
+        int r;
 
         c->changes++;
-        drop(&c->publishing, cache_find(&c->publishing, qualify(meta, json_text(meta, "name"), key)));
-        if (deleted || !json_flag(json_object_get(object, "spec"), "publishNotReadyAddresses"))
-                return 0;
-        return add(&c->publishing, key, sizeof(char *)) ? 0 : -ENOMEM;
+        qualify(meta, json_text(meta, "name"), key);
+        if ((r = set_membership(&c->publishing, key, json_flag(spec, "publishNotReadyAddresses"))) < 0)
+                return r;
+        return set_membership(&c->headless, key, !strcmp(json_text(spec, "clusterIP"), "None"));
 }

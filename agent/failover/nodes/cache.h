@@ -10,6 +10,8 @@
 #define LOSS_REASON "NodeUnreachable" /* of the Ready conditions that triarch sets, in pods and Nodes */
 /* The annotation of a Node whose pods may be marked. Any master can therefore restore them. */
 #define LOSS_RECORD "triarch.dev/withdrawn"
+/* The label or annotation with which a Node opts out. Any value but "enabled" does, so a typo is harmless. */
+#define LOSS_OPT_OUT "triarch.dev/node-failover"
 
 enum { LOSS_MAX_NODES = 5000, LOSS_MAX_ENDPOINTS = 200000, LOSS_ID_SIZE = 40 };
 
@@ -32,6 +34,7 @@ struct cached_node {
                 enum loss_action action;
                 time_t since;
                 unsigned votes;
+                bool confirmed; /* by a missed renewal of the Lease */
                 bool slices_changed, recorded, pods_marked, has_master_lease;
         } progress;
         bool all_marked; /* even its last endpoints */
@@ -39,7 +42,7 @@ struct cached_node {
 
 struct cached_endpoint {
         char *node, *pod; /* "" if missing. An API server has its address in place of the pod */
-        bool ready;
+        bool ready, has_hostname;
 };
 enum slice_owner { SLICE_OF_CONTROLLER, SLICE_OF_API_SERVERS, SLICE_FOREIGN };
 struct cached_slice {
@@ -59,6 +62,7 @@ struct cache_table {
 struct cache {
         struct cache_table nodes, slices;
         struct cache_table publishing; /* the Services with publishNotReadyAddresses */
+        struct cache_table headless;   /* the Services without a cluster IP */
         size_t endpoints;              /* each slice counts as one more */
         bool too_large;                /* an object was dropped, because it exceeds a limit */
         unsigned changes;

@@ -8,6 +8,7 @@
 #include "agent/failover/nodes/ballot.h"
 #include "agent/failover/nodes/restore.h"
 #include "agent/failover/nodes/withdraw.h"
+#include "agent/failover/services/admission.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -19,7 +20,7 @@ enum {
         URGENT_MS = 6000,  /* from the beginning of a silence */
         POLL_MS = 800,     /* between two reads of a Lease, and between two ballots when nothing is urgent */
         WORK_MS = 1000,    /* until no further node is begun in a round, because the ballots would expire */
-        GRACE_LEFT_S = 35, /* of Kubernetes' default grace period, when the Node is marked */
+        GRACE_USED_S = 15, /* of Kubernetes' grace period, when the Node is marked */
         RENEWALS_PER_LEASE = 4, /* as the kubelet does */
 };
 
@@ -157,7 +158,7 @@ bool monitor_assess(struct monitor *m) {
 
                 evidence_crowd(e, suspects, m->cache.nodes.n);
                 /* Among many workers, some probe is lost in every round. */
-                urgent |= e->answered && e->silent >= (n->member ? 1 : LOSS_SUSPECT_ROUNDS) &&
+                urgent |= e->answered && !e->exempt && e->silent >= (n->member ? 1 : LOSS_SUSPECT_ROUNDS) &&
                           now_ms() - e->silent_ms < URGENT_MS;
         }
         return urgent;
@@ -175,7 +176,7 @@ static bool exchange_ballots(struct monitor *m) {
         m->rejected |= r == -ENOENT;
         if (r == 0)
                 m->exchanged_ms = begun_ms;
-        else if (r == -EAGAIN)
+        else if (admission_api_is_down(r, &e))
                 monitor_log(m, "cannot vote on silent nodes yet: the API server or etcd does not respond");
         else
                 check(m, r, "vote on silent nodes", &e);
@@ -214,6 +215,7 @@ static int perform(struct monitor *m, struct cached_node *n, struct verdict v, u
 
         if (m->config->witness || (w.only && (!v.dns || m->config->dns_disabled)))
                 return 0;
+        n->progress.confirmed = v.action == LOSS_NOT_READY;
         r = withdraw_node(&w, &m->cache, &e);
         if (w.slices)
                 monitor_log(m, "%s is down: removed its endpoints from %u EndpointSlice%s (%s)", n->name,
@@ -243,7 +245,8 @@ static size_t first_to_judge(const struct cache *c) {
 
 static void judge(struct monitor *m, bool has_quorum, unsigned timeout_ms) {
         struct loss_view view = { .members = ballot_members(&m->cache, m->config->node_name),
-                                  .may_act = m->access == LOSS_ACCESS_ACT && !m->cache.too_large };
+                                  .may_act = m->access == LOSS_ACCESS_ACT && !m->cache.too_large,
+                                  .long_grace = m->grace.extended };
         const size_t first = first_to_judge(&m->cache);
         CLEANUP(jread_decref) json_t *report = NULL;
         struct error e;
@@ -300,7 +303,8 @@ static void follow_up(struct monitor *m, struct cached_node *n) {
         struct error e;
 
         close_verdict(m, n);
-        if (has_marks && n->marked && !n->all_marked && time(NULL) - n->ready_since >= GRACE_LEFT_S)
+        if (has_marks && n->marked && !n->all_marked &&
+            time(NULL) - n->ready_since >= m->grace.seconds - GRACE_USED_S)
                 n->all_marked =
                         check(m, withdraw_remaining(k, n->name, &e), "mark the pods of a lost node", &e) == 0;
         if (!n->ready)

@@ -7,6 +7,7 @@
 #include "agent/failover/dns/pods.h"
 #include "agent/failover/nodes/account.h"
 #include "agent/failover/nodes/cache.h"
+#include "agent/failover/nodes/grace.h"
 
 struct monitor {
         /* The caller owns these. */
@@ -15,6 +16,7 @@ struct monitor {
         struct kube *kube;  /* with the token of account.h */
         struct kube *admin; /* for the rare cleanup that the account may not do */
         enum loss_access access;
+        struct node_grace grace;
         struct cache cache;
         bool rejected; /* set if the account or its objects have to be prepared again */
 

@@ -1,6 +1,7 @@
 #include "agent/failover/nodes/restore.h"
 #include "agent/base/common/jread.h"
 #include "agent/failover/nodes/withdraw.h"
+#include "agent/failover/services/admission.h"
 #include <errno.h>
 
 static bool holds(const json_t *object, const char *condition) {
@@ -21,21 +22,32 @@ static struct readiness readiness_of(const json_t *pod) {
         return (struct readiness){ "True", NULL, NULL };
 }
 
-int restore_pods(struct kube *k, const struct cached_node *node, struct error *e) {
-        CLEANUP(jread_decref) json_t *pods = NULL, *patch = NULL;
-        int changed = 0, r = kube_list_pods(k, node->name, &pods, e);
+/* Returns the number of changed pods. A pod that admission rejects does not keep the others marked. */
+static int unmark(struct kube *k, const json_t *pods, struct error *e) {
+        int changed = 0, failure = 0;
 
-        for (size_t i = 0; i < json_array_size(pods) && r == 0; i++) {
+        for (size_t i = 0; i < json_array_size(pods) && !admission_api_is_down(failure, e); i++) {
                 const json_t *pod = json_array_get(pods, i);
+                int r;
 
                 if (strcmp(json_text(kube_condition(pod, "Ready"), "reason"), LOSS_REASON) != 0 ||
                     holds(pod, "Ready"))
                         continue;
-                r = pod_set_readiness(k, pod, readiness_of(pod), e);
+                if ((r = pod_set_readiness(k, pod, readiness_of(pod), e)) < 0)
+                        failure = r;
                 changed++;
         }
+        return failure < 0 ? failure : changed;
+}
+
+int restore_pods(struct kube *k, const struct cached_node *node, struct error *e) {
+        CLEANUP(jread_decref) json_t *pods = NULL, *patch = NULL;
+        int changed, r = kube_list_pods(k, node->name, &pods, e);
+
         if (r < 0)
                 return r;
+        if ((changed = unmark(k, pods, e)) < 0)
+                return changed;
         patch = json_pack("{s:{s:s, s:{s:n}}}", "metadata", "resourceVersion", node->version, "annotations",
                           LOSS_RECORD);
         r = patch ? kube_patch_status(k, &(struct kube_ref){ "v1", "Node", NULL, node->name }, patch, e)

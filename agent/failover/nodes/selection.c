@@ -53,10 +53,26 @@ static bool has_survivor(const struct cache *c, const struct cached_slice *of,
         return false;
 }
 
+static bool is_same_pod(const struct selected *a, const struct selected *b) {
+        return !strcmp(a->endpoint->pod, b->endpoint->pod) &&
+               in_namespace(a->slice, b->slice->key, strcspn(b->slice->key, "/"));
+}
+
 static void keep_pod(struct selection *s, const struct selected *last) {
         for (struct selected *x = s->v; x < s->v + s->n; x++)
-                x->kept |= !strcmp(x->endpoint->pod, last->endpoint->pod) &&
-                           in_namespace(x->slice, last->slice->key, strcspn(last->slice->key, "/"));
+                x->kept |= is_same_pod(x, last);
+}
+
+/* Checks whether the pod has a DNS name of its own, or is in no Service that kube-proxy forwards. */
+static bool is_reached_by_name(const struct cache *c, const struct selection *s, const struct selected *of) {
+        if (!cache_find(&c->headless, of->slice->service))
+                return false;
+        if (of->endpoint->has_hostname)
+                return true;
+        for (const struct selected *x = s->v; x < s->v + s->n; x++)
+                if (is_same_pod(x, of) && !cache_find(&c->headless, x->slice->service))
+                        return false;
+        return true;
 }
 
 int selection_make(const struct cache *c, const struct cached_node *node, const struct dns_pods *only,
@@ -73,7 +89,8 @@ int selection_make(const struct cache *c, const struct cached_node *node, const 
                 }
         }
         for (size_t i = 0; i < ret->n; i++)
-                if (LOSS_GUARD(LAST) && !has_survivor(c, ret->v[i].slice, node))
+                if ((LOSS_GUARD(LAST) && !has_survivor(c, ret->v[i].slice, node)) ||
+                    (!node->progress.confirmed && is_reached_by_name(c, ret, &ret->v[i])))
                         keep_pod(ret, &ret->v[i]);
         return 0;
 }

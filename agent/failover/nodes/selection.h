@@ -2,6 +2,8 @@
  *
  * A pod keeps all its endpoints if one of its Services has no ready endpoint on a reachable node. The pod has
  * only one Ready condition, so the EndpointSlice controller would undo a withdrawal from the other Services.
+ * A pod that clients find through a headless Service stays until the loss is confirmed: no other pod can take
+ * over its name, and resolvers would cache the negative answer for longer than a short interruption lasts.
  * Services with publishNotReadyAddresses, and the slices of other controllers, are never changed. */
 #ifndef AGENT_NODES_SELECTION_H
 #define AGENT_NODES_SELECTION_H

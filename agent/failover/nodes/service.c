@@ -8,6 +8,8 @@
 #include "agent/base/util/file.h"
 #include "agent/failover/nodes/monitor.h"
 #include "agent/failover/nodes/probe.h"
+#include "agent/failover/services/admission.h"
+#include "agent/machine/host/syn_timeout.h"
 #include <errno.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -25,6 +27,7 @@ enum {
 
 struct service {
         struct monitor monitor; /* has a client only while its cache is complete */
+        struct prober prober;
         struct dns_spreader dns;
         struct kube_watch *watch;
         struct kube_identity who; /* borrows the next three */
@@ -50,6 +53,7 @@ static void disconnect(struct service *s) {
 static void service_done(struct service *s) {
         disconnect(s);
         kube_free(s->monitor.admin);
+        prober_done(&s->prober);
         cache_done(&s->monitor.cache);
         dns_pods_done(&s->dns.pods);
 }
@@ -104,7 +108,7 @@ static void reconnect(struct service *s) {
             (r = kube_new(&s->who, &m->kube, &e)) < 0)
                 disconnect(s);
         s->has_quorum = r == 0;
-        s->unreachable = r == -EAGAIN; /* `triarch status` reports the API server's health */
+        s->unreachable = admission_api_is_down(r, &e); /* `triarch status` reports the API server's health */
         if (r == 0)
                 monitor_log(m, "watching the nodes through %s", s->server);
         else if (!s->unreachable)
@@ -206,7 +210,7 @@ static void run_round(struct service *s) {
 
         s->round++;
         if (m->access != LOSS_ACCESS_WATCH)
-                node_probe_round(&m->cache, m->config->node_name, s->round);
+                node_probe_round(&s->prober, &m->cache, m->config->node_name, s->round);
         follow(s, end_us);
         urgent = monitor_assess(m);
         if (needs_connection(s, urgent)) {
@@ -250,10 +254,14 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &m->admin, e) < 0)
                 return RETRY_MS; /* admin.conf may not exist yet */
         m->config = c;
+        m->grace = node_grace_read("", c);
+        if (syn_timeout_set(c->node_failover == NODE_FAILOVER_ENABLED, e) < 0)
+                monitor_log(m, "%s", e->message);
         if (m->access != access_of(c)) {
                 m->access = access_of(c);
                 m->voted = false;
                 disconnect(s);
+                prober_done(&s->prober);
                 cache_done(&m->cache);
         }
         for (unsigned i = 0; i < RELOAD_ROUNDS && config_changed_ns() == changed_ns; i++)

@@ -21,13 +21,21 @@ static void undo_verdict(struct evidence *e, int64_t now_ms) {
         e->lost = false;
 }
 
+void evidence_answer(struct evidence *e, int64_t late_ms, int64_t now_ms) {
+        undo_verdict(e, now_ms);
+        e->answered = true;
+        e->silent = 0;
+        e->crowded = false;
+        /* TCP's slow start doubles a queue within one round trip, and a full queue drops probes. */
+        e->patient_until_ms = now_ms + (2 * late_ms < LOSS_LATE_MS ? 2 * late_ms : LOSS_LATE_MS);
+}
+
 void evidence_probe(struct evidence *e, bool answered, int64_t now_ms) {
-        if (answered) {
-                undo_verdict(e, now_ms);
-                e->answered = true;
-                e->silent = 0;
-                e->crowded = false;
-        } else if (++e->silent == 1)
+        if (answered)
+                evidence_answer(e, 0, now_ms);
+        if (answered || now_ms < e->patient_until_ms)
+                return;
+        if (++e->silent == 1)
                 e->silent_ms = now_ms;
         else if (e->silent == LOSS_SUSPECT_ROUNDS) /* an earlier renewal says nothing about this silence */
                 e->lease = (struct lease_evidence){ 0 };
@@ -64,8 +72,8 @@ void evidence_reboot(struct evidence *e) {
 }
 
 bool evidence_is_silent(const struct evidence *e, unsigned rounds, int64_t now_ms) {
-        return (e->answered || !LOSS_GUARD(ANSWERED)) && e->silent >= (LOSS_GUARD(SILENCE) ? rounds : 1) &&
-               now_ms - e->silent_ms < LOSS_WINDOW_MS;
+        return !e->exempt && (e->answered || !LOSS_GUARD(ANSWERED)) &&
+               e->silent >= (LOSS_GUARD(SILENCE) ? rounds : 1) && now_ms - e->silent_ms < LOSS_WINDOW_MS;
 }
 
 bool evidence_is_stale(const struct evidence *e) {
@@ -107,7 +115,7 @@ static enum loss_action action_of(const struct evidence *e, const struct loss_vi
                 return LOSS_HELD_DOWN;
         if (LOSS_GUARD(STALE) && !(evidence_is_stale(e) && v->now_ms - e->lease.read_ms < READ_GAP_MS))
                 return LOSS_WITHDRAWN;
-        return LOSS_NOT_READY;
+        return v->long_grace ? LOSS_WITHDRAWN : LOSS_NOT_READY;
 }
 
 struct verdict loss_decide(struct evidence *e, const struct loss_view *v) {

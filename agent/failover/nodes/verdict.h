@@ -50,16 +50,19 @@ enum {
         LOSS_SUSPECT_ROUNDS = 2, /* until a node counts toward the limit, and no longer as a survivor */
         LOSS_BALLOT_ROUNDS = 4,  /* until the exchange of ballots begins, and CoreDNS may fail over */
         LOSS_VOTE_ROUNDS = 5,    /* until this member votes against the node */
+        LOSS_LATE_MS = 10000,    /* until the answer to a probe no longer counts */
         LOSS_WINDOW_MS = 90000,
 };
 
 /* One member's observations of one node. Initialize it with zeros. */
 struct evidence {
         bool answered;   /* at any time */
+        bool exempt;     /* the Node has opted out, so its silence is never judged */
         unsigned silent; /* consecutive rounds */
         int64_t silent_ms;
-        bool crowded; /* too many nodes were silent at some time of this silence */
-        bool lost;    /* a verdict is in effect */
+        int64_t patient_until_ms; /* after a late answer, silence does not count yet */
+        bool crowded;             /* too many nodes were silent at some time of this silence */
+        bool lost;                /* a verdict is in effect */
         unsigned flaps;
         int64_t returned_ms; /* when the last verdict was undone */
         struct lease_evidence {
@@ -71,6 +74,8 @@ struct evidence {
 };
 
 void evidence_probe(struct evidence *e, bool answered, int64_t now_ms);
+/* Records an answer to a probe that was sent `late_ms` before this round. */
+void evidence_answer(struct evidence *e, int64_t late_ms, int64_t now_ms);
 /* Records a linearizable read of the kubelet's Lease. `stamp` is its renewTime, which is only compared for
  * equality, or 0 if the node has no Lease. */
 void evidence_lease(struct evidence *e, int64_t stamp, int64_t period_ms, int64_t now_ms);
@@ -100,6 +105,7 @@ struct loss_view {
         unsigned members, votes; /* the votes against the node in this round, including this member's */
         bool vetoed;             /* the node's agent is reachable, or this member's is in a minority */
         bool may_act;
+        bool long_grace; /* the operator has extended node-monitor-grace-period, so the Node is not marked */
 };
 struct verdict {
         enum loss_action action;

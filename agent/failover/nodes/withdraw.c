@@ -3,6 +3,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/util/text.h"
+#include "agent/failover/services/admission.h"
 #include "agent/state/members/traces.h"
 #include "templates/words.h"
 #include <errno.h>
@@ -13,6 +14,7 @@ enum { SLICES_US = 600000 };
 /* The result of a series of writes. An object that cannot be changed does not stop the others. */
 struct series {
         int result;
+        bool stopped; /* further requests would fail too */
         struct error *error, last;
 };
 
@@ -20,11 +22,8 @@ static void note(struct series *s, int r) {
         if (r >= 0 || r == -ENOENT || (r == -EBUSY && s->result < 0))
                 return;
         s->result = r;
+        s->stopped = r == -EACCES || admission_api_is_down(r, &s->last);
         *s->error = s->last;
-}
-
-static bool may_continue(const struct series *s) {
-        return s->result != -EAGAIN && s->result != -EACCES;
 }
 
 /* ---- slices ---- */
@@ -84,7 +83,7 @@ static bool goes_first(const struct cached_slice *s) {
 static void patch_slices(struct withdrawal *w, const struct selection *all, bool first, struct series *s) {
         const int64_t end_us = monotonic_us() + SLICES_US;
 
-        for (size_t j = 0; j < all->n && may_continue(s); j++) {
+        for (size_t j = 0; j < all->n && !s->stopped; j++) {
                 const size_t i = ((size_t)end_us + j) % all->n; /* each master begins at another slice */
                 const struct cached_slice *slice = all->v[i].slice;
 
@@ -122,11 +121,14 @@ static void mark_pods(const struct withdrawal *w, const char *node, const struct
                       struct series *s) {
         static const struct readiness lost = { "False", LOSS_REASON,
                                                "triarch cannot reach the node of this pod" };
+        const size_t first =
+                (size_t)monotonic_us(); /* so that a write that hangs does not always come first */
         CLEANUP(jread_decref) json_t *pods = NULL;
 
         note(s, kube_list_pods_cached(w->kube, w->only ? DNS_NAMESPACE : NULL, node, &pods, &s->last));
-        for (size_t i = 0; i < json_array_size(pods) && may_continue(s); i++) {
-                const json_t *pod = json_array_get(pods, i), *meta = json_object_get(pod, "metadata");
+        for (size_t i = 0; i < json_array_size(pods) && !s->stopped; i++) {
+                const json_t *pod = json_array_get(pods, (first + i) % json_array_size(pods));
+                const json_t *meta = json_object_get(pod, "metadata");
                 const struct selected *x =
                         selection_find(all, json_text(meta, "namespace"), json_text(meta, "name"));
 
@@ -171,10 +173,12 @@ int withdraw_node(struct withdrawal *w, const struct cache *c, struct error *e) 
                 return error_memory(e);
         patch_slices(w, &all, true, &s);
         patch_slices(w, &all, false, &s);
-        if (!may_continue(&s) || (w->only && !all.n))
+        if (w->only && (s.stopped || !all.n))
                 return s.result;
         if ((r = record(w, e)) < 0)
                 return r;
+        /* A timeout may be that of a webhook on the lost node, which need not match the pods. */
+        s.stopped = false;
         if (!p->pods_marked || w->not_ready)
                 mark_pods(w, w->node->name, &all, &s);
         p->pods_marked = s.result == 0;

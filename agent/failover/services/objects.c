@@ -1,6 +1,7 @@
 #include "agent/failover/services/objects.h"
 #include "agent/base/clients/kube_apply.h"
 #include "agent/base/common/jread.h"
+#include "agent/failover/services/admission.h"
 #include "agent/failover/services/claims.h"
 #include <errno.h>
 
@@ -110,14 +111,8 @@ int service_objects_apply(struct kube *k, const struct config *c, struct error *
         CLEANUP(jread_decref) json_t *objects = NULL;
         int r = render(c, &objects, e);
 
-        for (size_t i = 0; i < json_array_size(objects) && r == 0; i++) {
-                const json_t *object = json_array_get(objects, i);
-                enum kube_outcome outcome;
-
-                r = kube_put(k, object,
-                             strcmp(json_text(object, "kind"), "ConfigMap") ? KUBE_OURS : KUBE_ONCE, &outcome,
-                             e);
-        }
+        for (size_t i = 0; i < json_array_size(objects) && r == 0; i++)
+                r = admission_apply_if_changed(k, json_array_get(objects, i), e);
         return r;
 }
 

@@ -1,11 +1,15 @@
 /* Tests the cases of a node's loss that tests/sim/loss_sim.c and tests/net/test_dns.sh leave out. */
 #include "agent/base/common/jread.h"
+#include "agent/base/util/file.h"
 #include "agent/failover/nodes/ballot.h"
+#include "agent/failover/nodes/grace.h"
 #include "agent/failover/nodes/selection.h"
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
+
+#include "tests/unit/tmpdir.h"
 
 /* Parses JSON that is written with single quotes. */
 static json_t *parse(const char *text) {
@@ -57,7 +61,7 @@ static void test_who_decides(void **state) {
                 play(&e, rows[i].rounds, 1000);
                 evidence_crowd(&e, rows[i].suspects, rows[i].nodes);
                 v = loss_decide(&e, &(struct loss_view){ 2500, rows[i].members, rows[i].votes, false,
-                                                         rows[i].may_act });
+                                                         rows[i].may_act, false });
                 assert_int_equal(v.action, rows[i].action);
                 assert_int_equal(v.dns, rows[i].dns);
         }
@@ -74,7 +78,7 @@ static enum loss_action after(struct cache *c, const char *rounds, int64_t now_m
         struct cached_node *a = cache_find(&c->nodes, "a");
 
         play(&a->evidence, rounds, now_ms);
-        return loss_decide(&a->evidence, &(struct loss_view){ now_ms, 3, 2, false, true }).action;
+        return loss_decide(&a->evidence, &(struct loss_view){ now_ms, 3, 2, false, true, false }).action;
 }
 
 static void test_the_hold_down_doubles_until_a_reboot(void **state) {
@@ -105,6 +109,67 @@ static void test_evidence_survives_a_new_list_but_not_a_new_address(void **state
         assert_int_equal(after(&c, "--", 2000), LOSS_WITHDRAWN);
         deliver(&c, cache_node, "[" NODE("a", "9", "") "]");
         assert_int_equal(after(&c, "-----", 3000), LOSS_NONE);
+}
+
+static void test_a_slow_node_gets_more_time(void **state) {
+        struct evidence e = { 0 };
+
+        (void)state;
+        evidence_answer(&e, 1200, 1000);
+        play(&e, "-----", 3300);
+        assert_int_equal(e.silent, 0);
+        play(&e, "-----", 3400);
+        assert_true(evidence_is_silent(&e, LOSS_VOTE_ROUNDS, 3400));
+        evidence_answer(&e, 1200, 4000);
+        play(&e, "+-----", 4300); /* the queue is empty again */
+        assert_true(evidence_is_silent(&e, LOSS_VOTE_ROUNDS, 4300));
+}
+
+#define WITH(map, value)                                                                                     \
+        "[{'metadata': {'name': 'a', '" map "': {'triarch.dev/node-failover': '" value "'}}}]"
+
+static void test_a_node_can_opt_out(void **state) {
+        CLEANUP(cache_done) struct cache c = { 0 };
+
+        (void)state;
+        deliver(&c, cache_node, WITH("labels", "disabled"));
+        assert_int_equal(after(&c, "+-----", 1000), LOSS_NONE);
+        deliver(&c, cache_node, WITH("annotations", "false"));
+        assert_int_equal(after(&c, "-", 1300), LOSS_NONE);
+        deliver(&c, cache_node, WITH("labels", "enabled"));
+        assert_int_equal(after(&c, "-", 1600), LOSS_WITHDRAWN);
+}
+
+static void test_a_longer_grace_period_leaves_the_node_ready(void **state) {
+        static const struct {
+                const char *version, *flag;
+                enum loss_action action;
+        } rows[] = {
+                { "v1.33.4", "v=2", LOSS_NOT_READY },
+                { "v1.33.4", "node-monitor-grace-period=20s", LOSS_NOT_READY },
+                { "v1.33.4", "node-monitor-grace-period=50s", LOSS_NOT_READY },
+                { "v1.31.4", "node-monitor-grace-period=50s", LOSS_WITHDRAWN },
+                { "v1.33.4", "node-monitor-grace-period=1m30s", LOSS_WITHDRAWN },
+                { "v1.33.4", "node-monitor-grace-period=24h", LOSS_WITHDRAWN },
+        };
+        char path[PATH_MAX], text[256];
+
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "etc/kubernetes/manifests", path), 0700), 0);
+        tmp_path(*state, "etc/kubernetes/manifests/kube-controller-manager.yaml", path);
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                const struct config c = { .kubernetes_version = (char *)rows[i].version };
+                struct loss_view view = { .now_ms = 20000, .members = 1, .votes = 1, .may_act = true };
+                struct evidence e = { 0 };
+
+                snprintf(text, sizeof text, "{kind: Pod, spec: {containers: [{command: [x, --%s]}]}}",
+                         rows[i].flag);
+                assert_true(file_write_text(path, 0600, text) >= 0);
+                view.long_grace = node_grace_read(*state, &c).extended;
+                play(&e, "+-----", 1000);
+                for (int64_t ms = 1000; ms <= view.now_ms; ms += 1000)
+                        evidence_lease(&e, 1, 10000, ms);
+                assert_int_equal(loss_decide(&e, &view).action, rows[i].action);
+        }
 }
 
 static void test_each_member_has_one_vote(void **state) {
@@ -172,6 +237,41 @@ static void test_a_withdrawal_leaves_a_ready_endpoint(void **state) {
         }
 }
 
+#define NAMED "{'nodeName': 'a', 'hostname': 'p', 'targetRef': {'name': 'p'}}"
+
+static void test_a_name_stays_until_the_loss_is_confirmed(void **state) {
+        static const struct {
+                const char *slices;
+                bool confirmed, kept;
+        } rows[] = {
+                // clang-format off
+                { "[" SLICE("1", "peers", "IPv4", ALIVE "," NAMED) "]", false, true },
+                { "[" SLICE("1", "peers", "IPv4", ALIVE "," NAMED) "]", true, false },
+                { "[" SLICE("1", "peers", "IPv4", ALIVE "," LOST) "]", false, true },
+                { "[" SLICE("1", "web", "IPv4", ALIVE "," NAMED) "]", false, false },
+                { "[" SLICE("1", "web", "IPv4", ALIVE "," LOST) "," SLICE("2", "peers", "IPv4", ALIVE "," NAMED) "]", false, true },
+                { "[" SLICE("1", "web", "IPv4", ALIVE "," LOST) "," SLICE("2", "peers", "IPv4", ALIVE "," LOST) "]", false, false },
+                // clang-format on
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(selection_done) struct selection s = { 0 };
+                CLEANUP(cache_done) struct cache c = { 0 };
+                struct cached_node *a;
+
+                deliver(&c, cache_node, THREE_NODES);
+                deliver(&c, cache_service,
+                        "[{'metadata': {'namespace': 'kube-system', 'name': 'peers'}, 'spec': {'clusterIP': "
+                        "'None'}}]");
+                deliver(&c, cache_slice, rows[i].slices);
+                a = cache_find(&c.nodes, "a");
+                a->progress.confirmed = rows[i].confirmed;
+                assert_int_equal(selection_make(&c, a, NULL, &s), 0);
+                assert_int_equal(selection_find(&s, "kube-system", "p")->kept, rows[i].kept);
+        }
+}
+
 static void test_above_the_limit_only_kube_system_is_cached(void **state) {
         CLEANUP(cache_done) struct cache c = { .endpoints = LOSS_MAX_ENDPOINTS };
 
@@ -211,6 +311,11 @@ int main(void) {
                 cmocka_unit_test(test_who_decides),
                 cmocka_unit_test(test_the_hold_down_doubles_until_a_reboot),
                 cmocka_unit_test(test_evidence_survives_a_new_list_but_not_a_new_address),
+                cmocka_unit_test(test_a_slow_node_gets_more_time),
+                cmocka_unit_test(test_a_node_can_opt_out),
+                cmocka_unit_test_setup_teardown(test_a_longer_grace_period_leaves_the_node_ready, tmp_setup,
+                                                tmp_teardown),
+                cmocka_unit_test(test_a_name_stays_until_the_loss_is_confirmed),
                 cmocka_unit_test(test_each_member_has_one_vote),
                 cmocka_unit_test(test_a_withdrawal_leaves_a_ready_endpoint),
                 cmocka_unit_test(test_above_the_limit_only_kube_system_is_cached),

@@ -6,8 +6,9 @@ shop_address=   # if set, a client outside the cluster uses it
 outage_rate=10  # requests of each client per second
 streak=40       # with one dead pod of four, so many requests in a row succeed once in 100,000 times
 relapse_s=22    # by then, the API servers and a new controller manager have rewritten the endpoints
-declare -A client_titles=([outside]="outside, to the Service address" [application]="pod, to the ClusterIP"
-                          [kubernetes]="pod, to the Kubernetes API" [dns]="pod, DNS lookups")
+address_rate=50 # of the client of shop_address
+declare -A client_titles=([address]="Service address" [nodeport]=NodePort [application]=ClusterIP [kubernetes]="Kubernetes API"
+                          [dns]="DNS lookups")
 
 other_masters() { # NODE
         printf '%s\n' "${machines[@]}" | grep -vx "$1"
@@ -45,17 +46,38 @@ shop_settle() {
                 { workload_report; die "a node or its endpoints are not ready"; }
 }
 
-# Starts the clients, in a pod on the node and outside the cluster.
-outage_clients_start() { # NODE
-        outage_pod=shop-clients-$EPOCHSECONDS
-        outage_logs=$lab_state/$1/root/var/log/$outage_pod
-        outage_clients=(${shop_address:+outside} application kubernetes dns)
-        mkdir -p "$outage_logs"
-        sed "s|name: clients|name: $outage_pod|; s|/var/log/clients|/var/log/$outage_pod|; s|nodeName: .*|nodeName: $1|
-             s|/log]|/log, shop, \"$outage_rate\"]|" "$lab_dir/node/clients.yaml" | k create --validate=false -f - >/dev/null
-        [ -n "$shop_address" ] || return 0
-        nsenter --net=/run/netns/client -- python3 "$lab_dir/workload.py" outside "$outage_logs" "$shop_address" "$outage_rate" &
-        outside_pid=$!
+outside_client_start() { # NAME ADDRESS RATE
+        nsenter --net=/run/netns/client -- python3 "$lab_dir/workload.py" outside "$outage_logs/outside/$1" "$2" "$3" &
+        outside_pids+=($!)
+        outage_clients+=("outside/$1")
+}
+
+# Starts the clients outside the cluster, and in a pod on each of the nodes. The last node serves the NodePort.
+outage_clients_start() { # NODE...
+        local name pod
+
+        outage_logs=$lab_state/outage-$EPOCHSECONDS
+        outage_clients=() outage_pods=() outside_pids=()
+        mkdir -p "$outage_logs/outside"
+        [ -z "$shop_address" ] || outside_client_start address "$shop_address" "$address_rate"
+        outside_client_start nodeport "${machine_address[${!#}]}:$(k get service shop -o 'jsonpath={.spec.ports[0].nodePort}')" "$outage_rate"
+        for name; do
+                pod=shop-clients-$name-$EPOCHSECONDS
+                outage_pods+=("$pod")
+                outage_clients+=("$name"/{application,kubernetes,dns})
+                mkdir -p "$lab_state/$name/root/var/log/$pod"
+                ln -s "$lab_state/$name/root/var/log/$pod" "$outage_logs/$name"
+                sed "s|name: clients|name: $pod|; s|/var/log/clients|/var/log/$pod|; s|nodeName: .*|nodeName: $name|
+                     s|/log]|/log, shop, \"$outage_rate\"]|" "$lab_dir/node/clients.yaml" | k create --validate=false -f - >/dev/null
+        done
+}
+
+has_syn_timeout() { # NODE...
+        local name
+
+        for name; do
+                nsenter --net="/proc/$(machine_child "$name")/ns/net" nft list table ip triarch_failover || return 1
+        done
 }
 
 # The latest requests of each client began after `mark`, and succeeded without a retry. A missing number is a request that hangs.
@@ -70,12 +92,16 @@ outage_is_over() {
         done
 }
 
-# Starts the clients on a node that survives, waits until all of their requests succeed, and cuts the power. Calls `mark`.
-outage_begin() { # NODE [SURVIVOR]
-        outage_clients_start "${2:-$([ "$1" = "$worker" ] && echo host1 || echo "$worker")}"
+# Starts the clients on a master and the worker, if it survives. Waits until all their requests succeed, and cuts the power. Calls `mark`.
+outage_begin() { # NODE
+        survivors=("$(other_masters "$1" | sed -n 1p)")
+        [ "$1" = "$worker" ] || survivors+=("$worker")
+        outage_clients_start "${survivors[@]}"
         mark
         wait_until 120 outage_is_over || { workload_report; die "requests fail before the power loss"; }
         mark
+        ip link set "vb-$1" down
+        off_ns=$(($(now_ns) + 50000000)) # the clock has steps of 10 ms, and a client needs time to notice its connection
         machine_kill "$1"
 }
 
@@ -85,27 +111,31 @@ outage_watch() { # SECONDS
         poll 150 outage_is_over
 }
 
-outage_experienced() { # CLIENT UNTIL_NS
-        client_logs=$outage_logs experienced "$@"
-}
-
-# A DNS lookup counts as failed even if the resolver's retry succeeds.
+# Prints a row for each client, and sets outage_totals to the figures of experience.py for all TCP clients.
 outage_report() {
-        local client last until format='    %-33s %8s %7s  %s\n'
+        local client until summary requests failed accepted slowest late format='    %-14s %-16s %8s %7s %8s\n'
 
         until=$(now_ns)
+        declare -gA outage_totals=([requests]=0 [failed]=0 [accepted]=0 [slowest]=0 [late]=0)
         # shellcheck disable=SC2059 # one format for all rows
-        printf "$format" CLIENT REQUESTS FAILED "LAST FAILED REQUEST"
+        printf "$format" FROM TO REQUESTS FAILED SLOWEST
         for client in "${outage_clients[@]}"; do
-                outage_experienced "$client" "$until"
-                last="$((last_lost_ms / 1000)).$((last_lost_ms % 1000 / 100)) s after the power loss"
-                [ "$lost" != 0 ] || last=-
+                summary=$("$lab_dir/experience.py" "$outage_logs/$client" "$mark_ns" "$until" "$off_ns")
+                read -r requests failed accepted slowest late <<<"$summary"
+                client=${client/#host/pod on host}
                 # shellcheck disable=SC2059
-                printf "$format" "${client_titles[$client]}" "$requests" "$lost" "$last"
+                printf "$format" "${client%/*}" "${client_titles[${client#*/}]}" "$requests" "$failed" "$((slowest / 1000)).$((slowest % 1000 / 100)) s"
+                [[ $client != */dns ]] || continue
+                for summary in requests failed accepted late; do
+                        outage_totals[$summary]=$((${outage_totals[$summary]} + ${!summary}))
+                done
+                [ "$slowest" -le "${outage_totals[slowest]}" ] || outage_totals[slowest]=$slowest
         done
+        [ "${outage_totals[accepted]}" = 0 ] || say "    Connections that were already open at the power loss, and broke: ${outage_totals[accepted]}"
+        [ "${outage_totals[failed]}" = 0 ] || cut -d' ' -f2- "$outage_logs"/*/*.errors | sort | uniq -c
 }
 
 outage_end() {
-        [ -z "$shop_address" ] || kill "$outside_pid"
-        poll 60 k delete pod "$outage_pod" --wait=false --ignore-not-found
+        kill "${outside_pids[@]}"
+        poll 60 k delete pod "${outage_pods[@]}" --wait=false --ignore-not-found
 }

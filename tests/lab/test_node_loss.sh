@@ -8,6 +8,7 @@ source "$lab_dir/outage.sh"
 lab_enter "$@"
 
 slices=/apis/discovery.k8s.io/v1/endpointslices
+outage_rate=5
 streak=20 # the test also reads kube-proxy's rules
 
 deploy_database() {
@@ -78,20 +79,24 @@ verdicts() {
         done
 }
 
-# kube-proxy on the survivor forwards each Service, but not to that node.
+# kube-proxy on the nodes of the clients forwards each Service, but not to that node.
 is_withdrawn() { # NODE
-        local service addresses
+        local service name addresses
 
         for service in default/shop default/kubernetes:https kube-system/kube-dns:dns; do
-                addresses=$(forwarded_to "$survivor" "$service")
-                [[ -n $addresses && $addresses != *10.244.${1#host}.* && $addresses != *${machine_address[$1]}* ]] || return 1
+                for name in "${survivors[@]}"; do
+                        addresses=$(forwarded_to "$name" "$service")
+                        [[ -n $addresses && $addresses != *10.244.${1#host}.* && $addresses != *${machine_address[$1]}* ]] || return 1
+                done
         done
 }
 
 lose() { # NODE SERVICES_REGEX
         remember_slices
-        outage_begin "$1" "$survivor"
-        expect "$1 loses power, and leaves every Service" poll 60 is_withdrawn "$1"
+        expect "all nodes have the timeout for unanswered SYNs" poll 120 has_syn_timeout "${machines[@]}" "$worker"
+        outage_begin "$1"
+        expect "$1 loses power, and leaves every Service" wait_until 60 is_withdrawn "$1"
+        withdrawn_ms=$((($(now_ns) - mark_ns) / 1000000))
         expect_output "triarch has changed the endpoints" 10 "$2" changed_by_triarch
         expect_output "and marked the pod" 10 '^False +NodeUnreachable' ready_condition pods -l app=shop --field-selector "spec.nodeName=$1"
         expect "the journal has the verdict" prints "$1 is down" verdicts
@@ -105,6 +110,12 @@ lose() { # NODE SERVICES_REGEX
 expect_served() {
         expect "all requests succeed again" outage_watch 0
         outage_report
+        # A client sends its last SYN after 7 s, and an earlier one can keep a dead endpoint for 2 s.
+        if [ "$withdrawn_ms" -lt 5000 ]; then
+                expect "no new connection has failed" [ "${outage_totals[failed]}" = 0 ]
+        else
+                say "  the failed connections are not judged, because the withdrawal took up to $withdrawn_ms ms on this machine"
+        fi
         outage_end >/dev/null
 }
 

@@ -1,18 +1,20 @@
 #!/usr/bin/env python3
 """The lab's application and its clients.
 
-usage: workload.py serve                       an HTTP server on port 8080 that answers with its pod's name and the client's address
-       workload.py outside DIR ADDRESS RATE    a client of the application outside the cluster, with its log in DIR
-       workload.py clients DIR [SERVICE RATE]  three clients in a pod, each with a log in DIR:
+usage: workload.py serve                            an HTTP server on port 8080 that answers with its pod's name and the client's address
+       workload.py outside LOG ADDRESS[:PORT] RATE  a client of the application outside the cluster
+       workload.py clients DIR [SERVICE RATE]       three clients in a pod, each with a log in DIR:
 
     dns          looks up the application's Service with the C library's resolver and its default timeout and retries
     application  sends a request to the application's Service
     kubernetes   requests /livez from the "kubernetes" Service
 
 Each client starts RATE (5) requests a second, on a new socket, whether or not earlier ones have completed. A line of a log
-is "NUMBER STARTED_NS DONE_NS ok|failed" (CLOCK_MONOTONIC); experience.py reads it. LOG.errors has the cause of each failure.
+is "NUMBER STARTED_NS DONE_NS ok|failed [CONNECTED_NS]" (CLOCK_MONOTONIC); experience.py reads it. Only a request that failed after
+the TCP handshake has the last field. LOG.errors has the cause of each failure.
+
+A request times out after 3 s. The clients with a RATE measure an outage: they wait 10 s, and /livez does not check etcd for them.
 """
-import errno
 import http.client
 import itertools
 import os
@@ -24,15 +26,15 @@ import threading
 import time
 
 TIMEOUT_S = 3
-SOURCE_PORTS = range(10000, 30000)
-PORTS_PER_S = 100
+OUTAGE_TIMEOUT_S = 10
 CA = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt"
+current = threading.local()  # the request of this thread
 
 
 def answer(connection, client):
     with connection:
         try:
-            connection.settimeout(2 * TIMEOUT_S)  # only the client decides that a request is too slow
+            connection.settimeout(2 * OUTAGE_TIMEOUT_S)  # only the client decides that a request is too slow
             connection.recv(4096)
             connection.sendall(f"HTTP/1.0 200 OK\r\n\r\n{socket.gethostname()} {client}\n".encode())
         except OSError:
@@ -46,25 +48,13 @@ def serve():
         threading.Thread(target=answer, args=(connection, client), daemon=True).start()
 
 
-def connect(connection):
-    """Connects from a source port that the clock selects, so that no port is used twice within 200 s.
-
-    Conntrack keeps an unanswered SYN for 120 s, and sends a new connection from the same port to the same dead end. With the
-    kernel's choice of ports, the requests that fail while a node boots would make others fail up to two minutes later.
-    """
-    for slot in itertools.count(int(time.monotonic() * PORTS_PER_S)):
-        connection.source_address = ("", SOURCE_PORTS[slot % len(SOURCE_PORTS)])
-        try:
-            connection.connect()
-            return
-        except OSError as error:
-            if error.errno != errno.EADDRINUSE:
-                raise
-
-
-def get(connection, path):
+def get(address, path, timeout, tls=None):
+    connection = http.client.HTTPConnection(address, timeout=timeout)
     try:
-        connect(connection)
+        connection.connect()
+        current.connected = f" {time.monotonic_ns()}"
+        if tls:
+            connection.sock = tls.wrap_socket(connection.sock, server_hostname=connection.host)
         connection.request("GET", path)
         return connection.getresponse().status == 200
     finally:
@@ -72,13 +62,13 @@ def get(connection, path):
 
 
 def attempt(log, errors, number, request):
-    started = time.monotonic_ns()
+    started, current.connected = time.monotonic_ns(), ""
     try:
         ok = request()
     except (OSError, http.client.HTTPException) as error:
         os.write(errors, f"{number} {error!r}\n".encode())
         ok = False
-    os.write(log, f"{number} {started} {time.monotonic_ns()} {'ok' if ok else 'failed'}\n".encode())
+    os.write(log, f"{number} {started} {time.monotonic_ns()} {'ok' if ok else 'failed' + current.connected}\n".encode())
 
 
 def repeat(directory, rate, requests):
@@ -90,21 +80,18 @@ def repeat(directory, rate, requests):
         time.sleep(1 / int(rate))
 
 
-def get_page(address):
-    return get(http.client.HTTPConnection(address, 80, timeout=TIMEOUT_S), "/")
+def outside(log, address, rate):
+    repeat(os.path.dirname(log), rate, {os.path.basename(log): lambda: get(address, "/", OUTAGE_TIMEOUT_S)})
 
 
-def outside(directory, address, rate):
-    repeat(directory, rate, {"outside": lambda: get_page(address)})
-
-
-def clients(directory, service="web", rate=5):
+def clients(directory, service="web", rate=None):
+    timeout, livez = (OUTAGE_TIMEOUT_S, "/livez?exclude=etcd") if rate else (TIMEOUT_S, "/livez")
     address, api = os.environ[f"{service.upper()}_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_HOST"]
     context = ssl.create_default_context(cafile=CA)
-    repeat(directory, rate, {
+    repeat(directory, rate or 5, {
         "dns": lambda: socket.getaddrinfo(f"{service}.default.svc.cluster.local.", 80, socket.AF_INET)[0][4][0] == address,
-        "application": lambda: get_page(address),
-        "kubernetes": lambda: get(http.client.HTTPSConnection(api, 443, timeout=TIMEOUT_S, context=context), "/livez"),
+        "application": lambda: get(f"{address}:80", "/", timeout),
+        "kubernetes": lambda: get(f"{api}:443", livez, timeout, context),
     })
 
 

@@ -133,6 +133,8 @@ workload_ensure() {
         fi
         poll 120 dns_is_spread || { workload_report; die "CoreDNS runs only on $(dns_nodes)"; }
         wait_until 60 clients_served || { workload_report; die "the clients in the pod get no answers"; }
+        # If the previous test has rebooted the worker, the SYNs from before kube-proxy's start would block their ports for 120 s.
+        on "$worker" conntrack -D -p tcp --state SYN_SENT >/dev/null 2>&1 || true
 }
 
 worker_join() {

@@ -67,7 +67,7 @@ outage_clients_start() { # NODE...
                 outage_clients+=("$name"/{application,kubernetes,dns})
                 mkdir -p "$lab_state/$name/root/var/log/$pod"
                 ln -s "$lab_state/$name/root/var/log/$pod" "$outage_logs/$name"
-                sed "s|name: clients|name: $pod|; s|/var/log/clients|/var/log/$pod|; s|nodeName: .*|nodeName: $name|
+                sed "s|name: clients|name: $pod|; s|/var/log/clients|/var/log/$pod|; s|nodeName: .*|nodeName: $name\n  tolerations: [{operator: Exists}]|
                      s|/log]|/log, shop, \"$outage_rate\"]|" "$lab_dir/node/clients.yaml" | k create --validate=false -f - >/dev/null
         done
 }

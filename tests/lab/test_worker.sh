@@ -107,7 +107,10 @@ machine_boot "$holder"
 cluster_settle
 
 expect "the worker runs kube-proxy" wait_until 60 on "$worker" pgrep -x kube-proxy
+failover_tables() { [ "$(nsenter --net="/proc/$(machine_child "$worker")/ns/net" nft list tables | grep -c triarch_failover)" = "$1" ]; }
+expect "and has the tables for the node failover" wait_until 90 failover_tables 2
 timed on "$worker" triarch reset --force
+expect "reset removes them" failover_tables 0
 expect "reset stops its containers" [ -z "$(on "$worker" ctr -n k8s.io tasks list -q 2>&1)" ]
 say "  reset: status $status: $(tail -n 1 "$log")"
 expect "reset takes it back" [ "$status" = 0 ]

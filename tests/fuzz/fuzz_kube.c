@@ -21,6 +21,14 @@ static void verdict(const char *text, size_t size) {
         }
 }
 
+static void warning(const char *header, size_t size) {
+        char out[64] = "";
+
+        kube_warning_add(header, size, out, sizeof out);
+        if (strlen(out) > size)
+                abort();
+}
+
 static void node(const char *text, size_t size) {
         static const char *const labels[] = { "a", NULL };
         struct taint taint = { (char[]){ "k" }, (char[]){ "v" }, (char[]){ "NoSchedule" } };
@@ -65,6 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         memcpy(text, data, size);
         text[size] = '\0';
         verdict(text, size);
+        warning((const char *)data, size);
         node(text, size);
         objects(text, size);
         free(text);

@@ -2,6 +2,7 @@
 #include "agent/base/clients/kube_priv.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include <errno.h>
 
 void kube_any_done(struct kube_any *a) {
@@ -9,20 +10,26 @@ void kube_any_done(struct kube_any *a) {
 }
 
 /* A webhook that is down gives HTTP 500 for each of many objects, so a request is retried only once. */
-static int request(struct kube_any *a, const struct kube_request *q, json_t **ret, struct error *e) {
-        CLEANUP(kube_reply_done) struct kube_reply reply = { 0 };
+static int exchange(struct kube_any *a, const struct kube_request *q, struct kube_reply *reply, json_t **ret,
+                    struct error *e) {
         int r;
 
         a->kube->extra_tries = KUBE_EXTRA_TRIES - 1;
-        r = kube_call(a->kube, q, &reply, e);
+        r = kube_call(a->kube, q, reply, e);
         a->kube->extra_tries = 0;
         if (r < 0)
                 return r;
-        if (reply.status / 100 != 2)
-                return kube_status_error(a->kube->server, q->subject, &reply, e);
-        if (ret && !(*ret = kube_reply_json(&reply)))
+        if (reply->status / 100 != 2)
+                return kube_status_error(a->kube->server, q->subject, reply, e);
+        if (ret && !(*ret = kube_reply_json(reply)))
                 return error_file(e, -EBADMSG, NULL, "%s: the response is not JSON", q->subject);
         return 0;
+}
+
+static int request(struct kube_any *a, const struct kube_request *q, json_t **ret, struct error *e) {
+        CLEANUP(kube_reply_done) struct kube_reply reply = { 0 };
+
+        return exchange(a, q, &reply, ret, e);
 }
 
 static bool is_api_version(const char *s) {
@@ -89,7 +96,7 @@ static int locate(struct kube_any *a, const struct kube_ref *ref, struct place *
         int r;
 
         kube_subject(ref, ret->subject);
-        if (!is_segment(namespace) || !is_segment(ref->name))
+        if (!is_segment(namespace) || (ref->name && !is_segment(ref->name)))
                 return error_set(e, EXIT_INPUT, "%s: invalid name or namespace", ret->subject);
         if ((r = discover(a, ref->api_version, ret->subject, &list, e)) < 0)
                 return r;
@@ -104,7 +111,8 @@ static int locate(struct kube_any *a, const struct kube_ref *ref, struct place *
                 append_segment(ret, namespace);
         }
         append_segment(ret, json_text(resource, "name"));
-        append_segment(ret, ref->name);
+        if (ref->name)
+                append_segment(ret, ref->name);
         return 0;
 }
 
@@ -119,25 +127,88 @@ int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, s
                                ret, e);
 }
 
-int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_t **ret, struct error *e) {
+static int list_items(struct kube_any *a, const struct place *p, const char *accept, json_t **ret,
+                      struct error *e) {
+        const struct kube_request q = {
+                .method = "GET", .path = p->path, .subject = p->subject, .accept = accept
+        };
+        CLEANUP(jread_decref) json_t *list = NULL;
+        int r = request(a, &q, &list, e);
+
+        if (r == 0)
+                *ret = json_incref(json_object_get(list, "items"));
+        return r;
+}
+
+int kube_any_list(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e) {
+        struct place p;
+        int r = locate(a, ref, &p, e);
+
+        return r < 0 ? r : list_items(a, &p, NULL, ret, e);
+}
+
+int kube_any_list_metadata(struct kube_any *a, const struct kube_ref *ref, const char *label, json_t **ret,
+                           struct error *e) {
+        struct place p;
+        int r = locate(a, ref, &p, e);
+
+        if (r < 0)
+                return r;
+        text_append(p.path, sizeof p.path, "?labelSelector=%s", label);
+        return list_items(a, &p, "Accept: application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
+                          ret, e);
+}
+
+static int locate_write(struct kube_any *a, const struct kube_ref *ref, bool dry_run, struct place *ret,
+                        struct error *e) {
+        int r = locate(a, ref, ret, e);
+
+        if (r == 0)
+                text_append(ret->path, sizeof ret->path, "?fieldManager=%s%s", a->manager,
+                            dry_run ? "&dryRun=All" : "");
+        return r;
+}
+
+int kube_any_patch(struct kube_any *a, const struct kube_ref *ref, const json_t *patch, bool dry_run,
+                   struct error *e) {
+        CLEANUP(secret_freep) char *body = json_dumps(patch, JSON_COMPACT);
+        struct place p;
+        const struct kube_request q = { .method = "PATCH",
+                                        .path = p.path,
+                                        .content_type = "application/merge-patch+json",
+                                        .body = body,
+                                        .subject = p.subject };
+        int r = body ? locate_write(a, ref, dry_run, &p, e) : error_memory(e);
+
+        return r < 0 ? r : request(a, &q, NULL, e);
+}
+
+/* The first request is not forced, because only a refusal names the conflicts. */
+int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_t **ret,
+                   struct kube_remarks *ret_remarks, struct error *e) {
         CLEANUP(secret_freep) char *body = json_dumps(object, JSON_COMPACT);
+        CLEANUP(kube_reply_done) struct kube_reply reply = { 0 };
         struct kube_ref ref;
         struct place p;
+        const struct kube_request q = { .method = "PATCH",
+                                        .path = p.path,
+                                        .content_type = "application/apply-patch+yaml",
+                                        .body = body,
+                                        .subject = p.subject,
+                                        .warnings = ret_remarks->warnings,
+                                        .warnings_size = sizeof ret_remarks->warnings };
         int r;
 
+        *ret_remarks = (struct kube_remarks){ 0 };
         if (!body)
                 return error_memory(e);
-        if ((r = kube_ref_of(object, &ref, e)) < 0 || (r = locate(a, &ref, &p, e)) < 0)
+        if ((r = kube_ref_of(object, &ref, e)) < 0 || (r = locate_write(a, &ref, dry_run, &p, e)) < 0)
                 return r;
-        snprintf(p.path + strlen(p.path), sizeof p.path - strlen(p.path), "?fieldManager=%s&force=true%s",
-                 a->manager, dry_run ? "&dryRun=All" : "");
-        r = request(a,
-                    &(struct kube_request){ .method = "PATCH",
-                                            .path = p.path,
-                                            .content_type = "application/apply-patch+yaml",
-                                            .body = body,
-                                            .subject = p.subject },
-                    ret, e);
+        r = exchange(a, &q, &reply, ret, e);
+        if (kube_status_conflicts(&reply, ret_remarks->conflicts, sizeof ret_remarks->conflicts)) {
+                text_append(p.path, sizeof p.path, "&force=true");
+                r = request(a, &q, ret, e);
+        }
         /* The API server reports a mismatch with the schema as its own failure. */
         return r == -EAGAIN && strstr(e->message, "failed to create typed patch object") ? -EINVAL : r;
 }

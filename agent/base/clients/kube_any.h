@@ -15,8 +15,23 @@ void kube_any_done(struct kube_any *a);
 
 /* In all calls, the namespace of a cluster-scoped kind is ignored, and a missing one means "default". */
 int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e);
-/* Does a forced server-side apply. Returns -EINVAL also for a field that the schema lacks. */
-int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_t **ret, struct error *e);
+/* List the objects of a kind as an array, in one request: all of them, or only the metadata of those with a
+ * label, which must need no URL escaping. ref->name is NULL. */
+int kube_any_list(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e);
+int kube_any_list_metadata(struct kube_any *a, const struct kube_ref *ref, const char *label, json_t **ret,
+                           struct error *e);
+
+struct kube_remarks {        /* each may be "" */
+        char warnings[900];  /* of the API server */
+        char conflicts[500]; /* the fields that other managers had set to other values */
+};
+/* Does a forced server-side apply. Returns -EINVAL also for a field that the schema lacks. In this call and
+ * the next, a NULL body means that the caller is out of memory. */
+int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_t **ret,
+                   struct kube_remarks *ret_remarks, struct error *e);
+/* Sends a JSON merge patch. */
+int kube_any_patch(struct kube_any *a, const struct kube_ref *ref, const json_t *patch, bool dry_run,
+                   struct error *e);
 /* Deletes the object and its dependents, but only if it has that UID. */
 int kube_any_delete(struct kube_any *a, const struct kube_ref *ref, const char *uid, struct error *e);
 /* Finds the API version that the server prefers for the group of `api_version`. */

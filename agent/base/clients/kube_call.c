@@ -59,6 +59,13 @@ static size_t on_body(char *data, size_t size, size_t n, void *userdata) {
         return n * size;
 }
 
+static size_t on_header(char *data, size_t size, size_t n, void *userdata) {
+        const struct exchange *x = userdata;
+
+        kube_warning_add(data, n * size, x->q->warnings, x->q->warnings_size);
+        return n * size;
+}
+
 static struct curl_blob blob(const char *text) {
         return (struct curl_blob){ .data = (void *)text, .len = strlen(text), .flags = CURL_BLOB_COPY };
 }
@@ -114,9 +121,10 @@ static int add_header(struct curl_slist **headers, const char *line) {
 }
 
 static int make_headers(const struct exchange *x, struct curl_slist **ret) {
+        const char *accept = x->q->any_type ? "Accept: */*" : "Accept: application/json";
         char type[128];
 
-        if (add_header(ret, x->q->any_type ? "Accept: */*" : "Accept: application/json") < 0 ||
+        if (add_header(ret, x->q->accept ? x->q->accept : accept) < 0 ||
             (x->k->authorization && add_header(ret, x->k->authorization) < 0))
                 return -ENOMEM;
         if (!x->q->body)
@@ -142,6 +150,10 @@ static int set_request(struct exchange *x, const char *url, struct curl_slist *h
         curl_set(easy, CURLOPT_ERRORBUFFER, x->error);
         curl_set(easy, CURLOPT_MAXFILESIZE,
                  (long)MAX_REPLY); /* checks Content-Length; on_body() checks the actual size */
+        if (x->q->warnings) {
+                curl_set(easy, CURLOPT_HEADERFUNCTION, on_header);
+                curl_set(easy, CURLOPT_HEADERDATA, x);
+        }
         if (x->q->body) {
                 curl_set(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(x->q->body));
                 curl_set(easy, CURLOPT_POSTFIELDS, x->q->body);

@@ -24,6 +24,9 @@ struct kube_request {
         const char *body;          /* NULL: none */
         const char *subject;       /* "Node n1", for messages */
         bool any_type;             /* the response need not be JSON */
+        const char *accept;        /* a whole Accept header line, or NULL */
+        char *warnings; /* receives those of the response, as kube_warning_add() joins them; or NULL */
+        size_t warnings_size;
 };
 struct kube_reply {
         long status;
@@ -53,6 +56,10 @@ int kube_path(const struct kube_ref *ref, char out[KUBE_PATH_SIZE], struct error
  * Returns a negative errno as in kube.h. Pure. */
 int kube_status_error(const char *server, const char *subject, const struct kube_reply *reply,
                       struct error *e);
+/* Lists the fields of an apply that conflict with other managers. Returns false if there are none. Pure. */
+bool kube_status_conflicts(const struct kube_reply *reply, char *out, size_t size);
+/* Appends the text of a response header of `n` bytes to the string `out`, if it is a new warning. Pure. */
+void kube_warning_add(const char *header, size_t n, char *out, size_t size);
 /* Tests whether the response is a temporary failure, so that a retry may succeed soon. */
 bool kube_status_is_transient(const struct kube_request *q, const struct kube_reply *reply);
 

@@ -1,8 +1,10 @@
-/* Error responses of the API server (meta/v1 Status). */
+/* Error responses of the API server (meta/v1 Status), and its warnings. */
 #include "agent/base/clients/kube_priv.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/util/text.h"
 #include <errno.h>
 #include <stdarg.h>
+#include <strings.h>
 
 /* Results and remedies. Rows with a reason are special cases, and the others match by HTTP status. */
 static const struct verdict {
@@ -53,6 +55,43 @@ static void PRINTF_LIKE(2, 3) add(struct line *l, const char *fmt, ...) {
                 l->n += (size_t)n < room ? (size_t)n : room - 1;
 }
 
+/* Returns the length of a value in Go or JSON syntax, up to the colon before the reason. */
+static size_t value_length(const char *s) {
+        bool quoted = false;
+        size_t n = 0;
+
+        for (int depth = 0; s[n]; n++) {
+                if (s[n] == '"')
+                        quoted = !quoted;
+                else if (quoted)
+                        n += s[n] == '\\' && s[n + 1];
+                else if (depth == 0 && strchr(":,]", s[n]))
+                        break;
+                else
+                        depth += (strchr("{[(", s[n]) != NULL) - (strchr("}])", s[n]) != NULL);
+        }
+        return n;
+}
+
+/* The reason follows the invalid value, which may be a whole pod template. Only a short scalar is kept. */
+static void add_message(struct line *l, const char *message) {
+        static const char mark[] = "Invalid value: ";
+        enum { VALUE_MAX = 100 };
+
+        for (const char *value; (value = strstr(message, mark));) {
+                size_t n;
+
+                value += strlen(mark);
+                n = value_length(value);
+                if (value[n] && (n > VALUE_MAX || memchr(value, '{', n)))
+                        add(l, "%.*s", (int)(value - message - 2), message);
+                else
+                        add(l, "%.*s", (int)(value + n - message), message);
+                message = value + n;
+        }
+        add(l, "%s", message);
+}
+
 /* Lists the conflicts of a server-side apply. The other manager is named only inside the message: conflict
  * with "kubectl-edit" using v1. */
 static bool add_conflicts(struct line *l, const json_t *causes) {
@@ -99,7 +138,7 @@ static int refused(const char *server, const char *subject, const json_t *status
         if (code == 409 && add_conflicts(&why, causes))
                 return conflict(subject, &why, e);
         if (*json_text(status, "message"))
-                add(&why, "%s", json_text(status, "message"));
+                add_message(&why, json_text(status, "message"));
         else
                 add_causes(&why, causes);
         if (!strcmp(json_text(json_array_get(causes, 0), "reason"),
@@ -137,6 +176,31 @@ int kube_status_error(const char *server, const char *subject, const struct kube
         if (!is_status(status))
                 return no_status(server, subject, reply, e);
         return refused(server, subject, status, reply->status, e);
+}
+
+bool kube_status_conflicts(const struct kube_reply *reply, char *out, size_t size) {
+        CLEANUP(jread_decref) json_t *status = reply->status == 409 ? kube_reply_json(reply) : NULL;
+        struct line fields = { .n = 0 };
+
+        if (!add_conflicts(&fields, json_at(status, "details", "causes")))
+                return false;
+        snprintf(out, size, "%s", fields.v);
+        return true;
+}
+
+/* The API server sends each warning as `Warning: 299 - "TEXT"` (RFC 7234 section 5.5). */
+void kube_warning_add(const char *header, size_t n, char *out, size_t size) {
+        static const char start[] = "Warning: 299 - \"";
+        struct line text = { .n = 0 };
+
+        if (n < strlen(start) || strncasecmp(header, start, strlen(start)) != 0)
+                return;
+        for (size_t i = strlen(start); i < n && header[i] != '"'; i++) {
+                i += header[i] == '\\' && i + 1 < n;
+                add(&text, "%c", header[i]);
+        }
+        if (!strstr(out, text.v))
+                text_append(out, size, "%s%s", *out ? "; " : "", text.v);
 }
 
 /* Tests whether the namespace is missing. The API server creates kube-system and kube-public itself,

@@ -219,11 +219,40 @@ static void test_what_passes(void **state) {
         }
 }
 
+static void test_reason_follows_large_value(void **state) {
+        char body[4096];
+        const int n = snprintf(body, sizeof body,
+                               "{\"kind\": \"Status\", \"message\": \"[a: Invalid value: "
+                               "core.Pod{Name:\\\"}: \\\\\\\"%2000d\\\"}: "
+                               "field is immutable, b: Invalid value: -1: too small]\"}",
+                               1);
+        struct error e;
+
+        (void)state;
+        assert_int_equal(kube_status_error("s", "Job j", &(struct kube_reply){ 422, body, (size_t)n }, &e),
+                         -EINVAL);
+        assert_non_null(
+                strstr(e.message, "[a: Invalid value: field is immutable, b: Invalid value: -1: too small]"));
+}
+
+static void test_warnings(void **state) {
+        static const char *const headers[] = { "Warning: 299 - \"one \\\"a\\\"\"\r\n",
+                                               "Audit-Id: 299 - \"other\"\r\n", "warning: 299 - \"two\"\r\n",
+                                               "Warning: 299 - \"two\"\r\n", "Warning" };
+        char out[64] = "";
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(headers); i++)
+                kube_warning_add(headers[i], strlen(headers[i]), out, sizeof out);
+        assert_string_equal(out, "one \"a\"; two");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_paths),       cmocka_unit_test(test_long_names_fit),
                 cmocka_unit_test(test_verdicts),    cmocka_unit_test(test_real_verdicts),
-                cmocka_unit_test(test_what_passes),
+                cmocka_unit_test(test_what_passes), cmocka_unit_test(test_reason_follows_large_value),
+                cmocka_unit_test(test_warnings),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,13 +6,19 @@
 #include "agent/cli/print_json.h"
 #include "agent/cli/table.h"
 
+static const char *details_of(const struct inventory_item *i) {
+        if (i->why)
+                return i->why;
+        return i->note ? i->note : "";
+}
+
 static void print_objects(const struct inventory *x) {
         struct table t = { .columns = 5 };
 
         TABLE_CELLS(&t, "KIND", "NAMESPACE", "NAME", "STATE", "DETAILS");
         for (const struct inventory_item *i = x->v; i < x->v + x->n; i++)
                 TABLE_CELLS(&t, i->ref.kind, i->ref.namespace, i->ref.name, inventory_state_word(i->state),
-                            i->why ? i->why : "");
+                            details_of(i));
         table_flush(&t, stdout);
 }
 
@@ -43,21 +49,50 @@ static int status(const struct session *s, struct kube *k, bool json, struct err
         return 0;
 }
 
-static int confirm_prune(struct kube *k, bool yes, struct error *e) {
+static int confirm_prune(const struct session *s, struct kube *k, bool yes, struct error *e) {
+        CLEANUP(manifest_set_done) struct manifest_set current = { 0 };
+        CLEANUP(inventory_done) struct inventory x = { 0 };
+        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(freep) char *sets = NULL;
+        char subject[KUBE_SUBJECT_SIZE];
+        int r;
+
+        if ((r = inventory_load(k, &x, e)) < 0 ||
+            (r = generation_config(s->record.current_gen, s->own, &c, e)) < 0)
+                return r;
+        if (!(sets = inventory_sets(c)))
+                return error_memory(e);
+        if ((r = manifests_load(k, sets, NULL, &current, e)) < 0)
+                return r;
+        puts("This deletes every object that has left the files, including namespaces, "
+             "CustomResourceDefinitions\nand volumes with everything in them, unless a current object needs "
+             "it.");
+        for (const struct inventory_item *i = x.v; i < x.v + x.n; i++)
+                if (!manifest_set_find(&current, &i->ref)) {
+                        kube_subject(&i->ref, subject);
+                        clean_line(stdout, "  %s (%s)", subject,
+                                   i->state == INVENTORY_KEPT && i->note ? i->note
+                                                                         : inventory_state_word(i->state));
+                }
+        return change_confirm(&(struct change_flags){ .yes = yes }, e);
+}
+
+static int check_pruned(struct kube *k, struct error *e) {
         CLEANUP(inventory_done) struct inventory x = { 0 };
         char subject[KUBE_SUBJECT_SIZE];
         int r = inventory_load(k, &x, e);
 
         if (r < 0)
                 return r;
-        puts("This deletes every object that has left the files, including namespaces, "
-             "CustomResourceDefinitions\nand volumes with everything in them.");
         for (const struct inventory_item *i = x.v; i < x.v + x.n; i++)
-                if (i->state == INVENTORY_KEPT || i->state == INVENTORY_PENDING) {
+                if (i->state == INVENTORY_KEPT) {
                         kube_subject(&i->ref, subject);
-                        clean_line(stdout, "  %s (%s)", subject, inventory_state_word(i->state));
+                        return error_set(e, EXIT_FAILED,
+                                         "%s was not deleted: %s. Put it back into the files, or also remove "
+                                         "the objects that need it",
+                                         subject, i->note ? i->note : "it is in use");
                 }
-        return change_confirm(&(struct change_flags){ .yes = yes }, e);
+        return 0;
 }
 
 static int run(const struct common *c, bool prune, bool yes, struct error *e) {
@@ -67,9 +102,11 @@ static int run(const struct common *c, bool prune, bool yes, struct error *e) {
 
         if (r < 0 || !strcmp(c->args[0], "status"))
                 return r < 0 ? r : status(&s, k, c->json, e);
-        if (prune && (r = confirm_prune(k, yes, e)) < 0)
+        if (!prune)
+                return content_apply_and_wait(&s, CONTENT_ALWAYS, e);
+        if ((r = confirm_prune(&s, k, yes, e)) < 0 || (r = content_apply_and_wait(&s, CONTENT_PRUNE, e)) < 0)
                 return r;
-        return content_apply_and_wait(&s, prune ? CONTENT_PRUNE : CONTENT_ALWAYS, e);
+        return check_pruned(k, e);
 }
 
 int cmd_manifests(int argc, char **argv) {

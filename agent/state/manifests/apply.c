@@ -2,29 +2,32 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/progress.h"
-#include "agent/state/manifests/object.h"
+#include "agent/base/util/file.h"
+#include "agent/state/manifests/admission.h"
+#include "agent/state/manifests/prune.h"
 #include "agent/state/manifests/stored.h"
+#include "agent/state/manifests/write.h"
 #include <errno.h>
+#include <openssl/evp.h>
 #include <time.h>
 
 /* The lock only saves work. The compare-and-set stops a run whose lock another one has taken. */
-enum { LOCK_S = 90, RENEW_S = 10, ESTABLISHED_S = 15, POLL_MS = 250 };
+enum { LOCK_S = 90, RENEW_S = 10, ESTABLISHED_S = 15, RELOADED_S = 5, POLL_MS = 250 };
 
 struct run {
         struct kube_any api;
         struct inventory *inventory;
         struct manifest_set set;
-        json_t *uids;   /* of the objects that the set names */
-        bool prune;     /* on request */
-        bool unknown;   /* the UID of some object is unknown */
-        bool new_kinds; /* a CustomResourceDefinition has changed */
-        struct waiting established;
+        enum manifests_mode mode;
+        bool unknown; /* an object that may be valid could not be created */
+        bool second_pass;
+        /* The time that the API server gets to notice a changed definition, and a changed gate. */
+        struct waiting established, reloaded;
 };
 
 static void run_done(struct run *x) {
         kube_any_done(&x->api);
         manifest_set_done(&x->set);
-        json_decref(x->uids);
 }
 
 static int hold(struct run *x, struct error *e) {
@@ -47,6 +50,7 @@ static void set_state(struct inventory_item *item, enum inventory_state state, c
         char text[sizeof why->message], at[16] = "";
 
         free(TAKE_PTR(item->why));
+        free(TAKE_PTR(item->note));
         item->state = state;
         if (!why)
                 return;
@@ -57,39 +61,75 @@ static void set_state(struct inventory_item *item, enum inventory_state state, c
         item->why = strdup(text);
 }
 
+static void set_note(struct inventory_item *item, const char *text) {
+        item->note = *text ? strdup(text) : NULL;
+        if (item->note)
+                clean_blank(item->note);
+}
+
+static void note_change(struct run *x, const char *verb, const struct kube_ref *ref) {
+        print_change(verb, ref, "");
+        if (manifest_ref_is(ref, "apiextensions.k8s.io", "CustomResourceDefinition"))
+                x->established = wait_begin(ESTABLISHED_S * UINT64_C(1000000), POLL_MS);
+        if (admission_is_gate(ref))
+                x->reloaded = wait_begin(RELOADED_S * UINT64_C(1000000), POLL_MS);
+}
+
 /* ---- applying ---- */
 
-/* The API server serves a new kind some moments after its definition. */
-static int apply_when_served(struct run *x, const struct manifest *m, char uid[MANIFEST_UID],
-                             struct error *e) {
-        int r;
+/* Tests for the kinds that a webhook's pods may need. All others can wait until the webhook is back. */
+static bool may_restore_webhook(const struct kube_ref *ref) {
+        return !strchr(ref->api_version, '.') ||
+               manifest_ref_is(ref, "rbac.authorization.k8s.io", ref->kind) ||
+               manifest_ref_is(ref, "networking.k8s.io", "NetworkPolicy");
+}
 
-        while ((r = manifest_apply(&x->api, m, false, uid, e)) == -EOPNOTSUPP && x->new_kinds &&
-               wait_more(&x->established))
+static bool should_retry(struct run *x, const struct manifest *m, int r, const struct error *why,
+                         unsigned *tries) {
+        if (r == -EOPNOTSUPP && wait_more(&x->established)) {
                 kube_any_done(&x->api);
-        return r;
+                return true;
+        }
+        if (!x->second_pass)
+                return false;
+        if ((r == -EPERM || admission_rejected(why)) && wait_more(&x->reloaded))
+                return true;
+        return x->mode == MANIFESTS_UNDO && admission_unreachable(why) && may_restore_webhook(&m->ref) &&
+               admission_retry(x->api.kube, ADMISSION_UNDO, why, tries);
+}
+
+static void report_write(struct run *x, const struct kube_ref *ref, const struct write_result *result) {
+        static const char *const verbs[] = {
+                [WRITE_CREATED] = "created", [WRITE_UPDATED] = "updated", [WRITE_REPLACED] = "replaced"
+        };
+
+        if (result->outcome == WRITE_SKIPPED)
+                print_change("left", ref, " unchanged, because this hook is only for the installation");
+        else if (result->outcome != WRITE_UNCHANGED)
+                note_change(x, verbs[result->outcome], ref);
+        if (*result->remarks.conflicts)
+                progress_print("[manifests]   overwrote %s", result->remarks.conflicts);
 }
 
 static int apply_one(struct run *x, const struct manifest *m, struct error *e) {
-        struct inventory_item *item = inventory_put(x->inventory, &m->ref);
-        char uid[MANIFEST_UID];
+        struct inventory_item *item = inventory_find_object(x->inventory, &m->ref);
+        struct write_result result;
+        unsigned tries = 0;
         struct error why;
         int r;
 
-        if (!item)
-                return error_memory(e);
         if (item->state == INVENTORY_APPLIED)
                 return 0;
-        r = apply_when_served(x, m, uid, &why);
-        set_state(item, r < 0 ? INVENTORY_FAILED : INVENTORY_APPLIED, r < 0 ? &why : NULL);
-        if (*uid && json_object_set_new(x->uids, uid, json_true()) < 0)
-                return error_memory(e);
-        x->unknown |= !*uid && r != -EINVAL;
-        if (r > 0)
-                print_change(r == MANIFEST_CREATED ? "created" : "updated", &m->ref, "");
-        if (r > 0 && manifest_ref_is(&m->ref, "apiextensions.k8s.io", "CustomResourceDefinition")) {
-                x->new_kinds = true;
-                x->established = wait_begin(ESTABLISHED_S * UINT64_C(1000000), POLL_MS);
+        do
+                r = manifest_write(&x->api, m, false, &result, &why);
+        while (r < 0 && should_retry(x, m, r, &why, &tries));
+        if (r < 0) {
+                set_state(item, INVENTORY_FAILED, &why);
+                x->unknown |= !result.existed && r != -EINVAL;
+        } else {
+                set_state(item, INVENTORY_APPLIED, NULL);
+                set_note(item, result.remarks.warnings);
+                report_write(x, &m->ref, &result);
         }
         return renew(x, e);
 }
@@ -108,100 +148,181 @@ static int apply_all(struct run *x, struct error *e) {
 
 /* ---- pruning ---- */
 
-/* The version in which the object was applied may no longer be served. `ref` then borrows from `version`. */
-static int get_live(struct run *x, struct kube_ref *ref, char version[KUBE_SUBJECT_SIZE], json_t **ret,
-                    struct error *e) {
-        int r = kube_any_get(&x->api, ref, ret, e);
+static void keep(struct inventory_item *item, const struct manifest *user) {
+        char subject[KUBE_SUBJECT_SIZE], note[KUBE_SUBJECT_SIZE + 32] = "";
 
-        if (r == -EOPNOTSUPP && (r = kube_any_preferred(&x->api, ref->api_version, version, e)) == 0) {
-                ref->api_version = version;
-                r = kube_any_get(&x->api, ref, ret, e);
+        if (user) {
+                kube_subject(&user->ref, subject);
+                snprintf(note, sizeof note, "%s still needs it", subject);
         }
-        return r == -EOPNOTSUPP || r == -EINVAL ? -ENOENT : r;
+        kube_subject(&item->ref, subject);
+        if (item->state != INVENTORY_KEPT)
+                progress_print("[manifests] kept %s. %s", subject,
+                               user ? note
+                                    : "To delete it with its data, run `triarch manifests apply --prune`");
+        set_state(item, INVENTORY_KEPT, NULL);
+        set_note(item, note);
 }
 
-/* Returns 1 if the object stays in the inventory. Its UID shows whether the set has it under another
- * spelling, such as a cluster-scoped object with a namespace. */
-static int prune_one(struct run *x, struct inventory_item *item, struct error *e) {
-        CLEANUP(jread_decref) json_t *live = NULL;
-        struct kube_ref ref = item->ref;
-        char version[KUBE_SUBJECT_SIZE];
-        int r = get_live(x, &ref, version, &live, e);
-        const char *uid = json_text(json_object_get(live, "metadata"), "uid");
-
-        if (r < 0 || json_object_get(x->uids, uid))
-                return r == -ENOENT ? 0 : r;
-        if (!manifest_is_ours(live)) {
-                print_change("left", &ref, " in place, because triarch did not create it");
-                return 0;
-        }
-        if (manifest_is_protected(&ref, live) && !x->prune) {
-                if (item->state != INVENTORY_KEPT)
-                        print_change("kept", &ref,
-                                     ". To delete it with its data, run `triarch manifests apply --prune`");
-                set_state(item, INVENTORY_KEPT, NULL);
-                return 1;
-        }
-        if ((r = kube_any_delete(&x->api, &ref, uid, e)) == 0)
-                print_change("pruned", &ref, "");
-        return r == -ENOENT ? 0 : r;
-}
-
-static int prune_all(struct run *x, struct error *e) {
-        struct inventory *all = x->inventory;
+static void prune_one(struct run *x, size_t i) {
+        struct inventory_item *item = &x->inventory->v[i];
+        struct prune_result result;
         struct error why;
-        int r = 0, k;
+        int r;
+
+        do
+                r = prune_object(&x->api, &x->set, &item->ref, x->mode == MANIFESTS_PRUNE, &result, &why);
+        while (r < 0 && admission_rejected(&why) && wait_more(&x->reloaded));
+        if (r < 0) {
+                set_state(item, INVENTORY_FAILED, &why);
+                return;
+        }
+        if (result.outcome == PRUNE_PROTECTED || result.outcome == PRUNE_IN_USE) {
+                keep(item, result.user);
+                return;
+        }
+        if (result.outcome == PRUNE_NOT_OURS)
+                print_change("left", &item->ref, " in place, because triarch did not create it");
+        if (result.outcome == PRUNE_DELETED)
+                note_change(x, "pruned", &item->ref);
+        inventory_remove(x->inventory, i);
+}
+
+/* Tests whether an object that has left the files may be what makes others fail. A gate stays if its possible
+ * successor has failed, so that a failed renaming does not turn a policy off. */
+static bool is_in_the_way(struct run *x, const struct kube_ref *ref) {
+        const struct inventory *all = x->inventory;
+        CLEANUP(jread_decref) json_t *live = NULL;
+        struct error unused;
+
+        for (const struct inventory_item *i = all->v; i < all->v + all->n; i++) {
+                const struct manifest *failed = i->why && !strcmp(i->ref.kind, ref->kind)
+                                                        ? manifest_set_find(&x->set, &i->ref)
+                                                        : NULL;
+
+                if (!failed)
+                        continue;
+                if (admission_is_gate(ref))
+                        return false;
+                if (!live && kube_any_get(&x->api, ref, &live, &unused) < 0)
+                        return false;
+                if (prune_makes_room(live, failed->object, i->why))
+                        return true;
+        }
+        return admission_is_gate(ref);
+}
+
+/* Prunes the objects that have left the files. `filter` may be NULL. */
+static int prune_all(struct run *x, bool (*filter)(struct run *x, const struct kube_ref *ref),
+                     struct error *e) {
+        struct inventory *all = x->inventory;
+        int r = hold(x, e);
 
         for (unsigned rank = MANIFEST_RANKS; rank-- > 0;)
                 for (size_t i = all->n; r == 0 && i-- > 0;) {
-                        if (manifest_rank(&all->v[i].ref) != rank ||
-                            manifest_set_find(&x->set, &all->v[i].ref))
+                        const struct kube_ref *ref = &all->v[i].ref;
+
+                        if (manifest_rank(ref) != rank || manifest_set_find(&x->set, ref) ||
+                            (filter && !filter(x, ref)))
                                 continue;
-                        if ((k = prune_one(x, &all->v[i], &why)) == 0)
-                                inventory_remove(all, i);
-                        else if (k < 0)
-                                set_state(&all->v[i], INVENTORY_FAILED, &why);
+                        prune_one(x, i);
                         r = renew(x, e);
                 }
         return r;
 }
 
-/* ---- the run ---- */
+/* ---- what has changed ---- */
 
-static int list_objects(struct run *x, struct error *e) {
-        struct inventory *all = x->inventory;
+static int digest_of(const struct manifest *m, uint8_t ret[INVENTORY_DIGEST], struct error *e) {
+        CLEANUP(secret_freep) char *text = json_dumps(m->object, JSON_COMPACT | JSON_SORT_KEYS);
 
-        for (size_t i = 0; i < all->n; i++)
-                if (all->v[i].state != INVENTORY_KEPT)
-                        set_state(&all->v[i], INVENTORY_PENDING, NULL);
-        for (size_t i = 0; i < x->set.n; i++) {
-                struct inventory_item *item = inventory_put(all, &x->set.v[i].ref);
+        return text && EVP_Digest(text, strlen(text), ret, NULL, EVP_sha256(), NULL) == 1 ? 0
+                                                                                          : error_memory(e);
+}
 
-                if (!item)
-                        return error_memory(e);
-                item->state = INVENTORY_PENDING;
+/* Notes what the applied objects were applied from. If those sets are lost, all objects count as changed. */
+static int digest_basis(struct run *x, struct error *e) {
+        CLEANUP(manifest_set_done) struct manifest_set basis = { 0 };
+        int r = manifests_load(x->api.kube, x->inventory->basis, NULL, &basis, e);
+
+        if (r == -ENOENT)
+                return 0;
+        for (size_t i = 0; r >= 0 && i < basis.n; i++) {
+                struct inventory_item *item = inventory_find_object(x->inventory, &basis.v[i].ref);
+
+                if (item)
+                        r = digest_of(&basis.v[i], item->digest, e);
         }
+        return r;
+}
+
+static bool has_new_sets(const struct inventory *x) {
+        return !x->basis || strcmp(x->basis, x->sets) != 0;
+}
+
+static int list_object(struct run *x, const struct manifest *m, struct error *e) {
+        struct inventory_item *item = inventory_put(x->inventory, &m->ref);
+        uint8_t digest[INVENTORY_DIGEST] = { 0 };
+        int r;
+
+        if (!item)
+                return error_memory(e);
+        if (has_new_sets(x->inventory) && (r = digest_of(m, digest, e)) < 0)
+                return r;
+        if (x->mode == MANIFESTS_ALL || x->mode == MANIFESTS_PRUNE || item->state != INVENTORY_APPLIED ||
+            memcmp(digest, item->digest, sizeof digest) != 0)
+                set_state(item, INVENTORY_PENDING, NULL);
         return 0;
 }
 
-/* The second pass applies objects that depend on later ones of the same rank. */
+/* Marks the objects to apply or prune as pending. */
+static int list_objects(struct run *x, struct error *e) {
+        struct inventory *all = x->inventory;
+        int r;
+
+        for (size_t i = 0; i < all->n; i++)
+                if (all->v[i].state != INVENTORY_KEPT && !manifest_set_find(&x->set, &all->v[i].ref))
+                        set_state(&all->v[i], INVENTORY_PENDING, NULL);
+        for (size_t i = 0; i < x->set.n; i++)
+                if ((r = list_object(x, &x->set.v[i], e)) < 0)
+                        return r;
+        free(all->basis);
+        all->basis = strdup(all->sets);
+        return all->basis ? 0 : error_memory(e);
+}
+
+/* ---- the run ---- */
+
+/* The second pass applies objects that depend on later ones, or that a pruned one has blocked. */
 static int converge(struct run *x, struct error *e) {
         int r;
 
         if ((r = list_objects(x, e)) < 0 || (r = hold(x, e)) < 0 || (r = apply_all(x, e)) < 0 ||
-            (inventory_count(x->inventory, INVENTORY_FAILED) && (r = apply_all(x, e)) < 0))
+            (r = prune_all(x, is_in_the_way, e)) < 0)
                 return r;
-        if (inventory_count(x->inventory, INVENTORY_FAILED) && (!x->prune || x->unknown))
+        x->second_pass = true;
+        if ((r = apply_all(x, e)) < 0 || (r = admission_end_undo(x->api.kube, e)) < 0)
+                return r;
+        if (inventory_count(x->inventory, INVENTORY_FAILED) && (x->mode != MANIFESTS_PRUNE || x->unknown))
                 return 0;
-        return (r = hold(x, e)) < 0 ? r : prune_all(x, e);
+        return prune_all(x, NULL, e);
 }
 
-int manifests_apply(struct kube *k, struct inventory *x, const struct config *c, bool prune,
+/* Reads one version of the manifests at a time, because the service has a memory limit. */
+static int load_sets(struct run *x, struct error *e) {
+        struct inventory *all = x->inventory;
+        int r = has_new_sets(all) ? digest_basis(x, e) : 0;
+
+        if (r < 0 || (r = manifests_load(x->api.kube, all->sets, NULL, &x->set, e)) < 0)
+                return r;
+        all->large = r == MANIFESTS_LARGE;
+        return 0;
+}
+
+int manifests_apply(struct kube *k, struct inventory *x, const struct config *c, enum manifests_mode mode,
                     struct error *e) {
         CLEANUP(run_done)
-        struct run run = {
-                .api = { k, MANIFESTS_MANAGER, NULL }, .inventory = x, .uids = json_object(), .prune = prune
-        };
+        struct run run = { .api = { k, MANIFESTS_MANAGER, NULL }, .inventory = x, .mode = mode };
         struct error why;
         int r;
 
@@ -212,13 +333,23 @@ int manifests_apply(struct kube *k, struct inventory *x, const struct config *c,
                 return error_memory(e);
         *x->problem = '\0';
         snprintf(x->holder, sizeof x->holder, "%s", c->node_name);
-        if (manifests_gather(k, c, NULL, &run.set, &why) < 0)
+        if (load_sets(&run, &why) < 0)
                 snprintf(x->problem, sizeof x->problem, "%s", why.message);
         else if ((r = converge(&run, e)) < 0)
                 return r;
         *x->holder = '\0';
         x->held_s = 0;
         return inventory_store(k, x, e);
+}
+
+void manifests_print_warnings(const struct inventory *x) {
+        char subject[KUBE_SUBJECT_SIZE];
+
+        for (const struct inventory_item *i = x->v; i < x->v + x->n; i++)
+                if (i->note && i->state == INVENTORY_APPLIED) {
+                        kube_subject(&i->ref, subject);
+                        progress_print("[manifests] warning: %s: %s", subject, i->note);
+                }
 }
 
 bool manifests_failure(const struct inventory *x, struct error *ret) {

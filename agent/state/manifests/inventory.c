@@ -1,12 +1,14 @@
 #include "agent/state/manifests/inventory.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
+#include "agent/state/manifests/admission.h"
 #include "agent/state/manifests/stored.h"
 #include <errno.h>
 
 #define KEY "inventory.json"
 
 enum { REASONS_MAX = 50 }; /* keeps the record below the size limit of a ConfigMap */
+enum { FORMAT_LARGE = 2 };
 
 static const struct kube_ref where = { "v1", "ConfigMap", "kube-system", "triarch-manifests" };
 static const char *const words[INVENTORY_STATES] = { "pending", "applied", "failed", "kept" };
@@ -25,6 +27,7 @@ static void ref_done(struct kube_ref *ref) {
 void inventory_remove(struct inventory *x, size_t i) {
         ref_done(&x->v[i].ref);
         free(x->v[i].why);
+        free(x->v[i].note);
         memmove(x->v + i, x->v + i + 1, (--x->n - i) * sizeof *x->v);
 }
 
@@ -33,16 +36,23 @@ void inventory_done(struct inventory *x) {
                 inventory_remove(x, x->n - 1);
         free(x->v);
         free(x->sets);
+        free(x->basis);
         *x = (struct inventory){ 0 };
+}
+
+struct inventory_item *inventory_find_object(const struct inventory *x, const struct kube_ref *ref) {
+        for (size_t i = 0; i < x->n; i++)
+                if (manifest_ref_same(&x->v[i].ref, ref))
+                        return &x->v[i];
+        return NULL;
 }
 
 struct inventory_item *inventory_put(struct inventory *x, const struct kube_ref *ref) {
         struct kube_ref copy = { strdup(ref->api_version), strdup(ref->kind),
                                  strdup(ref->namespace ? ref->namespace : ""), strdup(ref->name) };
-        size_t i = 0;
+        const struct inventory_item *known = inventory_find_object(x, ref);
+        const size_t i = known ? (size_t)(known - x->v) : x->n;
 
-        while (i < x->n && !manifest_ref_same(&x->v[i].ref, ref))
-                i++;
         if (!copy.api_version || !copy.kind || !copy.namespace || !copy.name ||
             (i == x->n && !ARRAY_RESIZE(x->v, x->n + 1))) {
                 ref_done(&copy);
@@ -75,7 +85,7 @@ char *inventory_sets(const struct config *c) {
 bool inventory_is_complete(const struct inventory *x, const struct config *c) {
         CLEANUP(freep) char *sets = inventory_sets(c);
 
-        return sets && !strcmp(sets, x->sets ? x->sets : "") && !*x->problem &&
+        return sets && !strcmp(sets, x->sets ? x->sets : "") && !*x->problem && !*x->holder &&
                !inventory_count(x, INVENTORY_PENDING) && !inventory_count(x, INVENTORY_FAILED);
 }
 
@@ -91,6 +101,8 @@ static int read_item(struct inventory *x, const json_t *o) {
                         item->state = s;
         free(item->why);
         item->why = *json_text(o, "why") ? strdup(json_text(o, "why")) : NULL;
+        free(item->note);
+        item->note = *json_text(o, "note") ? strdup(json_text(o, "note")) : NULL;
         return 0;
 }
 
@@ -109,7 +121,7 @@ int inventory_load(struct kube *k, struct inventory *ret, struct error *e) {
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
         o = jread_parse(text, strlen(text));
-        if (json_int(o, "format") > 1)
+        if (json_int(o, "format") > FORMAT_LARGE)
                 return error_file(
                         e, -EPROTO, NULL,
                         "a newer release wrote the record of the manifests. Upgrade triarch on this master");
@@ -118,21 +130,25 @@ int inventory_load(struct kube *k, struct inventory *ret, struct error *e) {
         snprintf(ret->holder, sizeof ret->holder, "%s", json_text(o, "holder"));
         ret->held_s = json_int(o, "heldAt");
         ret->sets = strdup(json_text(o, "sets"));
+        ret->basis =
+                strdup(json_text(o, *ret->problem ? "basis" : "sets")); /* older releases write no basis */
+        ret->large = json_int(o, "format") == FORMAT_LARGE;
         for (size_t i = 0; r == 0 && i < json_array_size(json_object_get(o, "objects")); i++)
                 r = read_item(ret, json_array_get(json_object_get(o, "objects"), i));
-        return r < 0 || !ret->sets ? error_memory(e) : 0;
+        return r < 0 || !ret->sets || !ret->basis ? error_memory(e) : 0;
 }
 
 json_t *inventory_json(const struct inventory *x) {
         CLEANUP(jread_decref) json_t *list = json_array();
-        size_t reasons = 0;
+        size_t reasons = 0, notes = 0;
 
         for (const struct inventory_item *i = x->v; i < x->v + x->n; i++)
                 if (json_array_append_new(
-                            list, json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*}", "apiVersion",
+                            list, json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*}", "apiVersion",
                                             i->ref.api_version, "kind", i->ref.kind, "namespace",
                                             i->ref.namespace, "name", i->ref.name, "state", words[i->state],
-                                            "why", i->why && ++reasons <= REASONS_MAX ? i->why : NULL)) < 0)
+                                            "why", i->why && ++reasons <= REASONS_MAX ? i->why : NULL, "note",
+                                            i->note && ++notes <= REASONS_MAX ? i->note : NULL)) < 0)
                         return NULL;
         return TAKE_PTR(list);
 }
@@ -140,19 +156,23 @@ json_t *inventory_json(const struct inventory *x) {
 int inventory_store(struct kube *k, struct inventory *x, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL, *map = NULL, *stored = NULL;
         CLEANUP(freep) char *text = NULL;
+        unsigned tries = 0;
         int r;
 
         clean_blank(x->problem);
-        o = json_pack("{s:s, s:s, s:I, s:s, s:o}", "sets", x->sets ? x->sets : "", "holder", x->holder,
-                      "heldAt", (json_int_t)x->held_s, "problem", x->problem, "objects", inventory_json(x));
+        o = json_pack("{s:i, s:s*, s:s, s:s, s:I, s:s, s:o}", "format", x->large ? FORMAT_LARGE : 1, "basis",
+                      x->basis, "sets", x->sets ? x->sets : "", "holder", x->holder, "heldAt",
+                      (json_int_t)x->held_s, "problem", x->problem, "objects", inventory_json(x));
         if (!(text = json_dumps(o, JSON_COMPACT)) ||
             !(map = json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s}}", "apiVersion", where.api_version,
                               "kind", where.kind, "metadata", "namespace", where.namespace, "name",
                               where.name, "resourceVersion", *x->version ? x->version : NULL, "data", KEY,
                               text)))
                 return error_memory(e);
-        r = *x->version ? kube_patch(k, &where, KUBE_PATCH_MERGE, map, &stored, e)
-                        : kube_create(k, map, &stored, e);
+        do
+                r = *x->version ? kube_patch(k, &where, KUBE_PATCH_MERGE, map, &stored, e)
+                                : kube_create(k, map, &stored, e);
+        while (r < 0 && admission_retry(k, ADMISSION_RECORDS, e, &tries));
         if (r == 0)
                 note_version(x, stored);
         return r == -EEXIST ? -EBUSY : r;

@@ -1,8 +1,10 @@
 /* The record of the applied manifests, in the ConfigMap kube-system/triarch-manifests:
  *
- *      {"sets": "REF REF", "holder": NODE, "heldAt": S, "problem": TEXT,
- *       "objects": [{"apiVersion": V, "kind": K, "namespace": NS, "name": N, "state": "applied", "why":
- * TEXT}]}
+ *      {"sets": "REF REF", "basis": "REF REF", "holder": NODE, "heldAt": S, "problem": TEXT,
+ *       "objects": [{"apiVersion": V, "kind": K, "namespace": NS, "name": N, "state": "applied",
+ *                    "why": TEXT, "note": TEXT}]}
+ *
+ * It has "format": 2 while a set is too large for older releases, so that they leave the work to others.
  *
  * An object is listed before it is applied, so that an interrupted run leaves none that a later one cannot
  * find. The record is also the lock of a run: each write is a compare-and-set. Errors are as in
@@ -22,16 +24,23 @@ enum inventory_state {
 };
 const char *inventory_state_word(enum inventory_state s);
 
+enum { INVENTORY_DIGEST = 32 };
 struct inventory_item { /* all strings are owned */
         struct kube_ref ref;
         enum inventory_state state;
-        char *why; /* of a failure, or NULL */
+        char *why;  /* of a failure, or NULL */
+        char *note; /* the API server's warnings, or what needs a kept object; or NULL */
+        /* Only during a run. A stored digest would let the ConfigMap's readers guess a Secret's values. */
+        uint8_t digest[INVENTORY_DIGEST];
 };
 struct inventory {
         struct inventory_item *v;
         size_t n;
-        char *sets;         /* as inventory_sets() gave them for the last run that began; may be NULL */
-        char problem[1024]; /* why that run could not apply anything, or "" */
+        char *sets;  /* as inventory_sets() gave them for the last run that began; may be NULL */
+        char *basis; /* the sets that the states refer to: older ones if that run had a problem; may be NULL
+                      */
+        bool large;  /* see manifests_are_large() */
+        char problem[1024];          /* why that run could not apply anything, or "" */
         char holder[NODE_NAME_SIZE]; /* "" if no run is in progress */
         int64_t held_s;
         char version[32]; /* the resourceVersion; "" if there is no record */
@@ -45,6 +54,7 @@ int inventory_store(struct kube *k, struct inventory *x, struct error *e);
 /* Returns the "objects" array. */
 json_t *inventory_json(const struct inventory *x);
 
+struct inventory_item *inventory_find_object(const struct inventory *x, const struct kube_ref *ref);
 /* Finds or adds an object, and gives it that API version. Returns NULL if out of memory. */
 struct inventory_item *inventory_put(struct inventory *x, const struct kube_ref *ref);
 void inventory_remove(struct inventory *x, size_t i);

@@ -1,6 +1,9 @@
 #include "agent/state/manifests/stored.h"
+#include "agent/base/clients/kube_any.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
+#include "agent/state/manifests/admission.h"
 #include <errno.h>
 #include <openssl/evp.h>
 #include <time.h>
@@ -8,30 +11,61 @@
 #define PREFIX    "triarch-manifests-"
 #define LABEL     "triarch.dev/manifests"
 #define STORED_AT "triarch.dev/stored-at"
+#define PARTS     "triarch.dev/parts"
 
 enum { NAME = sizeof PREFIX + MANIFESTS_REF, RECENT_S = 3600 };
+enum { PART = 1000 * 1024, SMALL_TEXT = 16 << 20 };
 
-static struct kube_ref secret_of(const char *ref, char name[NAME]) {
+bool manifests_are_large(const struct manifest_set *s) {
+        return s && (s->packed_size > PART || s->text_size > SMALL_TEXT);
+}
+
+/* Every release's manifests_collect() reads 32 digits of a name, so it keeps or deletes the parts together.
+ */
+static struct kube_ref secret_of(const char *ref, size_t part, char name[NAME]) {
         snprintf(name, NAME, PREFIX "%.32s", ref + strlen(CONFIG_MANIFESTS_STORED));
+        if (part > 0)
+                text_append(name, NAME, "-%zu", part);
         return (struct kube_ref){ "v1", "Secret", "kube-system", name };
 }
 
-static int store(struct kube *k, const struct manifest_set *s, struct error *e) {
-        CLEANUP(secret_freep) char *base64 = NULL;
+static size_t parts_of(size_t size) {
+        return (size + PART - 1) / PART;
+}
+
+static int store_part(struct kube *k, const struct manifest_set *s, size_t part, struct error *e) {
+        const size_t rest = s->packed_size - part * PART, size = rest < PART ? rest : PART;
+        CLEANUP(secret_freep) char *base64 = malloc(2 * size + 8);
         CLEANUP(jread_decref) json_t *secret = NULL;
-        char name[NAME], now[24];
+        char name[NAME], now[24], parts[24];
+        unsigned tries = 0;
+        int r;
+
+        if (!base64)
+                return error_memory(e);
+        EVP_EncodeBlock((uint8_t *)base64, s->packed + part * PART, (int)size);
+        snprintf(now, sizeof now, "%lld", (long long)time(NULL));
+        snprintf(parts, sizeof parts, "%zu", parts_of(s->packed_size));
+        secret = json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:{s:s}, s:{s:s, s:s}}, s:{s:s}}", "apiVersion",
+                           "v1", "kind", "Secret", "type", LABEL, "metadata", "namespace", "kube-system",
+                           "name", secret_of(s->ref, part, name).name, "labels", LABEL, "set", "annotations",
+                           STORED_AT, now, PARTS, parts, "data", "set", base64);
+        if (!secret)
+                return error_memory(e);
+        do
+                r = kube_server_apply(k, secret, true, NULL, e);
+        while (r < 0 && admission_retry(k, ADMISSION_RECORDS, e, &tries));
+        return r;
+}
+
+static int store(struct kube *k, const struct manifest_set *s, struct error *e) {
+        int r = 0;
 
         if (!s || !*s->ref)
                 return 0;
-        if (!(base64 = malloc(2 * s->packed_size + 8)))
-                return error_memory(e);
-        EVP_EncodeBlock((uint8_t *)base64, s->packed, (int)s->packed_size);
-        snprintf(now, sizeof now, "%lld", (long long)time(NULL));
-        secret = json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:{s:s}, s:{s:s}}, s:{s:s}}", "apiVersion", "v1",
-                           "kind", "Secret", "type", LABEL, "metadata", "namespace", "kube-system", "name",
-                           secret_of(s->ref, name).name, "labels", LABEL, "set", "annotations", STORED_AT,
-                           now, "data", "set", base64);
-        return secret ? kube_server_apply(k, secret, true, NULL, e) : error_memory(e);
+        for (size_t part = 0; r == 0 && part < parts_of(s->packed_size); part++)
+                r = store_part(k, s, part, e);
+        return r;
 }
 
 int manifests_store(struct kube *k, const struct manifests_given *given, struct error *e) {
@@ -40,34 +74,51 @@ int manifests_store(struct kube *k, const struct manifests_given *given, struct 
         return r < 0 ? r : store(k, given->own, e);
 }
 
-static int decode(const char *base64, const char *name, struct manifest_set *ret, struct error *e) {
-        const size_t n = strlen(base64);
-        uint8_t *packed = malloc(n + 1);
-        int size, r;
+struct packed {
+        uint8_t *data; /* has room for MANIFESTS_PACKED bytes, and for the padding of base64 */
+        size_t size, parts;
+        char name[NAME]; /* of the last Secret that was read */
+};
 
-        if (!packed)
-                return error_memory(e);
-        size = EVP_DecodeBlock(packed, (const uint8_t *)base64, (int)n); /* zlib ignores the padding */
-        r = manifest_set_unpack(packed, size > 0 ? (size_t)size : 0, name, ret, e);
-        secret_free_bytes(packed, n);
-        return r;
+static void packed_done(struct packed *p) {
+        secret_free_bytes(p->data, p->size);
+}
+
+static int load_part(struct kube *k, const char *ref, size_t part, struct packed *p, struct error *e) {
+        const struct kube_ref where = secret_of(ref, part, p->name);
+        CLEANUP(jread_decref) json_t *secret = NULL;
+        int r = kube_get(k, &where, &secret, e), size;
+        const char *base64 = json_text(json_object_get(secret, "data"), "set");
+        const size_t n = strlen(base64);
+
+        if (r < 0)
+                return r;
+        if (n < 4 || p->size + n / 4 * 3 > MANIFESTS_PACKED + 2)
+                return -ENOENT;
+        if ((size = EVP_DecodeBlock(p->data + p->size, (const uint8_t *)base64, (int)n)) < 3)
+                return -ENOENT;
+        p->size += (size_t)size - (base64[n - 1] == '=') - (base64[n - 2] == '=');
+        if (part == 0)
+                p->parts = strtoul(json_text(json_at(secret, "metadata", "annotations"), PARTS), NULL, 10);
+        return 0;
 }
 
 static int load(struct kube *k, const char *ref, struct manifest_set *ret, struct error *e) {
-        CLEANUP(jread_decref) json_t *secret = NULL;
-        char name[NAME];
-        const struct kube_ref where = secret_of(ref, name);
-        int r = kube_get(k, &where, &secret, e);
+        CLEANUP(packed_done) struct packed p = { .data = malloc(MANIFESTS_PACKED + 2), .parts = 1 };
+        int r = 0;
 
+        if (!p.data)
+                return error_memory(e);
+        for (size_t part = 0; r == 0 && part < p.parts; part++)
+                r = load_part(k, ref, part, &p, e);
         if (r < 0 && r != -ENOENT)
                 return r;
-        if (r == 0 && decode(json_text(json_object_get(secret, "data"), "set"), name, ret, e) == 0 &&
-            !strcmp(ret->ref, ref))
+        if (r == 0 && manifest_set_unpack(p.data, p.size, p.name, ret, e) == 0 && !strcmp(ret->ref, ref))
                 return 0;
         return error_file(e, -ENOENT, NULL,
                           "the Secret kube-system/%s with the manifests is missing or was edited. Apply the "
                           "files or the bundle again with `triarch config apply`",
-                          name);
+                          p.name);
 }
 
 int manifests_refs(const struct config *c, struct str_list *list, struct error *e) {
@@ -87,26 +138,34 @@ static const struct manifest_set *given_set(const struct manifests_given *given,
         return given && given->own && !strcmp(given->own->ref, ref) ? given->own : NULL;
 }
 
-int manifests_gather(struct kube *k, const struct config *c, const struct manifests_given *given,
-                     struct manifest_set *ret, struct error *e) {
-        CLEANUP(str_list_done) struct str_list refs = { 0 };
-        int r = manifests_refs(c, &refs, e);
+int manifests_load(struct kube *k, const char *refs, const struct manifests_given *given,
+                   struct manifest_set *ret, struct error *e) {
+        bool large = false;
+        int r;
 
         *ret = (struct manifest_set){ 0 };
-        for (size_t i = 0; r == 0 && i < refs.n; i++) {
+        for (const char *at = refs ? refs : ""; (at = strstr(at, CONFIG_MANIFESTS_STORED)); at++) {
                 CLEANUP(manifest_set_done) struct manifest_set stored = { 0 };
-                const struct manifest_set *set = given_set(given, refs.items[i]);
+                const struct manifest_set *set;
+                char ref[MANIFESTS_REF];
 
-                if (set || (r = load(k, refs.items[i], &stored, e)) == 0)
-                        r = manifest_set_merge(ret, set ? set : &stored, e);
+                snprintf(ref, sizeof ref, "%.*s", MANIFESTS_REF - 1, at);
+                set = given_set(given, ref);
+                if (!set && (r = load(k, ref, &stored, e)) < 0)
+                        return r;
+                set = set ? set : &stored;
+                if ((r = manifest_set_merge(ret, set, e)) < 0)
+                        return r;
+                large |= manifests_are_large(set);
         }
-        return r;
+        return large ? MANIFESTS_LARGE : 0;
 }
 
 int manifests_collect(struct kube *k, const struct str_list *used, struct error *e) {
+        CLEANUP(kube_any_done) struct kube_any api = { .kube = k };
         CLEANUP(jread_decref) json_t *secrets = NULL;
-        int r = kube_list_cached(k, &(struct kube_ref){ "v1", "Secret", "kube-system", NULL }, LABEL, "set",
-                                 &secrets, e);
+        int r = kube_any_list_metadata(&api, &(struct kube_ref){ "v1", "Secret", "kube-system", NULL }, LABEL,
+                                       &secrets, e);
 
         for (size_t i = 0; (r == 0 || r == -ENOENT) && i < json_array_size(secrets); i++) {
                 const json_t *metadata = json_object_get(json_array_get(secrets, i), "metadata");

@@ -1,7 +1,10 @@
 /* The cluster's copies of the sets of manifests. Each is the Secret kube-system/triarch-manifests-HEX, with
  * the packed set under the key "set". The Secrets within a set thus get the same access control and
  * encryption at rest as the applied ones, and no master has them in a file. Errors are as in
- * agent/base/clients/kube.h. */
+ * agent/base/clients/kube.h.
+ *
+ * A Secret holds 1,000 KiB of a set. The rest follows in triarch-manifests-HEX-1, -2 and so on, and the first
+ * Secret has the number of parts in the annotation triarch.dev/parts. */
 #ifndef AGENT_MANIFESTS_STORED_H
 #define AGENT_MANIFESTS_STORED_H
 
@@ -15,9 +18,15 @@ struct manifests_given {
 int manifests_store(struct kube *k, const struct manifests_given *given, struct error *e);
 /* Appends the references of a configuration's sets: the bundle's, and then the operator's. */
 int manifests_refs(const struct config *c, struct str_list *list, struct error *e);
-/* Merges those sets. `given` may be NULL. *ret needs manifest_set_done() in every case. */
-int manifests_gather(struct kube *k, const struct config *c, const struct manifests_given *given,
-                     struct manifest_set *ret, struct error *e);
+/* Tests whether a packed set exceeds the limits of the releases that store it in one Secret. `s` may be NULL.
+ */
+bool manifests_are_large(const struct manifest_set *s);
+
+enum { MANIFESTS_LARGE = 1 };
+/* Merges the sets whose references are in `refs`, separated by spaces. `refs` and `given` may be NULL.
+ * Returns MANIFESTS_LARGE instead of 0 if one of them is. *ret needs manifest_set_done() in every case. */
+int manifests_load(struct kube *k, const char *refs, const struct manifests_given *given,
+                   struct manifest_set *ret, struct error *e);
 /* Deletes the sets that are not in `used`, except recent ones, whose rollout may be about to start. */
 int manifests_collect(struct kube *k, const struct str_list *used, struct error *e);
 

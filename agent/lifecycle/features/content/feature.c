@@ -6,6 +6,7 @@
 #include "agent/lifecycle/features/content/preview.h"
 #include "agent/lifecycle/features/content/service.h"
 #include "agent/machine/images/archives.h"
+#include "agent/state/manifests/admission.h"
 #include <errno.h>
 
 enum { START_S = 10 };
@@ -39,6 +40,19 @@ static bool has_manifests(const json_t *generation) {
         return strstr(generation_text(generation), CONFIG_MANIFESTS_STORED);
 }
 
+static int before_publish(const struct feature_context *c, struct error *e) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+
+        if (has_manifests(c->record->current_gen) && content_kube(c->own, &k, e) == 0)
+                admission_unblock_rollout(k, c->own, c->record->kind == RECORD_DOWNGRADE);
+        return 0;
+}
+
+static bool needs_mark(const struct preview *p) {
+        return p->proposal && (manifests_are_large(p->proposal->manifests.own) ||
+                               manifests_are_large(p->proposal->manifests.bundle));
+}
+
 static void watch(const struct session *s) {
         const struct config *own = s->own;
         struct error unused;
@@ -52,6 +66,11 @@ static void watch(const struct session *s) {
 const struct feature content_feature = {
         .keep = keep,
         .check_last = content_preview,
+        .mark = "largeManifests",
+        .too_old = "runs a triarch release that cannot read manifests of more than 16 MiB, or 1000 KiB after "
+                   "compression. Upgrade the triarch package on it first",
+        .needs_mark = needs_mark,
         .put = put,
+        .before_publish = before_publish,
         .watch = watch,
 };

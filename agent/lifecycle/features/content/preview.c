@@ -1,12 +1,17 @@
 #include "agent/lifecycle/features/content/preview.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/diff.h"
+#include "agent/base/common/scrub.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
+#include "agent/lifecycle/features/content/service.h"
+#include "agent/state/manifests/admission.h"
 #include "agent/state/manifests/inventory.h"
-#include "agent/state/manifests/object.h"
+#include "agent/state/manifests/prune.h"
+#include "agent/state/manifests/write.h"
 #include <errno.h>
 
-enum { DIFF_MAX = 64 * 1024, FINDINGS_MAX = 10, CALL_MS = 30000 };
+enum { DIFF_MAX = 64 * 1024, FAILURES_MAX = 10 };
 
 static bool changes(const struct manifest_set *from, const struct manifest *m) {
         const struct manifest *old = manifest_set_find(from, &m->ref);
@@ -71,52 +76,138 @@ static bool depends_on_change(const struct manifest_set *from, const struct mani
         return false;
 }
 
-/* Only an invalid object blocks the change. Any other failure may be gone by the time it is applied. */
-static void dry_run(struct kube *k, const struct manifest_set *from, const struct manifest_set *to,
-                    json_t *findings) {
-        CLEANUP(kube_any_done) struct kube_any api = { k, MANIFESTS_MANAGER, NULL };
-        char uid[MANIFEST_UID];
-        unsigned found = 0;
+struct dry_run {
+        struct kube_any api;
+        const struct manifest_set *from, *to;
+        struct preview *preview;
+        unsigned failures;
+};
+
+/* The API server writes "FIELD: Invalid value: VALUE: REASON", and finding_add() would take all that follows
+ * "value:" for a secret. So each clause is scrubbed on its own, together with a quoted value after it. */
+static void add_finding(const struct dry_run *x, enum finding_level level, const struct manifest *m,
+                        const char *text) {
+        char shown[2 * PATH_MAX];
+
+        snprintf(shown, sizeof shown, "%s:%u:", m->file, m->line);
+        for (const char *end; text; text = end ? end + 2 : NULL) {
+                CLEANUP(freep) char *clause = NULL;
+                size_t size;
+
+                end = strstr(text, ": ");
+                while (end && end[2] == '"')
+                        end = strstr(end + 2, ": ");
+                if (scrub(text, end ? (size_t)(end + 1 - text) : strlen(text), &clause, &size) == 0)
+                        text_append(shown, sizeof shown, " %s", clause);
+        }
+        json_array_append_new(x->preview->findings, json_pack("{s:s, s:o}", "level", finding_levels[level],
+                                                              "text", finding_string(shown)));
+}
+
+static void warn(const struct dry_run *x, const struct manifest *m, const char *what, const char *details) {
+        char text[PATH_MAX];
+
+        kube_subject(&m->ref, text);
+        text_append(text, sizeof text, ": %s%s", what, details);
+        add_finding(x, FINDING_WARNING, m, text);
+}
+
+static const json_t *rules_of(const struct manifest *gate) {
+        const json_t *webhooks = json_object_get(gate->object, "webhooks");
+
+        return webhooks ? webhooks : json_object_get(gate->object, "spec");
+}
+
+/* Tests whether the same change removes or edits an object that may be the cause of the failure. */
+static bool cause_changes(const struct dry_run *x, const struct manifest *m, const struct error *why) {
+        for (const struct manifest *old = x->from->v; old < x->from->v + x->from->n; old++) {
+                const struct manifest *next = manifest_set_find(x->to, &old->ref);
+
+                if (admission_is_gate(&old->ref) && admission_rejected(why) &&
+                    (!next || !json_equal(rules_of(old), rules_of(next))))
+                        return true;
+                if (prune_makes_room(old->object, m->object, why->message) &&
+                    (!next || !prune_makes_room(next->object, m->object, why->message)))
+                        return true;
+        }
+        return false;
+}
+
+/* Only an invalid object blocks the change, because any other failure may be gone by the time it is applied.
+ * Nothing blocks a rollback: it restores the objects that it can. */
+static void try_object(struct dry_run *x, const struct manifest *m) {
+        const struct proposal *p = x->preview->proposal;
+        const bool rollback = p->undoes || p->kind == RECORD_DOWNGRADE;
+        struct write_result result;
         struct error e;
-        int r;
+        int r = manifest_write(&x->api, m, true, &result, &e);
 
-        for (const struct manifest *m = to->v; m < to->v + to->n && found < FINDINGS_MAX; m++)
-                if (changes(from, m) && !depends_on_change(from, to, m) &&
-                    (r = manifest_apply(&api, m, true, uid, &e)) < 0) {
-                        finding_add(findings, r == -EINVAL ? FINDING_ERROR : FINDING_WARNING, "%s:%u: %s",
-                                    e.file, e.line, e.message);
-                        found++;
-                }
+        if (r < 0) {
+                const bool inexact = result.inexact && !strstr(e.message, "immutable") &&
+                                     !strstr(e.message, "typed patch object");
+                const bool may_pass = inexact || cause_changes(x, m, &e);
+
+                if (may_pass)
+                        text_append(e.message, sizeof e.message, ". This change may remove the cause");
+                add_finding(x, r == -EINVAL && !rollback && !may_pass ? FINDING_ERROR : FINDING_WARNING, m,
+                            e.message);
+                x->failures++;
+                return;
+        }
+        if (result.outcome == WRITE_REPLACED)
+                warn(x, m, "this hook is replaced, and runs again", "");
+        if (result.outcome == WRITE_SKIPPED)
+                warn(x, m, "this hook stays unchanged, because it is only for the installation", "");
+        if (*result.remarks.conflicts)
+                warn(x, m, "the change also overwrites ", result.remarks.conflicts);
+        if (*result.remarks.warnings)
+                warn(x, m, "", result.remarks.warnings);
 }
 
-static bool sets_differ(const struct config *a, const struct config *b) {
-        CLEANUP(freep) char *x = inventory_sets(a), *y = inventory_sets(b);
+static void dry_run(struct kube *k, const struct manifest_set *from, const struct manifest_set *to,
+                    struct preview *p) {
+        struct dry_run x = { .api = { k, MANIFESTS_MANAGER, NULL }, .from = from, .to = to, .preview = p };
 
-        return !x || !y || strcmp(x, y) != 0;
+        for (const struct manifest *m = to->v; m < to->v + to->n && x.failures < FAILURES_MAX; m++)
+                if (changes(from, m) && !depends_on_change(from, to, m))
+                        try_object(&x, m);
+        kube_any_done(&x.api);
 }
 
-void content_preview(const struct preview_check *c) {
+static int preview_sets(const struct preview_check *c, const char *old, const char *new, struct error *e) {
         CLEANUP(manifest_set_done) struct manifest_set from = { 0 }, to = { 0 };
         struct preview *p = c->preview;
         CLEANUP(kube_freep) struct kube *k = NULL;
-        struct error e;
         size_t size;
         FILE *f;
+        int r;
 
-        if (!c->nodes || !sets_differ(c->from.config, c->to.config))
-                return;
-        if (rendered_kube(c->session->own, &k, &e) < 0 ||
-            manifests_gather(k, c->to.config, &p->proposal->manifests, &to, &e) < 0) {
-                finding_add_error(p->findings, &e);
-                return;
-        }
-        if (manifests_gather(k, c->from.config, NULL, &from, &e) < 0)
+        if (!old || !new)
+                return error_memory(e);
+        if (!strcmp(old, new))
+                return 0;
+        if ((r = content_kube(c->session->own, &k, e)) < 0 ||
+            (r = manifests_load(k, new, &p->proposal->manifests, &to, e)) < 0)
+                return r;
+        if (manifests_load(k, old, NULL, &from, e) < 0)
                 finding_add(p->findings, FINDING_WARNING,
-                            "the diff does not show the objects that will be pruned: %s", e.message);
+                            "the diff does not show the objects that will be pruned: %s", e->message);
         if ((f = open_memstream(&p->objects, &size))) {
                 content_print_changes(&from, &to, f);
                 fclose(f);
         }
-        kube_limits(k, CALL_MS, 0);
-        dry_run(k, &from, &to, p->findings);
+        dry_run(k, &from, &to, p);
+        return 0;
+}
+
+void content_preview(const struct preview_check *c) {
+        CLEANUP(freep) char *old = NULL, *new = NULL;
+        struct error e;
+
+        if (!c->nodes)
+                return;
+        old = inventory_sets(c->from.config);
+        new = inventory_sets(c->to.config);
+        if (preview_sets(c, old, new, &e) < 0)
+                finding_add_error(c->preview->findings, &e);
 }

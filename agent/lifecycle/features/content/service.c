@@ -4,10 +4,11 @@
 #include "agent/lifecycle/node/report.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/machine/images/sync.h"
+#include "agent/state/manifests/admission.h"
 #include "agent/state/manifests/stored.h"
 #include <errno.h>
 
-enum { CALL_MS = 30000 };
+enum { CALL_MS = 40000 }; /* a webhook may take 30 s to time out, and only the response names it */
 
 int content_kube(const struct config *own, struct kube **ret, struct error *e) {
         int r = rendered_kube(own, ret, e);
@@ -40,6 +41,14 @@ static int collect(const struct session *s, struct kube *k, struct error *e) {
         return manifests_collect(k, &used, e);
 }
 
+static enum manifests_mode mode_of(enum content_mode mode, const struct record *rec) {
+        if (mode != CONTENT_IF_DUE)
+                return mode == CONTENT_PRUNE ? MANIFESTS_PRUNE : MANIFESTS_ALL;
+        return rec->result == RECORD_VERIFIED && (rec->options.undoes || rec->kind == RECORD_DOWNGRADE)
+                       ? MANIFESTS_UNDO
+                       : MANIFESTS_CHANGES;
+}
+
 int content_apply(struct session *s, struct kube *k, enum content_mode mode, struct inventory *ret,
                   struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
@@ -56,7 +65,8 @@ int content_apply(struct session *s, struct kube *k, enum content_mode mode, str
         /* Without a record, as after a recovery, no operator has asked for the removal of all manifests. */
         if (!refs.n && (!*ret->version || (mode == CONTENT_IF_DUE && s->record.revision == 0)))
                 return 0;
-        if ((r = manifests_apply(k, ret, c, mode == CONTENT_PRUNE, e)) == 0)
+        r = manifests_apply(k, ret, c, mode_of(mode, &s->record), e);
+        if (r == 0 && !*ret->problem) /* otherwise the next run needs older sets */
                 (void)collect(s, k, &unused);
         return r;
 }
@@ -120,6 +130,9 @@ int content_run(struct session *s, struct error *e) {
 
         if (r < 0)
                 return r;
+        /* A webhook may fail after the rollout's own check. */
+        if (record_desired(&s->record) && s->record.stage == RECORD_PUBLISH)
+                admission_unblock_rollout(k, s->own, s->record.kind == RECORD_DOWNGRADE);
         if (apply_manifests(s, k, e) < 0)
                 clean_line(stderr, "[manifests] %s", e->message);
         return sync_images(s, k, e);

@@ -1,0 +1,176 @@
+#include "agent/state/manifests/prune.h"
+#include "agent/base/common/jread.h"
+#include <errno.h>
+
+static const char *metadata_text(const json_t *object, const char *key) {
+        return json_text(json_object_get(object, "metadata"), key);
+}
+
+/* Tests whether a field with that name and value occurs at any depth. */
+static bool mentions(json_t *node, const char *field, const json_t *value) {
+        const char *key;
+        json_t *child;
+        size_t i;
+
+        json_array_foreach(node, i, child) {
+                if (mentions(child, field, value))
+                        return true;
+        }
+        json_object_foreach(node, key, child) {
+                if ((!strcmp(key, field) && json_equal(child, value)) || mentions(child, field, value))
+                        return true;
+        }
+        return false;
+}
+
+/* ---- objects in the way ---- */
+
+static bool shares_item(const json_t *old, const json_t *new, const char *list, const char *field) {
+        const json_t *item;
+        size_t i;
+
+        json_array_foreach(json_at(old, "spec", list), i, item) {
+                if (mentions(json_at(new, "spec", list), field, json_object_get(item, field)))
+                        return true;
+        }
+        return false;
+}
+
+bool prune_makes_room(const json_t *old, const json_t *new, const char *why) {
+        const char *kind = json_text(old, "kind"), *ip = json_text(json_object_get(old, "spec"), "clusterIP");
+
+        /* "is already allocated", "is already defined in ingress", "is already marked as default" */
+        if (strcmp(kind, json_text(new, "kind")) != 0 || !strstr(why, "is already "))
+                return false;
+        if (!strcmp(kind, "Service"))
+                return shares_item(old, new, "ports", "nodePort") ||
+                       (strpbrk(ip, ".:") &&
+                        !strcmp(ip, json_text(json_object_get(new, "spec"), "clusterIP")));
+        if (!strcmp(kind, "Ingress"))
+                return shares_item(old, new, "rules", "host");
+        return !strcmp(kind, "PriorityClass") && json_flag(old, "globalDefault") &&
+               json_flag(new, "globalDefault");
+}
+
+/* ---- objects in use ---- */
+
+static bool is_in(const struct manifest *m, const char *namespace) {
+        return !strcmp(m->ref.namespace && *m->ref.namespace ? m->ref.namespace : "default", namespace);
+}
+
+/* A StatefulSet names its claims TEMPLATE-NAME-ORDINAL. */
+static bool generates_claim(const struct manifest *m, const char *claim) {
+        char prefix[KUBE_SUBJECT_SIZE];
+        const json_t *template;
+        size_t i;
+
+        json_array_foreach(json_at(m->object, "spec", "volumeClaimTemplates"), i, template) {
+                snprintf(prefix, sizeof prefix, "%s-%s-", metadata_text(template, "name"), m->ref.name);
+                if (!strncmp(claim, prefix, strlen(prefix)))
+                        return true;
+        }
+        return false;
+}
+
+/* `claim` has the fields "namespace" and "name". */
+static bool uses_claim(const struct manifest *m, const json_t *claim) {
+        const char *name = json_text(claim, "name");
+
+        if (!is_in(m, json_text(claim, "namespace")))
+                return false;
+        if (manifest_ref_is(&m->ref, "", "PersistentVolumeClaim"))
+                return !strcmp(m->ref.name, name);
+        return mentions(m->object, "claimName", json_object_get(claim, "name")) || generates_claim(m, name);
+}
+
+/* Charts often give a namespace to cluster-scoped objects, too. */
+static bool is_cluster_scoped(struct kube_any *api, const struct manifest *m) {
+        CLEANUP(jread_decref) json_t *live = NULL;
+        struct error unused;
+
+        return kube_any_get(api, &m->ref, &live, &unused) == 0 && !*metadata_text(live, "namespace");
+}
+
+static bool needs(struct kube_any *api, const struct manifest *m, const struct kube_ref *ref,
+                  const json_t *live) {
+        const json_t *spec = json_object_get(live, "spec");
+
+        if (manifest_ref_is(ref, "", "Namespace"))
+                return is_in(m, ref->name) && !is_cluster_scoped(api, m);
+        if (manifest_ref_is(ref, "apiextensions.k8s.io", "CustomResourceDefinition"))
+                return manifest_ref_is(&m->ref, json_text(spec, "group"),
+                                       json_text(json_object_get(spec, "names"), "kind"));
+        if (manifest_ref_is(ref, "", "PersistentVolumeClaim"))
+                return uses_claim(m, json_object_get(live, "metadata"));
+        if (manifest_ref_is(ref, "", "PersistentVolume"))
+                return uses_claim(m, json_object_get(spec, "claimRef")) ||
+                       mentions(m->object, "volumeName", json_at(live, "metadata", "name"));
+        return false;
+}
+
+/* ---- the deletion ---- */
+
+/* The version in which the object was applied may no longer be served. `ref` then borrows from `version`. */
+static int get_live(struct kube_any *api, struct kube_ref *ref, char version[KUBE_SUBJECT_SIZE], json_t **ret,
+                    struct error *e) {
+        int r = kube_any_get(api, ref, ret, e);
+
+        if (r == -EOPNOTSUPP && (r = kube_any_preferred(api, ref->api_version, version, e)) == 0) {
+                ref->api_version = version;
+                r = kube_any_get(api, ref, ret, e);
+        }
+        return r == -EOPNOTSUPP || r == -EINVAL ? -ENOENT : r;
+}
+
+/* Finds the object in the set under another spelling, such as a cluster-scoped object with a namespace.
+ * Returns -ENOENT if it is not there. */
+static int find_alias(struct kube_any *api, const struct manifest_set *set, const json_t *live,
+                      struct error *e) {
+        for (const struct manifest *m = set->v; m < set->v + set->n; m++) {
+                CLEANUP(jread_decref) json_t *other = NULL;
+                char version[KUBE_SUBJECT_SIZE];
+                struct kube_ref ref = m->ref;
+                int r;
+
+                if (strcmp(ref.kind, json_text(live, "kind")) != 0 ||
+                    strcmp(ref.name, metadata_text(live, "name")) != 0)
+                        continue;
+                r = get_live(api, &ref, version, &other, e);
+                if (r < 0 && r != -ENOENT)
+                        return r;
+                if (r == 0 && !strcmp(metadata_text(other, "uid"), metadata_text(live, "uid")))
+                        return 0;
+        }
+        return -ENOENT;
+}
+
+static struct prune_result decide(struct kube_any *api, const struct manifest_set *set,
+                                  const struct kube_ref *ref, const json_t *live, bool with_data) {
+        if (!manifest_is_ours(live))
+                return (struct prune_result){ PRUNE_NOT_OURS, NULL };
+        for (const struct manifest *m = set->v; m < set->v + set->n; m++)
+                if (needs(api, m, ref, live))
+                        return (struct prune_result){ PRUNE_IN_USE, m };
+        return (struct prune_result){ manifest_is_protected(ref, live) && !with_data ? PRUNE_PROTECTED
+                                                                                     : PRUNE_DELETED,
+                                      NULL };
+}
+
+int prune_object(struct kube_any *api, const struct manifest_set *set, const struct kube_ref *ref,
+                 bool with_data, struct prune_result *ret, struct error *e) {
+        CLEANUP(jread_decref) json_t *live = NULL;
+        char version[KUBE_SUBJECT_SIZE];
+        struct kube_ref served = *ref;
+        int r = get_live(api, &served, version, &live, e);
+
+        *ret = (struct prune_result){ PRUNE_NOTHING, NULL };
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        if ((r = find_alias(api, set, live, e)) != -ENOENT)
+                return r;
+        *ret = decide(api, set, ref, live, with_data);
+        if (ret->outcome != PRUNE_DELETED)
+                return 0;
+        r = kube_any_delete(api, &served, metadata_text(live, "uid"), e);
+        return r == -ENOENT ? 0 : r;
+}

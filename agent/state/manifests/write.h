@@ -1,0 +1,26 @@
+/* The write of one object of the manifests to the API server, which a run and its preview share. */
+#ifndef AGENT_MANIFESTS_WRITE_H
+#define AGENT_MANIFESTS_WRITE_H
+
+#include "agent/state/manifests/object.h"
+
+enum write_outcome {
+        WRITE_UNCHANGED,
+        WRITE_CREATED,
+        WRITE_UPDATED,
+        WRITE_REPLACED, /* a Helm hook that cannot be changed in place */
+        WRITE_SKIPPED,  /* such a hook that is only for the installation */
+};
+struct write_result {
+        enum write_outcome outcome; /* only after a success */
+        bool existed;
+        bool inexact; /* the dry run kept fields that the real write removes */
+        struct kube_remarks remarks;
+};
+
+/* Applies the object. Returns 0, or a negative errno as in agent/base/clients/kube_any.h with the file and
+ * line in *e. *ret is set in every case. Neither has a value of a Secret. */
+int manifest_write(struct kube_any *api, const struct manifest *m, bool dry_run, struct write_result *ret,
+                   struct error *e);
+
+#endif

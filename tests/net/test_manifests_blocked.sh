@@ -77,7 +77,9 @@ said "undo removes a policy that denies it" 'updated Deployment web' 'created Se
 
 { deployment web 1; webhook Mutating guard 'configmaps, secrets, deployments'; } >"$site/a.yaml"
 deliver
-policy() { must kubectl patch mutatingwebhookconfiguration guard -p "{\"webhooks\": [{\"name\": \"guard.shop.example\", \"failurePolicy\": \"$1\"}]}"; }
+policy() { # FAILURE_POLICY: also removes the exemptions
+	must kubectl patch mutatingwebhookconfiguration guard -p "webhooks: [{name: guard.shop.example, failurePolicy: $1, matchConditions: null}]"
+}
 policy Ignore # as if its pods ran
 must until_ok 60 kubectl scale deployment web --replicas 1
 must until_ok 60 kubectl annotate --dry-run=server deployment/web a=b

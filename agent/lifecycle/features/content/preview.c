@@ -87,18 +87,19 @@ struct dry_run {
  * "value:" for a secret. So each clause is scrubbed on its own, together with a quoted value after it. */
 static void add_finding(const struct dry_run *x, enum finding_level level, const struct manifest *m,
                         const char *text) {
+        const char *end = text + strcspn(text, ":"); /* of the object's name, which is not scrubbed */
         char shown[2 * PATH_MAX];
 
-        snprintf(shown, sizeof shown, "%s:%u:", m->file, m->line);
-        for (const char *end; text; text = end ? end + 2 : NULL) {
+        snprintf(shown, sizeof shown, "%s:%u: %.*s", m->file, m->line, (int)(end - text), text);
+        for (const char *at = end; at && *at; at = end) {
                 CLEANUP(freep) char *clause = NULL;
                 size_t size;
 
-                end = strstr(text, ": ");
+                end = strstr(at + 1, ": ");
                 while (end && end[2] == '"')
-                        end = strstr(end + 2, ": ");
-                if (scrub(text, end ? (size_t)(end + 1 - text) : strlen(text), &clause, &size) == 0)
-                        text_append(shown, sizeof shown, " %s", clause);
+                        end = strstr(end + 1, ": ");
+                if (scrub(at, end ? (size_t)(end - at) : strlen(at), &clause, &size) == 0)
+                        text_append(shown, sizeof shown, "%s", clause);
         }
         json_array_append_new(x->preview->findings, json_pack("{s:s, s:o}", "level", finding_levels[level],
                                                               "text", finding_string(shown)));

@@ -3,6 +3,7 @@
 #include "agent/cli/change.h"
 #include "agent/lifecycle/node/report.h"
 #include "agent/machine/images/edit.h"
+#include "agent/state/manifests/admission.h"
 #include <errno.h>
 
 /* A worker asks for the list about once a minute. */
@@ -163,6 +164,8 @@ int content_before_rollout(const struct session *s, const struct proposal *p,
                 return 0;
         if ((r = content_kube(s->own, &k, e)) < 0)
                 return r;
+        if (has_images) /* their list is a ConfigMap */
+                admission_unblock_rollout(k, s->own, false);
         if (has_images && ((r = image_list_add_bundle(k, s->own, &bundle->bundle, &list, e)) < 0 ||
                            (r = bundle->manifests.n ? content_await_images(s, k, &list, false, e)
                                                     : content_announce(s, &list, e)) < 0))
@@ -191,6 +194,7 @@ int content_apply_and_wait(struct session *s, enum content_mode mode, struct err
                 inventory_done(&x);
         }
         progress_clear();
+        manifests_print_warnings(&x);
         if (r < 0 || manifests_failure(&x, e))
                 return r < 0 ? r : -EIO;
         progress_print("[manifests] objects applied: %zu", inventory_count(&x, INVENTORY_APPLIED));

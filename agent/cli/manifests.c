@@ -16,7 +16,7 @@ static void print_objects(const struct inventory *x) {
         struct table t = { .columns = 5 };
 
         TABLE_CELLS(&t, "KIND", "NAMESPACE", "NAME", "STATE", "DETAILS");
-        for (const struct inventory_item *i = x->v; i < x->v + x->n; i++)
+        for (const struct inventory_item *i = x->v; i && i < x->v + x->n; i++)
                 TABLE_CELLS(&t, i->ref.kind, i->ref.namespace, i->ref.name, inventory_state_word(i->state),
                             details_of(i));
         table_flush(&t, stdout);
@@ -67,7 +67,7 @@ static int confirm_prune(const struct session *s, struct kube *k, bool yes, stru
         puts("This deletes every object that has left the files, including namespaces, "
              "CustomResourceDefinitions\nand volumes with everything in them, unless a current object needs "
              "it.");
-        for (const struct inventory_item *i = x.v; i < x.v + x.n; i++)
+        for (const struct inventory_item *i = x.v; i && i < x.v + x.n; i++)
                 if (!manifest_set_find(&current, &i->ref)) {
                         kube_subject(&i->ref, subject);
                         clean_line(stdout, "  %s (%s)", subject,
@@ -84,7 +84,7 @@ static int check_pruned(struct kube *k, struct error *e) {
 
         if (r < 0)
                 return r;
-        for (const struct inventory_item *i = x.v; i < x.v + x.n; i++)
+        for (const struct inventory_item *i = x.v; i && i < x.v + x.n; i++)
                 if (i->state == INVENTORY_KEPT) {
                         kube_subject(&i->ref, subject);
                         return error_set(e, EXIT_FAILED,

@@ -36,11 +36,13 @@ static int apply(const struct phase_ctx *ctx, struct kube *k, struct error *e) {
             (r = manifests_store(k, &given, e)) < 0)
                 return r;
         kube_limits(k, CALL_MS, 0);
-        while ((r = manifests_apply(k, &x, ctx->config, false, &why)) == -EBUSY && wait_more(&w)) {
+        while ((r = manifests_apply(k, &x, ctx->config, MANIFESTS_CHANGES, &why)) == -EBUSY &&
+               wait_more(&w)) {
                 inventory_done(&x);
                 if ((r = inventory_load(k, &x, &why)) < 0)
                         break;
         }
+        manifests_print_warnings(&x);
         if (r < 0 || manifests_failure(&x, &why))
                 clean_line(stderr, "triarch: warning: the manifests are not applied yet: %s", why.message);
         return 0;

@@ -195,7 +195,7 @@ static bool is_in_the_way(struct run *x, const struct kube_ref *ref) {
         CLEANUP(jread_decref) json_t *live = NULL;
         struct error unused;
 
-        for (const struct inventory_item *i = all->v; i < all->v + all->n; i++) {
+        for (const struct inventory_item *i = all->v; i && i < all->v + all->n; i++) {
                 const struct manifest *failed = i->why && !strcmp(i->ref.kind, ref->kind)
                                                         ? manifest_set_find(&x->set, &i->ref)
                                                         : NULL;
@@ -345,7 +345,7 @@ int manifests_apply(struct kube *k, struct inventory *x, const struct config *c,
 void manifests_print_warnings(const struct inventory *x) {
         char subject[KUBE_SUBJECT_SIZE];
 
-        for (const struct inventory_item *i = x->v; i < x->v + x->n; i++)
+        for (const struct inventory_item *i = x->v; i && i < x->v + x->n; i++)
                 if (i->note && i->state == INVENTORY_APPLIED) {
                         kube_subject(&i->ref, subject);
                         progress_print("[manifests] warning: %s: %s", subject, i->note);

@@ -142,7 +142,7 @@ json_t *inventory_json(const struct inventory *x) {
         CLEANUP(jread_decref) json_t *list = json_array();
         size_t reasons = 0, notes = 0;
 
-        for (const struct inventory_item *i = x->v; i < x->v + x->n; i++)
+        for (const struct inventory_item *i = x->v; i && i < x->v + x->n; i++)
                 if (json_array_append_new(
                             list, json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*}", "apiVersion",
                                             i->ref.api_version, "kind", i->ref.kind, "namespace",

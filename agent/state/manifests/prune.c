@@ -126,7 +126,7 @@ static int get_live(struct kube_any *api, struct kube_ref *ref, char version[KUB
  * Returns -ENOENT if it is not there. */
 static int find_alias(struct kube_any *api, const struct manifest_set *set, const json_t *live,
                       struct error *e) {
-        for (const struct manifest *m = set->v; m < set->v + set->n; m++) {
+        for (const struct manifest *m = set->v; m && m < set->v + set->n; m++) {
                 CLEANUP(jread_decref) json_t *other = NULL;
                 char version[KUBE_SUBJECT_SIZE];
                 struct kube_ref ref = m->ref;
@@ -148,7 +148,7 @@ static struct prune_result decide(struct kube_any *api, const struct manifest_se
                                   const struct kube_ref *ref, const json_t *live, bool with_data) {
         if (!manifest_is_ours(live))
                 return (struct prune_result){ PRUNE_NOT_OURS, NULL };
-        for (const struct manifest *m = set->v; m < set->v + set->n; m++)
+        for (const struct manifest *m = set->v; m && m < set->v + set->n; m++)
                 if (needs(api, m, ref, live))
                         return (struct prune_result){ PRUNE_IN_USE, m };
         return (struct prune_result){ manifest_is_protected(ref, live) && !with_data ? PRUNE_PROTECTED

@@ -134,6 +134,7 @@ static void set_ref(struct manifest_set *s, const char *text, size_t size) {
 
         EVP_Digest(text, size, hash, NULL, EVP_sha256(), NULL);
         hex_encode(hash, (sizeof s->ref - n) / 2, s->ref + n);
+        s->text_size = size;
 }
 
 int manifest_set_pack(struct manifest_set *s, struct error *e) {
@@ -167,7 +168,8 @@ int manifest_set_pack(struct manifest_set *s, struct error *e) {
 }
 
 static json_t *inflate_list(const void *data, size_t size, struct manifest_set *s) {
-        uLongf n = MANIFESTS_TEXT;
+        enum { RATIO_MAX = 1032 }; /* of deflate */
+        uLongf n = size < MANIFESTS_TEXT / RATIO_MAX ? (size + 1) * RATIO_MAX : MANIFESTS_TEXT;
         char *text = malloc(n);
         json_t *list = NULL;
 

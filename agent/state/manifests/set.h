@@ -11,8 +11,8 @@
 
 enum {
         MANIFESTS_OBJECTS = 2000,
-        MANIFESTS_TEXT = 16 << 20,      /* of all files; also of the JSON */
-        MANIFESTS_PACKED = 1000 * 1024, /* has to fit into a Secret */
+        MANIFESTS_TEXT = 64 << 20,      /* of all files; also of the JSON */
+        MANIFESTS_PACKED = 5000 * 1024, /* five Secrets */
         MANIFESTS_REF = sizeof CONFIG_MANIFESTS_STORED + 32,
 };
 
@@ -27,7 +27,7 @@ struct manifest_set { /* zeros are the empty set */
         size_t n;
         char ref[MANIFESTS_REF]; /* "" until it is packed or unpacked */
         uint8_t *packed;
-        size_t packed_size;
+        size_t packed_size, text_size;
 };
 /* Every function below leaves a set that needs this call. */
 void manifest_set_done(struct manifest_set *s);

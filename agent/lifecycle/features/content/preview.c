@@ -42,7 +42,7 @@ static void print_changed(const struct manifest *old, const struct manifest *m, 
 }
 
 void content_print_changes(const struct manifest_set *from, const struct manifest_set *to, FILE *f) {
-        for (const struct manifest *m = to->v; m < to->v + to->n; m++) {
+        for (const struct manifest *m = to->v; m && m < to->v + to->n; m++) {
                 const struct manifest *old = manifest_set_find(from, &m->ref);
 
                 if (!old)
@@ -50,7 +50,7 @@ void content_print_changes(const struct manifest_set *from, const struct manifes
                 else if (changes(from, m))
                         print_changed(old, m, f);
         }
-        for (const struct manifest *m = from->v; m < from->v + from->n; m++)
+        for (const struct manifest *m = from->v; m && m < from->v + from->n; m++)
                 if (!manifest_set_find(to, &m->ref))
                         print_object(f, '-', &m->ref,
                                      manifest_is_protected(&m->ref, m->object)
@@ -61,7 +61,7 @@ void content_print_changes(const struct manifest_set *from, const struct manifes
 /* A dry run cannot judge an object whose namespace or definition comes with the same change. */
 static bool depends_on_change(const struct manifest_set *from, const struct manifest_set *to,
                               const struct manifest *m) {
-        for (const struct manifest *x = to->v; x < to->v + to->n; x++) {
+        for (const struct manifest *x = to->v; x && x < to->v + to->n; x++) {
                 const json_t *spec = json_object_get(x->object, "spec");
 
                 if (manifest_ref_is(&x->ref, "", "Namespace") && m->ref.namespace &&
@@ -121,7 +121,7 @@ static const json_t *rules_of(const struct manifest *gate) {
 
 /* Tests whether the same change removes or edits an object that may be the cause of the failure. */
 static bool cause_changes(const struct dry_run *x, const struct manifest *m, const struct error *why) {
-        for (const struct manifest *old = x->from->v; old < x->from->v + x->from->n; old++) {
+        for (const struct manifest *old = x->from->v; old && old < x->from->v + x->from->n; old++) {
                 const struct manifest *next = manifest_set_find(x->to, &old->ref);
 
                 if (admission_is_gate(&old->ref) && admission_rejected(why) &&
@@ -169,7 +169,7 @@ static void dry_run(struct kube *k, const struct manifest_set *from, const struc
                     struct preview *p) {
         struct dry_run x = { .api = { k, MANIFESTS_MANAGER, NULL }, .from = from, .to = to, .preview = p };
 
-        for (const struct manifest *m = to->v; m < to->v + to->n && x.failures < FAILURES_MAX; m++)
+        for (const struct manifest *m = to->v; m && m < to->v + to->n && x.failures < FAILURES_MAX; m++)
                 if (changes(from, m) && !depends_on_change(from, to, m))
                         try_object(&x, m);
         kube_any_done(&x.api);

@@ -46,6 +46,10 @@ struct block_source {
 };
 int image_archive_scan(struct block_source *source, const char *name, struct image_archive **ret,
                        struct error *e);
+/* Sets a->images from the text of index.json. a->blobs must be set, with the documents of the manifests. */
+int image_archive_resolve(struct image_archive *a, const char *text, struct error *e);
+/* Sets *e for a damaged archive, and returns -EBADMSG. */
+int image_archive_bad(const struct image_archive *a, struct error *e, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Returns -ENOEXEC with *e if all images are for another architecture. If only some are, prints a warning for
  * each. */
 int image_archive_check_arch(const struct image_archive *a, struct error *e);

@@ -1,10 +1,31 @@
 /* Manifests that parse can be packed and unpacked again. The input is also a packed set, the list of images,
- * and a node's report on it. */
+ * a node's report on it, and an archive's table of contents. */
 #include "agent/base/common/jread.h"
 #include "agent/machine/bundle/create.h"
+#include "agent/machine/bundle/toc.h"
 #include "agent/machine/images/list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static int count(void *total, const void *data, size_t size) {
+        (void)data;
+        *(int64_t *)total += (int64_t)size;
+        return 0;
+}
+
+static void read_toc(const char *text, size_t size) {
+        CLEANUP(toc_done) struct toc t = { 0 };
+        int64_t total = 0;
+
+        if (toc_parse(text, size, &t) < 0)
+                return;
+        for (size_t i = 0; i <= t.n_blobs; i++) {
+                toc_write_framing(&t, i, count, &total);
+                total += i < t.n_blobs ? t.blobs[i].size : 0;
+        }
+        if (total != toc_archive_size(&t))
+                abort();
+}
 
 static void read_images(const char *text, size_t size) {
         CLEANUP(jread_decref)
@@ -15,6 +36,7 @@ static void read_images(const char *text, size_t size) {
 
         (void)image_list_parse(text, size, &list, &e);
         image_report_read(node, &list, &report);
+        read_toc(text, size);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

@@ -54,3 +54,7 @@ target_link_libraries(keystage PRIVATE triarch-agent-cli)
 # The same for a rotation of CAs.
 add_executable(rotatestage net/rotatestage.c)
 target_link_libraries(rotatestage PRIVATE triarch-agent-cli)
+
+# The store of images and its transfers without a cluster, through agent/machine/images.
+add_executable(imageblobs net/imageblobs.c)
+target_link_libraries(imageblobs PRIVATE triarch-agent-images)

@@ -69,11 +69,11 @@ start_containerd() { # NAME: its root may be a file system of its own
 }
 stop_containerd() { kill "${daemon[$1]}"; wait "${daemon[$1]}" 2>/dev/null; unset "daemon[$1]"; }
 in_containerd() { local name=$1; shift; ctr -a "$dir/$name/c.sock" -n k8s.io "$@"; }
-has_images() { [ "$(in_containerd "$1" images ls -q | grep -vc ^sha256:)" = "$2" ]; } # NAME N
+has_images() { [ "$(in_containerd "$1" images ls -q | grep -vc sha256:)" = "$2" ]; } # NAME N
 complete() { # NAME: all blobs of all images are there
 	! in_containerd "$1" images check | grep -v ^REF | grep -vq ' complete '
 }
-unpacked() { [ "$(in_containerd "$1" images check | grep -v ^sha256: | grep -c ' true *$')" = "$2" ]; } # NAME N
+unpacked() { [ "$(in_containerd "$1" images check | grep -v '^[^ ]*sha256:' | grep -c ' true *$')" = "$2" ]; } # NAME N
 snapshots() { in_containerd "$1" snapshots ls | sort; }
 start_registry() { # NAME PORT [OPTIONS]
 	python3 "$here/registry.py" serve "$dir/registry" "10.77.0.1:$2" --log "$dir/$1.requests" "${@:3}" &
@@ -262,6 +262,9 @@ images two load "$dir/all.tar" "$pause"
 check "load: one by its name" eval 'done_with 0 && counts 1 "loaded " && has_images two 1'
 images two load "$dir/all.tar"
 check "load: the others" eval 'done_with 0 && counts $((n - 1)) "loaded " && counts 1 "kept $pause" && has_images two $n'
+digest_of() { in_containerd "$1" images ls "name==$2" | awk 'NR == 2 { print $3 }'; } # NAME IMAGE
+images two pull "$some@$(digest_of one "$some")" "${some%:*}@$(digest_of two "$some")"
+check "the runtime finds an image by the digests of its index and its manifest" eval 'done_with 0 && counts 2 "kept "'
 check "every blob of every image is there" complete two
 check "all are unpacked, as a pull does it" eval 'unpacked two $n && [ "$(snapshots two)" = "$(snapshots one)" ]'
 images two pull

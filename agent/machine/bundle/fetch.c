@@ -15,12 +15,13 @@ enum { PROBE_MS = 3000, CONNECT_MS = 10000, RETRY_MS = 1000, CUTS_MAX = 5, BUSY_
 
 struct fetch {
         const struct bundle_peer *from;
-        const char *wanted;             /* a bundle, or */
-        const struct bundle_file *file; /* only this file */
+        const char *wanted;              /* a bundle, or */
+        const struct fetch_queue *files; /* only these files */
         const struct store *into;
         struct bundle *bundle;
         struct tls_trust trust;
         struct tls_conn conn;
+        bool probing;      /* see one_of_many */
         bool connected;    /* the handshake of this attempt has completed */
         uint64_t received; /* over all attempts */
         struct progress progress;
@@ -127,17 +128,31 @@ static int get_all(struct fetch *f, struct error *e) {
         return r < 0 ? r : store_commit(f->into, b, e);
 }
 
+static int get_queued(struct fetch *f, struct error *e) {
+        struct bundle_file file;
+        int r = store_create(f->into, e);
+
+        if (r < 0)
+                return r;
+        while ((r = f->files->next(f->files->userdata, &file, e)) > 0)
+                if ((r = get_file(f, &file, e)) < 0)
+                        break;
+        return r;
+}
+
 static int attempt(struct fetch *f, SSL_CTX *tls, struct error *e) {
-        CLEANUP(closep) int fd = tcp_connect(f->from->host, f->from->port, NULL, CONNECT_MS, NULL);
+        CLEANUP(closep)
+        int fd = tcp_connect(f->from->host, f->from->port, NULL, f->probing ? PROBE_MS : CONNECT_MS, NULL);
         int r;
 
         f->connected = false;
         if (fd < 0)
                 return error_file(
-                        e, -EHOSTUNREACH, NULL,
+                        e, f->probing ? -ENOENT : -EHOSTUNREACH, NULL,
                         "failed to connect to port %u: %s. Check `systemctl status triarch-bundle.socket` "
                         "on that master, and that no firewall blocks the port",
                         f->from->port, strerror(-fd));
+        f->probing = false;
         setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof(int));
         r = tls_conn_open(&f->conn, tls, fd, false, WIRE_IDLE_MS, e);
         if (r < 0 && *f->trust.refusal.message) {
@@ -147,7 +162,7 @@ static int attempt(struct fetch *f, SSL_CTX *tls, struct error *e) {
         f->connected = r == 0;
         f->conn.call_ms = WIRE_IDLE_MS;
         if (r == 0)
-                r = f->file ? get_file(f, f->file, e) : get_all(f, e);
+                r = f->files ? get_queued(f, e) : get_all(f, e);
         tls_conn_close(&f->conn);
         return r;
 }
@@ -176,6 +191,7 @@ static int transfer(struct fetch *f, const char *what, struct error *e) {
         int r;
 
         f->trust.pins = *f->from->pins;
+        f->probing = f->from->one_of_many;
         f->progress.phase = "bundle";
         f->since = wait_begin((uint64_t)BUSY_MAX * RETRY_MS * 1000, 0);
         if ((r = tls_context_client(&f->trust, &tls, e)) < 0 || (r = use_certificate(tls, f->from, e)) < 0)
@@ -202,10 +218,7 @@ int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, cons
         return r;
 }
 
-int bundle_fetch_file(const struct bundle_peer *from, const struct bundle_file *file,
-                      const struct store *into, struct error *e) {
-        struct fetch f = { .from = from, .file = file, .into = into };
-        int r = store_create(into, e);
-
-        return r < 0 ? r : transfer(&f, file->name, e);
+int bundle_fetch_files(const struct bundle_peer *from, const struct fetch_queue *files,
+                       const struct store *into, struct error *e) {
+        return transfer(&(struct fetch){ .from = from, .files = files, .into = into }, files->name, e);
 }

@@ -13,7 +13,8 @@ struct bundle_peer { /* borrowed */
         uint16_t port;
         const struct tls_pins *pins;
         const struct str_list *bundle_keys;
-        bool optional; /* the node can do without the bundle, so it does not wait long for a busy master */
+        bool optional;    /* the node can do without the bundle, so it does not wait long for a busy master */
+        bool one_of_many; /* if it does not accept the first connection promptly, the result is -ENOENT */
         const char *certificate, *key; /* this node's, as PEM; both may be the same text */
 };
 
@@ -25,8 +26,17 @@ bool bundle_is_served(const char *host, uint16_t port);
  * another negative errno. *ret needs bundle_done() in every case. */
 int bundle_fetch(const struct bundle_peer *from, const char *version_or_id, const struct store *into,
                  struct bundle *ret, struct error *e);
-/* Fetches one file by its digest, with the same results. file->size is the most that it may have. */
-int bundle_fetch_file(const struct bundle_peer *from, const struct bundle_file *file,
-                      const struct store *into, struct error *e);
+
+/* Files that are requested over one connection. Each may depend on the content of the earlier ones. */
+struct fetch_queue {
+        /* Returns 1 with the first file that is not yet stored, 0 if there is none, or a negative errno with
+         * *e. ret->size is the most that the file may have. */
+        int (*next)(void *userdata, struct bundle_file *ret, struct error *e);
+        void *userdata;
+        const char *name; /* for messages */
+};
+/* Fetches files by their digests, with the same results. */
+int bundle_fetch_files(const struct bundle_peer *from, const struct fetch_queue *files,
+                       const struct store *into, struct error *e);
 
 #endif

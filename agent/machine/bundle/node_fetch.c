@@ -16,8 +16,8 @@ static void add_pin(struct tls_pins *pins, const char *pem) {
                 pins->n++;
 }
 
-struct request { /* a file, or else a bundle */
-        const struct bundle_file *file;
+struct request { /* files, or else a bundle */
+        const struct fetch_queue *files;
         const char *version_or_id;
         const struct str_list *bundle_keys;
         const struct store *into;
@@ -28,7 +28,7 @@ static int ask_each(const struct str_list *hosts, struct bundle_peer *peer, cons
                     struct error *e) {
         int r = error_file(e, -ENOENT, NULL,
                            "no master serves %s on port %d. Check that no firewall blocks that port",
-                           q->file ? q->file->name : "the bundle", PORT_BUNDLE);
+                           q->files ? q->files->name : "the bundle", PORT_BUNDLE);
         uint8_t first = 0;
 
         if (getrandom(&first, sizeof first, GRND_NONBLOCK) < 0)
@@ -38,12 +38,10 @@ static int ask_each(const struct str_list *hosts, struct bundle_peer *peer, cons
                 int k;
 
                 peer->host = hosts->items[(first + i) % hosts->n];
-                if (!bundle_is_served(peer->host, PORT_BUNDLE))
-                        continue;
                 if (q->ret)
                         bundle_done(q->ret);
-                k = q->file ? bundle_fetch_file(peer, q->file, q->into, &why)
-                            : bundle_fetch(peer, q->version_or_id, q->into, q->ret, &why);
+                k = q->files ? bundle_fetch_files(peer, q->files, q->into, &why)
+                             : bundle_fetch(peer, q->version_or_id, q->into, q->ret, &why);
                 if (k == 0)
                         return 0;
                 if (k != -ENOENT) {
@@ -73,6 +71,7 @@ static int fetch(const struct node_sources *from, const struct request *q, struc
                         &(struct bundle_peer){ .port = PORT_BUNDLE,
                                                .pins = &pins,
                                                .bundle_keys = q->bundle_keys,
+                                               .one_of_many = true,
                                                .certificate = pem,
                                                .key = pem },
                         q, e);
@@ -85,7 +84,28 @@ int bundle_fetch_as_node(const struct node_sources *from, const char *version_or
         return fetch(from, &(struct request){ NULL, version_or_id, bundle_keys, into, ret }, e);
 }
 
+int bundle_fetch_files_as_node(const struct node_sources *from, const struct fetch_queue *files,
+                               const struct store *into, struct error *e) {
+        return fetch(from, &(struct request){ .files = files, .into = into }, e);
+}
+
+struct single {
+        const struct bundle_file *file;
+        const struct store *into;
+};
+
+static int next_single(void *userdata, struct bundle_file *ret, struct error *e) {
+        const struct single *s = userdata;
+
+        (void)e;
+        *ret = *s->file;
+        return !store_has(s->into, ret->digest);
+}
+
 int bundle_fetch_file_as_node(const struct node_sources *from, const struct bundle_file *file,
                               const struct store *into, struct error *e) {
-        return fetch(from, &(struct request){ .file = file, .into = into }, e);
+        struct single s = { file, into };
+
+        return bundle_fetch_files_as_node(from, &(struct fetch_queue){ next_single, &s, file->name }, into,
+                                          e);
 }

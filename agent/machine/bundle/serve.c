@@ -3,6 +3,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/settings.h"
 #include "agent/machine/bundle/store.h"
+#include "agent/machine/bundle/toc.h"
 #include "agent/machine/bundle/wire.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -55,32 +56,107 @@ static const char *node_of(SSL *ssl, char name[320]) {
         return name + strlen(prefix);
 }
 
-static int send_file(struct tls_conn *c, int dir, const struct wire_request *q, struct error *e) {
-        const char *colon = strchr(q->file, ':');
-        char name[OCI_DIGEST + 8], block[STORE_BLOCK];
-        CLEANUP(closep) int fd = -1;
-        struct stat st;
-        off_t at;
-        int r;
+struct reply {
+        struct tls_conn *conn;
+        int dir;
+        int64_t skip; /* the bytes that the client already has */
+        struct error *e;
+};
 
-        snprintf(name, sizeof name, "%s%s", colon ? colon + 1 : q->file, colon ? "" : ".json");
-        fd = dir < 0 ? -1 : openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-        if (fd < 0 && dir >= 0 && colon) {
-                snprintf(name, sizeof name, STORE_IMAGES "/%s", colon + 1);
-                fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-        }
-        if (fd < 0 || fstat(fd, &st) < 0)
-                return wire_size_send(c, -1, e);
-        at = q->offset < st.st_size ? q->offset : st.st_size;
-        for (r = wire_size_send(c, st.st_size - at, e); r == 0 && at < st.st_size;) {
+static int open_stored(int dir, const char *prefix, const char *file) {
+        const char *colon = strchr(file, ':');
+        char name[PATH_MAX];
+
+        snprintf(name, sizeof name, "%s%s%s", prefix, colon ? colon + 1 : file, colon ? "" : ".json");
+        return dir < 0 ? -1 : openat(dir, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+static int64_t size_of(int fd) {
+        struct stat st;
+
+        return fd < 0 || fstat(fd, &st) < 0 ? -1 : st.st_size;
+}
+
+static int send_size(const struct reply *to, int64_t size) {
+        return wire_size_send(to->conn, to->skip < size ? size - to->skip : 0, to->e);
+}
+
+/* Returns how many of the next `size` bytes are not sent. */
+static int64_t skip(struct reply *to, int64_t size) {
+        int64_t n = to->skip < size ? to->skip : size;
+
+        to->skip -= n;
+        return n;
+}
+
+static int send_bytes(void *userdata, const void *data, size_t size) {
+        struct reply *to = userdata;
+        size_t at = (size_t)skip(to, (int64_t)size);
+
+        return tls_conn_write(to->conn, (const char *)data + at, size - at, to->e);
+}
+
+static int send_content(struct reply *to, int fd, int64_t size, const char *name) {
+        char block[STORE_BLOCK];
+        int r = 0;
+
+        for (off_t at = skip(to, size); r == 0 && at < size;) {
                 ssize_t n = pread(fd, block, sizeof block, at);
 
                 if (n <= 0)
-                        return error_errno(e, n < 0 ? -errno : -EIO, name, "failed to read");
-                r = tls_conn_write(c, block, (size_t)n, e);
+                        return error_errno(to->e, n < 0 ? -errno : -EIO, name, "failed to read");
+                r = tls_conn_write(to->conn, block, (size_t)n, to->e);
                 at += n;
         }
         return r;
+}
+
+/* A master has the TOC before it has fetched the blobs. */
+static bool has_blobs(int dir, const struct toc *t) {
+        for (size_t i = 0; i < t->n_blobs; i++) {
+                CLEANUP(closep) int fd = open_stored(dir, STORE_BLOBS "/", t->blobs[i].digest);
+
+                if (size_of(fd) != t->blobs[i].size)
+                        return false;
+        }
+        return true;
+}
+
+static int send_archive(struct reply *to, const char *digest) {
+        CLEANUP(toc_done) struct toc t = { 0 };
+        char name[PATH_MAX];
+        int r;
+
+        snprintf(name, sizeof name, STORE_IMAGES "/%s" TOC_SUFFIX, strchr(digest, ':') + 1);
+        if (toc_read(to->dir, name, &t) < 0 || !has_blobs(to->dir, &t))
+                return wire_size_send(to->conn, -1, to->e);
+        r = send_size(to, toc_archive_size(&t));
+        for (size_t i = 0; r == 0 && i < t.n_blobs; i++) {
+                CLEANUP(closep) int fd = open_stored(to->dir, STORE_BLOBS "/", t.blobs[i].digest);
+
+                if (fd < 0)
+                        return error_errno(to->e, -errno, t.blobs[i].digest, "failed to open");
+                if ((r = toc_write_framing(&t, i, send_bytes, to)) == 0)
+                        r = send_content(to, fd, t.blobs[i].size, t.blobs[i].digest);
+        }
+        return r < 0 ? r : toc_write_framing(&t, t.n_blobs, send_bytes, to);
+}
+
+static int send_file(struct tls_conn *c, int dir, const struct wire_request *q, struct error *e) {
+        static const char *const prefixes[] = { "", STORE_IMAGES "/", STORE_BLOBS "/" };
+        struct reply to = { c, dir, q->offset, e };
+
+        for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
+                CLEANUP(closep) int fd = open_stored(dir, prefixes[i], q->file);
+                int64_t size = size_of(fd);
+                int r;
+
+                if (size < 0)
+                        continue;
+                r = send_size(&to, size);
+                return r < 0 ? r : send_content(&to, fd, size, q->file);
+        }
+        return oci_digest_valid(q->file) ? send_archive(&to, q->file) : wire_size_send(c, -1, e);
 }
 
 static int serve_requests(struct tls_conn *c, int dir, struct error *e) {

@@ -13,6 +13,8 @@
 #define PENDING  "pending.json"
 #define PREVIOUS "previous.json"
 
+enum { WRITEBACK = 8 << 20 };
+
 int store_of_machine(const char *root, struct store *ret, struct error *e) {
         ret->pending = false;
         if (snprintf(ret->dir, sizeof ret->dir, "%s" BUNDLE_STORE, root) >= (int)sizeof ret->dir)
@@ -145,6 +147,18 @@ int store_check_space(const char *path, uint64_t bytes, struct error *e) {
                           images_size(bytes, need), images_size((uint64_t)fs.f_bavail * fs.f_frsize, have));
 }
 
+uint64_t store_lacks(const struct store *s, const char *digest, uint64_t size) {
+        char name[OCI_DIGEST + 8], path[PATH_MAX];
+        struct stat st;
+
+        if (store_has(s, digest))
+                return 0;
+        snprintf(name, sizeof name, "%s.part", digest);
+        if (stat(store_path(s, name, path), &st) < 0 || (uint64_t)st.st_size > size)
+                return size;
+        return size - (uint64_t)st.st_size;
+}
+
 uint64_t store_missing_bytes(const struct store *s, const struct bundle *b) {
         uint64_t bytes = 0;
 
@@ -214,6 +228,10 @@ int store_part_write(struct store_part *p, const void *data, size_t size, struct
 
         oci_hash_feed(p->hash, data, size);
         p->size += size;
+        /* The disk works meanwhile, which shortens the final fsync() and those of etcd. */
+        if (p->size % WRITEBACK < size)
+                (void)sync_file_range(p->fd, 0, (off_t)(p->size - p->size % WRITEBACK),
+                                      SYNC_FILE_RANGE_WRITE);
         return r < 0 ? write_failed(p, r, e) : 0;
 }
 

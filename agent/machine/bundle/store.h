@@ -6,7 +6,7 @@
  *      VERSION.json    the manifest of the bundle for that Kubernetes version; written after all its files
  *      pending.json    the manifest of a bundle whose rollout may not have reached this master
  *      previous.json   the manifest of the bundle that a rollout has replaced, for `undo`
- *      images/         another store, with the archives of agent/machine/images/list.h
+ *      images/         see agent/machine/images/archives.h
  *
  * Calls return 0, or a negative errno with *e. */
 #ifndef AGENT_BUNDLE_STORE_H
@@ -17,6 +17,7 @@
 
 #define BUNDLE_STORE TRIARCH_STATE_DIR "/bundles"
 #define STORE_IMAGES "images"
+#define STORE_BLOBS  STORE_IMAGES "/blobs"
 
 enum { STORE_BLOCK = 1 << 17 };
 
@@ -43,6 +44,8 @@ int store_select(const struct store *s, const char *id, struct error *e);
 void store_prune(const struct store *s, const char *const *keep);
 /* Fails with -ENOSPC unless the file system that has, or would have, `path` has that many bytes free. */
 int store_check_space(const char *path, uint64_t bytes, struct error *e);
+/* Returns how many bytes of a file of that size are neither stored nor in an interrupted transfer. */
+uint64_t store_lacks(const struct store *s, const char *digest, uint64_t size);
 uint64_t store_missing_bytes(const struct store *s, const struct bundle *b);
 
 /* A file that is being written to the store. */

@@ -1,4 +1,5 @@
 #include "agent/machine/images/archives.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/runtime/image_store.h"
 #include "agent/machine/runtime/images.h"
@@ -15,6 +16,7 @@
 enum { FREE_PERCENT = 15 };
 
 const struct store image_archives = { .dir = BUNDLE_STORE "/" STORE_IMAGES };
+const struct store image_blobs = { .dir = BUNDLE_STORE "/" STORE_BLOBS };
 static const struct store bundles = { .dir = BUNDLE_STORE };
 
 int image_archives_lock(int *ret_fd, struct error *e) {
@@ -29,7 +31,9 @@ int image_archives_lock(int *ret_fd, struct error *e) {
 int image_archives_create(struct error *e) {
         int r = store_create(&bundles, e);
 
-        return r < 0 ? r : store_create(&image_archives, e);
+        if (r < 0 || (r = store_create(&image_archives, e)) < 0)
+                return r;
+        return store_create(&image_blobs, e);
 }
 
 bool image_archives_have(const char *digest) {
@@ -41,24 +45,66 @@ bool image_archives_have(const char *digest) {
                 link(store_path(&bundles, digest, from), store_path(&image_archives, digest, to)) == 0);
 }
 
-/* Also matches the name of an interrupted transfer. */
-static bool is_listed(const struct image_list *l, const char *name) {
-        for (size_t i = 0; l && i < l->n; i++) {
-                const char *hex = strchr(l->v[i].archive, ':') + 1;
+const char *image_archives_toc_path(const char *archive, char out[PATH_MAX]) {
+        char name[OCI_DIGEST + sizeof TOC_SUFFIX];
 
-                if (!strncmp(name, hex, strlen(hex)))
-                        return true;
+        snprintf(name, sizeof name, "%s" TOC_SUFFIX, archive);
+        return store_path(&image_archives, name, out);
+}
+
+int image_archives_put_toc(const char *archive, const struct toc *t, struct error *e) {
+        char path[PATH_MAX];
+        int r;
+
+        if ((r = file_write_text(store_path(&image_blobs, t->digest, path), 0644, t->text)) < 0 ||
+            (r = file_write_text(image_archives_toc_path(archive, path), 0644, t->text)) < 0)
+                return error_errno(e, r, path, "failed to write");
+        return 0;
+}
+
+static int mark(json_t *used, const char *digest) {
+        return json_object_set_new(used, digest, json_true()) < 0 ? -ENOMEM : 0;
+}
+
+/* Adds the digests of an archive's files to the set `used`. */
+static int mark_archive(json_t *used, const char *archive) {
+        CLEANUP(toc_done) struct toc t = { 0 };
+        char path[PATH_MAX];
+        int r;
+
+        if (json_object_get(used, archive))
+                return 0;
+        if ((r = mark(used, archive)) < 0 ||
+            (r = toc_read(AT_FDCWD, image_archives_toc_path(archive, path), &t)) < 0)
+                return r == -ENOENT ? 0 : r;
+        r = mark(used, t.digest);
+        for (size_t i = 0; r == 0 && i < t.n_blobs; i++)
+                r = mark(used, t.blobs[i].digest);
+        return r;
+}
+
+/* Ignores suffixes, such as that of an interrupted transfer. */
+static void sweep(const struct store *s, const json_t *used) {
+        CLEANUP(closedirp) DIR *d = opendir(s->dir);
+        const struct dirent *x;
+        char digest[OCI_DIGEST];
+
+        while (d && (x = readdir(d))) {
+                snprintf(digest, sizeof digest, "sha256:%.64s", x->d_name);
+                if (!json_object_get(used, digest))
+                        unlinkat(dirfd(d), x->d_name, 0);
         }
-        return false;
 }
 
 void image_archives_prune(const struct image_list *keep) {
-        CLEANUP(closedirp) DIR *d = opendir(image_archives.dir);
-        const struct dirent *x;
+        CLEANUP(jread_decref) json_t *used = json_object();
 
-        while (d && (x = readdir(d)))
-                if (!is_listed(keep, x->d_name))
-                        unlinkat(dirfd(d), x->d_name, 0);
+        for (size_t i = 0; keep && i < keep->n; i++)
+                if (mark_archive(used, keep->v[i].archive) < 0)
+                        return; /* any blob may be in use */
+        sweep(&image_archives, used);
+        sweep(&image_blobs, used);
+        rmdir(image_blobs.dir);
         if (!keep && rmdir(image_archives.dir) == 0)
                 rmdir(bundles.dir); /* if it is empty */
 }
@@ -88,6 +134,8 @@ int image_archives_check_space(const char *cri_socket, uint64_t archive_bytes, u
         struct stat a, b;
         int r;
 
+        if (!archive_bytes && !runtime_bytes)
+                return 0;
         image_store_find(cri_socket, &runtime);
         if (stat(dir, &a) < 0 || stat(runtime.directory, &b) < 0 || a.st_dev == b.st_dev)
                 return check_space(dir, archive_bytes + runtime_bytes, e);

@@ -1,14 +1,11 @@
 #include "agent/machine/images/edit.h"
-#include "agent/base/common/disk_sync.h"
 #include "agent/base/common/progress.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/images/archives.h"
+#include "agent/machine/images/ingest.h"
 #include "agent/machine/runtime/containerd_config.h"
-#include "agent/machine/runtime/image_archive.h"
 #include "agent/machine/runtime/images.h"
-#include "agent/machine/runtime/meter.h"
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/stat.h>
 
 enum { TRIES = 5, INFLATION = 3 }; /* a compressed layer unpacks to about three times its size */
@@ -71,28 +68,13 @@ static int check_space(const struct config *c, const struct addition *a, uint64_
         return image_archives_check_space(c->cri_socket, archive_bytes, bytes, e);
 }
 
-static int copy(int fd, const char *file, struct listed_image *ret, struct error *e) {
-        CLEANUP(meter_end)
-        struct meter meter = meter_begin("images", "for the copy", (uint64_t)ret->archive_size);
-        CLEANUP(store_part_done) struct store_part part = STORE_PART;
-        char block[STORE_BLOCK];
-        ssize_t n;
-        int r;
+/* Deletes the blobs that a failed addition has stored. */
+static void discard(struct kube *k) {
+        CLEANUP(image_list_done) struct image_list list = { 0 };
+        struct error unused;
 
-        if ((r = image_archives_create(e)) == 0)
-                r = store_part_begin(&part, &image_archives, NULL, e);
-        while (r == 0 && (n = read(fd, block, sizeof block)) != 0) {
-                r = n < 0 ? error_errno(e, -errno, file, "failed to read")
-                          : store_part_write(&part, block, (size_t)n, e);
-                meter_add(&meter, n > 0 ? (uint64_t)n : 0);
-        }
-        if (r == 0 && part.size != (uint64_t)ret->archive_size)
-                r = error_file(e, -EIO, file,
-                               "the file changed while it was being read. Run the command again");
-        if (r < 0 || (r = store_part_end(&part, e)) < 0)
-                return r;
-        memcpy(ret->archive, part.digest, sizeof ret->archive);
-        return disk_sync_path(image_archives.dir, e);
+        if (image_list_load(k, &list, &unused) == 0)
+                image_archives_prune(*list.id ? &list : NULL);
 }
 
 static int merge(struct image_list *l, const struct addition *a, struct error *e) {
@@ -108,6 +90,8 @@ static int merge(struct image_list *l, const struct addition *a, struct error *e
                 struct listed_image x = a->images.v[i];
 
                 memcpy(x.archive, a->file.archive, sizeof x.archive);
+                memcpy(x.toc, a->file.toc, sizeof x.toc);
+                memcpy(x.bundled, a->file.bundled, sizeof x.bundled);
                 x.archive_size = a->file.archive_size;
                 r = image_list_put(l, &x, e);
         }
@@ -131,27 +115,28 @@ static int publish(struct kube *k, const struct addition *a, struct image_list *
 int image_list_add(struct kube *k, const struct config *c, const char *file, struct image_list *ret,
                    struct error *e) {
         CLEANUP(addition_done) struct addition a = { 0 };
-        CLEANUP(closep) int fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC), lock = -1;
+        CLEANUP(closep) int lock = -1;
         struct stat st;
         int r;
 
         *ret = (struct image_list){ 0 };
-        if (fd < 0 || fstat(fd, &st) < 0)
+        if (stat(file, &st) < 0)
                 return error_at(e, file, 0, 0, "%s", strerror(errno));
         if (!S_ISREG(st.st_mode))
                 return error_at(e, file, 0, 0, "expected a regular file");
-        a.file.archive_size = st.st_size;
-        if ((r = check_space(c, &a, (uint64_t)st.st_size, e)) < 0) /* before the slow verification */
-                return r;
         progress_print("[images] verifying %s", file);
-        if ((r = image_archive_read(file, &a.archive, e)) < 0 ||
+        if ((r = image_archive_skim(file, &a.archive, e)) < 0 ||
             (r = image_archive_check_arch(a.archive, e)) < 0)
                 return r;
         for (size_t i = 0; i < a.archive->n_images; i++)
                 a.archive->images[i]->wanted = true;
         if ((r = describe(&a, e)) < 0 || (r = image_archives_lock(&lock, e)) < 0 ||
-            (r = check_space(c, &a, (uint64_t)st.st_size, e)) < 0 || (r = copy(fd, file, &a.file, e)) < 0)
+            (r = check_space(c, &a, image_ingest_plan(a.archive), e)) < 0)
                 return r;
+        if ((r = image_ingest(a.archive, &a.file, e)) < 0) {
+                discard(k);
+                return r;
+        }
         return publish(k, &a, ret, e);
 }
 
@@ -180,28 +165,46 @@ bool image_list_wants_bundle(const struct config *c, const struct bundle *b) {
         return false;
 }
 
-int image_list_add_bundle(struct kube *k, const struct config *c, const struct bundle *b,
-                          struct image_list *ret, struct error *e) {
-        const struct bundle_file *f = bundle_find(b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR);
-        CLEANUP(addition_done) struct addition a = { .file.archive_size = (int64_t)f->size };
+static int ingest_bundled(const struct config *c, const char *digest, struct addition *a, struct error *e) {
+        static const struct store bundles = { .dir = BUNDLE_STORE };
         CLEANUP(str_list_done) struct str_list own = { 0 };
-        CLEANUP(closep) int lock = -1;
         char path[PATH_MAX];
         int r;
 
-        *ret = (struct image_list){ 0 };
-        memcpy(a.file.archive, f->digest, sizeof a.file.archive);
-        if ((r = images_list(c, &own, e)) < 0 || (r = image_archives_lock(&lock, e)) < 0)
-                return r;
-        if (!image_archives_have(f->digest))
+        if (!store_has(&bundles, digest))
                 return error_file(e, -ENOENT, BUNDLE_STORE,
                                   "the bundle's images are not stored on this master. Run the command again "
                                   "with the bundle");
-        if ((r = image_archive_read(store_path(&image_archives, f->digest, path), &a.archive, e)) < 0)
+        if ((r = images_list(c, &own, e)) < 0 ||
+            (r = image_archive_skim(store_path(&bundles, digest, path), &a->archive, e)) < 0)
                 return r;
-        for (size_t i = 0; i < a.archive->n_images; i++)
-                a.archive->images[i]->wanted = !is_clusters(&own, a.archive->images[i]->name);
-        return (r = describe(&a, e)) < 0 ? r : publish(k, &a, ret, e);
+        for (size_t i = 0; i < a->archive->n_images; i++)
+                a->archive->images[i]->wanted = !is_clusters(&own, a->archive->images[i]->name);
+        memcpy(a->file.bundled, digest, sizeof a->file.bundled);
+        if ((r = store_check_space(image_blobs.dir, image_ingest_plan(a->archive), e)) < 0)
+                return r;
+        return image_ingest(a->archive, &a->file, e);
+}
+
+int image_list_add_bundle(struct kube *k, const struct config *c, const struct bundle *b,
+                          struct image_list *ret, struct error *e) {
+        const struct bundle_file *f = bundle_find(b, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR);
+        CLEANUP(addition_done) struct addition a = { 0 };
+        CLEANUP(closep) int lock = -1;
+        int r;
+
+        *ret = (struct image_list){ 0 };
+        if ((r = image_archives_lock(&lock, e)) < 0 || (r = ingest_bundled(c, f->digest, &a, e)) < 0 ||
+            (r = describe(&a, e)) < 0)
+                return r;
+        return publish(k, &a, ret, e);
+}
+
+void image_list_restore_bundled(const struct config *c, const struct listed_image *of) {
+        CLEANUP(addition_done) struct addition a = { 0 };
+        struct error unused;
+
+        (void)ingest_bundled(c, of->bundled, &a, &unused);
 }
 
 /* ---- removal ---- */

@@ -10,7 +10,7 @@
 #define RBAC "rbac.authorization.k8s.io"
 #define ROLE "triarch:images"
 
-static const struct kube_ref where = { "v1", "ConfigMap", "kube-system", NAME };
+const struct kube_ref image_list_ref = { "v1", "ConfigMap", "kube-system", NAME };
 static const char *const words[IMAGES_STATES] = { "waiting", "copying", "loading", "ready", "failed" };
 
 void image_list_done(struct image_list *l) {
@@ -53,6 +53,12 @@ static int invalid(int r, struct error *e) {
                           "the list of images is invalid. Delete the ConfigMap, and add the archives again");
 }
 
+static void read_optional_digest(const json_t *o, const char *key, char ret[OCI_DIGEST]) {
+        const char *text = json_text(o, key);
+
+        snprintf(ret, OCI_DIGEST, "%s", oci_digest_valid(text) ? text : "");
+}
+
 static int read_image(const json_t *o, struct image_list *l, struct error *e) {
         struct listed_image image;
         const struct jread_field fields[] = {
@@ -69,6 +75,8 @@ static int read_image(const json_t *o, struct image_list *l, struct error *e) {
             !oci_digest_valid(image.archive) || !oci_name_full(image.name, full) ||
             strcmp(full, image.name) != 0)
                 return invalid(-EBADMSG, e);
+        read_optional_digest(o, "toc", image.toc);
+        read_optional_digest(o, "bundled", image.bundled);
         return image_list_put(l, &image, e);
 }
 
@@ -94,10 +102,10 @@ static void set_id(struct image_list *l, const json_t *map) {
         snprintf(l->id, sizeof l->id, "%s", json_text(json_object_get(map, "metadata"), "resourceVersion"));
 }
 
-/* A kubelet gets its permission together with the first list. */
+/* A kubelet gets its permission with the first list at the latest. */
 int image_list_load(struct kube *k, struct image_list *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *map = NULL;
-        int r = kube_get(k, &where, &map, e);
+        int r = kube_get(k, &image_list_ref, &map, e);
         const char *text = json_text(json_object_get(map, "data"), KEY);
 
         *ret = (struct image_list){ 0 };
@@ -108,13 +116,13 @@ int image_list_load(struct kube *k, struct image_list *ret, struct error *e) {
         return r;
 }
 
-static int allow_nodes(struct kube *k, struct error *e) {
+int image_list_allow(struct kube *k, struct error *e) {
         /* clang-format off */
         CLEANUP(jread_decref) json_t *objects = json_pack(
-                "[{s:s, s:s, s:{s:s, s:s}, s:[{s:[s], s:[s], s:[s], s:[s]}]},"
+                "[{s:s, s:s, s:{s:s, s:s}, s:[{s:[s], s:[s], s:[s], s:[s, s, s]}]},"
                 " {s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s}, s:[{s:s, s:s, s:s}]}]",
                 "apiVersion", RBAC "/v1", "kind", "Role", "metadata", "namespace", "kube-system", "name", ROLE,
-                "rules", "apiGroups", "", "resources", "configmaps", "resourceNames", NAME, "verbs", "get",
+                "rules", "apiGroups", "", "resources", "configmaps", "resourceNames", NAME, "verbs", "get", "list", "watch",
                 "apiVersion", RBAC "/v1", "kind", "RoleBinding", "metadata", "namespace", "kube-system", "name", ROLE,
                 "roleRef", "apiGroup", RBAC, "kind", "Role", "name", ROLE,
                 "subjects", "apiGroup", RBAC, "kind", "Group", "name", "system:nodes");
@@ -133,10 +141,12 @@ static char *render(const struct image_list *l) {
                                                       (json_int_t)time(NULL), "images", images);
 
         for (const struct listed_image *x = l->v; x < l->v + l->n; x++)
-                if (json_array_append_new(images, json_pack("{s:s, s:s, s:s, s:I, s:I}", "name", x->name,
-                                                            "digest", x->digest, "archive", x->archive,
-                                                            "archiveSize", (json_int_t)x->archive_size,
-                                                            "diskSize", (json_int_t)x->disk_size)) < 0)
+                if (json_array_append_new(images,
+                                          json_pack("{s:s, s:s, s:s, s:I, s:I, s:s*, s:s*}", "name", x->name,
+                                                    "digest", x->digest, "archive", x->archive, "archiveSize",
+                                                    (json_int_t)x->archive_size, "diskSize",
+                                                    (json_int_t)x->disk_size, "toc", *x->toc ? x->toc : NULL,
+                                                    "bundled", *x->bundled ? x->bundled : NULL)) < 0)
                         return NULL;
         return json_dumps(o, JSON_INDENT(1));
 }
@@ -146,11 +156,11 @@ int image_list_store(struct kube *k, struct image_list *l, struct error *e) {
         CLEANUP(jread_decref)
         json_t *stored = NULL,
                *map = json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s}}", "apiVersion", "v1", "kind",
-                                where.kind, "metadata", "namespace", where.namespace, "name", NAME,
-                                "resourceVersion", *l->id ? l->id : NULL, "data", KEY, text);
-        int r = map ? allow_nodes(k, e) : error_memory(e);
+                                image_list_ref.kind, "metadata", "namespace", image_list_ref.namespace,
+                                "name", NAME, "resourceVersion", *l->id ? l->id : NULL, "data", KEY, text);
+        int r = map ? image_list_allow(k, e) : error_memory(e);
 
-        if (r == 0 && (r = *l->id ? kube_patch(k, &where, KUBE_PATCH_MERGE, map, &stored, e)
+        if (r == 0 && (r = *l->id ? kube_patch(k, &image_list_ref, KUBE_PATCH_MERGE, map, &stored, e)
                                   : kube_create(k, map, &stored, e)) == 0)
                 set_id(l, stored);
         return r == -EEXIST ? -EBUSY : r;

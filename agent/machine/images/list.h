@@ -1,10 +1,13 @@
 /* The images that every node must have, in the ConfigMap kube-system/triarch-images, which kubelets may read:
  *
  *      {"architecture": "amd64", "at": S,
- *       "images": [{"name": NAME, "digest": DIGEST, "archive": DIGEST, "archiveSize": N, "diskSize": N}]}
+ *       "images": [{"name": NAME, "digest": DIGEST, "archive": DIGEST, "archiveSize": N, "diskSize": N,
+ *                   "toc": DIGEST, "bundled": DIGEST}]}
  *
- * "digest" is that of the image's manifest. Each master keeps the archives in its bundle store, and serves
- * them to the other nodes. Each node reports in the annotation IMAGE_REPORT:
+ * "digest" is that of the image's manifest. "toc" is that of the archive's table of contents, with which a
+ * node fetches single blobs. "bundled" is that of the bundle's file from which the archive was made. Both are
+ * optional, and an older release drops them when it changes the list. Each master keeps the archives
+ * (archives.h), and serves them to the other nodes. Each node reports in the annotation IMAGE_REPORT:
  *
  *      {"list": ID, "state": "ready", "why": TEXT}
  *
@@ -17,10 +20,13 @@
 
 #define IMAGE_REPORT "triarch.dev/images"
 
+extern const struct kube_ref image_list_ref;
+
 enum { IMAGE_LIST_MAX = 1024, IMAGE_LIST_ID = 32, IMAGE_WHY = 512 };
 
 struct listed_image {
         char name[OCI_NAME], digest[OCI_DIGEST], archive[OCI_DIGEST];
+        char toc[OCI_DIGEST], bundled[OCI_DIGEST]; /* or "" */
         int64_t archive_size;
         int64_t disk_size; /* an estimate for its blobs and unpacked layers */
 };
@@ -35,6 +41,8 @@ void image_list_done(struct image_list *l);
 /* Both leave a list that needs image_list_done(). The parser returns -EBADMSG or -EPROTO, and is pure. */
 int image_list_parse(const char *text, size_t size, struct image_list *ret, struct error *e);
 int image_list_load(struct kube *k, struct image_list *ret, struct error *e);
+/* Allows the kubelets to read and watch the list, even before it exists. */
+int image_list_allow(struct kube *k, struct error *e);
 /* Stores the list and updates its ID. Returns -EBUSY if it has changed since it was loaded. */
 int image_list_store(struct kube *k, struct image_list *l, struct error *e);
 

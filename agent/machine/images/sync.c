@@ -1,12 +1,13 @@
 #include "agent/machine/images/sync.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/common/progress.h"
 #include "agent/machine/bundle/install.h"
-#include "agent/machine/images/archives.h"
+#include "agent/machine/images/edit.h"
+#include "agent/machine/images/needs.h"
 #include "agent/machine/runtime/image_pin.h"
 #include "agent/machine/runtime/images.h"
 #include <errno.h>
-#include <sys/stat.h>
 
 struct pass {
         const struct image_node *node;
@@ -14,6 +15,18 @@ struct pass {
         struct image_report reported;
         struct containerd *containerd;
 };
+
+/* The work on one archive. */
+struct job {
+        const struct listed_image *of; /* its first image */
+        struct str_list missing;       /* its images that the runtime lacks */
+        uint64_t bytes;                /* their size in the runtime */
+        bool import_failed;
+};
+
+static void job_done(struct job *j) {
+        str_list_done(&j->missing);
+}
 
 static void pass_done(struct pass *p) {
         image_list_done(&p->list);
@@ -50,12 +63,69 @@ static int find_missing(struct pass *p, const char *archive, struct str_list *re
         return 0;
 }
 
-static int fetch(struct pass *p, const struct listed_image *of, struct error *e) {
+static int begin_copy(struct pass *p, struct error *e) {
+        int r = report(p, IMAGES_COPYING, NULL, e);
+
+        return r < 0 ? r : image_archives_create(e);
+}
+
+static int fetch_blobs(struct pass *p, struct image_needs *needs, struct error *e) {
+        const struct fetch_queue files = { image_needs_next, needs, "the images" };
+        struct bundle_file first;
+        int r = image_needs_next(needs, &first, e);
+
+        if (r <= 0) /* no master is asked if nothing is missing */
+                return r;
+        r = begin_copy(p, e);
+        return r < 0 ? r : bundle_fetch_files_as_node(p->node->from, &files, &image_blobs, e);
+}
+
+static int load_blobs(struct pass *p, struct job *j, enum images_origin origin, struct error *e) {
+        CLEANUP(image_needs_done)
+        struct image_needs needs = {
+                .of = j->of,
+                .names = &j->missing,
+                .runtime_bytes = j->bytes,
+                .cri_socket = p->node->config->cri_socket,
+                .containerd = p->containerd,
+                .all = p->node->serves || origin != IMAGES_TRUSTED_BLOBS,
+        };
+        int r = fetch_blobs(p, &needs, e);
+
+        if (r < 0 || !j->missing.n)
+                return r;
+        if ((r = report(p, IMAGES_LOADING, NULL, e)) < 0)
+                return r;
+        r = images_import(p->node->config, needs.archive, origin, e);
+        j->import_failed = r < 0;
+        return r;
+}
+
+/* Stored blobs are verified again only after a failure, which a damaged one may have caused. */
+static int sync_blobs(struct pass *p, struct job *j, struct error *e) {
+        char path[PATH_MAX];
+        int r;
+
+        /* After a recovery, the bundle may be the only source. */
+        if (p->node->serves && *j->of->bundled &&
+            access(image_archives_toc_path(j->of->archive, path), F_OK) < 0)
+                image_list_restore_bundled(p->node->config, j->of);
+        r = load_blobs(p, j, IMAGES_TRUSTED_BLOBS, e);
+        if (!j->import_failed || r == -ENOSPC)
+                return r;
+        progress_print("[images] verifying all blobs after this error: %s", e->message);
+        image_needs_drop_damaged(j->of);
+        return load_blobs(p, j, IMAGES_BLOBS, e);
+}
+
+static int fetch_whole(struct pass *p, const struct listed_image *of, struct error *e) {
         struct bundle_file file = { .name = "the archive", .size = (uint64_t)of->archive_size };
         int r;
 
+        if (store_has(&image_archives, of->archive))
+                return 0;
         memcpy(file.digest, of->archive, sizeof file.digest);
-        if ((r = report(p, IMAGES_COPYING, NULL, e)) < 0 || (r = image_archives_create(e)) < 0)
+        if ((r = begin_copy(p, e)) < 0)
                 return r;
         if ((r = bundle_fetch_file_as_node(p->node->from, &file, &image_archives, e)) != -ENOENT)
                 return r;
@@ -65,51 +135,57 @@ static int fetch(struct pass *p, const struct listed_image *of, struct error *e)
                           of->name);
 }
 
-static int load(struct pass *p, const char *archive, const struct str_list *names, struct error *e) {
+/* A master of an older release lists and serves only whole files. */
+static int sync_whole(struct pass *p, struct job *j, struct error *e) {
+        uint64_t bytes = store_lacks(&image_archives, j->of->archive, (uint64_t)j->of->archive_size);
         char path[PATH_MAX];
-        int r = report(p, IMAGES_LOADING, NULL, e);
+        int r;
 
-        if (r == 0 && (r = images_load(p->node->config, names, store_path(&image_archives, archive, path),
-                                       e)) == -EBADMSG)
-                unlink(path); /* the next pass gets another copy */
-        for (size_t i = 0; r == 0 && i < names->n; i++)
-                if ((r = images_has(p->containerd, names->items[i],
-                                    image_list_find(&p->list, names->items[i])->digest, e)) >= 0)
-                        r = r ? 0
-                              : error_set(e, EXIT_FAILED,
-                                          "%s does not have the listed digest. Add its archive again",
-                                          names->items[i]);
+        if ((r = image_archives_check_space(p->node->config->cri_socket, bytes, j->bytes, e)) < 0)
+                return r;
+        r = fetch_whole(p, j->of, e);
+        if (r < 0 || !j->missing.n)
+                return r;
+        if ((r = report(p, IMAGES_LOADING, NULL, e)) < 0)
+                return r;
+        r = images_load(p->node->config, &j->missing, store_path(&image_archives, j->of->archive, path), e);
+        if (r == -EBADMSG || (r == 0 && !p->node->serves))
+                unlink(path); /* if it is damaged, the next pass gets another copy */
         return r;
 }
 
-static uint64_t bytes_to_fetch(const struct listed_image *of) {
-        char name[OCI_DIGEST + 8], path[PATH_MAX];
-        struct stat st = { 0 };
+static int check_loaded(struct pass *p, const struct str_list *names, struct error *e) {
+        for (size_t i = 0; i < names->n; i++) {
+                const struct listed_image *x = image_list_find(&p->list, names->items[i]);
+                int r = images_has(p->containerd, x->name, x->digest, e);
 
-        snprintf(name, sizeof name, "%s.part", of->archive);
-        if (stat(store_path(&image_archives, name, path), &st) < 0 || st.st_size > of->archive_size)
-                st.st_size = 0;
-        return (uint64_t)(of->archive_size - st.st_size);
+                if (r < 0)
+                        return r;
+                if (r == 0)
+                        return error_set(e, EXIT_FAILED,
+                                         "%s does not have the listed digest. Add its archive again",
+                                         x->name);
+        }
+        return 0;
 }
 
 static int sync_archive(struct pass *p, const struct listed_image *of, struct error *e) {
-        CLEANUP(str_list_done) struct str_list missing = { 0 };
-        uint64_t bytes = 0;
-        int r = find_missing(p, of->archive, &missing, &bytes, e);
-        bool stored;
+        CLEANUP(job_done) struct job j = { .of = of };
+        int r = find_missing(p, of->archive, &j.missing, &j.bytes, e);
+        char path[PATH_MAX];
 
-        if (r < 0 || (!missing.n && !p->node->serves))
+        if (r < 0 || (!j.missing.n && !p->node->serves))
                 return r;
-        stored = image_archives_have(of->archive);
-        if ((stored && !missing.n) ||
-            (r = image_archives_check_space(p->node->config->cri_socket, stored ? 0 : bytes_to_fetch(of),
-                                            bytes, e)) < 0 ||
-            (!stored && (r = fetch(p, of, e)) < 0) ||
-            (missing.n && (r = load(p, of->archive, &missing, e)) < 0))
+        r = image_archives_have(of->archive) ? -ENOENT : sync_blobs(p, &j, e);
+        if (r == -ENOENT)
+                r = sync_whole(p, &j, e);
+        if (r < 0)
                 return r;
-        if (!p->node->serves)
-                unlink(store_path(&image_archives, of->archive, (char[PATH_MAX]){ 0 }));
-        return 0;
+        if (!p->node->serves) { /* the next archive may need the space */
+                unlink(image_archives_toc_path(of->archive, path));
+                image_archives_prune(&p->list);
+        }
+        return check_loaded(p, &j.missing, e);
 }
 
 static bool is_first_of_archive(const struct image_list *l, size_t at) {
@@ -119,17 +195,21 @@ static bool is_first_of_archive(const struct image_list *l, size_t at) {
         return true;
 }
 
-/* An image whose newer version failed to load keeps its pin. */
+/* An image whose newer version failed to load keeps its pin. An older release named no image by its digest.
+ */
 static int pin(struct pass *p, struct error *e) {
         CLEANUP(str_list_done) struct str_list names = { 0 };
-        struct oci_blob unused;
+        struct oci_blob target;
 
         for (size_t i = 0; i < p->list.n; i++) {
-                int r = containerd_get_image(p->containerd, p->list.v[i].name, &unused, e);
+                int r = containerd_get_image(p->containerd, p->list.v[i].name, &target, e);
 
-                if (r < 0 && r != -ENOENT)
+                if (r == -ENOENT)
+                        continue;
+                if (r < 0 || (r = images_name_by_digest(p->containerd, p->list.v[i].name, target.digest,
+                                                        &target, e)) < 0)
                         return r;
-                if (r == 0 && str_list_add(&names, p->list.v[i].name) < 0)
+                if (str_list_add(&names, p->list.v[i].name) < 0)
                         return error_memory(e);
         }
         return image_pin_listed(p->containerd, &names, e);
@@ -147,24 +227,25 @@ static int sync_all(struct pass *p, struct error *e) {
                         p->list.arch, oci_arch());
         if ((r = containerd_open(cri_socket_path(p->node->config->cri_socket), &p->containerd, e)) < 0)
                 return r;
-        image_archives_prune(&p->list);
         for (size_t i = 0; i < p->list.n; i++)
                 if (is_first_of_archive(&p->list, i) && (k = sync_archive(p, &p->list.v[i], &why)) < 0 &&
                     r == 0) {
                         *e = why;
                         r = k;
                 }
-        if (r == 0 && !p->node->serves)
-                image_archives_prune(NULL);
+        /* Only now, because a new version may share blobs with the one that it replaces. */
+        image_archives_prune(r == 0 && !p->node->serves ? NULL : &p->list);
         k = pin(p, r < 0 ? &why : e);
         return r < 0 ? r : k;
 }
 
-static int sync_and_report(struct pass *p, struct error *e) {
-        CLEANUP(jread_decref) json_t *node = NULL;
+static int sync_and_report(struct pass *p, json_t *object, struct error *e) {
+        CLEANUP(jread_decref) json_t *node = json_incref(object);
         struct error unused;
-        int r = kube_get(p->node->kube, &(struct kube_ref){ "v1", "Node", NULL, p->node->config->node_name },
-                         &node, e);
+        int r = node ? 0
+                     : kube_get(p->node->kube,
+                                &(struct kube_ref){ "v1", "Node", NULL, p->node->config->node_name }, &node,
+                                e);
 
         if (r < 0)
                 return r;
@@ -175,12 +256,16 @@ static int sync_and_report(struct pass *p, struct error *e) {
         return r;
 }
 
-int image_sync(const struct image_node *n, struct error *e) {
+int image_sync_with(const struct image_node *n, json_t *object, struct error *e) {
         CLEANUP(pass_done) struct pass p = { .node = n };
         CLEANUP(closep) int lock = -1;
-        int r = n->serves ? image_archives_lock(&lock, e) : 0;
+        int r = image_archives_lock(&lock, e);
 
         if (r < 0 || (r = image_list_load(n->kube, &p.list, e)) < 0 || !*p.list.id)
                 return r;
-        return sync_and_report(&p, e);
+        return sync_and_report(&p, object, e);
+}
+
+int image_sync(const struct image_node *n, struct error *e) {
+        return image_sync_with(n, NULL, e);
 }

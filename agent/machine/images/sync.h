@@ -1,4 +1,4 @@
-/* One node's part in the list of images: it fetches the archives that it needs from a master, loads and pins
+/* One node's part in the list of images: it fetches the blobs that it needs from a master, loads and pins
  * their images, unpins those that have left the list, and reports on its Node. It keeps no state, so it also
  * restores an image that was deleted. Blocking. */
 #ifndef AGENT_IMAGES_SYNC_H
@@ -16,5 +16,7 @@ struct image_node { /* all fields are borrowed */
 
 /* Returns 0, also if the cluster has no list, or a negative errno with *e. */
 int image_sync(const struct image_node *n, struct error *e);
+/* Does the same, but saves a request if the caller has just read its Node. `object` may be NULL. */
+int image_sync_with(const struct image_node *n, json_t *object, struct error *e);
 
 #endif

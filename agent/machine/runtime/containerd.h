@@ -55,6 +55,9 @@ int containerd_label_image(struct containerd *c, const char *name, const struct 
 /* Appends the names of the images that have this label. The caller frees them, also after a failure. */
 int containerd_images_with_label(struct containerd *c, const char *key, struct str_list *ret,
                                  struct error *e);
+/* Does the same for the images that point at this digest. */
+int containerd_images_with_target(struct containerd *c, const char *digest, struct str_list *ret,
+                                  struct error *e);
 /* Sets labels (terminated by an empty key) on a blob, and keeps its other labels. */
 int containerd_label(struct containerd *c, const char *digest, const struct containerd_label *labels,
                      struct error *e);
@@ -62,6 +65,10 @@ int containerd_label(struct containerd *c, const char *digest, const struct cont
  * kept. Partial data is removed after a failure. */
 int containerd_write(struct containerd *c, const struct oci_blob *blob, containerd_source_fn source,
                      void *userdata, struct error *e);
+/* Commits a blob whose file is already in containerd's directory, in the way that namespaces share content.
+ * containerd does not verify it. Returns false if containerd refuses, as with content_sharing_policy
+ * "isolated". */
+bool containerd_adopt(struct containerd *c, const char *digest, uint64_t size);
 
 struct containerd_unpack {
         const struct image_store *store;

@@ -5,6 +5,7 @@
 #define CONTENT "/containerd.services.content.v1.Content/"
 
 enum { CHUNK = 1 << 20 };
+enum { WRITE = 1, COMMIT = 2 }; /* WriteAction */
 
 int containerd_has(struct containerd *c, const char *digest, struct error *e) {
         struct pb_out q = { 0 };
@@ -172,7 +173,6 @@ static ssize_t fill_chunk(struct upload *u) {
 
 /* Builds the next WriteContentRequest. The last one commits the blob. */
 static int next_chunk(void *userdata, struct pb_out *out) {
-        enum { WRITE = 1, COMMIT = 2 };
         struct upload *u = userdata;
         uint64_t offset = u->offset;
         ssize_t n;
@@ -247,4 +247,18 @@ int containerd_write(struct containerd *c, const struct oci_blob *blob, containe
                 abort_write(c, u.ref);
         }
         return r;
+}
+
+bool containerd_adopt(struct containerd *c, const char *digest, uint64_t size) {
+        char ref[OCI_DIGEST + 16];
+        struct pb_out q = { 0 };
+        struct grpc_status s;
+
+        snprintf(ref, sizeof ref, "triarch-load-%s", digest);
+        pb_number(&q, 1, COMMIT);
+        pb_text(&q, 2, ref);
+        pb_number(&q, 3, size);
+        pb_text(&q, 4, digest);
+        pb_number(&q, 5, size); /* the offset: no data follows */
+        return containerd_call(c, CONTENT "Write", &q, NULL, &s) >= 0;
 }

@@ -63,3 +63,13 @@ int containerd_images_with_label(struct containerd *c, const char *key, struct s
         pb_text(&q, 1, filter);
         return containerd_request(c, IMAGES "List", &q, on_images, ret, e);
 }
+
+int containerd_images_with_target(struct containerd *c, const char *digest, struct str_list *ret,
+                                  struct error *e) {
+        struct pb_out q = { 0 };
+        char filter[128];
+
+        snprintf(filter, sizeof filter, "target.digest==%s", digest);
+        pb_text(&q, 1, filter);
+        return containerd_request(c, IMAGES "List", &q, on_images, ret, e);
+}

@@ -2,8 +2,12 @@
 #include "agent/machine/runtime/image_archive.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/config/settings.h"
 #include <errno.h>
 #include <stdarg.h>
+
+/* triarch saves only one platform's manifest, but charts name an image by the digest of its index. */
+#define INDEX_ANNOTATION "dev.triarch.index.digest"
 
 void image_archive_free(struct image_archive *a) {
         if (!a)
@@ -138,7 +142,10 @@ int image_archive_check_arch(const struct image_archive *a, struct error *e) {
         return 0;
 }
 
-static int add_image(struct image_archive *a, const struct oci_entry *entry, struct error *e) {
+static int add_image(struct image_archive *a, const struct oci_entry *entry, const json_t *annotations,
+                     struct error *e) {
+        const char *index = oci_is_index(entry->blob.media_type) ? entry->blob.digest
+                                                                 : json_text(annotations, INDEX_ANNOTATION);
         struct archive_image *image;
         int r;
 
@@ -153,12 +160,16 @@ static int add_image(struct image_archive *a, const struct oci_entry *entry, str
                 return image_archive_bad(a, e, "\"%s\" is not a valid image name", entry->name);
         if ((r = find_manifest(a, entry, &image->blob, e)) < 0 || (r = check_image(a, image, e)) < 0)
                 return r;
+        if (oci_digest_valid(index))
+                memcpy(image->index, index, sizeof image->index);
         read_arch(a, image);
         return 0;
 }
 
 int image_archive_resolve(struct image_archive *a, const char *text, struct error *e) {
         CLEANUP(freep) struct oci_index *index = calloc(1, sizeof *index);
+        CLEANUP(jread_decref) json_t *o = text ? jread_parse(text, strlen(text)) : NULL;
+        const json_t *entries = json_object_get(o, "manifests");
         int r = 0;
 
         if (!text)
@@ -171,7 +182,7 @@ int image_archive_resolve(struct image_archive *a, const char *text, struct erro
         if (!index->n)
                 return image_archive_bad(a, e, "the archive contains no images");
         for (size_t i = 0; r == 0 && i < index->n; i++)
-                r = add_image(a, &index->v[i], e);
+                r = add_image(a, &index->v[i], json_object_get(json_array_get(entries, i), "annotations"), e);
         return r;
 }
 
@@ -180,4 +191,32 @@ bool image_archive_has(const struct image_archive *a, const char *name) {
                 if (!strcmp(a->images[i]->name, name))
                         return true;
         return false;
+}
+
+int image_archive_select(const struct image_archive *a, const struct str_list *names, struct error *e) {
+        for (size_t i = 0; i < names->n; i++)
+                if (!image_archive_has(a, names->items[i]))
+                        return error_set(e, EXIT_FAILED, "%s: the archive does not contain the image %s",
+                                         a->file, names->items[i]),
+                               -ENOENT;
+        for (size_t i = 0; i < a->n_images; i++)
+                a->images[i]->wanted = names->n == 0 || str_list_has(names, a->images[i]->name);
+        return 0;
+}
+
+const struct oci_blob *archive_image_blob(const struct archive_image *image, size_t i) {
+        if (i < 2)
+                return i == 0 ? &image->blob : &image->manifest.config;
+        return i - 2 < image->manifest.n_layers ? &image->manifest.layers[i - 2] : NULL;
+}
+
+json_t *image_archive_entry(const char *name, const struct oci_blob *manifest, const char *index) {
+        const char *tag = strrchr(name, ':');
+        bool tagged = tag && !strchr(tag, '/');
+
+        return json_pack("{s:s, s:s, s:I, s:{s:s, s:s}, s:{s:s, s:s, s:s*}}", "mediaType",
+                         manifest->media_type, "digest", manifest->digest, "size", (json_int_t)manifest->size,
+                         "platform", "architecture", oci_arch(), "os", "linux", "annotations",
+                         "io.containerd.image.name", name, "org.opencontainers.image.ref.name",
+                         tagged ? tag + 1 : "latest", INDEX_ANNOTATION, *index ? index : NULL);
 }

@@ -9,7 +9,10 @@
 #define AGENT_RUNTIME_IMAGE_ARCHIVE_H
 
 #include "agent/machine/runtime/oci.h"
+#include <jansson.h>
 #include <sys/types.h>
+
+enum { ARCHIVE_MAX_BLOBS = 4096 };
 
 struct archive_blob {
         char digest[OCI_DIGEST];
@@ -21,8 +24,9 @@ struct archive_image {
         char name[OCI_NAME];  /* full name */
         struct oci_blob blob; /* the manifest for this machine */
         struct oci_manifest manifest;
-        char arch[32]; /* from its configuration; "" if not specified */
-        bool wanted;   /* set by the caller */
+        char index[OCI_DIGEST]; /* the multi-platform index that has the manifest; "" if none is known */
+        char arch[32];          /* from its configuration; "" if not specified */
+        bool wanted;            /* set by the caller */
 };
 struct image_archive {
         char file[PATH_MAX];
@@ -35,7 +39,9 @@ struct image_archive {
 /* Reads and verifies `file`. Returns 0, -EBADMSG with *e if it is truncated, corrupt or not an image
  * archive, -ENOEXEC if its index is for another architecture, or another negative errno. */
 int image_archive_read(const char *file, struct image_archive **ret, struct error *e);
-/* Does the same for data in memory. `name` is used as the file name in messages. */
+/* Does the same, but skips large blobs. The caller must verify them in the second pass. */
+int image_archive_skim(const char *file, struct image_archive **ret, struct error *e);
+/* Works like image_archive_read() for data in memory. `name` is used as the file name in messages. */
 int image_archive_parse(const void *data, size_t size, const char *name, struct image_archive **ret,
                         struct error *e);
 /* Does the same for a stream. `next` returns the size of the next block, 0 at the end, or a negative errno.
@@ -56,6 +62,13 @@ int image_archive_check_arch(const struct image_archive *a, struct error *e);
 void image_archive_free(struct image_archive *a);
 DEFINE_CLEANUP(struct image_archive *, image_archive_free)
 struct archive_blob *image_archive_blob(const struct image_archive *a, const char *digest);
+/* Returns the image's manifest, configuration and layers in turn, and then NULL. */
+const struct oci_blob *archive_image_blob(const struct archive_image *image, size_t i);
+/* Marks the images in `names` as wanted, or all if it is empty. Returns -ENOENT if one is missing. */
+struct str_list;
+int image_archive_select(const struct image_archive *a, const struct str_list *names, struct error *e);
+/* Builds an image's entry of index.json. `index` is as in struct archive_image. */
+json_t *image_archive_entry(const char *name, const struct oci_blob *manifest, const char *index);
 
 /* The second pass: image_archive_each() calls `take` for each `wanted` blob, in archive order. `take` may
  * read the content with image_archive_data(), and stops the pass by returning a negative errno. */

@@ -4,7 +4,7 @@
 #include "agent/machine/runtime/packing.h"
 #include <errno.h>
 
-enum { MAX_BLOBS = 4096, BLOCK = 1 << 16, MAX_DOCUMENTS = 64 << 20 };
+enum { BLOCK = 1 << 16, MAX_DOCUMENTS = 64 << 20 };
 
 #define BLOBS "blobs/sha256/"
 
@@ -25,6 +25,7 @@ struct archive_stream {
         struct archive_lib lib;
         struct archive *a;
         struct meter meter;
+        bool skims;
 };
 
 /* The state of the first pass. */
@@ -129,20 +130,29 @@ static int read_entry(struct scan *s, uint64_t *ret_size, char ret_digest[OCI_DI
         return 0;
 }
 
-static int take_blob(struct scan *s, const char *digest, struct error *e) {
-        CLEANUP(freep) char *document = NULL;
+static int verify_blob(struct scan *s, const char *digest, uint64_t *ret_size, char **ret_document,
+                       struct error *e) {
         char found[OCI_DIGEST];
-        struct archive_blob *blob;
-        uint64_t size;
 
-        if (read_entry(s, &size, found, &document) < 0)
+        if (read_entry(s, ret_size, found, ret_document) < 0)
                 return image_archive_bad(s->to, e, "the archive is truncated or corrupt (%s)", why(s->from));
         if (strcmp(digest, found) != 0)
                 return image_archive_bad(s->to, e,
                                          "blob %s is corrupt: its content does not match its digest", digest);
+        return 0;
+}
+
+static int take_blob(struct scan *s, const char *digest, uint64_t size, struct error *e) {
+        const bool skip = s->from->skims && size > OCI_MAX_DOCUMENT;
+        CLEANUP(freep) char *document = NULL;
+        struct archive_blob *blob;
+        int r = skip ? 0 : verify_blob(s, digest, &size, &document, e);
+
+        if (r < 0)
+                return r;
         if (image_archive_blob(s->to, digest))
                 return 0;
-        if (s->to->n_blobs == MAX_BLOBS)
+        if (s->to->n_blobs == ARCHIVE_MAX_BLOBS)
                 return image_archive_bad(s->to, e, "the archive has too many blobs");
         if (!(blob = add_blob(s)))
                 return error_memory(e);
@@ -172,7 +182,7 @@ static int scan_entries(struct scan *s, struct error *e) {
                 const char *path = path_of(&s->from->lib, entry);
 
                 if (digest_of(path, digest))
-                        r = take_blob(s, digest, e);
+                        r = take_blob(s, digest, (uint64_t)s->from->lib.archive_entry_size(entry), e);
                 else if (!strcmp(path, "index.json"))
                         r = take_index(s, e);
                 for (size_t i = 0; i < ARRAY_SIZE(other_formats); i++)
@@ -234,6 +244,13 @@ int image_archive_read(const char *file, struct image_archive **ret, struct erro
         int r = open_file(file, &from, e);
 
         from.meter = meter_begin("images", "for the verification", 0);
+        return r < 0 ? r : scan_all(&from, file, ret, e);
+}
+
+int image_archive_skim(const char *file, struct image_archive **ret, struct error *e) {
+        CLEANUP(stream_done) struct archive_stream from = { .skims = true };
+        int r = open_file(file, &from, e);
+
         return r < 0 ? r : scan_all(&from, file, ret, e);
 }
 

@@ -5,6 +5,7 @@
 #include "agent/machine/runtime/images.h"
 #include "agent/machine/runtime/meter.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/statvfs.h>
 
 enum { GC_LABELS = OCI_MAX_LAYERS + 1 };
@@ -12,34 +13,14 @@ enum { GC_LABELS = OCI_MAX_LAYERS + 1 };
 struct load {
         struct containerd *c;
         struct image_archive *a;
-        uint64_t bytes;  /* total size of the blobs to write */
-        struct error *e; /* receives the source's error while a blob is written */
-        struct archive_stream *from;
+        uint64_t bytes;              /* total size of the blobs to write */
+        struct error *e;             /* receives the source's error while a blob is written */
+        struct archive_stream *from; /* the source of that blob, or NULL for `fd` */
+        int fd;
+        enum images_origin origin;
         struct image_store store;
         bool *damaged; /* for each blob of the archive: containerd had a damaged copy */
 };
-
-static bool is_named(const struct str_list *names, const char *name) {
-        return names->n == 0 || str_list_has(names, name);
-}
-
-static int select_images(const struct image_archive *a, const struct str_list *names, struct error *e) {
-        for (size_t i = 0; i < names->n; i++)
-                if (!image_archive_has(a, names->items[i]))
-                        return error_set(e, EXIT_FAILED, "%s: the archive does not contain the image %s",
-                                         a->file, names->items[i]),
-                               -ENOENT;
-        for (size_t i = 0; i < a->n_images; i++)
-                a->images[i]->wanted = is_named(names, a->images[i]->name);
-        return 0;
-}
-
-/* Returns the image's manifest, configuration and layers in turn, and then NULL. */
-static const struct oci_blob *blob_at(const struct archive_image *image, size_t i) {
-        if (i < 2)
-                return i == 0 ? &image->blob : &image->manifest.config;
-        return i - 2 < image->manifest.n_layers ? &image->manifest.layers[i - 2] : NULL;
-}
 
 static bool *damaged_flag(const struct load *l, const char *digest) {
         return &l->damaged[image_archive_blob(l->a, digest) - l->a->blobs];
@@ -56,6 +37,8 @@ static int want_blob(struct load *l, const struct oci_blob *which, struct error 
         if ((r = containerd_lease_add(l->c, blob->digest, e)) < 0 ||
             (r = containerd_has(l->c, blob->digest, e)) < 0)
                 return r;
+        if (r > 0 && l->origin == IMAGES_TRUSTED_BLOBS)
+                return 0;
         if (r > 0) {
                 if ((r = containerd_is_intact(l->c, which, e)) != 0)
                         return r < 0 ? r : 0;
@@ -72,7 +55,8 @@ static int want_images(struct load *l, struct error *e) {
         int r = 0;
 
         for (size_t i = 0; i < l->a->n_images; i++)
-                for (size_t k = 0; r == 0 && l->a->images[i]->wanted && (blob = blob_at(l->a->images[i], k));
+                for (size_t k = 0;
+                     r == 0 && l->a->images[i]->wanted && (blob = archive_image_blob(l->a->images[i], k));
                      k++) {
                         r = want_blob(l, blob, e);
                         meter_add(&meter, blob->size);
@@ -100,7 +84,7 @@ static int check_free_space(const struct load *l, struct error *e) {
 
 static ssize_t from_archive(void *userdata, void *to, size_t room) {
         struct load *l = userdata;
-        ssize_t n = image_archive_data(l->from, to, room);
+        ssize_t n = l->from ? image_archive_data(l->from, to, room) : read(l->fd, to, room);
 
         if (n > 0)
                 return n;
@@ -137,6 +121,32 @@ static int take_blob(void *userdata, const struct archive_blob *blob, struct arc
         if (*damaged_flag(l, blob->digest))
                 return replace_blob(l, &target, e);
         return containerd_write(l->c, &target, from_archive, l, e);
+}
+
+/* A link saves a copy, a sync and a pass of containerd's slow SHA-256. Where it fails, the blob is copied. */
+static int take_file(struct load *l, const struct archive_blob *blob, struct error *e) {
+        char path[PATH_MAX + OCI_DIGEST];
+        CLEANUP(closep) int fd = -1;
+
+        snprintf(path, sizeof path, "%s/%s", l->a->file, strchr(blob->digest, ':') + 1);
+        if (l->origin == IMAGES_TRUSTED_BLOBS && image_store_link(&l->store, path))
+                if (containerd_adopt(l->c, blob->digest, blob->size))
+                        return 0;
+        if ((fd = open(path, O_RDONLY | O_CLOEXEC)) < 0)
+                return error_errno(e, -errno, path, "failed to open");
+        l->fd = fd;
+        return take_blob(l, blob, NULL, e);
+}
+
+static int take_wanted(struct load *l, struct error *e) {
+        int r = 0;
+
+        if (l->origin == IMAGES_TAR)
+                return image_archive_each(l->a, take_blob, l, e);
+        for (size_t i = 0; r == 0 && i < l->a->n_blobs; i++)
+                if (l->a->blobs[i].wanted)
+                        r = take_file(l, &l->a->blobs[i], e);
+        return r;
 }
 
 /* Labels the manifest with references to its blobs, because containerd garbage-collects
@@ -183,10 +193,37 @@ int images_has(struct containerd *c, const char *name, const char *digest, struc
         return is_same(c, name, digest, &unused, e);
 }
 
+int images_name_by_digest(struct containerd *c, const char *name, const char *digest,
+                          const struct oci_blob *target, struct error *e) {
+        const char *slash = strrchr(name, '/'), *last = slash ? slash : name;
+        char alias[OCI_NAME + OCI_DIGEST];
+        struct oci_blob unused;
+        int r;
+
+        snprintf(alias, sizeof alias, "%.*s@%s", (int)(last + strcspn(last, ":@") - name), name, digest);
+        if (!strcmp(alias, name))
+                return 0;
+        r = containerd_get_image(c, alias, &unused, e);
+        return r == -ENOENT ? containerd_put_image(c, alias, target, e) : r;
+}
+
+static int name_by_digests(struct load *l, const struct archive_image *image, struct error *e) {
+        const char *at = strchr(image->name, '@');
+        const char *digests[] = { image->blob.digest, image->index, at ? at + 1 : "" };
+        int r = 0;
+
+        for (size_t i = 0; r == 0 && i < ARRAY_SIZE(digests); i++)
+                if (oci_digest_valid(digests[i]))
+                        r = images_name_by_digest(l->c, image->name, digests[i], &image->blob, e);
+        return r;
+}
+
 static int name_image(struct load *l, const struct archive_image *image, bool repaired, struct error *e) {
         struct oci_blob was = { 0 };
         int r;
 
+        if ((r = name_by_digests(l, image, e)) < 0)
+                return r;
         if ((r = is_same(l->c, image->name, image->blob.digest, &was, e)) < 0)
                 return r;
         if (r == 1) {
@@ -203,21 +240,24 @@ static int name_image(struct load *l, const struct archive_image *image, bool re
 }
 
 /* Unpacks the image, as a pull does, and returns 1 if it needed a repair. If a new layer fails, containerd
- * tries again when a container first needs it, so that is only a warning. */
+ * tries again when a container first needs it, so that is only a warning, unless the cause may be a damaged
+ * blob. */
 static int unpack(struct load *l, const struct archive_image *image, struct error *e) {
+        const bool trusted = l->origin == IMAGES_TRUSTED_BLOBS;
         struct error why;
         int r;
 
         if (!*l->store.snapshotter)
                 return 0;
-        r = containerd_unpack(l->c, &image->manifest, &(struct containerd_unpack){ &l->store, true }, &why);
+        r = containerd_unpack(l->c, &image->manifest, &(struct containerd_unpack){ &l->store, !trusted },
+                              &why);
         if (r == -EUCLEAN)
                 error_set(e, EXIT_FAILED,
                           "image %s is damaged, and the repair failed: %.400s. Fix the cause, or remove the "
                           "image "
                           "and its containers, then run the command again",
                           image->name, why.message);
-        else if (r == -EIO) /* the kernel reports a failed sync only once */
+        else if (r == -EIO || (r < 0 && trusted)) /* the kernel reports a failed sync only once */
                 *e = why;
         else if (r < 0) {
                 clean_line(stderr, "triarch: warning: failed to unpack %s in advance: %s", image->name,
@@ -233,7 +273,7 @@ static int finish_image(struct load *l, const struct archive_image *image, struc
         bool repaired = false;
         int r;
 
-        for (size_t i = 0; (blob = blob_at(image, i)); i++)
+        for (size_t i = 0; (blob = archive_image_blob(image, i)); i++)
                 repaired |= *damaged_flag(l, blob->digest);
         if ((r = label_manifest(l, image, e)) < 0 || (r = unpack(l, image, e)) < 0)
                 return r;
@@ -247,7 +287,7 @@ static int import_images(struct load *l, const struct config *c, struct error *e
 
         image_store_find(c->cri_socket, &l->store);
         if ((r = containerd_lease(l->c, e)) < 0 || (r = want_images(l, e)) < 0 ||
-            (r = check_free_space(l, e)) < 0 || (r = image_archive_each(l->a, take_blob, l, e)) < 0 ||
+            (r = check_free_space(l, e)) < 0 || (r = take_wanted(l, e)) < 0 ||
             (r = image_store_sync(&l->store, e)) < 0)
                 return r;
         for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
@@ -259,11 +299,26 @@ static int import_images(struct load *l, const struct config *c, struct error *e
         return r;
 }
 
+/* The connection is its own, because a connection can have only one lease in its life. */
+int images_import(const struct config *c, struct image_archive *a, enum images_origin origin,
+                  struct error *e) {
+        CLEANUP(containerd_freep) struct containerd *containerd = NULL;
+        CLEANUP(freep) bool *damaged = calloc(a->n_blobs, sizeof *damaged);
+        int r;
+
+        if (!damaged)
+                return error_memory(e);
+        if ((r = containerd_open(cri_socket_path(c->cri_socket), &containerd, e)) < 0)
+                return r;
+        r = import_images(&(struct load){ .c = containerd, .a = a, .origin = origin, .damaged = damaged }, c,
+                          e);
+        containerd_lease_end(containerd);
+        return r;
+}
+
 int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e) {
         CLEANUP(containerd_freep) struct containerd *containerd = NULL;
         CLEANUP(image_archive_freep) struct image_archive *a = NULL;
-        CLEANUP(freep) bool *damaged = NULL;
-        struct load l;
         int r;
 
         if (access(file, R_OK) < 0) /* fail before any slow step */
@@ -272,14 +327,9 @@ int images_load(const struct config *c, const struct str_list *images, const cha
                 return r;
         printf("[images] reading %s\n", file);
         fflush(stdout);
-        if ((r = image_archive_read(file, &a, e)) < 0 || (r = select_images(a, images, e)) < 0)
+        if ((r = image_archive_read(file, &a, e)) < 0 || (r = image_archive_select(a, images, e)) < 0)
                 return r;
         if (image_archive_check_arch(a, e) < 0) /* an emulator may run them */
                 clean_line(stderr, "triarch: warning: %s: %s", file, e->message);
-        if (!(damaged = calloc(a->n_blobs, sizeof *damaged)))
-                return error_memory(e);
-        l = (struct load){ .c = containerd, .a = a, .damaged = damaged };
-        r = import_images(&l, c, e);
-        containerd_lease_end(containerd);
-        return r;
+        return images_import(c, a, IMAGES_TAR, e);
 }

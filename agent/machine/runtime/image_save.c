@@ -9,11 +9,13 @@ struct saved { /* an image to be saved */
         const char *name;
         struct oci_blob blob; /* the manifest for this machine */
         struct oci_manifest manifest;
-        char *text; /* the manifest's JSON */
+        char index[OCI_DIGEST]; /* see struct archive_image */
+        char *text;             /* the manifest's JSON */
         size_t size;
 };
 struct save {
         const struct image_source *from;
+        struct containerd *containerd; /* if that is the source */
         struct archive_writer *w;
         struct saved *images;
         size_t n;
@@ -54,6 +56,20 @@ static int read_document(struct save *s, const struct saved *image, char **ret, 
         return r;
 }
 
+/* A loaded image has the digest of its index only in one of its names. */
+static int recall_index(struct containerd *c, struct saved *image, struct error *e) {
+        CLEANUP(str_list_done) struct str_list names = { 0 };
+        int r = containerd_images_with_target(c, image->blob.digest, &names, e);
+
+        for (size_t i = 0; r == 0 && i < names.n; i++) {
+                const char *at = strchr(names.items[i], '@');
+
+                if (at && oci_digest_valid(at + 1) && strcmp(at + 1, image->blob.digest) != 0)
+                        memcpy(image->index, at + 1, sizeof image->index);
+        }
+        return r;
+}
+
 /* Replaces a multi-platform index with this machine's manifest, because the index would reference blobs
  * that are not in the archive. */
 static int pick_manifest(struct save *s, struct saved *image, struct error *e) {
@@ -64,7 +80,7 @@ static int pick_manifest(struct save *s, struct saved *image, struct error *e) {
         int r;
 
         if (oci_is_manifest(image->blob.media_type))
-                return 0;
+                return s->containerd ? recall_index(s->containerd, image, e) : 0;
         if ((r = read_document(s, image, &text, &size, e)) < 0)
                 return r;
         if (!(index = calloc(1, sizeof *index)))
@@ -73,6 +89,7 @@ static int pick_manifest(struct save *s, struct saved *image, struct error *e) {
                 return r;
         if (!(entry = oci_index_pick(index)))
                 return error_set(e, EXIT_FAILED, "%s has no image for linux/%s", image->name, oci_arch());
+        memcpy(image->index, image->blob.digest, sizeof image->index);
         image->blob = entry->blob;
         return 0;
 }
@@ -84,16 +101,6 @@ static int find_image(struct save *s, struct saved *image, struct error *e) {
             (r = read_document(s, image, &image->text, &image->size, e)) < 0)
                 return r;
         return oci_manifest_parse(image->text, image->size, image->name, &image->manifest, e);
-}
-
-static json_t *index_entry(const struct saved *image) {
-        const char *tag = strrchr(image->name, ':');
-        bool tagged = tag && !strchr(tag, '/');
-
-        return json_pack("{s:s, s:s, s:I, s:{s:s, s:s}, s:{s:s, s:s}}", "mediaType", image->blob.media_type,
-                         "digest", image->blob.digest, "size", (json_int_t)image->blob.size, "platform",
-                         "architecture", oci_arch(), "os", "linux", "annotations", "io.containerd.image.name",
-                         image->name, "org.opencontainers.image.ref.name", tagged ? tag + 1 : "latest");
 }
 
 static json_t *blob_path(const struct oci_blob *blob) {
@@ -125,7 +132,8 @@ static int write_documents(struct save *s, struct error *e) {
         int r;
 
         for (size_t i = 0; i < s->n; i++) {
-                json_array_append_new(entries, index_entry(&s->images[i]));
+                json_array_append_new(entries, image_archive_entry(s->images[i].name, &s->images[i].blob,
+                                                                   s->images[i].index));
                 json_array_append_new(docker, docker_entry(&s->images[i]));
         }
         r = write_json(s, "oci-layout", json_pack("{s:s}", "imageLayoutVersion", "1.0.0"), e);
@@ -199,16 +207,22 @@ static int save_all(struct save *s, const struct str_list *images, struct error 
         return r < 0 ? r : archive_writer_end(s->w, e);
 }
 
-int images_write(const struct image_source *from, const struct str_list *images, const char *file,
-                 uint64_t *ret_bytes, struct error *e) {
+static int write_archive(const struct image_source *from, struct containerd *containerd,
+                         const struct str_list *images, const char *file, uint64_t *ret_bytes,
+                         struct error *e) {
         CLEANUP(archive_writer_freep) struct archive_writer *w = NULL;
-        CLEANUP(save_done) struct save s = { .from = from };
+        CLEANUP(save_done) struct save s = { .from = from, .containerd = containerd };
         int r = archive_writer_new(file, &w, e);
 
         s.w = w;
         if (r == 0 && (r = save_all(&s, images, e)) == 0 && ret_bytes)
                 *ret_bytes = s.bytes;
         return r;
+}
+
+int images_write(const struct image_source *from, const struct str_list *images, const char *file,
+                 uint64_t *ret_bytes, struct error *e) {
+        return write_archive(from, NULL, images, file, ret_bytes, e);
 }
 
 static int find_in_containerd(void *userdata, const char *image, struct oci_blob *ret, struct error *e) {
@@ -240,7 +254,7 @@ int images_save(const struct config *c, const struct str_list *images, const cha
         uint64_t bytes = 0;
         char size[24];
 
-        if (r == 0 && (r = images_write(&from, images, file, &bytes, e)) == 0)
+        if (r == 0 && (r = write_archive(&from, containerd, images, file, &bytes, e)) == 0)
                 printf("[images] wrote %zu images (%s) to %s\n", images->n, images_size(bytes, size), file);
         return r;
 }

@@ -4,6 +4,8 @@
 #include "agent/base/util/file.h"
 #include "agent/machine/runtime/cri.h"
 
+#define BLOBS "/../io.containerd.content.v1.content/blobs/sha256"
+
 enum { STARTING_US = 30000000, PAUSE_MS = 100 };
 
 /* The snapshotter's name is taken from the directory, because containerd 2 reports it nowhere else. */
@@ -30,8 +32,18 @@ int image_store_sync(const struct image_store *s, struct error *e) {
         char blobs[PATH_MAX + 64];
         int r = disk_sync(s->directory, e);
 
-        snprintf(blobs, sizeof blobs, "%s/../io.containerd.content.v1.content/blobs/sha256", s->directory);
+        snprintf(blobs, sizeof blobs, "%s" BLOBS, s->directory);
         return r < 0 || !*s->snapshotter ? r : disk_sync_path(blobs, e);
+}
+
+bool image_store_link(const struct image_store *s, const char *file) {
+        char blob[PATH_MAX + 128];
+        struct error unused;
+
+        snprintf(blob, sizeof blob, "%s" BLOBS "%.65s", s->directory, strrchr(file, '/'));
+        if (!*s->snapshotter || link(file, blob) < 0)
+                return false;
+        return disk_sync_path(blob, &unused) == 0;
 }
 
 bool image_store_contains(const struct image_store *s, const char *path) {

@@ -15,6 +15,10 @@ struct image_store {
 void image_store_find(const char *cri_socket, struct image_store *ret);
 /* Syncs the layers and the blobs. */
 int image_store_sync(const struct image_store *s, struct error *e);
+/* Creates and syncs a hard link in containerd's directory of blobs, for containerd_adopt(). `file` is the
+ * absolute path of a verified blob, and ends with its digest in hex. Returns false if that is not possible,
+ * as on another file system. */
+bool image_store_link(const struct image_store *s, const char *file);
 /* Tests whether a path is inside the directory. */
 bool image_store_contains(const struct image_store *s, const char *path);
 /* Creates the lost layer directory that an error message of containerd names; its API reveals that path in

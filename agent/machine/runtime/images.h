@@ -69,9 +69,25 @@ int images_save(const struct config *c, const struct str_list *images, const cha
  * archive is truncated or corrupt. */
 int images_load(const struct config *c, const struct str_list *images, const char *file, struct error *e);
 
+enum images_origin {
+        IMAGES_TAR,   /* a->file is a verified archive */
+        IMAGES_BLOBS, /* a->file is a directory with a file for each blob, named by its digest in hex */
+        /* The same, but those files and containerd's are assumed to be intact, and the directory needs only
+         * the blobs that containerd lacks. A new layer is still verified while it is unpacked. */
+        IMAGES_TRUSTED_BLOBS,
+};
+/* Loads the wanted images of an archive that has been read, as images_load() does. */
+struct image_archive;
+int images_import(const struct config *c, struct image_archive *a, enum images_origin origin,
+                  struct error *e);
+
 /* Returns 1 if the name refers to the manifest with that digest, directly or through an index, or else 0. */
 struct containerd;
 int images_has(struct containerd *c, const char *name, const char *digest, struct error *e);
+/* Also names `target` REPOSITORY@DIGEST, unless that name exists. The runtime looks up exactly this name for
+ * a pod whose image has a digest. */
+int images_name_by_digest(struct containerd *c, const char *name, const char *digest,
+                          const struct oci_blob *target, struct error *e);
 
 /* Formats a size, such as "12.3 MiB". */
 const char *images_size(uint64_t bytes, char out[24]);

@@ -25,6 +25,9 @@ requests() {
 report() { printf '%-58s %8s %s\n' "$count workers: $1" "$2" "$3"; }
 per_second() { awk -v from="$2" -v to="$EPOCHREALTIME" -v n=$(($(requests) - $1)) 'BEGIN { printf "%.1f", n / (to - from) }'; } # REQUESTS TIME
 is_published() { kubectl -n kube-system get configmap triarch-workers >/dev/null 2>&1; }
+metric() { kubectl get --raw /metrics | awk "/^$1/"' { n += $NF } END { printf "%d", n }'; } # PATTERN
+watches() { metric 'apiserver_longrunning_requests.*resource="configmaps".*verb="WATCH"'; }
+has_watches() { [ "$(watches)" -ge "$1" ] || { sleep 2; false; }; }
 
 # Prints the coordinator's elapsed time, processor time and peak memory.
 coordinate() {
@@ -42,6 +45,11 @@ mkdir /var/lib/workers # a tmpfs: real workers do not share a disk
 "$simworkers" create /var/lib/workers "$count" && "$simworkers" once /var/lib/workers 1 || exit 1
 coordinate >/dev/null &
 until_ok 60 is_published && "$simworkers" once /var/lib/workers "$count" >/dev/null && wait $! || exit 1
+
+before=$(watches) memory=$(metric process_resident_memory_bytes)
+"$simworkers" watches /var/lib/workers "$count" &
+until_ok 300 has_watches $((before + count)) || exit 1
+report "API server's memory for the watches" $((($(metric process_resident_memory_bytes) - memory) >> 20)) MiB
 
 before=$(requests) began=$EPOCHREALTIME
 "$simworkers" timers /var/lib/workers "$count" >"$dir/runs.log" 2>"$dir/workers.log" &

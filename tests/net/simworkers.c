@@ -4,6 +4,7 @@
  *      simworkers kubelets DIR N   renews a worker's Lease after its kubelet configuration has changed, as a
  *                                  restarted kubelet does, unless the file DIR/NAME/broken exists
  *      simworkers once DIR N       runs the code of `triarch node sync` once for each
+ *      simworkers watches DIR N    runs the code of triarch-node-images.service, in a thread for each
  *      simworkers timers DIR N     runs it as triarch-node-sync.timer does, in a thread for each, and
  *                                  prints "NAME has run" after each run */
 #include "agent/base/clients/curl.h"
@@ -145,6 +146,16 @@ static void *run_timer(void *userdata) {
         return NULL;
 }
 
+static void *run_watch(void *userdata) {
+        const struct simulated *w = userdata;
+        struct error e;
+
+        put(w, "/run/triarch-node-images/started", "");
+        wait_pause(20 * w->number);
+        must(node_watch_images(w->root, &e), &e);
+        return NULL;
+}
+
 int main(int argc, char **argv) {
         unsigned n = argc == 4 ? (unsigned)strtoul(argv[3], NULL, 10) : 0;
         CLEANUP(freep) struct simulated *all = calloc(n + 1, sizeof *all);
@@ -165,7 +176,11 @@ int main(int argc, char **argv) {
                         must(node_sync(all[i].root, SYNC_ONCE, &e), &e);
                 if (!strcmp(argv[1], "timers"))
                         must(-pthread_create(&thread, NULL, run_timer, &all[i]), NULL);
+                if (!strcmp(argv[1], "watches"))
+                        must(-pthread_create(&thread, NULL, run_watch, &all[i]), NULL);
         }
+        if (!strcmp(argv[1], "watches"))
+                pause();
         if (!strcmp(argv[1], "create"))
                 create(k, all, n);
         while (!strcmp(argv[1], "kubelets") || !strcmp(argv[1], "timers")) {

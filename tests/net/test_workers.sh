@@ -41,6 +41,18 @@ expect "a worker without the timer is manual" '^w4 +worker +Ready +v1.33.4 +- +-
 out=$(kubectl --kubeconfig "$dir/w1/etc/kubernetes/kubelet.conf" -n kube-system label configmap triarch-workers a=b 2>&1)
 expect "a worker cannot write the ConfigMap" 'Forbidden'
 
+# --- the watch on the list of images holds a lock while there is no list
+lock=$dir/w1/run/triarch-node-images/none.lock
+sees_no_list() { [ -e "$lock" ] && ! flock -ns "$lock" true; }
+"$simworkers" watches "$dir" 1 &
+watcher=$!
+check "a worker may watch the list before it exists" until_ok 60 sees_no_list
+kubectl -n kube-system create configmap triarch-images >/dev/null
+check "it sees the new list" until_ok 60 flock -ns "$lock" true
+kubectl -n kube-system delete configmap triarch-images >/dev/null
+check "and its deletion" until_ok 60 sees_no_list
+kill $watcher
+
 # --- w1's kubelet does not come back; w3 is off
 before=$(config_of w1)
 touch "$dir/w1/broken"

@@ -16,6 +16,7 @@ enum { CALL_MS = 5000, ROOT_MAX = PATH_MAX / 2 };
 
 void sync_done(struct sync *s) {
         kube_free(s->kube);
+        json_decref(s->node_object);
         config_free(s->joined);
         sync_journal_done(&s->journal);
         node_desired_done(&s->desired);
@@ -49,10 +50,8 @@ static bool name_in(const char *pem, char out[NODE_NAME_SIZE]) {
         return !strncmp(subject, prefix, strlen(prefix));
 }
 
-/* The certificate has the node's name, however the kubelet was configured. */
-static int read_name(struct sync *s, struct error *e) {
-        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
-        CLEANUP(secret_freep) char *text = NULL, *pem = NULL;
+int sync_read_kubeconfig(const struct sync *s, struct pki_kubeconfig *ret, struct error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
         char path[PATH_MAX], why[200];
         int r = text_file_read(sync_path(s, KUBE_KUBELET_CONF, path), &text, e);
 
@@ -62,13 +61,25 @@ static int read_name(struct sync *s, struct error *e) {
                 return error_file(
                         e, -ENOENT, path,
                         "file not found, so this machine is not a worker. Run `triarch join --worker` first");
-        if (pki_kubeconfig_parse(text, strlen(text), &k, why) < 0)
+        if (pki_kubeconfig_parse(text, strlen(text), ret, why) < 0)
                 return error_file(e, -EBADMSG, path, "%s", why);
+        return 0;
+}
+
+/* The certificate has the node's name, however the kubelet was configured. */
+static int read_name(struct sync *s, struct error *e) {
+        CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
+        CLEANUP(secret_freep) char *pem = NULL;
+        char path[PATH_MAX];
+        int r = sync_read_kubeconfig(s, &k, e);
+
+        if (r < 0)
+                return r;
         if (!k.crt_pem && k.crt_file && (r = text_file_read(k.crt_file, &pem, e)) < 0)
                 return r;
         if (name_in(k.crt_pem ? k.crt_pem : pem, s->name))
                 return 0;
-        return error_file(e, -EBADMSG, path,
+        return error_file(e, -EBADMSG, sync_path(s, KUBE_KUBELET_CONF, path),
                           "the kubelet has no client certificate for a node. Check `journalctl -u kubelet`");
 }
 
@@ -109,7 +120,7 @@ int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, str
         return r;
 }
 
-int sync_open(const char *root, struct sync *s, struct error *e) {
+int sync_identify(const char *root, struct sync *s, struct error *e) {
         int r;
 
         *s = (struct sync){ .root = root, .lock = -1 };
@@ -119,9 +130,17 @@ int sync_open(const char *root, struct sync *s, struct error *e) {
                 return error_set(e, EXIT_FAILED, "this command must be run as root");
         if (root_has(root, KUBE_MANIFESTS_DIR "/kube-apiserver.yaml") || root_has(root, TRIARCH_ENROLL_KEY))
                 return error_set(e, EXIT_FAILED, "this machine is a master. Run the command on a worker");
-        if ((r = read_name(s, e)) < 0 || (r = lock(s, e)) < 0)
+        if ((r = read_name(s, e)) < 0)
                 return r;
         load_joined(s);
+        return 0;
+}
+
+int sync_open(const char *root, struct sync *s, struct error *e) {
+        int r;
+
+        if ((r = sync_identify(root, s, e)) < 0 || (r = lock(s, e)) < 0)
+                return r;
         return sync_journal_load(root, &s->journal, e);
 }
 
@@ -141,9 +160,26 @@ int sync_read_node(struct sync *s, struct error *e) {
         CLEANUP(jread_decref) json_t *node = NULL;
         int r = kube_get(s->kube, &(struct kube_ref){ "v1", "Node", NULL, s->name }, &node, e);
 
-        if (r == 0)
-                node_view_read(node, &s->node);
-        return r;
+        if (r < 0)
+                return r;
+        node_view_read(node, &s->node);
+        json_decref(s->node_object);
+        s->node_object = TAKE_PTR(node);
+        return 0;
+}
+
+/* The masters create the ConfigMap and its Role when they see the first report. */
+int sync_read_desired(struct sync *s, struct error *e) {
+        const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", NODE_CONFIG_MAP };
+        CLEANUP(jread_decref) json_t *map = NULL;
+        int r = kube_get(s->kube, &ref, &map, e);
+        const char *text = json_text(json_object_get(map, "data"), NODE_CONFIG_MAP_KEY);
+
+        node_desired_done(&s->desired);
+        s->desired = (struct node_desired){ 0 };
+        if (r < 0)
+                return r == -ENOENT || r == -EPERM ? 0 : r;
+        return node_desired_parse(text, strlen(text), &s->desired, e);
 }
 
 static bool is_reported(const struct sync *s, const json_t *patch) {

@@ -103,7 +103,8 @@ void sync_images(struct sync *s) {
         struct error e;
 
         sync_config_make(s, &s->desired.spec, &c);
-        if (image_sync(&(struct image_node){ s->kube, &c.c, sources_of(s, &sources), false }, &e) < 0)
+        if (image_sync_with(&(struct image_node){ s->kube, &c.c, sources_of(s, &sources), false },
+                            s->node_object, &e) < 0)
                 progress_print("[images] %s%s%s", e.file, *e.file ? ": " : "", e.message);
 }
 

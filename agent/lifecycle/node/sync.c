@@ -13,20 +13,6 @@ enum { RELOAD_S = 60, WAIT_S = 3600, REPORT_MS = 30000, UNIT_S = 30 };
 
 enum { FINISHED, WAITING };
 
-/* The masters create the ConfigMap and its Role when they see the first report. */
-static int read_desired(struct sync *s, struct error *e) {
-        const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", NODE_CONFIG_MAP };
-        CLEANUP(jread_decref) json_t *map = NULL;
-        int r = kube_get(s->kube, &ref, &map, e);
-        const char *text = json_text(json_object_get(map, "data"), NODE_CONFIG_MAP_KEY);
-
-        node_desired_done(&s->desired);
-        s->desired = (struct node_desired){ 0 };
-        if (r < 0)
-                return r == -ENOENT || r == -EPERM ? 0 : r;
-        return node_desired_parse(text, strlen(text), &s->desired, e);
-}
-
 static int report_blocked(struct sync *s, int r, struct error *e) {
         struct error unused;
         char why[NODE_WHY];
@@ -133,14 +119,14 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
         if (s->node.role != NODE_WORKER)
                 return error_set(e, EXIT_FAILED, "node %s is a master. Run the command on a worker", s->name);
         follow_node_failover(s, mode);
-        if ((r = read_desired(s, e)) < 0)
+        if ((r = sync_read_desired(s, e)) < 0)
                 return r == -EAGAIN ? r : report_blocked(s, r, e);
         if (!s->desired.spec.config)
                 return sync_report(s, SYNC_IDLE, NULL, e);
         if (sync_has_failed(s) && s->node.report.state == SYNC_APPLYING &&
             s->node.report.attempt == s->journal.failure.attempt)
                 return report_result(s, e); /* the run that failed could not report it */
-        if (mode != SYNC_REPORT && !*s->root)
+        if (mode != SYNC_REPORT && !*s->root && !(mode == SYNC_WAIT && sync_has_no_images(s)))
                 sync_images(s);
         if (!strcmp(s->journal.applied.id, s->desired.spec.id) &&
             (config_changes_runtime(s->journal.applied.config,

@@ -14,6 +14,7 @@ struct sync {
         char name[NODE_NAME_SIZE];
         struct kube *kube;
         struct node_view node;
+        json_t *node_object;   /* as sync_read_node() has read it */
         struct config *joined; /* from the join journal; NULL if kubeadm joined this worker */
         struct sync_journal journal;
         struct node_desired desired; /* its spec's config is NULL if nothing is published */
@@ -35,9 +36,14 @@ void sync_plan_done(struct sync_plan *p);
 
 /* Takes the lock that admits one run at a time, and loads the worker's files. *s needs sync_done(). */
 int sync_open(const char *root, struct sync *s, struct error *e);
+/* Loads only the name and the configuration of the join, without the lock. */
+int sync_identify(const char *root, struct sync *s, struct error *e);
+struct pki_kubeconfig;
+int sync_read_kubeconfig(const struct sync *s, struct pki_kubeconfig *ret, struct error *e);
 /* Replaces the client with one for the current kubelet.conf. */
 int sync_connect(struct sync *s, struct error *e);
 int sync_read_node(struct sync *s, struct error *e);
+int sync_read_desired(struct sync *s, struct error *e);
 /* Puts a report on the Node, unless the Node has it already. `why` may be NULL. */
 int sync_report(struct sync *s, enum sync_state state, const char *why, struct error *e);
 /* Formats the path of a file below the root, whose length sync_open() has checked. */
@@ -88,6 +94,11 @@ int sync_prepare(struct sync *s, struct sync_plan *p, struct error *e);
 void sync_images(struct sync *s);
 /* Deletes the bundle, and the files that were kept for a rollback. */
 void sync_clean_up(const struct sync *s);
+
+/* ---- image_watch.c ---- */
+
+/* Tests whether a running watch shows that the cluster has no list of images. */
+bool sync_has_no_images(const struct sync *s);
 
 /* ---- apply.c ---- */
 

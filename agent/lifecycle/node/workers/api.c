@@ -4,6 +4,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/drain.h"
+#include "agent/machine/images/list.h"
 #include <errno.h>
 
 #define RBAC "rbac.authorization.k8s.io"
@@ -130,6 +131,8 @@ int workers_api_publish(struct workers_api *a, const struct node_desired *d, str
                 return 0;
         if (!text || !(objects = objects_of(text)))
                 return error_memory(e);
+        if (!a->published)
+                r = image_list_allow(a->kube, e);
         for (size_t i = 0; i < json_array_size(objects) && r == 0; i++)
                 r = kube_server_apply(a->kube, json_array_get(objects, i), true, NULL, e);
         if (r == 0) {

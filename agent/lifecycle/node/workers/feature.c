@@ -2,6 +2,7 @@
 #include "agent/base/clients/kube.h"
 #include "agent/base/clients/unit.h"
 #include "agent/lifecycle/node/workers/preview.h"
+#include "agent/machine/images/list.h"
 #include <errno.h>
 #include <sys/param.h>
 
@@ -106,6 +107,18 @@ static bool workers_call(const struct config *own, const struct workers_record *
                (!r->revision && has_ready_worker(k, NODE_LABEL_SYNCED));
 }
 
+/* The coordinator does this too, but it does not run after an upgrade of triarch alone. */
+static void allow_watch_once(const struct config *own) {
+        static bool allowed;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        struct error unused;
+
+        if (allowed || rendered_kube(own, &k, &unused) < 0)
+                return;
+        kube_limits(k, CHECK_MS, 0);
+        allowed = image_list_allow(k, &unused) == 0;
+}
+
 static void wake_if_due(const struct session *s) {
         static struct waiting
                 next; /* until the API server is asked again for workers that have to catch up */
@@ -118,6 +131,8 @@ static void wake_if_due(const struct session *s) {
         due = is_used(&w) && (w.record.active || !is_seen(&w));
         if (!due && wait_is_over(&next)) {
                 next = wait_begin(CHECK_S * UINT64_C(1000000), 0);
+                if (w.record.revision)
+                        allow_watch_once(s->own);
                 /* A worker that was removed, or had nothing to apply, has no label that calls. */
                 due = w.record.phase == WORKERS_PAUSED || w.record.stuck || *w.record.package ||
                       (*w.record.off && !strcmp(w.record.coordinator, s->own->node_name)) ||

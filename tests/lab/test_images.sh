@@ -30,7 +30,7 @@ restores_without() { # MASTER TAG...
         ballast_forget "$worker"
         poll 60 worker_gets "${@:2}" || result=1
         on "$1" ip rule del ipproto tcp sport 7646 blackhole
-        return $result
+        return "$result"
 }
 
 master_gets() { # MASTER TAG...

@@ -10,8 +10,9 @@
 #include <sys/file.h>
 #include <sys/param.h>
 #include <sys/random.h>
+#include <time.h>
 
-/* Locked while the cluster has no list. The timer's runs then save a request, which pays for the watch. */
+/* Locked while the cluster has no list. The timer's runs then save requests, which pays for the watch. */
 #define NO_IMAGES_LOCK "/run/triarch-node-images/none.lock"
 
 enum { LIFE_S = 3600, WAKE_MS = 60000, RETRY_MS = 1000, RETRY_MAX_MS = 300000, RETRY_MS_PER_S = 100 };
@@ -24,10 +25,13 @@ struct watcher {
         char synced[IMAGE_LIST_ID]; /* the last one that was followed */
 };
 
-bool sync_has_no_images(const struct sync *s) {
+bool sync_may_skip_images(const struct sync *s) {
         char path[PATH_MAX];
         CLEANUP(closep) int fd = open(sync_path(s, NO_IMAGES_LOCK, path), O_RDONLY | O_CLOEXEC);
 
+        /* A watch can hang unnoticed, so it is trusted only in every second minute. */
+        if (time(NULL) / 60 % 2)
+                return false;
         return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
 }
 

@@ -126,7 +126,7 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
         if (sync_has_failed(s) && s->node.report.state == SYNC_APPLYING &&
             s->node.report.attempt == s->journal.failure.attempt)
                 return report_result(s, e); /* the run that failed could not report it */
-        if (mode != SYNC_REPORT && !*s->root && !(mode == SYNC_WAIT && sync_has_no_images(s)))
+        if (mode != SYNC_REPORT && !*s->root && !(mode == SYNC_WAIT && sync_may_skip_images(s)))
                 sync_images(s);
         if (!strcmp(s->journal.applied.id, s->desired.spec.id) &&
             (config_changes_runtime(s->journal.applied.config,

@@ -97,8 +97,8 @@ void sync_clean_up(const struct sync *s);
 
 /* ---- image_watch.c ---- */
 
-/* Tests whether a running watch shows that the cluster has no list of images. */
-bool sync_has_no_images(const struct sync *s);
+/* Tests whether this run need not ask for the list of images, because a running watch sees none. */
+bool sync_may_skip_images(const struct sync *s);
 
 /* ---- apply.c ---- */
 

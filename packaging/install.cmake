@@ -5,7 +5,7 @@ install(TARGETS triarch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 set(units ${CMAKE_BINARY_DIR}/units)
 foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.service
              triarch-time.service triarch-certs.service triarch-snapshot.service triarch-adopt.service
-             triarch-readdress.service triarch-content.service triarch-etcd-guard.service
+             triarch-readdress.service triarch-content.service triarch-node-images.service triarch-etcd-guard.service
              triarch-upkeep.service triarch-retire.service triarch-watch.service triarch-dns.service
              triarch-repair.service triarch-workers.service triarch-node-sync.service triarch-clock.service
              triarch-services.service triarch-approver.service triarch-bundle@.service triarch-logs@.service)

@@ -6,7 +6,7 @@
 #include "agent/state/manifests/admission.h"
 #include <errno.h>
 
-/* A worker asks for the list about once a minute. */
+/* A worker without a watch asks for the list about once a minute. */
 enum { SILENT_S = 150, POLL_MS = 1000, LOCK_WAIT_S = 600 };
 
 int stdout_divert(bool json) {
@@ -125,6 +125,13 @@ static int conclude(const struct image_progresses *all, bool strict, struct erro
                       : 0;
 }
 
+/* Polling adds about 3% to the wait, and more where the list of nodes is expensive. */
+static unsigned poll_pause_ms(double seconds, size_t nodes) {
+        double ms = 30 + 30 * seconds;
+
+        return (ms < POLL_MS ? (unsigned)ms : POLL_MS) + (unsigned)nodes * 10;
+}
+
 /* Another command may change the list meanwhile, and the nodes then report on that one. */
 int content_await_images(const struct session *s, struct kube *k, const struct image_list *list, bool strict,
                          struct error *e) {
@@ -143,7 +150,7 @@ int content_await_images(const struct session *s, struct kube *k, const struct i
                     !describe_wait(&all, wait_seconds(&w), what))
                         break;
                 progress_update(&progress, &w, what, NULL);
-                wait_pause(POLL_MS + (unsigned)all.n * 10);
+                wait_pause(poll_pause_ms(wait_seconds(&w), all.n));
         }
         progress_clear();
         return r < 0 ? r : conclude(&all, strict, e);

@@ -122,6 +122,11 @@ static int run_sync(const struct input *in, struct error *e) {
         return node_sync(in->common.root, in->wait ? SYNC_WAIT : SYNC_ONCE, e);
 }
 
+static int watch_images(const struct input *in, struct error *e) {
+        (void)in;
+        return node_watch_images("", e);
+}
+
 static int enable(const struct input *in, struct error *e) {
         int r = node_sync_enable(e);
 
@@ -155,6 +160,7 @@ static const struct verb {
         { "approve", approve, NULL, true },
         { "coordinate", coordinate, NULL, true },
         { "sync", run_sync, NULL, false },
+        { "watch-images", watch_images, NULL, false },
         { "enable", enable, NULL, false },
         { "disable", disable, NULL, false },
 };

@@ -153,6 +153,11 @@ const struct command tree_operate[] = {
           .options =
                   OPTIONS(FLAG("wait", "during a rollout, keep running until the masters signal this worker"),
                           ROOT) },
+        { .path = "node watch-images",
+          .internal = true,
+          .usage = "",
+          .description = "Watches the cluster's list of images on a worker, and loads new images at once. "
+                         "triarch-node-images.service runs it." },
         { .path = "node coordinate",
           .internal = true,
           .usage = "",

@@ -74,7 +74,7 @@ check_command() { # COMMAND [internal|former]
 while read -r command; do
 	check_command "$command"
 done < <(./triarch --help | sed -En 's/^  ([a-z-]+)  .*/\1/p')
-for command in enroll check-probe log-server reconcile "bundle serve" "node coordinate" "services "{run,allocate} "upkeep "{run,watch,dns,approver}; do
+for command in enroll check-probe log-server reconcile "bundle serve" "node "{coordinate,watch-images} "services "{run,allocate} "upkeep "{run,watch,dns,approver}; do
 	check_command "$command" internal
 done
 holds "$checked options were checked" test "$checked" -gt 200

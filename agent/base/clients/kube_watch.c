@@ -25,6 +25,7 @@ struct stream {
 struct kube_watch {
         const struct kube_identity *who;
         void *userdata;
+        unsigned keepalive_s;
         CURLM *multi;
         struct stream v[STREAMS];
         size_t n;
@@ -36,10 +37,15 @@ int kube_watch_new(const struct kube_identity *who, void *userdata, struct kube_
 
         if (!w || !(w->multi = curl_multi_init()))
                 return error_memory(e);
+        w->keepalive_s = KEEPALIVE_S;
         w->who = who;
         w->userdata = userdata;
         *ret = TAKE_PTR(w);
         return 0;
+}
+
+void kube_watch_keepalive(struct kube_watch *w, unsigned seconds) {
+        w->keepalive_s = seconds;
 }
 
 void kube_watch_free(struct kube_watch *w) {
@@ -114,8 +120,8 @@ static int start(struct kube_watch *w, struct stream *s, const char *path, struc
                 return error_errno(e, r, NULL, "%s: failed to start a watch", s->subject);
         curl_set(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
         curl_set(easy, CURLOPT_TCP_KEEPALIVE, 1L);
-        curl_set(easy, CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S);
-        curl_set(easy, CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S);
+        curl_set(easy, CURLOPT_TCP_KEEPIDLE, (long)w->keepalive_s);
+        curl_set(easy, CURLOPT_TCP_KEEPINTVL, (long)w->keepalive_s);
         curl_set(easy, CURLOPT_WRITEFUNCTION, on_data);
         curl_set(easy, CURLOPT_WRITEDATA, s);
         return curl_multi_add_handle(w->multi, easy) == CURLM_OK ? 0 : error_memory(e);

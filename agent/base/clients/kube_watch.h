@@ -33,6 +33,8 @@ int kube_try_rewrite(struct kube *k, const struct kube_ref *ref, struct error *e
 struct kube_watch;
 /* `who` is borrowed until kube_watch_free(). */
 int kube_watch_new(const struct kube_identity *who, void *userdata, struct kube_watch **ret, struct error *e);
+/* Sets how soon the watches that are added later notice a lost server. */
+void kube_watch_keepalive(struct kube_watch *w, unsigned seconds);
 /* Calls `fn` for the existing objects as kube_each() does, and from kube_watch_run() for each later change.
  */
 int kube_watch_add(struct kube_watch *w, const struct kube_ref *ref, kube_object_fn fn, struct error *e);

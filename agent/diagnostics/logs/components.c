@@ -22,6 +22,7 @@ const struct log_component log_components[] = {
         { .name = "triarch-workers" },
         { .name = "triarch-content" },
         { .name = "triarch-node-sync" },
+        { .name = "triarch-node-images" },
         { .name = "triarch-approver" },
         { .name = "triarch-adopt" },
         { .name = "triarch-readdress" },

@@ -16,6 +16,7 @@
 #define NO_IMAGES_LOCK "/run/triarch-node-images/none.lock"
 
 enum { LIFE_S = 3600, WAKE_MS = 60000, RETRY_MS = 1000, RETRY_MAX_MS = 300000, RETRY_MS_PER_S = 100 };
+enum { KEEPALIVE_S = 30 }; /* each worker sends these packets, so they are rare */
 
 struct watcher {
         const char *root;
@@ -66,6 +67,7 @@ static int watch_as(struct watcher *w, const struct sync *s, const struct kube_i
         *w->seen = '\0';
         if ((r = kube_watch_new(who, w, &watch, e)) < 0)
                 return r;
+        kube_watch_keepalive(watch, KEEPALIVE_S);
         if ((r = kube_watch_add(watch, &image_list_ref, on_list, e)) < 0)
                 return r;
         lock = open(sync_path(s, NO_IMAGES_LOCK, path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);

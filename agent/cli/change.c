@@ -189,6 +189,8 @@ static int apply_unchanged(struct session *s, const struct proposal *p, const st
                 (p->manifests.own && p->manifests.own->n) || (p->manifests.bundle && p->manifests.bundle->n);
         int r;
 
+        if (p->replaces_images && (r = change_confirm(f, e)) < 0)
+                return r;
         if ((r = begin_content(s, p, f, e)) < 0 ||
             (change_has_workers_left(s, f) && (r = change_rejoin_workers(s, f, e)) < 0))
                 return r;

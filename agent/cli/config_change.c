@@ -1,4 +1,5 @@
 /* `triarch config show | diff | apply | undo | accept`. */
+#include "agent/cli/bundle_preview.h"
 #include "agent/cli/change.h"
 #include "agent/cli/change_follow.h"
 #include "agent/cli/command.h"
@@ -6,6 +7,7 @@
 #include "agent/cli/print_json.h"
 #include "agent/cli/tree.h"
 #include "agent/lifecycle/features/content/delivery.h"
+#include "agent/lifecycle/rollout/propose/origin.h"
 
 struct input {
         struct change_flags flags;
@@ -62,7 +64,10 @@ static int propose(const struct session *s, const struct input *in, const struct
             (in->bundle.file && (r = take_bundle(s, in, pc->config, p, e)) < 0) ||
             (r = proposal_route(s, in->flags.overwrite, pc, p, e)) < 0)
                 return r;
-        return offer_bundle(s, in, pc->config, p, share, e);
+        if ((r = offer_bundle(s, in, pc->config, p, share, e)) < 0)
+                return r;
+        bundle_preview_images(s->own, &in->bundle, p);
+        return 0;
 }
 
 /* Tests whether the rollout in progress delivers the bundle. */
@@ -131,6 +136,8 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
                 return change_rejoin_workers(s, &in->flags, e);
         if ((r = propose(s, in, &file, true, &pc, &p, e)) < 0)
                 return r;
+        if (in->file)
+                proposal_remember_file(s, &file, &p);
         return change_apply(s, &p, &in->flags, e);
 }
 
@@ -153,6 +160,8 @@ static int undo(struct session *s, const struct input *in, struct error *e) {
             (r = proposal_route(s, in->flags.overwrite, &pc, &p, e)) < 0 ||
             (r = offer_bundle(s, in, pc.config, &p, true, e)) < 0)
                 return r;
+        if (route_goal(p.route))
+                origin_set_restored(route_goal(p.route), rec->previous);
         return change_apply(s, &p, &in->flags, e);
 }
 

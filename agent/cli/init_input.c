@@ -168,6 +168,8 @@ int init_input_import(struct init_input *in, struct error *e) {
         if ((r = phase_check_skips(c, e)) < 0 || (r = file_set_import(in->ctx.root, c, &in->files, e)) < 0 ||
             (r = manifest_set_import(c, &in->manifests, e)) < 0)
                 return r;
+        for (size_t i = 0; i < in->manifests.input.warnings.n; i++)
+                in->warn(in->userdata, in->manifests.input.warnings.items[i]);
         return encryption_at_init(in->ctx.root, c, c->profile == PROFILE_HARDENED, &in->ring, e);
 }
 

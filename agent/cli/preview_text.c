@@ -43,7 +43,10 @@ static void print_findings(const struct preview *p, enum finding_level level, FI
 /* ---- parts that all changes have ---- */
 
 static void print_route(const struct preview *p, FILE *f) {
-        if (p->n_route == 0)
+        if (p->n_route == 0 && p->proposal && (p->proposal->adds_images || p->proposal->replaces_images))
+                fprintf(f, "generation %lld stays current, and only images change\n",
+                        (long long)p->generations[0].number);
+        else if (p->n_route == 0)
                 fprintf(f, "generation %lld is current, and there is nothing to change\n",
                         (long long)p->generations[0].number);
         for (size_t i = 1; i <= p->n_route; i++) {

@@ -201,16 +201,21 @@ const struct command tree_setup[] = {
                         "take the images from this archive of `config images save` instead of downloading "
                         "them"),
                   LIST("manifests", "PATHS",
-                       "carry the manifests in these files or directories, and the images that they name")),
+                       "carry the manifests in these files or directories, and the images that they name"),
+                  VALUE("namespace", "NAME", "namespace for the objects of `--manifests` that have none"),
+                  LIST("image", "NAME,...", "also carry these images, such as those that an operator starts"),
+                  LIST("skip-image", "NAME,...",
+                       "ignore these images of the manifests; `*` matches any text")),
           .args = ARGS_FILE },
         { .path = "bundle sign",
           .summary = "write a signed copy of a bundle",
           .usage = "FILE OUTPUT --key FILE",
-          .description = "Verifies the files in a bundle, and writes a signed copy to OUTPUT, which must not "
-                         "exist. The copy keeps the signatures of other keys. The command prints the public "
-                         "key. A cluster that has keys in `bundleKeys` accepts only bundles that one of them "
-                         "has signed.\n"
-                         "Create the key with `openssl genpkey -algorithm ed25519 -out bundle.key`.",
+          .description =
+                  "Verifies a bundle and its signatures, and writes a signed copy to OUTPUT, which must not "
+                  "exist. The copy keeps the signatures of other keys. The command prints the public "
+                  "key. A cluster that has keys in `bundleKeys` accepts only bundles that one of them "
+                  "has signed.\n"
+                  "Create the key with `openssl genpkey -algorithm ed25519 -out bundle.key`.",
           .examples = "# Sign a bundle\ntriarch bundle sign bundle.tar signed.tar --key bundle.key",
           .options =
                   OPTIONS(VALUE("key", "FILE", "Ed25519 private key in PEM format, or - for standard input")),

@@ -1,4 +1,5 @@
 #include "agent/base/config/image_policy.h"
+#include "agent/cli/bundle_preview.h"
 #include "agent/cli/change.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
@@ -25,6 +26,7 @@ static int deliver(const struct session *s, const struct input *in, struct propo
         CLEANUP(config_freep) struct config *now = NULL, *goal = NULL;
         int r;
 
+        bundle_preview_images(s->own, &in->bundle, p);
         if (!*in->reference)
                 return 0;
         p->manifests.bundle = &in->bundle.manifests;

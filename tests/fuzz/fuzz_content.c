@@ -41,7 +41,7 @@ static void read_images(const char *text, size_t size) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(manifest_set_done) struct manifest_set set = { 0 }, again = { 0 };
-        CLEANUP(str_list_done) struct str_list images = { 0 };
+        CLEANUP(application_done) struct application application = { 0 };
         struct error e;
 
         read_images((const char *)data, size);
@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         if (manifest_set_parse(&set, (const char *)data, size, "f", &e) < 0 || !set.n ||
             manifest_set_pack(&set, &e) < 0)
                 return 0;
-        (void)bundle_images_of(&set, &images, &e);
+        (void)application_add_manifests(&application, &set, &e);
         if (manifest_set_unpack(set.packed, set.packed_size, "x", &again, &e) < 0 || again.n != set.n ||
             strcmp(again.ref, set.ref) != 0)
                 abort();

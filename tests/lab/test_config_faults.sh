@@ -42,8 +42,9 @@ expect "it said what restarts" said 'host2: restarts chronyd, etcd, kube-control
 expect "etcd and the controller-manager" eval 'has_flag etcd --snapshot-count=9000 && has_flag kube-controller-manager --v=2'
 expect "the kubelets" eval 'all_have /var/lib/kubelet/config.yaml "maxPods: 99" && api_has /api/v1/namespaces/kube-system/configmaps/kubelet-config "maxPods: 99"'
 expect "the agents, and chrony" eval 'all_have /etc/triarch/config.yaml "fall: 3" && all_have /etc/chrony/conf.d/triarch.conf "^server $server_address"'
-shown=1 run host1 config apply -f /root/F --yes
-expect "a file of an earlier generation is refused" exited 3 "based on generation 2"
+on host1 cp /root/F /root/other
+shown=1 run host1 config apply -f /root/other --yes
+expect "another file of an earlier generation is refused" exited 3 "based on generation 2"
 run host3 config undo "${quickly[@]}"
 expect "undo, from another master: each file is as it was" [ "$(files_of "${machines[@]}")" = "$files" ]
 expect "chrony's is gone" on host2 test ! -e /etc/chrony/conf.d/triarch.conf

@@ -222,9 +222,24 @@ check "one that is named by digest keeps that name" grep -F "ghcr.io/shop/setup@
 check "only root can read such a bundle" [ "$(stat -c %a shop.tar)" = 600 ]
 run bundle check shop.tar
 check "it is intact" [ "$status" = 0 ]
+check "and its objects are listed" exited 0 '^Pod +- +web +shop/web.yaml:1'
 sed -i s/web:1/web:2/ shop/web.yaml
 create '' lacking.tar --manifests shop
 check "an image that the registry lacks is named" exited 1 'shop/web/manifests/2: .*status 404'
+sed -i 's,name: setup\,,& args: ["--image=ghcr.io/shop/web:1"]\,,' shop/web.yaml
+create '' skipped.tar --manifests shop --skip-image '*/web:2' --skip-image typo
+check "it can be skipped, and a likely image is named" exited 0 'web.yaml:1: Pod web probably needs the image ghcr.io/shop/web:1'
+check "and so is a pattern without effect" exited 0 'skip-image typo skips no image'
+create '' added.tar --manifests shop --skip-image '*/web:2' --image ghcr.io/shop/web:1 --namespace shop
+check "--image adds it" exited 0 '8 programs and 11 images'
+check "and ends that warning" [ "$(grep -c 'probably needs' <<<"$out")" = 0 ]
+check "a namespace that is not created is named" exited 0 'use the namespace shop, but do not create it'
+run bundle check added.tar -o json
+check "--namespace is stored in the objects" exited 0 '"namespace": "shop"'
+for option in --namespace=Shop '--image=a b' --image=shop.tar; do
+        create '' invalid.tar --manifests shop "$option"
+        check "$option is refused" exited 3 "${option%=*}"
+done
 
 echo >fault
 mkdir downloaded
@@ -255,6 +270,9 @@ cp www/dl.k8s.io/*/*/*/*/*/kube{let,ctl} www/github.com/*/*/*/*/*/* own/
 run bundle create own.tar --from own --images images.tar
 check "--from takes the release files, and the kubelet's version" cmp origin.tar own.tar
 check "without any request" [ ! -s requests ]
+read -r digest name < <(grep /pause: image-digests)
+run bundle create by-digest.tar --from own --images images.tar --image "$name@$digest,ghcr.io/shop/web@$digest"
+check "an archive provides an image by its digest, but only in its repository" [ "$(grep -o 'not contain [^@]*' <<<"$out")" = 'not contain ghcr.io/shop/web' ]
 run bundle create listed.tar --from own --images images.tar --digests all-digests
 check "an index's digest cannot be verified in an archive" exited 0 'all-digests:[0-9]+: the digest of registry.k8s.io/pause.* multi-platform'
 check "but those of the programs are" [ -z "$(grep warning <<<"$out" | grep -v multi-platform)" ]
@@ -386,6 +404,11 @@ check "check refuses another key's bundle" exited 1 'not by a key in bundleKeys'
 trust typo.yaml old.pub
 run bundle check old.tar --config typo.yaml
 check "an invalid public key is an error" exited 3 'typo.yaml:3:.*Ed25519 public key'
+sed s/bundleKeys/bundelKeys/ old.yaml >misspelled.yaml
+for name in nowhere.yaml shop misspelled.yaml; do
+        run bundle check origin.tar --config $name
+        check "check fails if it cannot use the keys in $name" exited 3 "^triarch: $name"
+done
 openssl pkey -in old.key -aes256 -passout pass:example -out encrypted.key
 for name in 'old.pub: .*not an Ed25519 private' 'site.key: .*not an Ed25519 private' 'encrypted.key: .*is encrypted' 'nowhere: failed to read'; do
         run bundle sign origin.tar unsigned.tar --key "${name%%:*}"
@@ -399,6 +422,15 @@ check "sign overwrites nothing" exited 3 'already exists'
 
 packed=old.tar repack edited.tar "sed -i '1a \"future\": 1,' bundle.json"
 packed=old.tar repack swapped.tar 'cp cni/bridge runc/runc'
+for name in old new; do
+        run bundle sign edited.tar unsigned.tar --key $name.key
+        check "an altered bundle is not signed with the $name key" exited 1 'altered after it was signed'
+done
+run bundle check edited.tar
+check "check warns of it even without keys" exited 0 'warning: .*altered after it was signed'
+repack hidden.tar 'sed -i /kube-apiserver:/d bundle.json'
+run bundle check hidden.tar
+check "and of an image that its list omits" exited 0 'contains the image .*kube-apiserver.*does not list it'
 mkdir signed
 init=(init --root signed --vip 192.0.2.10/24 --apiserver-advertise-address 192.0.2.11 --interface eth0 --node-name host1)
 for name in 'origin.tar: .*is not signed' 'new.tar: .*not by a key' 'edited.tar: .*altered after it was signed' 'swapped.tar: .*its digest'; do

@@ -135,6 +135,11 @@ static int check_images(const struct bundle *b, struct block_source *content, st
                                          "the bundle lists the image %s, but does not contain it. " AGAIN,
                                          name);
         }
+        for (size_t i = 0; i < a->n_images; i++)
+                if (!bundle_has_image(b, a->images[i]->name))
+                        clean_line(stderr,
+                                   "triarch: warning: the bundle contains the image %s, but does not list it",
+                                   a->images[i]->name);
         return image_archive_check_arch(a, e);
 }
 

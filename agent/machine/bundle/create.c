@@ -185,22 +185,6 @@ static int add_intermediate_etcd(const struct config *c, struct str_list *images
         return 0;
 }
 
-/* The runtime drops the tag of a name that also has a digest. */
-static int on_image(void *userdata, const struct manifest *m, const char *image, struct error *e) {
-        char full[OCI_NAME], *at, *tag;
-
-        if (!oci_name_full(image, full))
-                return error_at(e, m->file, m->line, 0, "%s %s: \"%.200s\" is not a valid image name",
-                                m->ref.kind, m->ref.name, image);
-        if ((at = strchr(full, '@')) && (tag = strchr(strrchr(full, '/'), ':')) && tag < at)
-                memmove(tag, at, strlen(at) + 1);
-        return !str_list_has(userdata, full) && str_list_add(userdata, full) < 0 ? error_memory(e) : 0;
-}
-
-int bundle_images_of(const struct manifest_set *set, struct str_list *list, struct error *e) {
-        return manifest_set_images(set, on_image, list, e);
-}
-
 static int add_more_images(const struct str_list *more, struct str_list *images, struct error *e) {
         for (size_t i = 0; more && i < more->n; i++)
                 if (!str_list_has(images, more->items[i]) && str_list_add(images, more->items[i]) < 0)
@@ -211,6 +195,29 @@ static int add_more_images(const struct str_list *more, struct str_list *images,
                                  "with `triarch images add`",
                                  images->n, OCI_MAX_ENTRIES);
         return 0;
+}
+
+/* Runs as soon as the names of the images are known, so that the warnings precede a long download. */
+static int review_application(struct assembly *a, struct error *e) {
+        if (!a->recipe->application)
+                return 0;
+        application_warn(a->recipe->application, a->bundle);
+        return application_mark(a->recipe->application, a->bundle, e);
+}
+
+/* Nodes also find a loaded image as REPOSITORY@DIGEST. */
+static bool provides(const struct image_archive *archive, const char *name) {
+        const size_t n = strcspn(name, "@");
+
+        for (size_t i = 0; name[n] && i < archive->n_images; i++) {
+                const struct archive_image *x = archive->images[i];
+
+                if (strncmp(x->name, name, n) != 0 || x->name[n] != ':')
+                        continue;
+                if (!strcmp(name + n + 1, x->blob.digest) || !strcmp(name + n + 1, x->index))
+                        return true;
+        }
+        return image_archive_has(archive, name);
 }
 
 static int add_given_images(struct assembly *a, const struct str_list *needed, struct error *e) {
@@ -224,9 +231,11 @@ static int add_given_images(struct assembly *a, const struct str_list *needed, s
         for (size_t i = 0; i < archive->n_images; i++)
                 json_array_append_new(a->bundle->images, json_string(archive->images[i]->name));
         for (size_t i = 0; i < needed->n; i++)
-                if (!bundle_has_image(a->bundle, needed->items[i]))
+                if (!provides(archive, needed->items[i]))
                         progress_print("[bundle] warning: %s does not contain %s, so nodes must pull it",
                                        a->recipe->images, needed->items[i]);
+        if ((r = review_application(a, e)) < 0)
+                return r;
         return add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, a->recipe->images, e);
 }
 
@@ -236,12 +245,15 @@ static int add_images(struct assembly *a, const struct config *c, struct error *
         int r;
 
         if ((r = images_list(c, &images, e)) < 0 || (r = add_intermediate_etcd(c, &images, e)) < 0 ||
-            (r = add_more_images(a->recipe->more_images, &images, e)) < 0)
+            (r = add_more_images(a->recipe->application ? &a->recipe->application->images : NULL, &images,
+                                 e)) < 0)
                 return r;
         if (a->recipe->images)
                 return add_given_images(a, &images, e);
         for (size_t i = 0; i < images.n; i++)
                 json_array_append_new(a->bundle->images, json_string(images.items[i]));
+        if ((r = review_application(a, e)) < 0)
+                return r;
         unlink(store_path(a->download.store, BUNDLE_IMAGES_TAR, path));
         if ((r = download_images(&a->download, c, &images, path, e)) == 0)
                 r = add_file(a, BUNDLE_IMAGES, BUNDLE_IMAGES_TAR, path, e);
@@ -382,7 +394,7 @@ int bundle_create_signed(const char *from, const struct bundle_signer *signer, c
         struct store s = { 0 };
         int r;
 
-        if ((r = bundle_tar_manifest(from, ret, e)) < 0 ||
+        if ((r = bundle_tar_manifest(from, ret, e)) < 0 || (r = bundle_check_unaltered(ret, from, e)) < 0 ||
             (r = bundle_tar_manifest_set(from, ret, &set, e)) < 0 || (r = prepare_output(file, &s, e)) < 0 ||
             (r = bundle_tar_read(from, ret, BUNDLE_USES_ALL, &s, e)) < 0)
                 return r;

@@ -4,22 +4,20 @@
 #define AGENT_BUNDLE_CREATE_H
 
 #include "agent/base/config/settings.h"
+#include "agent/machine/bundle/application.h"
 #include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/store.h"
-#include "agent/state/manifests/set.h"
 
 struct bundle_recipe { /* the options of `bundle create`; borrowed, and NULL if not given */
         const char *mirror, *digests;
-        const char *from;                     /* a directory with the programs */
-        const char *images;                   /* an image archive */
-        const struct manifest_set *manifests; /* to carry */
-        const struct str_list *more_images;   /* full names, in addition to the cluster's */
+        const char *from;                      /* a directory with the programs */
+        const char *images;                    /* an image archive */
+        const struct manifest_set *manifests;  /* to carry */
+        const struct application *application; /* its images are added to the cluster's */
 };
 
 /* Validates the options without downloading or writing anything. */
 int bundle_recipe_check(const struct bundle_recipe *r, struct error *e);
-/* Appends the images that the manifests name to `list`, as the runtime names them. */
-int bundle_images_of(const struct manifest_set *set, struct str_list *list, struct error *e);
 /* Returns the version of the kubelet in the directory, without a vendor's suffix, or NULL if it is unknown.
  */
 const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE]);

@@ -18,6 +18,7 @@ static const struct {
 
 void bundle_done(struct bundle *b) {
         json_decref(TAKE_PTR(b->images));
+        json_decref(TAKE_PTR(b->application_images));
         free(TAKE_PTR(b->text));
 }
 
@@ -158,6 +159,7 @@ int bundle_parse(const char *text, size_t size, const char *what, struct bundle 
         if (r < 0)
                 return invalid(what, *bad ? "field" : "JSON syntax", bad, e);
         ret->images = json_incref(images);
+        ret->application_images = json_incref(json_object_get(o, "applicationImages"));
         for (size_t i = 0; i < json_array_size(files); i++)
                 if ((r = read_file(json_array_get(files, i), what, ret, e)) < 0)
                         return r;
@@ -185,6 +187,9 @@ int bundle_render(struct bundle *b, struct error *e) {
             json_object_set_new(o, "manifests",
                                 json_pack("{s:I, s:s}", "size", (json_int_t)b->manifests.size, "digest",
                                           b->manifests.digest)) < 0)
+                return error_memory(e);
+        if (json_array_size(b->application_images) &&
+            json_object_set(o, "applicationImages", b->application_images) < 0)
                 return error_memory(e);
         free(b->text);
         b->text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;

@@ -7,7 +7,9 @@
  * Each file is the member COMPONENT/NAME. The optional field "manifests": {"size": N, "digest": ...}
  * describes the member manifests/set (agent/state/manifests/set.h). It may contain Secrets, so it never
  * enters a store. A newer release may add fields and components; files of an unknown component are verified
- * and distributed, but not installed. signature.h describes the optional signatures. Pure. */
+ * and distributed, but not installed. signature.h describes the optional signatures.
+ *
+ * The optional field "applicationImages" lists those of the images that the application names. Pure. */
 #ifndef AGENT_BUNDLE_MANIFEST_H
 #define AGENT_BUNDLE_MANIFEST_H
 
@@ -38,6 +40,7 @@ struct bundle {
         size_t n_files;
         struct bundle_file manifests; /* its size is 0 if there are none */
         json_t *images;               /* owned; an array of full image names */
+        json_t *application_images;   /* the same, or NULL */
         char *text;                   /* owned; the JSON, from bundle_parse() or bundle_render() */
         char id[OCI_DIGEST];          /* the digest of `text`, which identifies the bundle */
 };

@@ -47,6 +47,12 @@ int bundle_sign(struct bundle *b, const struct bundle_signer *signer, struct err
         return bundle_parse(text, strlen(text), NULL, b, e);
 }
 
+size_t bundle_count_signatures(const struct bundle *b) {
+        CLEANUP(jread_decref) json_t *contents = jread_parse(b->text, strlen(b->text));
+
+        return json_object_size(json_object_get(contents, FIELD));
+}
+
 const char *bundle_signed_by(const struct bundle *b, const struct str_list *keys) {
         CLEANUP(parts_done) struct parts p = { 0 };
 
@@ -58,6 +64,28 @@ const char *bundle_signed_by(const struct bundle *b, const struct str_list *keys
         return NULL;
 }
 
+static int altered(const struct bundle *b, const char *file, struct error *e) {
+        return error_file(
+                e, -EKEYREJECTED, file,
+                "the bundle for %s was altered after it was signed. Get the original from its signer",
+                b->version);
+}
+
+int bundle_check_unaltered(const struct bundle *b, const char *file, struct error *e) {
+        CLEANUP(parts_done) struct parts p = { 0 };
+        const char *key;
+        json_t *signature;
+
+        if (!split(b, &p))
+                return error_memory(e);
+        json_object_foreach(p.signatures, key, signature) {
+                if (!json_is_string(signature) ||
+                    !pki_ed25519_verify(key, p.message, json_string_value(signature)))
+                        return altered(b, file, e);
+        }
+        return 0;
+}
+
 int bundle_verify(const struct bundle *b, const struct str_list *keys, const char *file, struct error *e) {
         CLEANUP(parts_done) struct parts p = { 0 };
 
@@ -67,10 +95,7 @@ int bundle_verify(const struct bundle *b, const struct str_list *keys, const cha
                 return error_memory(e);
         for (size_t i = 0; i < keys->n; i++)
                 if (json_object_get(p.signatures, keys->items[i]))
-                        return error_file(e, -EKEYREJECTED, file,
-                                          "the bundle for %s was altered after it was signed. Get the "
-                                          "original from its signer",
-                                          b->version);
+                        return altered(b, file, e);
         return error_file(
                 e, -EKEYREJECTED, file, "the %sbundle for %s %s. %s", file ? "" : "stored ", b->version,
                 json_object_size(p.signatures) ? "is signed, but not by a key in bundleKeys"

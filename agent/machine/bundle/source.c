@@ -10,6 +10,16 @@
 #include "agent/machine/runtime/images.h"
 #include <errno.h>
 
+/* Bundles of older releases do not list the images of their application. */
+static int find_application(struct bundle_source *s, struct error *e) {
+        CLEANUP(application_done) struct application a = { 0 };
+        struct error unused;
+
+        (void)application_add_manifests(&a, &s->manifests,
+                                        &unused); /* it may name a skipped, invalid image */
+        return application_mark(&a, &s->bundle, e);
+}
+
 int bundle_source_open(struct bundle_source *s, struct error *e) {
         int r;
 
@@ -23,7 +33,9 @@ int bundle_source_open(struct bundle_source *s, struct error *e) {
         if ((r = bundle_tar_manifest(s->file, &s->bundle, e)) < 0 ||
             (r = bundle_check_arch(&s->bundle, s->file, e)) < 0)
                 return r;
-        return bundle_tar_manifest_set(s->file, &s->bundle, &s->manifests, e);
+        if ((r = bundle_tar_manifest_set(s->file, &s->bundle, &s->manifests, e)) < 0)
+                return r;
+        return s->bundle.application_images ? 0 : find_application(s, e);
 }
 
 int bundle_source_verify(const struct bundle_source *s, const struct config *c, struct error *e) {

@@ -110,7 +110,7 @@ static ssize_t stream_next(void *userdata, const void **ret_block) {
                 s->r = unreadable(s->tar, s->e);
         else if (n > 0 && s->part)
                 s->r = store_part_write(s->part, s->block, (size_t)n, s->e);
-        else if (n > 0)
+        else if (n > 0 && s->hash)
                 oci_hash_feed(s->hash, s->block, (size_t)n);
         return s->r < 0 ? s->r : n;
 }
@@ -194,6 +194,17 @@ int bundle_tar_manifest_set(const char *file, const struct bundle *b, struct man
                             member_name(&b->manifests, name), e);
         secret_free_bytes(data, size);
         return r;
+}
+
+int bundle_tar_images(const char *file, struct image_archive **ret, struct error *e) {
+        CLEANUP(tar_done) struct tar t = { 0 };
+        struct member_stream s = { .tar = &t, .e = e };
+        int r = tar_open(&t, file, e);
+
+        while (r >= 0 && (r = tar_next(&t, e)) > 0)
+                if (is_named(&t, BUNDLE_IMAGES "/" BUNDLE_IMAGES_TAR))
+                        return image_archive_scan(&(struct block_source){ stream_next, &s }, file, ret, e);
+        return r < 0 ? r : damaged(&t, "the bundle is truncated, and lacks a member", BUNDLE_IMAGES_TAR, e);
 }
 
 /* Reads the rest of the member. Returns -EILSEQ, without *e, if the content differs. */

@@ -10,6 +10,7 @@
 
 #include "agent/base/config/context.h"
 #include "agent/machine/bundle/store.h"
+#include "agent/machine/runtime/image_archive.h"
 #include "agent/state/manifests/set.h"
 
 enum { BUNDLE_USES_ALL = PHASE_GETS_KUBELET | PHASE_GETS_IMAGES };
@@ -26,6 +27,8 @@ int bundle_tar_read(const char *file, const struct bundle *b, unsigned uses, con
  */
 int bundle_tar_manifest_set(const char *file, const struct bundle *b, struct manifest_set *ret,
                             struct error *e);
+/* Reads the image archive for a preview, without comparing it with the manifest. */
+int bundle_tar_images(const char *file, struct image_archive **ret, struct error *e);
 /* Writes a bundle from the store to a new file. The same contents give the same bytes. `set` is used only if
  * `b` has manifests. The file then has mode 0600. */
 int bundle_tar_write(const char *file, const struct bundle *b, const struct store *from,

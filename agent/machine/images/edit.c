@@ -1,5 +1,6 @@
 #include "agent/machine/images/edit.h"
 #include "agent/base/common/progress.h"
+#include "agent/machine/bundle/application.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/images/archives.h"
 #include "agent/machine/images/ingest.h"
@@ -142,17 +143,7 @@ int image_list_add(struct kube *k, const struct config *c, const char *file, str
 
 /* ---- bundles ---- */
 
-/* A bundle may also have another version of the cluster's image, such as an intermediate etcd. */
-static bool is_clusters(const struct str_list *own, const char *name) {
-        for (size_t i = 0; i < own->n; i++) {
-                const char *last = strrchr(own->items[i], '/');
-                size_t n = (size_t)(last - own->items[i]) + strcspn(last, ":@");
-
-                if (!strncmp(own->items[i], name, n) && (name[n] == ':' || name[n] == '@'))
-                        return true;
-        }
-        return false;
-}
+static const struct store bundles = { .dir = BUNDLE_STORE };
 
 bool image_list_wants_bundle(const struct config *c, const struct bundle *b) {
         CLEANUP(str_list_done) struct str_list own = { 0 };
@@ -160,13 +151,13 @@ bool image_list_wants_bundle(const struct config *c, const struct bundle *b) {
 
         (void)images_list(c, &own, &unused);
         for (size_t i = 0; i < json_array_size(b->images); i++)
-                if (!is_clusters(&own, json_string_value(json_array_get(b->images, i))))
+                if (application_has_image(b, &own, json_string_value(json_array_get(b->images, i))))
                         return runtime_is_containerd(c);
         return false;
 }
 
-static int ingest_bundled(const struct config *c, const char *digest, struct addition *a, struct error *e) {
-        static const struct store bundles = { .dir = BUNDLE_STORE };
+static int ingest_bundled(const struct config *c, const struct bundle *b, const char *digest,
+                          struct addition *a, struct error *e) {
         CLEANUP(str_list_done) struct str_list own = { 0 };
         char path[PATH_MAX];
         int r;
@@ -179,7 +170,7 @@ static int ingest_bundled(const struct config *c, const char *digest, struct add
             (r = image_archive_skim(store_path(&bundles, digest, path), &a->archive, e)) < 0)
                 return r;
         for (size_t i = 0; i < a->archive->n_images; i++)
-                a->archive->images[i]->wanted = !is_clusters(&own, a->archive->images[i]->name);
+                a->archive->images[i]->wanted = application_has_image(b, &own, a->archive->images[i]->name);
         memcpy(a->file.bundled, digest, sizeof a->file.bundled);
         if ((r = store_check_space(image_blobs.dir, image_ingest_plan(a->archive), e)) < 0)
                 return r;
@@ -194,7 +185,7 @@ int image_list_add_bundle(struct kube *k, const struct config *c, const struct b
         int r;
 
         *ret = (struct image_list){ 0 };
-        if ((r = image_archives_lock(&lock, e)) < 0 || (r = ingest_bundled(c, f->digest, &a, e)) < 0 ||
+        if ((r = image_archives_lock(&lock, e)) < 0 || (r = ingest_bundled(c, b, f->digest, &a, e)) < 0 ||
             (r = describe(&a, e)) < 0)
                 return r;
         return publish(k, &a, ret, e);
@@ -202,9 +193,11 @@ int image_list_add_bundle(struct kube *k, const struct config *c, const struct b
 
 void image_list_restore_bundled(const struct config *c, const struct listed_image *of) {
         CLEANUP(addition_done) struct addition a = { 0 };
+        CLEANUP(bundle_done) struct bundle b = { 0 };
         struct error unused;
 
-        (void)ingest_bundled(c, of->bundled, &a, &unused);
+        (void)store_load(&bundles, c->kubernetes_version, &b, &unused); /* for its applicationImages */
+        (void)ingest_bundled(c, &b, of->bundled, &a, &unused);
 }
 
 /* ---- removal ---- */

@@ -11,7 +11,7 @@
 /* Verifies an archive, copies it into this master's store, and lists all its images. */
 int image_list_add(struct kube *k, const struct config *c, const char *file, struct image_list *ret,
                    struct error *e);
-/* Tests whether the bundle has an image that is not a version of one of the cluster's own. */
+/* Tests whether the bundle has an image for all nodes; see application_has_image(). */
 bool image_list_wants_bundle(const struct config *c, const struct bundle *b);
 /* Lists those images of a bundle that is in this master's store. */
 int image_list_add_bundle(struct kube *k, const struct config *c, const struct bundle *b,

@@ -1,17 +1,41 @@
 #include "agent/state/manifests/documents.h"
 #include "agent/base/common/jread.h"
-#include "templates/scalar.h"
+#include "agent/base/util/file.h"
+#include "agent/state/manifests/value.h"
 #include <errno.h>
+#include <yaml.h>
 
-/* Aliases can expand a small text into a huge tree. The weight of a tree is about its size in memory. */
-enum { DEPTH_MAX = 200, NODE_WEIGHT = 64, WEIGHT_MAX = 128 << 20 };
+/* Aliases can expand a small text into a huge tree. The weight of a tree is about its size in memory. The
+ * limit grows with the text, so that ordinary manifests never reach it. */
+enum { NODE_WEIGHT = 64, WEIGHT_BASE = 128 << 20, WEIGHT_PER_BYTE = 4 };
+enum { DEPTH_MAX = 200, WARNINGS_MAX = 100 };
+
+#define TOO_DEEP "the document is nested too deeply"
+#define BLANKS   " \t\r\n"
+
+void documents_warn(struct documents_input *in, const char *file, unsigned line, const char *fmt, ...) {
+        char text[1024];
+        const int n = snprintf(text, sizeof text, "%.400s:%u: ", file, line);
+        va_list ap;
+
+        va_start(ap, fmt);
+        vsnprintf(text + n, sizeof text - (size_t)n, fmt, ap);
+        va_end(ap);
+        if (in->warnings.n < WARNINGS_MAX)
+                (void)str_list_add(&in->warnings, text);
+}
 
 struct reader {
         yaml_parser_t parser;
         yaml_event_t event; /* the current one */
         const char *file;
         json_t *anchors; /* {NAME: [VALUE, WEIGHT]} */
-        size_t weight;
+        char *text;      /* a copy that ends with a line break and a NUL */
+        size_t size;
+        json_error_t json; /* if its line is set: why a text that looks like JSON is not */
+        struct documents_input *input;
+        document_fn fn;
+        void *userdata;
         struct error *e;
 };
 
@@ -19,12 +43,22 @@ static void reader_done(struct reader *r) {
         yaml_event_delete(&r->event);
         yaml_parser_delete(&r->parser);
         json_decref(r->anchors);
+        secret_free_bytes(r->text, r->size);
 }
 
 static int refuse(const struct reader *r, const char *why) {
         const yaml_mark_t *at = &r->event.start_mark;
 
         return error_at(r->e, r->file, (unsigned)at->line + 1, (unsigned)at->column + 1, "%s", why);
+}
+
+/* Jansson's message ends with a quotation of the input. */
+static int refuse_json(const struct reader *r) {
+        const char *text = r->json.text, *near = strstr(text, " near ");
+
+        return error_at(r->e, r->file, (unsigned)r->json.line, (unsigned)r->json.column,
+                        "invalid JSON: %.*s. Check the commas, quotes and escapes",
+                        near ? (int)(near - text) : (int)strlen(text), text);
 }
 
 static int advance(struct reader *r) {
@@ -38,43 +72,55 @@ static int advance(struct reader *r) {
         if (p->error == YAML_READER_ERROR)
                 return error_at(r->e, r->file, 0, 0, "%s at byte %zu. Save the file as UTF-8 text",
                                 p->problem, p->problem_offset);
+        if (r->json.line > 0)
+                return refuse_json(r);
         return error_at(r->e, r->file, (unsigned)p->problem_mark.line + 1,
                         (unsigned)p->problem_mark.column + 1,
                         "invalid YAML: %s. Check the indentation and the quotes", p->problem);
 }
 
 static int weigh(struct reader *r, size_t weight) {
-        r->weight += weight;
-        return r->weight <= WEIGHT_MAX
-                       ? 0
-                       : refuse(r, "the file has too many values, or its aliases expand to too many");
+        r->input->weight += weight;
+        if (r->input->weight > WEIGHT_BASE + WEIGHT_PER_BYTE * r->input->bytes)
+                return refuse(r, "the manifests have too many values, or their aliases expand to too many. "
+                                 "Use fewer nested aliases");
+        return 0;
+}
+
+static int deliver(struct reader *r, json_t *document, unsigned line) {
+        const int k = value_normalize(document, DEPTH_MAX);
+
+        if (k < 0)
+                return k == -ELOOP ? error_at(r->e, r->file, line, 0, TOO_DEEP) : error_memory(r->e);
+        return json_is_null(document) ? 0 : r->fn(r->userdata, document, line, r->e);
+}
+
+/* ---- YAML ---- */
+
+static unsigned line_of(const struct reader *r) {
+        return (unsigned)r->event.start_mark.line + 1;
 }
 
 static int read_scalar(struct reader *r, json_t **ret) {
-        const char *tag = (const char *)r->event.data.scalar.tag;
-        const yaml_node_t node = { .type = YAML_SCALAR_NODE,
-                                   .tag = (yaml_char_t *)YAML_DEFAULT_SCALAR_TAG,
-                                   .data.scalar = { r->event.data.scalar.value, r->event.data.scalar.length,
-                                                    r->event.data.scalar.style } };
-        struct tmpl_scalar s;
+        const char *text = (const char *)r->event.data.scalar.value;
+        const bool plain = !r->event.data.scalar.tag && r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 
-        tmpl_scalar_resolve(&node, &s);
-        if (tag && strcmp(tag, YAML_STR_TAG) != 0)
-                return refuse(r, "YAML tags other than !!str are not supported. Use a plain value");
-        if (strlen(s.text) != s.size)
+        if (strlen(text) != r->event.data.scalar.length)
                 return refuse(r, "NUL characters are not supported. Use base64, as in binaryData");
-        if (tag || s.type == YTYPE_STRING)
-                *ret = json_string(s.text);
-        else if (s.type == YTYPE_NULL)
-                *ret = json_null();
-        else if (s.type == YTYPE_BOOL)
-                *ret = json_boolean(s.boolean);
-        else
-                *ret = s.type == YTYPE_INT ? json_integer(s.integer) : json_real(s.number);
-        return *ret ? weigh(r, s.size) : refuse(r, "JSON cannot represent this value. Quote it");
+        *ret = plain ? value_of_plain(text) : json_string(text);
+        return *ret ? weigh(r, strlen(text)) : error_memory(r->e);
 }
 
 static int read_node(struct reader *r, unsigned depth, json_t **ret);
+
+/* A key may have any tag, such as the !!merge that yq writes. */
+static int read_value(struct reader *r, unsigned depth, json_t **ret) {
+        const char *tag = r->event.type == YAML_SCALAR_EVENT ? (const char *)r->event.data.scalar.tag : NULL;
+
+        if (tag && strcmp(tag, YAML_STR_TAG) != 0)
+                return refuse(r, "YAML tags other than !!str are not supported. Use a plain value");
+        return read_node(r, depth, ret);
+}
 
 static int read_list(struct reader *r, unsigned depth, json_t *list) {
         int k;
@@ -82,7 +128,7 @@ static int read_list(struct reader *r, unsigned depth, json_t *list) {
         while ((k = advance(r)) == 0 && r->event.type != YAML_SEQUENCE_END_EVENT) {
                 CLEANUP(jread_decref) json_t *item = NULL;
 
-                if ((k = read_node(r, depth + 1, &item)) < 0)
+                if ((k = read_value(r, depth + 1, &item)) < 0)
                         return k;
                 if (json_array_append(list, item) < 0)
                         return error_memory(r->e);
@@ -90,35 +136,71 @@ static int read_list(struct reader *r, unsigned depth, json_t *list) {
         return k;
 }
 
+/* Unlike the YAML specification, kubectl lets merged keys replace those that come before the merge key. */
 static int merge(struct reader *r, json_t *map, json_t *from) {
+        CLEANUP(jread_decref) json_t *all = json_object();
         size_t n = json_is_array(from) ? json_array_size(from) : 1;
+        const char *key;
+        json_t *value;
 
         for (size_t i = 0; i < n; i++)
-                if (json_object_update_missing(map, json_is_array(from) ? json_array_get(from, i) : from) < 0)
+                if (json_object_update_missing(all, json_is_array(from) ? json_array_get(from, i) : from) < 0)
                         return refuse(r, "the value of the merge key << must be a map, or a list of maps");
-        return 0;
+        json_object_foreach(all, key, value) {
+                if (json_object_get(map, key) && !json_equal(json_object_get(map, key), value))
+                        documents_warn(r->input, r->file, line_of(r),
+                                       "the merge key << replaces the earlier value of %.100s, as with "
+                                       "kubectl. Put << first to keep that value",
+                                       key);
+        }
+        return json_object_update(map, all) < 0 ? error_memory(r->e) : 0;
 }
 
-/* A key keeps its spelling, so `8080` and `y` become those strings. */
+static int read_key(struct reader *r, unsigned depth, char **ret) {
+        const char *written =
+                r->event.type == YAML_SCALAR_EVENT ? (const char *)r->event.data.scalar.value : NULL;
+        CLEANUP(jread_decref) json_t *value = NULL;
+        char buffer[VALUE_KEY];
+        const char *key;
+        int k = written || r->event.type == YAML_ALIAS_EVENT ? read_node(r, depth, &value) : 0;
+
+        if (k < 0)
+                return k;
+        key = json_is_null(value) ? written : value_as_key(value, buffer);
+        if (!key)
+                return refuse(r, "a key must be a string. If this is a Helm template, use the output of "
+                                 "`helm template`");
+        if (written && strcmp(key, written) != 0)
+                documents_warn(
+                        r->input, r->file, line_of(r),
+                        "the key %.100s becomes \"%s\", as with kubectl. Quote it to keep its spelling",
+                        written, key);
+        r->input->weight -= NODE_WEIGHT; /* a key is not a node of the tree */
+        return (*ret = strdup(key)) ? 0 : error_memory(r->e);
+}
+
+static bool is_merge_key(const yaml_event_t *event) {
+        return event->type == YAML_SCALAR_EVENT && event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+               !strcmp((const char *)event->data.scalar.value, "<<");
+}
+
 static int read_map(struct reader *r, unsigned depth, json_t *map) {
         int k;
 
         while ((k = advance(r)) == 0 && r->event.type != YAML_MAPPING_END_EVENT) {
                 CLEANUP(jread_decref) json_t *value = NULL;
+                const bool merges = is_merge_key(&r->event);
                 CLEANUP(freep) char *key = NULL;
-                bool merges;
 
-                if (r->event.type != YAML_SCALAR_EVENT)
-                        return refuse(r, "a key must be a string. If this is a Helm template, use the output "
-                                         "of `helm template`");
-                if (!(key = strdup((const char *)r->event.data.scalar.value)))
-                        return error_memory(r->e);
-                merges = !strcmp(key, "<<") && r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
-                if ((k = weigh(r, strlen(key))) < 0 || (k = advance(r)) < 0 ||
-                    (k = read_node(r, depth + 1, &value)) < 0 || (merges && (k = merge(r, map, value)) < 0))
+                if ((k = read_key(r, depth + 1, &key)) < 0 || (k = advance(r)) < 0 ||
+                    (k = read_value(r, depth + 1, &value)) < 0)
                         return k;
-                if (!merges && json_object_set(map, key, value) < 0)
-                        return refuse(r, "the key is not valid UTF-8");
+                if (merges)
+                        k = merge(r, map, value);
+                else if (json_object_set(map, key, value) < 0)
+                        k = error_memory(r->e);
+                if (k < 0)
+                        return k;
         }
         return k;
 }
@@ -145,8 +227,8 @@ static const char *anchor_of(const yaml_event_t *event) {
 static int read_node(struct reader *r, unsigned depth, json_t **ret) {
         const yaml_event_type_t type = r->event.type;
         CLEANUP(freep) char *anchor = NULL;
-        const size_t before = r->weight;
-        int k = depth > DEPTH_MAX ? refuse(r, "the document is nested too deeply") : weigh(r, NODE_WEIGHT);
+        const size_t before = r->input->weight;
+        int k = depth > DEPTH_MAX ? refuse(r, TOO_DEEP) : weigh(r, NODE_WEIGHT);
 
         if (k < 0 || type == YAML_ALIAS_EVENT)
                 return k < 0 ? k : read_alias(r, ret);
@@ -160,32 +242,116 @@ static int read_node(struct reader *r, unsigned depth, json_t **ret) {
                 k = read_list(r, depth, *ret = json_array());
         if (k == 0 && anchor &&
             json_object_set_new(r->anchors, anchor,
-                                json_pack("[O, I]", *ret, (json_int_t)(r->weight - before))) < 0)
+                                json_pack("[O, I]", *ret, (json_int_t)(r->input->weight - before))) < 0)
                 return error_memory(r->e);
         return k;
 }
 
-int documents_read(const char *text, size_t size, const char *file, document_fn fn, void *userdata,
-                   struct error *e) {
-        CLEANUP(reader_done) struct reader r = { .file = file, .anchors = json_object(), .e = e };
+static int read_yaml(struct reader *r) {
         int k;
 
-        if (!yaml_parser_initialize(&r.parser))
-                return error_memory(e);
-        yaml_parser_set_input_string(&r.parser, (const unsigned char *)text, size);
-        while ((k = advance(&r)) == 0 && r.event.type != YAML_STREAM_END_EVENT) {
+        if (!yaml_parser_initialize(&r->parser))
+                return error_memory(r->e);
+        yaml_parser_set_input_string(&r->parser, (const unsigned char *)r->text, r->size);
+        while ((k = advance(r)) == 0 && r->event.type != YAML_STREAM_END_EVENT) {
                 CLEANUP(jread_decref) json_t *document = NULL;
                 unsigned line;
 
-                if (r.event.type != YAML_DOCUMENT_START_EVENT)
+                if (r->event.type != YAML_DOCUMENT_START_EVENT)
                         continue;
-                json_object_clear(r.anchors);
-                if ((k = advance(&r)) < 0)
+                json_object_clear(r->anchors);
+                if ((k = advance(r)) < 0)
                         return k;
-                line = (unsigned)r.event.start_mark.line + 1;
-                if ((k = read_node(&r, 1, &document)) < 0 ||
-                    (!json_is_null(document) && (k = fn(userdata, document, line, e)) < 0))
+                line = line_of(r);
+                if ((k = read_value(r, 1, &document)) < 0 || (k = deliver(r, document, line)) < 0)
                         return k;
+                r->json.line = 0;
         }
         return k;
+}
+
+/* ---- JSON ---- */
+
+static bool looks_like_json(const char *text) {
+        text += strspn(text, BLANKS);
+        return *text == '{' && text[1 + strspn(text + 1, BLANKS)] == '"';
+}
+
+/* Returns an upper bound, so that a text can be refused before its tree takes any memory. */
+static size_t count_values(const char *text) {
+        size_t n = 0;
+
+        for (; *text; text++)
+                n += *text == ',' || *text == '[' || *text == '{';
+        return n;
+}
+
+/* Overwrites `n` bytes with spaces, except for the line breaks, whose number it returns. */
+static unsigned erase(char **at, size_t n) {
+        unsigned lines = 0;
+
+        for (; n > 0; n--, (*at)++)
+                if (**at == '\n')
+                        lines++;
+                else
+                        **at = ' ';
+        return lines;
+}
+
+/* Reads the JSON objects at the start of the text, and leaves an empty YAML document in their place. JSON is
+ * not a subset of YAML 1.1: it has surrogate pairs, longer keys, and several objects without a separator. */
+static int read_json(struct reader *r) {
+        char *at = r->text + (strncmp(r->text, "\xef\xbb\xbf", 3) ? 0 : 3);
+        int k = looks_like_json(at) ? weigh(r, count_values(at) * NODE_WEIGHT) : 0;
+        char *first = NULL;
+        unsigned line = 1;
+
+        while (k >= 0 && looks_like_json(at)) {
+                CLEANUP(jread_decref) json_t *document = NULL;
+
+                line += erase(&at, strspn(at, BLANKS));
+                if (!(document = json_loads(at, JSON_DISABLE_EOF_CHECK, &r->json))) {
+                        r->json.line += (int)line - 1;
+                        return first ? refuse_json(r) : 0; /* it may be YAML in flow style */
+                }
+                if (!first)
+                        first = at;
+                k = deliver(r, document, line);
+                line += erase(&at, (size_t)r->json.position);
+        }
+        if (first)
+                *first = '~';
+        return k;
+}
+
+/* kubectl ends the last line, which changes a block scalar there. A byte order mark selects UTF-16. */
+static int copy_text(struct reader *r, const char *text, size_t size) {
+        const bool little = size >= 2 && !memcmp(text, "\xff\xfe", 2),
+                   big = size >= 2 && !memcmp(text, "\xfe\xff", 2);
+        const char *line_break = big ? "\0\n" : "\n";
+        const size_t n = little || big ? 2 : 1;
+
+        if (!(r->text = calloc(size + n + 1, 1)))
+                return error_memory(r->e);
+        memcpy(r->text, text, size);
+        r->size = size;
+        if (size >= n && memcmp(text + size - n, line_break, n) != 0) {
+                memcpy(r->text + size, line_break, n);
+                r->size += n;
+        }
+        return 0;
+}
+
+int documents_read(struct documents_input *in, const char *text, size_t size, const char *file,
+                   document_fn fn, void *userdata, struct error *e) {
+        CLEANUP(reader_done)
+        struct reader r = {
+                .file = file, .anchors = json_object(), .input = in, .fn = fn, .userdata = userdata, .e = e
+        };
+        int k;
+
+        in->bytes += size;
+        if ((k = copy_text(&r, text, size)) < 0 || (k = read_json(&r)) < 0)
+                return k;
+        return read_yaml(&r);
 }

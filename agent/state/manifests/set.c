@@ -1,7 +1,6 @@
 #include "agent/state/manifests/set.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
-#include "agent/state/manifests/documents.h"
 #include <errno.h>
 #include <openssl/evp.h>
 #include <zlib.h>
@@ -14,6 +13,8 @@ void manifest_set_done(struct manifest_set *s) {
                 json_decref(s->v[i].object);
         }
         free(s->v);
+        str_list_done(&s->input.warnings);
+        str_list_done(&s->empty_files);
         secret_free_bytes(s->packed, s->packed_size);
         *s = (struct manifest_set){ 0 };
 }
@@ -89,21 +90,45 @@ static bool is_other_hook(const json_t *object) {
 struct parsing {
         struct manifest_set *set;
         const char *file;
+        bool has_objects;
 };
+
+static int on_document(void *userdata, json_t *document, unsigned line, struct error *e);
+
+/* The items of a list from the API, such as a ConfigMapList, have no kind of their own. */
+static int on_list(struct parsing *p, json_t *list, unsigned line, struct error *e) {
+        const json_t *items = json_object_get(list, "items");
+        const char *kind = json_text(list, "kind");
+        int r = 0;
+
+        if (items && !json_is_array(items) && !json_is_null(items))
+                return error_at(e, p->file, line, 0, "items must be a list. Begin each object with \"- \"");
+        for (size_t i = 0; r == 0 && i < json_array_size(items); i++) {
+                json_t *item = json_array_get(items, i);
+
+                if (strcmp(kind, "List") != 0 && !json_object_get(item, "kind") &&
+                    !json_object_get(item, "apiVersion")) {
+                        json_object_set_new(item, "kind", json_stringn(kind, strlen(kind) - strlen("List")));
+                        json_object_set(item, "apiVersion", json_object_get(list, "apiVersion"));
+                }
+                r = on_document(p, item, line, e);
+        }
+        return r;
+}
 
 static int on_document(void *userdata, json_t *document, unsigned line, struct error *e) {
         static const char *const exported[] = { "uid", "resourceVersion", "creationTimestamp", "generation",
                                                 "managedFields" };
         const json_t *items = json_object_get(document, "items");
         const char *kind = json_text(document, "kind");
-        const struct parsing *p = userdata;
-        int r = 0;
+        const json_t *namespace = json_at(document, "metadata", "namespace");
+        struct parsing *p = userdata;
 
-        if (!strcmp(kind, "List") || (json_is_array(items) && strstr(kind, "List"))) {
-                for (size_t i = 0; r == 0 && i < json_array_size(items); i++)
-                        r = on_document(userdata, json_array_get(items, i), line, e);
-                return r;
-        }
+        if (!strcmp(kind, "List") || ((json_is_array(items) || json_is_null(items)) && strstr(kind, "List")))
+                return on_list(p, document, line, e);
+        p->has_objects = true;
+        if (namespace && !json_is_string(namespace) && !json_is_null(namespace))
+                return error_at(e, p->file, line, 0, "metadata.namespace must be a string. Quote it");
         if (!strcmp(kind, "Kustomization") &&
             strstr(json_text(document, "apiVersion"), "kustomize.config.k8s.io"))
                 return error_at(e, p->file, line, 0,
@@ -115,7 +140,13 @@ static int on_document(void *userdata, json_t *document, unsigned line, struct e
 
 int manifest_set_parse(struct manifest_set *s, const char *text, size_t size, const char *file,
                        struct error *e) {
-        return documents_read(text, size, file, on_document, &(struct parsing){ s, file }, e);
+        struct parsing p = { .set = s, .file = file };
+        const int r = documents_read(&s->input, text, size, file, on_document, &p, e);
+
+        if (r < 0 || p.has_objects)
+                return r;
+        documents_warn(&s->input, file, 1, "the file has no objects. Check the command that wrote it");
+        return str_list_add(&s->empty_files, file) < 0 ? error_memory(e) : 0;
 }
 
 int manifest_set_merge(struct manifest_set *s, const struct manifest_set *from, struct error *e) {
@@ -200,40 +231,4 @@ int manifest_set_unpack(const void *data, size_t size, const char *what, struct 
                 return error_memory(e);
         memcpy(ret->packed, data, ret->packed_size = size);
         return 0;
-}
-
-/* ---- images ---- */
-
-struct image_search {
-        const struct manifest *in;
-        manifest_image_fn fn;
-        void *userdata;
-};
-
-static int find_images(const struct image_search *q, json_t *node, bool containers, struct error *e) {
-        const char *key;
-        json_t *child;
-        size_t i;
-        int r = 0;
-
-        json_array_foreach(node, i, child) {
-                if ((containers && *json_text(child, "image") &&
-                     (r = q->fn(q->userdata, q->in, json_text(child, "image"), e)) < 0) ||
-                    (r = find_images(q, child, false, e)) < 0)
-                        return r;
-        }
-        json_object_foreach(node, key, child) {
-                if ((r = find_images(q, child, !strcmp(key, "containers") || !strcmp(key, "initContainers"),
-                                     e)) < 0)
-                        return r;
-        }
-        return 0;
-}
-
-int manifest_set_images(const struct manifest_set *s, manifest_image_fn fn, void *userdata, struct error *e) {
-        int r = 0;
-
-        for (size_t i = 0; r >= 0 && i < s->n; i++)
-                r = find_images(&(struct image_search){ &s->v[i], fn, userdata }, s->v[i].object, false, e);
-        return r;
 }

@@ -7,7 +7,7 @@
 #define AGENT_MANIFESTS_SET_H
 
 #include "agent/base/clients/kube.h"
-#include "agent/base/config/settings.h"
+#include "agent/state/manifests/documents.h"
 
 enum {
         MANIFESTS_OBJECTS = 2000,
@@ -25,7 +25,9 @@ struct manifest { /* `ref` borrows from `object` */
 struct manifest_set { /* zeros are the empty set */
         struct manifest *v;
         size_t n;
-        char ref[MANIFESTS_REF]; /* "" until it is packed or unpacked */
+        struct documents_input input; /* the caller prints its warnings */
+        struct str_list empty_files;  /* those without objects */
+        char ref[MANIFESTS_REF];      /* "" until it is packed or unpacked */
         uint8_t *packed;
         size_t packed_size, text_size;
 };
@@ -36,10 +38,16 @@ void manifest_set_done(struct manifest_set *s);
 int manifest_set_parse(struct manifest_set *s, const char *text, size_t size, const char *file,
                        struct error *e);
 /* Reads the files and directories in `paths`, skips references to stored sets, and packs the result. A
- * directory gives the .yaml, .yml and .json files below it. */
-int manifest_set_read(const struct str_list *paths, struct manifest_set *ret, struct error *e);
+ * directory gives the .yaml, .yml and .json files below it. `namespace` is for objects that have none, and
+ * may be NULL. */
+int manifest_set_read(const struct str_list *paths, const char *namespace, struct manifest_set *ret,
+                      struct error *e);
 /* Does so for c->manifests, and replaces the paths in that field with ret->ref. */
 int manifest_set_import(struct config *c, struct manifest_set *ret, struct error *e);
+/* Fails if the change from one set to the other prunes an object because its file in `given` has become
+ * empty. Pure. */
+int manifest_set_check_emptied(const struct manifest_set *given, const struct manifest_set *from,
+                               const struct manifest_set *to, struct error *e);
 
 /* Sets `packed` and `ref`. */
 int manifest_set_pack(struct manifest_set *s, struct error *e);
@@ -54,10 +62,5 @@ bool manifest_ref_same(const struct kube_ref *a, const struct kube_ref *b);
 const struct manifest *manifest_set_find(const struct manifest_set *s, const struct kube_ref *ref);
 /* Tests for a kind of an API group, which is "" for the core group. */
 bool manifest_ref_is(const struct kube_ref *ref, const char *group, const char *kind);
-
-/* Calls fn for the image of each container, in pod templates of any kind. A negative result stops it. */
-typedef int (*manifest_image_fn)(void *userdata, const struct manifest *m, const char *image,
-                                 struct error *e);
-int manifest_set_images(const struct manifest_set *s, manifest_image_fn fn, void *userdata, struct error *e);
 
 #endif

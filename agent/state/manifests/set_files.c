@@ -1,6 +1,6 @@
 /* The reading of a set from the operator's files and directories. */
 #include "agent/base/util/file.h"
-#include "agent/state/manifests/set.h"
+#include "agent/state/manifests/namespace.h"
 #include <dirent.h>
 #include <errno.h>
 #include <strings.h>
@@ -8,21 +8,25 @@
 
 enum { DEPTH_MAX = 16 }; /* also ends a loop of symbolic links */
 
-struct walk {
-        struct manifest_set *set;
-        size_t bytes;
-};
-
 static bool has_extension(const char *name) {
         const char *dot = strrchr(name, '.');
 
         return dot && (!strcasecmp(dot, ".yaml") || !strcasecmp(dot, ".yml") || !strcasecmp(dot, ".json"));
 }
 
-static int read_file(struct walk *w, const char *path, struct error *e) {
+/* Tests for what a failed `helm template >FILE` leaves. Some shells add a byte order mark, or write UTF-16.
+ */
+static bool is_blank(const char *text, size_t size) {
+        for (size_t i = 0; i < size; i++)
+                if (text[i] && !strchr(" \t\r\n\xef\xbb\xbf\xff\xfe", text[i]))
+                        return false;
+        return true;
+}
+
+static int read_file(struct manifest_set *s, const char *path, struct error *e) {
         char *text = NULL;
         size_t size = 0;
-        int r = file_read(path, MANIFESTS_TEXT - w->bytes, &text, &size);
+        int r = file_read(path, MANIFESTS_TEXT - s->input.bytes, &text, &size);
 
         if (r == -EFBIG)
                 return error_at(e, path, 0, 0, "with this file, the manifests exceed the limit of %d MiB",
@@ -30,8 +34,12 @@ static int read_file(struct walk *w, const char *path, struct error *e) {
         if (r < 0)
                 return error_at(e, path, 0, 0, "failed to read the manifests: %s",
                                 r == -EINVAL ? "not a regular file" : strerror(-r));
-        w->bytes += size;
-        r = manifest_set_parse(w->set, text, size, path, e);
+        if (is_blank(text, size))
+                r = error_at(e, path, 0, 0,
+                             "the file is empty. Check the command that wrote it. To remove its objects, "
+                             "delete the file");
+        else
+                r = manifest_set_parse(s, text, size, path, e);
         secret_free_bytes(text, size);
         return r;
 }
@@ -44,14 +52,14 @@ static int by_name(const struct dirent **a, const struct dirent **b) {
         return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-static int read_path(struct walk *w, const char *path, unsigned depth, struct error *e) {
+static int read_path(struct manifest_set *s, const char *path, unsigned depth, struct error *e) {
         struct dirent **entries;
         char below[PATH_MAX];
         struct stat st;
         int n, r = 0;
 
         if (stat(path, &st) < 0 || !S_ISDIR(st.st_mode))
-                return depth == 0 || has_extension(path) ? read_file(w, path, e) : 0;
+                return depth == 0 || has_extension(path) ? read_file(s, path, e) : 0;
         if (depth == DEPTH_MAX)
                 return error_at(e, path, 0, 0,
                                 "the directories are nested too deeply. Check for a loop of symbolic links");
@@ -63,7 +71,7 @@ static int read_path(struct walk *w, const char *path, unsigned depth, struct er
                              entries[i]->d_name) >= (int)sizeof below)
                         r = error_at(e, path, 0, 0, "a path in this directory is too long");
                 if (r == 0)
-                        r = read_path(w, below, depth + 1, e);
+                        r = read_path(s, below, depth + 1, e);
                 free(entries[i]);
         }
         free(entries);
@@ -71,30 +79,33 @@ static int read_path(struct walk *w, const char *path, unsigned depth, struct er
 }
 
 /* An empty directory is refused, because a failed copy or mount would otherwise prune the application. */
-int manifest_set_read(const struct str_list *paths, struct manifest_set *ret, struct error *e) {
-        struct walk w = { .set = ret };
+int manifest_set_read(const struct str_list *paths, const char *namespace, struct manifest_set *ret,
+                      struct error *e) {
         int r;
 
         *ret = (struct manifest_set){ 0 };
         for (size_t i = 0; i < paths->n; i++) {
-                const size_t before = w.bytes;
+                const size_t before = ret->input.bytes;
 
                 if (config_manifests_are_stored(paths->items[i]))
                         continue;
-                if ((r = read_path(&w, paths->items[i], 0, e)) < 0)
+                if ((r = read_path(ret, paths->items[i], 0, e)) < 0)
                         return r;
-                if (w.bytes == before)
+                if (ret->input.bytes == before)
                         return error_at(e, paths->items[i], 0, 0,
                                         "found no manifests. Add .yaml, .yml or .json files, or do not name "
                                         "this path");
         }
+        if (namespace && (r = manifest_set_fill_namespace(ret, namespace, e)) < 0)
+                return r;
+        manifest_set_warn_default(ret);
         return ret->n ? manifest_set_pack(ret, e) : 0;
 }
 
 int manifest_set_import(struct config *c, struct manifest_set *ret, struct error *e) {
         struct str_list *list = &c->manifests;
         size_t kept = 0;
-        int r = manifest_set_read(list, ret, e);
+        int r = manifest_set_read(list, NULL, ret, e);
 
         if (r < 0)
                 return r;
@@ -108,4 +119,21 @@ int manifest_set_import(struct config *c, struct manifest_set *ret, struct error
         }
         list->n = kept;
         return *ret->ref && str_list_add(list, ret->ref) < 0 ? error_memory(e) : 0;
+}
+
+/* The directory is not compared, because each version may have its own. */
+int manifest_set_check_emptied(const struct manifest_set *given, const struct manifest_set *from,
+                               const struct manifest_set *to, struct error *e) {
+        for (size_t i = 0; i < given->empty_files.n; i++)
+                for (size_t k = 0; k < from->n; k++) {
+                        const char *file = given->empty_files.items[i];
+                        const struct manifest *m = &from->v[k];
+
+                        if (!strcmp(basename(file), basename(m->file)) && !manifest_set_find(to, &m->ref))
+                                return error_at(e, file, 0, 0,
+                                                "the file has lost all its objects, such as %s %s. To remove "
+                                                "them, delete the file",
+                                                m->ref.kind, m->ref.name);
+                }
+        return 0;
 }

@@ -3,7 +3,7 @@
 #include "agent/base/config/automation.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/features/content/preview.h"
-#include "agent/machine/bundle/create.h"
+#include "agent/state/manifests/namespace.h"
 #include "agent/state/manifests/object.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
@@ -23,7 +23,7 @@ static void parse(struct manifest_set *s, const char *text) {
 static void test_values_as_kubectl_reads_them(void **state) {
         CLEANUP(jread_decref)
         json_t *expected =
-                json_loads("{\"on\": true, \"mode\": 420, \"cpu\": 0.5, \"text\": \"007\", \"tagged\": "
+                json_loads("{\"true\": true, \"mode\": 420, \"cpu\": 0.5, \"text\": \"007\", \"tagged\": "
                            "\"1\", \"8080\": null,"
                            "\"base\": {\"a\": 1, \"b\": 2}, \"merged\": {\"a\": 1, \"b\": 3}, \"twice\": 2}",
                            0, NULL);
@@ -32,7 +32,7 @@ static void test_values_as_kubectl_reads_them(void **state) {
         (void)state;
         parse(&s, "\xef\xbb\xbf# a comment\r\n---\r\n---\r\n" HEAD
                   "x:\r\n  on: yes\r\n  mode: 0644\n  cpu: .5\n  text: '007'\n  tagged: !!str 1\n"
-                  "  8080:\n  base: &b {a: 1, b: 2}\n  merged: {b: 3, <<: *b}\n  twice: 1\n  twice: 2\n");
+                  "  8080:\n  base: &b {a: 1, b: 2}\n  merged: {<<: *b, b: 3}\n  twice: 1\n  twice: 2\n");
         assert_int_equal(s.n, 1);
         assert_int_equal(s.v[0].line, 4);
         assert_true(json_equal(json_object_get(s.v[0].object, "x"), expected));
@@ -71,6 +71,12 @@ static void test_errors_have_a_line(void **state) {
                 { HEAD "data: {<<: 1}\n", 4, "merge key" },
                 { "{apiVersion: kustomize.config.k8s.io/v1beta1, kind: Kustomization}", 1,
                   "kubectl kustomize" },
+                { "\n{\"a\": 1,\n\"b\": 2\n\"c\": 3}", 4, "invalid JSON" },
+                { "{\"a\": \"\\ud83d\"}", 1, "invalid Unicode" },
+                { "{\"kind\": \"List\"}\n\n{\"a\": 1}", 3, "lacks apiVersion" },
+                { HEAD "data: {\"a\\0b\": c}\n", 4, "NUL" },
+                { MAP("a, namespace: 12"), 1, "must be a string" },
+                { "kind: List\nitems: {a: b}\n", 1, "must be a list" },
                 { "a: \xff\n", 0, "UTF-8" },
         };
 
@@ -97,6 +103,9 @@ static void test_limits(void **state) {
                               i - 1);
         assert_int_equal(manifest_set_parse(&s, text, (size_t)n, "f", &e), -EINVAL);
         assert_non_null(strstr(e.message, "too many"));
+        /* The limit is for all files together. */
+        assert_int_equal(manifest_set_parse(&s, HEAD, strlen(HEAD), "g", &e), -EINVAL);
+        manifest_set_done(&s);
         memset(text, '[', sizeof text);
         assert_int_equal(manifest_set_parse(&s, text, sizeof text, "f", &e), -EINVAL);
         assert_non_null(strstr(e.message, "too deeply"));
@@ -183,24 +192,57 @@ static void test_omitted_fields_prune_nothing(void **state) {
         assert_null(now->bundle.manifests);
 }
 
-static void test_images(void **state) {
-        CLEANUP(str_list_done) struct str_list images = { 0 };
-        struct error e;
+static void test_blank_files_are_refused(void **state) {
+        static const char *const texts[] = { "", "\n", "\xef\xbb\xbf \r\n", "\xff\xfe" };
+        const struct str_list paths = { (char *[]){ *state, NULL }, 1 };
+
+        put(*state, "a.yaml", MAP("a"));
+        for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+                struct error e;
+                SET s = { 0 };
+
+                put(*state, "b.yaml", texts[i]);
+                assert_int_equal(manifest_set_read(&paths, NULL, &s, &e), -EINVAL);
+                assert_string_equal(basename(e.file), "b.yaml");
+        }
+}
+
+static void test_a_file_without_objects_prunes_nothing(void **state) {
+        static const char *const texts[] = { "# generated\n", "---\n", "null\n", "{kind: List, items: []}" };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+                SET from = { 0 }, to = { 0 };
+
+                parse(&to, texts[i]);
+                assert_int_equal(to.input.warnings.n, 1);
+                assert_int_equal(manifest_set_check_emptied(&to, &from, &to, NULL), 0);
+                parse(&from, HEAD);
+                assert_int_equal(manifest_set_check_emptied(&to, &from, &to, NULL), -EINVAL);
+                assert_int_equal(manifest_set_parse(&to, HEAD, strlen(HEAD), "moved", NULL), 0);
+                assert_int_equal(manifest_set_check_emptied(&to, &from, &to, NULL), 0);
+        }
+}
+
+static void test_namespaces(void **state) {
         SET s = { 0 };
 
         (void)state;
-        parse(&s, "{apiVersion: batch/v1, kind: CronJob, metadata: {name: a}, spec: {image: no, jobTemplate: "
-                  "{spec: {template: {spec: {"
-                  "initContainers: [{image: busybox}], containers: [{image: 'r.example:5000/a:1@sha256:" HEX32
-                          HEX32 "'}, {image: 'busybox:latest'}]}}}}}}");
-        assert_int_equal(bundle_images_of(&s, &images, &e), 0);
-        assert_int_equal(images.n, 2);
-        assert_string_equal(images.items[0], "docker.io/library/busybox:latest");
-        assert_string_equal(images.items[1], "r.example:5000/a@sha256:" HEX32 HEX32);
-        parse(&s, "\n{apiVersion: v1, kind: Pod, metadata: {name: b}, spec: {containers: [{image: "
-                  "'${IMAGE}'}]}}");
-        assert_int_equal(bundle_images_of(&s, &images, &e), -EINVAL);
-        assert_int_equal(e.line, 2);
+        parse(&s, MAP("a, namespace: other"));
+        parse(&s, "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}");
+        parse(&s, "{apiVersion: a.example/v1, kind: A, metadata: {name: a}}");
+        parse(&s, "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: "
+                  "a}, spec: {group: a.example, scope: Cluster, names: {kind: A}}}");
+        manifest_set_warn_default(&s);
+        assert_int_equal(s.input.warnings.n, 0);
+        parse(&s, MAP("a"));
+        manifest_set_warn_default(&s);
+        assert_int_equal(s.input.warnings.n, 1);
+        assert_int_equal(manifest_set_fill_namespace(&s, "other", NULL), -EINVAL);
+        assert_int_equal(manifest_set_fill_namespace(&s, "shop", NULL), 0);
+        assert_string_equal(s.v[0].ref.namespace, "other");
+        assert_null(s.v[2].ref.namespace);
+        assert_string_equal(s.v[4].ref.namespace, "shop");
 }
 
 static void test_diff_hides_secrets(void **state) {
@@ -256,7 +298,9 @@ int main(void) {
                 cmocka_unit_test(test_limits),
                 tmp_test(test_import_and_pack),
                 cmocka_unit_test(test_omitted_fields_prune_nothing),
-                cmocka_unit_test(test_images),
+                tmp_test(test_blank_files_are_refused),
+                cmocka_unit_test(test_a_file_without_objects_prunes_nothing),
+                cmocka_unit_test(test_namespaces),
                 cmocka_unit_test(test_diff_hides_secrets),
                 cmocka_unit_test(test_order_and_protection),
         };

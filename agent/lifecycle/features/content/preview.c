@@ -193,6 +193,9 @@ static int preview_sets(const struct preview_check *c, const char *old, const ch
         if (manifests_load(k, old, NULL, &from, e) < 0)
                 finding_add(p->findings, FINDING_WARNING,
                             "the diff does not show the objects that will be pruned: %s", e->message);
+        if (p->proposal->manifests.own &&
+            manifest_set_check_emptied(p->proposal->manifests.own, &from, &to, e) < 0)
+                finding_add_error(p->findings, e);
         if ((f = open_memstream(&p->objects, &size))) {
                 content_print_changes(&from, &to, f);
                 fclose(f);

@@ -3,6 +3,7 @@
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/rollout/core/feature.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/lifecycle/rollout/propose/origin.h"
 #include "agent/lifecycle/rollout/propose/route.h"
 
 void proposal_done(struct proposal *p) {
@@ -60,6 +61,17 @@ static bool leads_to(const struct session *s, json_t *base, const struct proposa
                 return false;
         last = route_goal(route);
         return generation_same(last ? last : base, goal);
+}
+
+/* The goal may have more than the file, such as a bundle's manifests or the old VIP. Applying the file again
+ * would revert that, so it is then out of date. */
+void proposal_remember_file(const struct session *s, const struct proposal_file *file, struct proposal *p) {
+        CLEANUP(jread_decref) json_t *goal = json_copy(route_goal(p->route));
+
+        if (!goal || !origin_set_file(goal, file->text, file->name, s->own->node_name))
+                return;
+        if (leads_to(s, goal, file, goal))
+                json_object_update(route_goal(p->route), goal);
 }
 
 bool proposal_is_in_progress(const struct session *s, const struct proposal_file *file) {

@@ -26,7 +26,7 @@ void proposal_config_done(struct proposal_config *pc);
  *
  * Anything that the text omits keeps its value from `current_gen`: whole documents, the VIP, the pod network,
  * the profile, the patches, the shared files, the manifests, and every immutable field. A changed immutable
- * field is rejected with its line (EXIT_INPUT), and so is a text that is based on another generation.
+ * field is rejected with its line (EXIT_INPUT), and so is a text that is out of date (origin.h).
  * Node-specific fields are ignored and reported in `findings`, which may be NULL. */
 int proposal_config_parse(const char *text, const char *name, const json_t *current_gen,
                           const struct config *own, struct proposal_config *ret, json_t *findings,
@@ -41,6 +41,8 @@ struct proposal {
         enum record_kind kind;
         json_t *route, *findings; /* owned */
         bool undoes;
+        /* A bundle changes images without a generation. */
+        bool adds_images, replaces_images;
         const struct file_set *files;     /* new shared files; borrowed, may be NULL */
         struct manifests_given manifests; /* new sets, which are stored only when the rollout starts */
         struct ring ring;                 /* a new key, which is stored only when the rollout starts */
@@ -62,6 +64,9 @@ int proposal_read_generation(const struct session *s, const json_t *generation, 
  * unchanged configuration gets a new generation, so that files with drift are restored. */
 int proposal_route(const struct session *s, bool overwrite, struct proposal_config *pc, struct proposal *p,
                    struct error *e);
+
+/* Lets the operator edit the file and apply it again after this change (origin.h). */
+void proposal_remember_file(const struct session *s, const struct proposal_file *file, struct proposal *p);
 
 /* Returns true if the file describes the change in progress. In a route of two generations, the first may
  * already be current, while the file is still based on the generation before the route. */

@@ -4,6 +4,7 @@
 #include "agent/base/config/image_policy.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/lifecycle/rollout/propose/origin.h"
 #include "agent/lifecycle/rollout/propose/proposal.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/state/generation/merge.h"
@@ -41,24 +42,6 @@ static const struct ynode *given(const struct reading *x, const char *kind, cons
 
         /* An empty string is the same as an omitted field. */
         return n && n->kind == YNODE_SCALAR && n->type == YTYPE_STRING && !*n->value ? NULL : n;
-}
-
-static int check_generation(const char *text, const char *name, const json_t *current_gen, struct error *e) {
-        unsigned line = 1;
-
-        for (const char *s = text; s; s = (s = strchr(s, '\n')) ? s + 1 : NULL, line++) {
-                long long number;
-
-                if (strncmp(s, PROPOSAL_GENERATION, strlen(PROPOSAL_GENERATION)) != 0 ||
-                    (number = strtoll(s + strlen(PROPOSAL_GENERATION), NULL, 10)) ==
-                            generation_number(current_gen))
-                        continue;
-                return error_at(e, name, line, 0,
-                                "this file is based on generation %lld, but the cluster is now at generation "
-                                "%lld. Make your change again in the output of `triarch config show`",
-                                number, (long long)generation_number(current_gen));
-        }
-        return 0;
 }
 
 /* Appends the omitted documents. The file comes first, so that messages have its line numbers. */
@@ -352,7 +335,7 @@ int proposal_config_parse(const char *text, const char *name, const json_t *curr
 
         *ret = (struct proposal_config){ 0 };
         if ((r = ydocs_parse(text, strlen(text), name, &x.given, e)) < 0 ||
-            (r = check_generation(text, name, current_gen, e)) < 0 ||
+            (r = origin_check(text, name, own->node_name, current_gen, e)) < 0 ||
             (r = generation_config(current_gen, own, &x.current_gen, e)) < 0)
                 return r;
         if (config_render(x.current_gen, true, &x.current_text, &size) < 0)
@@ -362,6 +345,8 @@ int proposal_config_parse(const char *text, const char *name, const json_t *curr
             (r = manifest_set_import(ret->config, &ret->manifests, e)) < 0)
                 return r;
         warn_node_specific(&x, findings);
+        for (size_t i = 0; i < ret->manifests.input.warnings.n; i++)
+                finding_add(findings, FINDING_WARNING, "%s", ret->manifests.input.warnings.items[i]);
         ret->encrypts = ret->config->profile == PROFILE_HARDENED;
         if (!given(&x, "InitConfiguration", "patches.directory")) {
                 ret->patches = json_incref(generation_patches(current_gen));

@@ -1,4 +1,5 @@
 #include "agent/diagnostics/check/objects.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/clients/kube_apply.h"
 #include "agent/base/clients/kube_raw.h"
 #include "agent/base/common/jread.h"
@@ -35,7 +36,7 @@ static int create_when_admitted(struct check_objects *o, const json_t *object, j
 
         do {
                 r = kube_create(o->kube, object, ret, e);
-                if (r == 0 || !strstr(e->message, "failed calling webhook"))
+                if (r == 0 || !admission_webhook_is_down(e))
                         return r;
         } while (!*o->stop && wait_more(&o->startup));
         why = *e;

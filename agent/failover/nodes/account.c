@@ -1,8 +1,8 @@
 #include "agent/failover/nodes/account.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/clients/kube_apply.h"
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/jread.h"
-#include "agent/failover/services/admission.h"
 #include <errno.h>
 
 const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOSS_OBJECT };

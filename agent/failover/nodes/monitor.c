@@ -1,5 +1,6 @@
 #include "agent/failover/nodes/monitor.h"
 #include "agent/base/clients/agent.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/clients/kube_event.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
@@ -8,7 +9,6 @@
 #include "agent/failover/nodes/ballot.h"
 #include "agent/failover/nodes/restore.h"
 #include "agent/failover/nodes/withdraw.h"
-#include "agent/failover/services/admission.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 #include "agent/failover/nodes/restore.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/jread.h"
 #include "agent/failover/nodes/withdraw.h"
-#include "agent/failover/services/admission.h"
 #include <errno.h>
 
 static bool holds(const json_t *object, const char *condition) {

@@ -1,5 +1,6 @@
 #include "agent/failover/nodes/service.h"
 #include "agent/base/clients/curl.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/paths.h"
@@ -8,7 +9,6 @@
 #include "agent/base/util/file.h"
 #include "agent/failover/nodes/monitor.h"
 #include "agent/failover/nodes/probe.h"
-#include "agent/failover/services/admission.h"
 #include "agent/machine/host/syn_timeout.h"
 #include <errno.h>
 #include <sys/resource.h>

@@ -1,9 +1,9 @@
 #include "agent/failover/nodes/withdraw.h"
 #include "agent/base/clients/etcd_own.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/util/text.h"
-#include "agent/failover/services/admission.h"
 #include "agent/state/members/traces.h"
 #include "templates/words.h"
 #include <errno.h>

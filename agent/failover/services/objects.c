@@ -1,7 +1,7 @@
 #include "agent/failover/services/objects.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/clients/kube_apply.h"
 #include "agent/base/common/jread.h"
-#include "agent/failover/services/admission.h"
 #include "agent/failover/services/claims.h"
 #include <errno.h>
 

@@ -1,4 +1,5 @@
 #include "agent/state/manifests/admission.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/progress.h"
 #include "agent/state/manifests/object.h"
@@ -32,15 +33,6 @@ bool admission_is_gate(const struct kube_ref *ref) {
         return manifest_ref_is(ref, GROUP, ref->kind) || manifest_ref_is(ref, "", "ResourceQuota") ||
                manifest_ref_is(ref, "", "LimitRange") ||
                manifest_ref_is(ref, "apiregistration.k8s.io", "APIService");
-}
-
-bool admission_unreachable(const struct error *why) {
-        return strstr(why->message, "failed calling webhook \"");
-}
-
-bool admission_rejected(const struct error *why) {
-        return admission_unreachable(why) || strstr(why->message, "admission webhook \"") ||
-               strstr(why->message, "AdmissionPolicy '");
 }
 
 /* ---- editing match conditions ---- */
@@ -141,7 +133,7 @@ bool admission_retry(struct kube *k, enum admission_scope scope, const struct er
         struct error unused;
         int r;
 
-        if (!admission_rejected(why) || *tries == TRIES)
+        if (!admission_has_blocked(why) || *tries == TRIES)
                 return false;
         ++*tries;
         r = edit_gates(&x, &unused);

@@ -11,9 +11,6 @@
 
 /* Tests whether objects of this kind can make requests for other objects fail. They hold no data. Pure. */
 bool admission_is_gate(const struct kube_ref *ref);
-/* Test whether a webhook or a policy has failed the request, and whether a webhook was unreachable. Pure. */
-bool admission_rejected(const struct error *why);
-bool admission_unreachable(const struct error *why);
 
 enum admission_scope {
         ADMISSION_RECORDS, /* triarch's own objects; the exemption stays */

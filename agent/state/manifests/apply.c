@@ -1,4 +1,5 @@
 #include "agent/state/manifests/apply.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/progress.h"
@@ -92,9 +93,9 @@ static bool should_retry(struct run *x, const struct manifest *m, int r, const s
         }
         if (!x->second_pass)
                 return false;
-        if ((r == -EPERM || admission_rejected(why)) && wait_more(&x->reloaded))
+        if ((r == -EPERM || admission_has_blocked(why)) && wait_more(&x->reloaded))
                 return true;
-        return x->mode == MANIFESTS_UNDO && admission_unreachable(why) && may_restore_webhook(&m->ref) &&
+        return x->mode == MANIFESTS_UNDO && admission_webhook_is_down(why) && may_restore_webhook(&m->ref) &&
                admission_retry(x->api.kube, ADMISSION_UNDO, why, tries);
 }
 
@@ -172,7 +173,7 @@ static void prune_one(struct run *x, size_t i) {
 
         do
                 r = prune_object(&x->api, &x->set, &item->ref, x->mode == MANIFESTS_PRUNE, &result, &why);
-        while (r < 0 && admission_rejected(&why) && wait_more(&x->reloaded));
+        while (r < 0 && admission_has_blocked(&why) && wait_more(&x->reloaded));
         if (r < 0) {
                 set_state(item, INVENTORY_FAILED, &why);
                 return;

@@ -1,4 +1,5 @@
 #include "agent/state/manifests/write.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
@@ -209,7 +210,7 @@ static void hide_values(const struct write *w, int r, struct error *e) {
 
         if (*remarks->warnings)
                 snprintf(remarks->warnings, sizeof remarks->warnings, "the API server's warning " HIDDEN);
-        if (r == -EINVAL || (r < 0 && admission_rejected(e)))
+        if (r == -EINVAL || (r < 0 && admission_has_blocked(e)))
                 hide_reason(w->m, e);
 }
 
@@ -226,7 +227,7 @@ static int attempt(const struct write *w, struct error *e) {
         if (*metadata_text(live, "deletionTimestamp")) /* the apply would succeed, and then vanish */
                 return still_deleting(w->m, e);
         r = update(w, live, e);
-        if (r == -EINVAL && !admission_rejected(e) && is_hook(w->m) &&
+        if (r == -EINVAL && !admission_has_blocked(e) && is_hook(w->m) &&
             (manifest_is_ours(live) || *annotation(live, "helm.sh/hook")))
                 return replace(w, live, e);
         return r;

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/features/content/preview.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/diff.h"
 #include "agent/base/common/scrub.h"
@@ -124,7 +125,7 @@ static bool cause_changes(const struct dry_run *x, const struct manifest *m, con
         for (const struct manifest *old = x->from->v; old && old < x->from->v + x->from->n; old++) {
                 const struct manifest *next = manifest_set_find(x->to, &old->ref);
 
-                if (admission_is_gate(&old->ref) && admission_rejected(why) &&
+                if (admission_is_gate(&old->ref) && admission_has_blocked(why) &&
                     (!next || !json_equal(rules_of(old), rules_of(next))))
                         return true;
                 if (prune_makes_room(old->object, m->object, why->message) &&

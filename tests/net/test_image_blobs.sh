@@ -98,4 +98,4 @@ check "pruning keeps the shared layer" has_layers "$master" 2
 rm "$base"
 as "$worker" whole "${two[@]}"
 expect "a master that lacks a blob does not offer the archive" 'no master serves'
-exit $failed
+exit "$failed"

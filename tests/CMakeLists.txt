@@ -4,10 +4,9 @@ if(CMOCKA_VERSION VERSION_LESS 2) # which has a name for each kind of number
     assert_uint_in_range=assert_in_range)
 endif()
 
-# A program is built once, for what needs it: the unit programs and fuzz targets with the sanitizers (preset asan), what
-# the net tests, the lab and the benchmarks run, and what is judged by its size or its symbols, in the release build. The
-# preset dev has everything but libFuzzer, for the debugger. What a build leaves out can still be made by its name:
-#   cmake --build build/release --target test_config
+# The presets asan and dev build the unit programs and fuzz targets. The release build has what the net tests, the lab and the
+# benchmarks run, and builds the unit programs only on request:
+#   cmake --build build/release --target unit-programs
 set(unit_exclude "")
 if(NOT TRIARCH_UNIT)
   set(unit_exclude EXCLUDE_FROM_ALL)
@@ -36,17 +35,13 @@ foreach(source ${unit_tests})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${unit_exclude} ${source})
   target_link_libraries(${name} PRIVATE triarch-agent-cli PkgConfig::CMOCKA)
-  if(TRIARCH_PORTABLE) # halves the time to compile; a test spends its own time in the product's code
+  if(CMAKE_BUILD_TYPE MATCHES "Rel") # halves the time to compile; a test spends its own time in the product's code
     set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS "-O0;-U_FORTIFY_SOURCE")
   endif()
-  if(TRIARCH_UNIT)
-    add_unit_test(${name})
-  endif()
+  add_unit_test(${name})
 endforeach()
-if(TRIARCH_UNIT)
-  set_tests_properties(test_init_faults test_config_fields test_pki_rerun PROPERTIES COST 100) # the longest begin first
-  set_tests_properties(test_init_faults PROPERTIES TIMEOUT 7200) # with TEST_LONG
-endif()
+set_tests_properties(test_init_faults test_config_fields test_pki_rerun test_pki_renew_killed test_pki_rotation_killed
+  test_recover_faults PROPERTIES LABELS "unit;slow" COST 100 TIMEOUT 7200) # tests/catalog lists these by name
 
 # tests/fuzz/fuzz_X.c is a fuzz target with its corpus in tests/fuzz/corpus/X, which every run of the tests replays:
 # through libFuzzer, or where it is missing through replay.c.

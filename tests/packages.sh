@@ -1,5 +1,13 @@
 # Sourced: what tests need of the host's distribution.
 
+build_packages=(build-essential cmake ninja-build pkg-config dpkg-dev file libssl-dev zlib1g-dev libcurl4-openssl-dev libyaml-dev
+	libsystemd-dev libjansson-dev libmicrohttpd-dev libmnl-dev libkmod-dev libnghttp2-dev libarchive-dev libnftables-dev libcmocka-dev
+	openssl curl ca-certificates)
+default_packages=(iproute2 tcpdump python3 python3-yaml python3-jsonschema chrony keepalived frr procps strace nftables iptables
+	util-linux e2fsprogs git zstd systemd-container debootstrap)
+ci_packages=(clang clang-format clang-tidy libclang-rt-14-dev lld shellcheck flake8 containerd runc etcd-server etcd-client lintian rpm
+	zsh fish chromium prometheus systemd-journal-remote time openssh-client ansible-core ansible-lint)
+
 # patiently COMMAND...: a mirror that does not answer for a moment, or another apt at work, is no reason to fail.
 patiently() {
 	local pause
@@ -21,4 +29,20 @@ update_and_install() {
 
 install_now() { # PACKAGE...
 	patiently update_and_install "$@"
+}
+
+# The tests start these packages' daemons in their own namespaces, so none may start on this host.
+install_missing() { # PACKAGE...
+	local package missing=() policy=/usr/sbin/policy-rc.d made=0 status=0
+	for package; do
+		dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed || missing+=("$package")
+	done
+	[ ${#missing[@]} != 0 ] || return 0
+	[ "$(id -u)" = 0 ] || { echo "$0: needs root to install: ${missing[*]}" >&2; return 1; }
+	echo "installing: ${missing[*]}"
+	[ -e $policy ] || { printf '#!/bin/sh\nexit 101\n' >$policy && chmod +x $policy && made=1; }
+	install_now "${missing[@]}" || status=$?
+	[ $made = 0 ] || rm -f $policy
+	[ $status = 0 ] || echo "$0: failed to install packages" >&2
+	return $status
 }

@@ -23,11 +23,11 @@ report_driver() { # STATUS SECONDS NAME PREFIX
 	[ "$1" = 0 ] || grep -q "^FAILED .* $4/" "$results" || report "$1" "$2" "$3"
 }
 
-# Runs one test and returns its status. A program that hangs is killed after $limit_s or 30 minutes, with --long after 6 hours.
+# Runs one test and returns its status. A program that hangs is killed after $limit_s or an hour.
 one() { # NAME COMMAND...
 	local name=$1 log=$TRIARCH_LOG/$1.log begin=$SECONDS status
 	shift
-	[ "$(type -t "$1")" = function ] || set -- timeout --kill-after=30 $((${TEST_LONG:-0} ? 21600 : ${limit_s:-1800})) "$@"
+	[ "$(type -t "$1")" = function ] || set -- timeout --kill-after=30 "${limit_s:-3600}" "$@"
 	mkdir -p "${log%/*}"
 	"$@" >"$log" 2>&1 </dev/null
 	status=$?
@@ -48,10 +48,10 @@ each() ( # JOBS FUNCTION ITEM...
 )
 
 # Announces a step, runs it, and records its start and duration.
-step() { # NAME DESCRIPTION COMMAND...
+step() { # NAME COMMAND...
 	local begin=$SECONDS status
-	printf '=== %s%s\n' "$1" "${2:+: $2}"
-	"${@:3}"
+	echo "=== $1"
+	"${@:2}"
 	status=$?
 	printf '%6d s %6d s  %s\n' $begin $((SECONDS - begin)) "$1" >>"$timings"
 	return $status
@@ -65,6 +65,13 @@ failed_checks() { # NAME
 	grep -a -m 2 -B 5 --no-group-separator -E '^ *FAILED' "$TRIARCH_LOG/$1.log" | cut -c1-300 | sed 's/^/    | /'
 }
 
+# Prints how often `judged` (tests/stall.sh) has repeated a measurement in each test.
+repetitions() {
+	(cd "$TRIARCH_LOG" && grep -rac --include '*.log' 'stood still for .* measured again$') | awk -F '.log:' '
+		$2 { total += $2; tests = tests ", " $2 " in " $1 }
+		END { print "Measurements repeated because the machine stalled: " total + 0 tests }'
+}
+
 # Prints the timings, the output of COMMAND, the end of each failed test's log, and the counts. Returns 0 if the run passed.
 # The failures come last, because CI systems often show only the end of the output.
 summary() { # COMMAND...
@@ -72,6 +79,7 @@ summary() { # COMMAND...
 	printf '\n=== summary\n   start duration  step\n'
 	sort -sn "$timings"
 	printf '%6d s %6d s  total\n' 0 $SECONDS
+	repetitions
 	"$@"
 	while read -r _ _ _ name; do
 		printf '\n--- failed: %s; the last 60 lines of %s\n' "$name" "build/log/$name.log"

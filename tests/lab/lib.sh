@@ -37,6 +37,7 @@ client_address6=fd00:18::200
 bridge=br0
 stack=node                              # the next fresh machine runs real programs; "podrunner": see podrunner.py
 
+source "$lab_dir/../packages.sh"
 source "$lab_dir/versions.sh"
 
 say() {
@@ -173,30 +174,13 @@ lab_forget_cgroups() {
                 "$(basename "$lab_run")" 2>/dev/null || true
 }
 
-# What building the package needs; the tree's script installs what the machines need.
-lab_install() {
-        local packages=(build-essential cmake ninja-build pkg-config dpkg-dev file libssl-dev zlib1g-dev libcurl4-openssl-dev
-                        libyaml-dev libsystemd-dev libjansson-dev libmicrohttpd-dev libmnl-dev libkmod-dev libnghttp2-dev
-                        libarchive-dev libnftables-dev libcmocka-dev openssl curl ca-certificates nftables)
-        local package missing=()
-
-        for package in "${packages[@]}"; do
-                dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed ||
-                        missing+=("$package")
-        done
-        [ ${#missing[@]} -gt 0 ] || return 0
-        say "installing ${missing[*]}"
-        source "$lab_dir/../packages.sh"
-        install_now "${missing[@]}"
-}
-
 # The package under test and the lab's own programs; sets TRIARCH_DEB.
 lab_make() {
         local make_log=$lab_out/make.log
 
         mkdir -p "$lab_out"
         [ -z "${TRIARCH_DEB:-}" ] || return 0
-        lab_install
+        install_missing "${build_packages[@]}"
         (
                 set -e
                 [ -f "$lab_build/build.ninja" ] || cmake -S "$lab_source" --preset release -B "$lab_build"
@@ -411,7 +395,7 @@ machine_wipe() {
         rm -rf "${lab_state:?}/$1"
 }
 
-# Copies the journal and the pods' logs of each container, because the next test may wipe it.
+# Copies the journal and the pods' logs of each container, which end with the lab.
 machines_save_logs() { # DIRECTORY
         local name root
 

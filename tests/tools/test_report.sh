@@ -4,7 +4,6 @@
 source "$(dirname "$0")/../package/lib.sh"
 
 cd "$dir"
-unset TEST_LONG
 
 # Runs CODE with the functions of tests/run, and prints the last line of the summary and the exit status.
 outcome() { # CODE
@@ -29,7 +28,7 @@ is "skipped in CI" "0 passed, 0 failed, 1 skipped: 1" "$(strict=1 outcome 'one a
 is "idle priority keeps the exit status" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'one a "${idle[@]}" sh -c "chrt -p \$\$; exit 1"')"
 holds "and sets the policy" grep -q SCHED_IDLE output
 
-mkdir -p build/{asan/tests,empty} tests/{fuzz,lab}
+mkdir -p build/{asan/tests,release} tests/fuzz
 cat >build/asan/CTestTestfile.cmake <<'END'
 add_test(test_good true)
 add_test(test_with_a_name_that_is_longer_than_the_others_2 true)
@@ -39,20 +38,18 @@ add_test(test_missing ./missing)
 add_test(test_skip sh -c "exit 77")
 set_tests_properties(test_skip PROPERTIES SKIP_RETURN_CODE 77)
 END
-is "each of CTest's tests is counted" "2 passed, 3 failed, 1 skipped: 1" "$(outcome 'units asan')"
-holds "and has its own log" grep -qx "the reason" log/unit/bad.log
-is "a build without tests fails" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'units empty')"
+is "each of CTest's tests is counted" "2 passed, 3 failed, 1 skipped: 1" "$(outcome 'run_test asan/fast')"
+holds "and has its own log" grep -qx "the reason" log/asan/bad.log
+is "a build without tests fails" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'run_test unit/fast')"
 
 echo '* 100' >tests/fuzz/runs
 printf '#!/bin/sh\nexit 77\n' | install /dev/stdin build/asan/tests/fuzz_x
-is "libFuzzer's status 77 is a failure" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'fuzz_one x')"
+is "libFuzzer's status 77 is a failure" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'run_test fuzz/x')"
 # shellcheck disable=SC2016 # the script's argument
 printf '#!/bin/sh\necho "$2"\n' | install /dev/stdin build/asan/tests/fuzz_x
-is "a fuzz target gets a number of inputs" -runs=100 "$(outcome 'fuzz_one x' >/dev/null; cat log/fuzz/x.log)"
-is "and with --long a time" -max_total_time=200 "$(outcome 'TEST_LONG=1; fuzz_one x' >/dev/null; cat log/fuzz/x.log)"
+is "a fuzz target gets a number of inputs" -runs=100 "$(outcome 'run_test fuzz/x' >/dev/null; cat log/fuzz/x.log)"
+is "and its full case a time" -max_total_time=60 "$(outcome 'run_test fuzz/x-full' >/dev/null; cat log/fuzz/x-full.log)"
 
-printf '#!/bin/sh\necho "passed 1 s lab/a"\nexit 1\n' | install /dev/stdin tests/lab/run
-is "a lab that fails outside a test" "1 passed, 1 failed, 0 skipped: 1" "$(outcome step_lab)"
-printf '#!/bin/sh\necho "FAILED 1 s lab/a"\nexit 1\n' | install /dev/stdin tests/lab/run
-is "a failed lab test is counted once" "0 passed, 1 failed, 0 skipped: 1" "$(outcome step_lab)"
+outcome ". '$top/tests/stall.sh'; stalled() { echo 20; }; third() { ((++n == 3)); }; n=0; one net/a judged third" >/dev/null
+holds "repeated measurements are counted" grep -q 'stalled: 2, 2 in net/a$' output
 exit "$failed"

@@ -10,12 +10,11 @@ cat >"$dir/durations" <<'END'
 setup/*    0
 build/*    300
 lab/*      ~600  # a comment
-lab/c      600 follows
 lab/huge   2401
-unit/a     1800
+asan/a     1800
 END
 shard() { # K/N NAME...
-	tests/shards "$dir/durations" "$1" <<<"${*:2}" 2>"$dir/error" | xargs
+	printf '%s\n' "${@:2}" | tests/shards "$dir/durations" "$1" 2>"$dir/error" | xargs
 }
 refused() { # PATTERN K/N NAME...
 	local status=0
@@ -25,10 +24,9 @@ refused() { # PATTERN K/N NAME...
 
 is "45 minutes fit" "lab/a lab/b lab/c lab/d" "$(shard 1/1 lab/{a,b,c,d})"
 is "shards are balanced" "lab/d lab/e" "$(shard 2/2 lab/{a,b,d,e})"
-is "a test stays with its predecessor" "lab/b lab/c" "$(shard 2/3 lab/{a,b,c,d})"
 is "no shard is empty" lab/e "$(shard 3/3 lab/{a,b,d,e})"
-refused 'at least 2' 1/1 unit/a lab/a # only because of the two builds
-refused 'at most 1' 1/2 lab/{b,c}
+refused 'at least 2' 1/1 asan/a lab/a # only because of the two builds
+refused 'at most 1' 1/2 lab/b
 refused 'no shard can run lab/huge' 1/2 lab/{a,huge}
 refused 'no duration for net/a' 1/1 net/a
 for bad in 0/1 2/1 1/0 1 '' a/b -1/1 1/1/1; do
@@ -53,14 +51,16 @@ is "and refuses too few" 3 "$(tests/run --long --shard 1/1 --list || echo $?)"
 # ---- the test files ----
 
 files() {
-	find tests -name 'test_*.sh' -not -path 'tests/unit/*' -o -name 'fuzz_*.c' -o -name 'bench_*'
-	find tests/bench -maxdepth 1 -type f -not -name '*.*'
+	find tests -name 'test_*.sh' -not -path 'tests/unit/*' -o -name 'fuzz_*.c'
 	find tests/sim -name '*_sim.c' -o -name '*_mutants.c'
 }
-is "every test file is in a shard" "" "$(files | sed -E 's|^tests/||; s#/(test|fuzz|bench)_#/#; s/(_sim)?\.(c|sh)$//' |
+is "every test file is in a shard" "" "$(files | sed -E 's|^tests/||; s#/(test|fuzz)_#/#; s/(_sim)?\.(c|sh)$//' |
 	grep -vxFf <(cut -d- -f1 "$dir/shards"))"
-holds "so are the unit tests that are not listed by name" grep -qx unit/fast "$dir/shards"
-is "and those that are exist" unit/fast "$(grep ^unit/ "$dir/shards" |
-	grep -vxFf <(find tests/unit -name 'test_*.c' | sed -E 's|.*/test_(.*)\.c|unit/\1|'))"
+is "the unit tests that \"fast\" leaves out are listed by name" \
+	"$(ctest --test-dir "$BUILD" -N -L slow | sed -n 's|.*: test_|asan/|p' | sort)" "$(grep -E '^asan/\w+$' "$dir/all" | grep -v /fast | sort)"
+is "every step belongs to a scenario" "" "$(basename -s .sh -a tests/lab/step_*.sh | sed 's/^step_//' |
+	grep -vxFf <(sed -n 's|.*/steps" ||p' tests/lab/test_*.sh | xargs -n 1 | cut -d- -f1))"
+is "only timed tests repeat a measurement" "" "$(grep -lE '^[^#]*(\bjudged [a-z]| within [0-9]+ [a-z_]+$)' tests/{net,lab}/{test,step}_*.sh -s |
+	xargs grep -LE '^# Level: .* (timed|exclusive)$')"
 is "the table has no deleted test" "" "$(grep -Eo '^[^#* ]+ ' tests/durations | tr -d ' ' | grep -Ev '^(setup|build)/' | grep -vxFf "$dir/all")"
 exit "$failed"

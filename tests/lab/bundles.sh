@@ -4,7 +4,7 @@
 # The next fresh machines have no Kubernetes program, container runtime, CNI plugin or image. Their Kubernetes version is the
 # bundle's.
 use_bare_machines() {
-        stack=bare flavor=bare
+        stack=bare
         init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --config /root/lab/cluster.yaml)
 }
 

@@ -9,9 +9,7 @@ profile=default                         # see use_profile
 join_options=()
 loopback=127.0.0.1                      # where etcd listens; [::1] where the control plane is IPv6
 cluster_ca=$lab_state/host1/root/etc/kubernetes/pki/ca.crt
-flavor=$stack                           # tests share a cluster only with tests of the same flavor
-left=$lab_state/left                    # what the test before left, when it has passed: its flavor, and the masters or "bare"
-masters=                                # what this one leaves
+TEST_CASE=${TEST_CASE:-}                # see tests/catalog
 failures=0
 set -E # what fails in a function is told, too
 trap 'say "$test_name: line $LINENO: $BASH_COMMAND: status $?" >&2' ERR
@@ -19,7 +17,7 @@ trap 'say "$test_name: line $LINENO: $BASH_COMMAND: status $?" >&2' ERR
 # For a test that injects faults into the kubelet or the runtime, or repeats something many times: its machines get the pod
 # runner (podrunner.py) in the place of both. etcd and the three servers are real there, too.
 use_podrunner() {
-        stack=podrunner flavor=podrunner
+        stack=podrunner
         init_options=(--vip "$vip/$prefix" --pod-network-cidr 10.244.0.0/16 --ignore-preflight-errors CRI)
         init_options+=(--skip-phases wait-addons) # the pod runner starts only static pods
         join_options=(--ignore-preflight-errors CRI)
@@ -27,7 +25,7 @@ use_podrunner() {
 
 # For a test of upgrades: its cluster starts with the minor version before the default one.
 use_old_version() {
-        kubelet_minor=$kube_old_minor flavor=old
+        kubelet_minor=$kube_old_minor
         init_options+=(--kubernetes-version "$(kube_version_of "$kube_old_minor")")
 }
 
@@ -46,16 +44,23 @@ fail() {
         say "  FAILED: $*"
 }
 
-# expect TEXT COMMAND...: say what holds, or fail.
-expect() {
-        local text=$1
+# Reports whether COMMAND succeeds. A failure shows its arguments and its output.
+expect() { # TEXT COMMAND...
+        local expect_output=$lab_out/expect.$BASHPID
 
-        shift
-        if "$@" >/dev/null 2>&1; then
-                say "  ok: $text"
-        else
-                fail "$text"
+        if "${@:2}" >"$expect_output" 2>&1; then
+                say "  ok: $1"
+                return
         fi
+        fail "$1"
+        {
+                say "command: ${*:2}"
+                tail -n 20 "$expect_output"
+                if [[ $2 == exited || $2 == said ]]; then # they check the last command of `timed`
+                        say "got exit status $status and:"
+                        tail -n 20 "$log"
+                fi
+        } | cut -c1-300 | sed 's/^/      /'
 }
 
 finish() {
@@ -64,7 +69,6 @@ finish() {
                 say "$test_name: $failures failed"
                 exit 1
         fi
-        echo "$flavor $masters" >"$left"
         say "$test_name: passed"
         exit 0
 }
@@ -100,11 +104,6 @@ interrupt() {
 
 triarch_kill() {
         on "$1" pkill -KILL -f "^triarch $2"
-}
-
-# few N M: counts to N, or with TEST_LONG=1 to M.
-few() {
-        seq "$([ "${TEST_LONG:-0}" = 1 ] && echo "$2" || echo "$1")"
 }
 
 # --- the cluster -----------------------------------------------------------------------------
@@ -261,12 +260,10 @@ cluster_report() {
 machines_wipe() {
         local name
 
-        rm -f "$left"
         for name in "${machines[@]}" "${workers[@]}"; do
                 machine_wipe "$name"
         done
         : >"$lab_state/offsets"
-        on_client ip address del "$vip/32" dev eth0 2>/dev/null || true # of test_preflight
 }
 
 # Machines as installed (all masters where none is named).
@@ -274,14 +271,6 @@ machines_fresh() {
         machines_wipe
         [ $# -gt 0 ] || set -- "${machines[@]}"
         machine_boot "$@"
-}
-
-# host1 as installed, or as reset left it, and running.
-bare_ensure() {
-        if [ "$(left_by)" != bare ]; then
-                machines_fresh host1
-        fi
-        rm -f "$left"
 }
 
 # cluster_make MACHINE...: init on the first, join on the others.
@@ -307,30 +296,11 @@ cluster_join() {
         [ "$status" = 0 ] || { cat "$log"; on "${2:-host1}" journalctl -q -n 5 -u triarch-enroll; die "join on $1 ended with $status"; }
 }
 
-# cluster_ensure [MACHINE...]: a cluster of these masters (all where none is named), the others running without one.
-# It is made only when there is none, or when the test before did not pass: that may have left anything.
-cluster_ensure() {
-        local found
-
+# Creates a cluster of these masters (by default all), unless an earlier step of the scenario has. The other masters only boot.
+cluster_ensure() { # [MACHINE...]
         [ $# -gt 0 ] || set -- "${machines[@]}"
-        found=$(left_by)
-        rm -f "$left"
-        masters=$*
-        case "$found -> $masters" in
-        "$masters -> $masters") ;;
-        "host1 host2 host3 -> host1 host2") on host3 triarch reset --force >"$lab_out/$test_name.reset" 2>&1 || found= ;;
-        "host1 host2 -> host1 host2 host3") cluster_join host3 ;;
-        *) found= ;;
-        esac
-        if [ -z "$found" ]; then
-                say "  (a new cluster is made)"
-                cluster_make "$@"
-        fi
+        [ -n "${LAB_HAS_CLUSTER:-}" ] || cluster_make "$@"
         cluster_settle 120 "$@"
-}
-
-left_by() {
-        sed -n "s/^$flavor //p" "$left" 2>/dev/null || true
 }
 
 # What is on a machine's disk beyond what was installed: path, kind, mode, size and time of change of

@@ -49,16 +49,18 @@ die() {
         exit 1
 }
 
-# wait_until SECONDS COMMAND...: pauses for twice as long as the command took, but for 0.1 to 1 s.
+# wait_until SECONDS COMMAND...: pauses for twice as long as the command took, but for 0.1 to 1 s. The last attempt shows its output.
 wait_until() {
         local end=$((SECONDS + $1)) tried_us pause_us
 
         shift
-        until tried_us=${EPOCHREALTIME/[.,]/} && "$@" >/dev/null 2>&1; do
-                [ $SECONDS -lt $end ] || return 1
+        while [ $SECONDS -lt $end ]; do
+                tried_us=${EPOCHREALTIME/[.,]/}
+                ! "$@" >/dev/null 2>&1 || return 0
                 pause_us=$((2 * (${EPOCHREALTIME/[.,]/} - tried_us)))
                 sleep "0.$((pause_us < 100000 ? 100000 : pause_us > 999999 ? 999999 : pause_us))"
         done
+        "$@" >&2 || return 1
 }
 
 # CLOCK_MONOTONIC, without a process and hence to 10 ms: it begins windows and says how long something took.

@@ -116,7 +116,7 @@ outage_report() {
         local client until summary requests failed accepted slowest late format='    %-14s %-16s %8s %7s %8s\n'
 
         until=$(now_ns)
-        declare -gA outage_totals=([requests]=0 [failed]=0 [accepted]=0 [slowest]=0 [late]=0)
+        declare -gA outage_totals=([requests]=0 [failed]=0 [accepted]=0 [slowest]=0 [late]=0 [lookups_failed]=0)
         # shellcheck disable=SC2059 # one format for all rows
         printf "$format" FROM TO REQUESTS FAILED SLOWEST
         for client in "${outage_clients[@]}"; do
@@ -125,7 +125,10 @@ outage_report() {
                 client=${client/#host/pod on host}
                 # shellcheck disable=SC2059
                 printf "$format" "${client%/*}" "${client_titles[${client#*/}]}" "$requests" "$failed" "$((slowest / 1000)).$((slowest % 1000 / 100)) s"
-                [[ $client != */dns ]] || continue
+                if [[ $client == */dns ]]; then
+                        outage_totals[lookups_failed]=$((outage_totals[lookups_failed] + failed))
+                        continue
+                fi
                 for summary in requests failed accepted late; do
                         outage_totals[$summary]=$((${outage_totals[$summary]} + ${!summary}))
                 done

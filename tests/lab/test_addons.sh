@@ -1,5 +1,6 @@
 #!/bin/bash
 # CoreDNS, kube-proxy and flannel: applied by init, twice without a change; what an operator changed is kept.
+# Step of lab/setup
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

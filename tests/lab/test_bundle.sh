@@ -2,8 +2,10 @@
 # Bare machines without a route out, and a signed bundle on the first only: after init, two joins and a worker, the bundle's product answers.
 # Its second version arrives and is undone. The first master then adds an image, is destroyed, and is replaced from another master.
 # reset removes what was installed.
-# The cluster has the hardened profile. With TEST_LONG=1, it has the default profile, is also upgraded from a second bundle, and the
+# The cluster has the hardened profile. In the case "upgrade", it has the default profile, is also upgraded from a second bundle, and the
 # upgrade is undone.
+# Step of lab/offline
+# Case upgrade: long, untimed
 # shellcheck disable=SC2016 # code for eval, and for shells in the machines
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
@@ -178,8 +180,8 @@ install_unusable_runc() { # MACHINE
 
 extra=lab.invalid/extra/workload:1
 use_bare_machines
-use_profile "$([ "${TEST_LONG:-0}" = 1 ] && echo default || echo hardened)"
-first=$([ "${TEST_LONG:-0}" = 1 ] && echo "$kube_old_minor" || echo "$kube_minor")
+use_profile "$([ "$TEST_CASE" = upgrade ] && echo default || echo hardened)"
+first=$([ "$TEST_CASE" = upgrade ] && echo "$kube_old_minor" || echo "$kube_minor")
 old=$(kube_version_of "$first")
 machines_fresh "${machines[@]}" "$worker"
 programs_of "$worker" >"$lab_out/before"
@@ -208,7 +210,5 @@ if [ "$first" != "$kube_minor" ]; then
         k delete node "$worker" >/dev/null
         upgrade_and_undo
         reset_is_complete host3
-else
-        masters=${machines[*]}
 fi
 finish

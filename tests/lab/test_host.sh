@@ -1,5 +1,6 @@
 #!/bin/bash
 # The phases host and runtime on a bare machine with containerd, twice; reset gives the bytes back.
+# Level: ci, untimed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner
@@ -74,7 +75,7 @@ controlPlaneEndpoint: api.nowhere.invalid:6443
 CONFIG
 }
 
-bare_ensure
+machines_fresh host1
 install_extras
 a_host
 wait_until 120 on host1 systemctl is-active containerd

@@ -1,6 +1,7 @@
 #!/bin/bash
 # init, join, join, while a client asks at the address: three voting etcd members, one machine with the address.
 # Before the third master joins it is refused for all that it must be refused for, and nothing is left on its disk or in etcd.
+# Step of lab/setup
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 

@@ -1,6 +1,8 @@
 #!/bin/bash
 # triarch adopts a cluster that the real kubeadm and keepalived run with a VRRP password, while clients keep working. Then a new
 # master joins it, and `adopt --finish` switches all masters to the lease.
+# Level: ci, untimed
+# Case faults: long, untimed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -79,7 +81,7 @@ expect "host1 writes a report, its configuration and its log" on host1 sh -ec 'm
         triarch report >out; tar xf ./*.tar.gz; triarch config show >config; journalctl -u "triarch*" >log'
 expect "only one file has the password" [ "$(password_files host1 /root/shown)" = /etc/triarch/vrrp.key ]
 expect "the new master has that file" [ "$(on host3 stat -c %a:%U:%G /etc/triarch/vrrp.key)" = 640:root:triarch ]
-if [ "${TEST_LONG:-0}" = 1 ]; then
+if [ "$TEST_CASE" = faults ]; then
         on host1 iptables -I INPUT -p udp --dport 7644 -j DROP
         shown=12 run host2 adopt --finish
         expect "a firewall that blocks the lease is found" exited 2 'host1 is not ready: .*UDP port 7644'
@@ -107,7 +109,7 @@ no_gap 1000
 
 wait_healthy
 mark
-if [ "${TEST_LONG:-0}" = 1 ]; then
+if [ "$TEST_CASE" = faults ]; then
         interrupt 'has switched' triarch_kill host2 adopt --finish || fail "--finish completed before it was killed"
         shown=12 run host1 adopt --finish
         expect "a second run follows the interrupted switch" exited 0 'The adoption is finished|nothing to do'
@@ -131,7 +133,7 @@ shown=20 run host1 status
 expect "status lists the other masters" exited 0 '^host2 +172' '^host3 +172'
 run host1 config diff
 expect "config diff still finds no drift" exited 0
-if [ "${TEST_LONG:-0}" = 1 ]; then
+if [ "$TEST_CASE" = faults ]; then
         run host3 reset --force
         expect "a master leaves" exited 0
         cluster_join host3

@@ -1,5 +1,7 @@
 #!/bin/bash
 # Configuration changes that are rolled back and one that reaches all masters, while clients in a pod keep working.
+# Step of lab/setup
+# Case crashes: long, untimed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -27,7 +29,7 @@ apply_with_crash_on() { # MASTER
         kill "$crashing" 2>/dev/null || true
 }
 
-# The kubelet's probe must be rejected for 30 seconds, so only the long test has this case.
+# The kubelet's probe must be rejected for 30 seconds, which is too long for CI.
 fail_a_probe() {
         on host1 mkdir -p /root/patches
         on host1 tee /root/patches/kube-apiserver.yaml >/dev/null \
@@ -57,6 +59,7 @@ crash_on_each() {
 }
 
 workload_ensure
+worker_syncs_often
 files=$(files_of "${machines[@]}") processes=$(processes_of host2 host3)
 capture_start
 probe_start 100
@@ -89,7 +92,7 @@ expect "and the rollback kept it" on host1 grep -rq no-such-flag /var/lib/triarc
 expect "the old API server is live again" livez "${machine_address[host1]}"
 expect "nothing restarted on the other masters" [ "$(processes_of host2 host3)" = "$processes" ]
 
-if [ "${TEST_LONG:-0}" = 1 ]; then
+if [ "$TEST_CASE" = crashes ]; then
         fail_a_probe
         crash_on_each
 fi

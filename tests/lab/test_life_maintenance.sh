@@ -1,5 +1,6 @@
 #!/bin/bash
 # `maintenance run --drain -- systemctl reboot` on the master that holds the VIP and runs CoreDNS and an application pod.
+# Step of lab/lifecycle
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -47,6 +48,4 @@ expect "CoreDNS runs on two nodes" poll 60 dns_is_spread
 no_gap 1000
 expect_pods_undisturbed
 k delete deployment on-master --wait=false >/dev/null
-# That takes the lock's two minutes, which a full run spends on test_life_renewal.sh. It ends with the same check.
-[ "${TEST_LONG:-0}" = 0 ] || expect "$active is Ready and uncordoned" poll 240 nodes_ready "${machines[@]}" "$worker"
 finish

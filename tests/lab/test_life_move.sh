@@ -1,6 +1,7 @@
 #!/bin/bash
 # Three masters and a worker are shut down, switched on in another subnet, moved with `cluster readdress`, and checked.
 # Two admission webhooks are down during the move.
+# Step of lab/site
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -96,8 +97,5 @@ for name in host1 "$worker"; do
         readdress "$name"
         expect "a repetition on $name changes nothing" said 'already moved'
 done
-if [ "$failures" = 0 ]; then # only test_life_witness.sh can continue at these addresses
-        flavor=moved
-        declare -p machine_address vip prefix flavor >"$lab_state/host1/moved"
-fi
+declare -p machine_address vip prefix >"$lab_state/moved" # for the next step
 finish

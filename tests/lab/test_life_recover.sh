@@ -2,6 +2,7 @@
 # Two of three masters are lost while pods run on a worker. `recover` continues from a snapshot on the third,
 # which is in standby for a maintenance at that moment. It then gets a new key for the Secrets, rotates all CAs and the service account
 # key, and a new master joins.
+# Step of lab/lifecycle
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
@@ -71,7 +72,7 @@ survivor=$(in_standby)
 [ -n "$survivor" ] || { survivor=host3 && run host3 maintenance begin; }
 expect "$survivor is in standby" [ "$(in_standby)" = "$survivor" ]
 read -r first second < <(printf '%s\n' "${machines[@]}" | grep -vx "$survivor" | xargs)
-masters='' kubectl_on=$survivor cluster_ca=${cluster_ca/host1/$survivor}
+kubectl_on=$survivor cluster_ca=${cluster_ca/host1/$survivor}
 before=$(pods)
 k create configmap before-snapshot >/dev/null
 run "$survivor" snapshot save /root/snapshot --force

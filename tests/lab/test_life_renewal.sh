@@ -1,5 +1,6 @@
 #!/bin/bash
 # All certificates of all masters are renewed while clients keep working. Then the commands that only read or export.
+# Step of lab/lifecycle
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# One command upgrades three masters and two workers by one minor version from a bundle, while clients in a pod keep working. In a
-# full run the cluster is the one that test_upgrade.sh has left: the oldest release created it. host3 and host5 have a kubelet that
-# triarch installed and replaces; the other nodes wait for their package.
+# One command upgrades three masters and two workers by one minor version from a bundle, while clients in a pod keep working.
+# host3 and host5 have a kubelet that triarch installed and replaces; the other nodes wait for their package.
+# Step of lab/lifecycle
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 # shellcheck source=tests/lab/bundles.sh
@@ -41,7 +41,7 @@ etcd_started_once() {
         [ "$(k -n kube-system get pods -l component=etcd -o 'jsonpath={.items[*].status.containerStatuses[0].restartCount}')" = "0 0 0" ]
 }
 
-# The tests that follow expect packages, and no bundle.
+# The next steps expect packages, and no bundle.
 return_to_packages() {
         local name
 
@@ -106,5 +106,4 @@ expect "kubeadm upgrade plan agrees" exited 0 "Cluster version: v?${kube_version
 expect_hardened "${machines[@]}"
 workload_unprotect
 return_to_packages
-flavor=$stack # the cluster now has the default version
 finish

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A master is removed, reset and joined again as a witness. The two masters and the witness then survive the loss of a master.
+# Step of lab/site
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -7,9 +8,8 @@ lab_enter "$@"
 source "$lab_dir/webhook.sh"
 
 # shellcheck source=/dev/null
-[ -z "$(flavor=moved left_by)" ] || source "$lab_state/host1/moved" # the addresses after test_life_move.sh
+source "$lab_state/moved" # the addresses after test_life_move.sh
 workload_ensure
-masters= # no other test starts with a witness
 webhook_block DELETE nodes host3
 mark
 run host1 master remove host3
@@ -17,7 +17,7 @@ expect "host3 is removed, although a webhook keeps its Node" exited 0 'warning: 
 webhook_remove host3 host1 host2
 k delete node host3 --ignore-not-found >/dev/null
 expect "it stops its control plane" wait_until 120 on host3 test ! -e /etc/kubernetes/manifests/etcd.yaml
-[ "${TEST_LONG:-0}" = 1 ] || on host3 pkill -KILL -x kube-apiserver || true # without its etcd, it takes 30 s to stop
+on host3 pkill -KILL -x kube-apiserver || true # without its etcd, it takes 30 s to stop
 run host3 reset --force
 expect "it is reset" exited 0
 read -ra words <<<"$(join_words)"

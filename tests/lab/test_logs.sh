@@ -1,15 +1,11 @@
 #!/bin/bash
-# A bad flag stops all API servers, and one `triarch logs` shows the cause from every master. The test uses the masters that the
-# previous test has left, and does not repair the cluster.
+# A bad flag stops all API servers, and one `triarch logs` shows the cause from every master. The cluster stays broken.
+# Step of lab/lifecycle
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
-if [ ! -e "$left" ] || ! machine_running "$worker" || ! machine_is_node "$worker"; then
-        workload_ensure
-fi
-rm -f "$left"
-masters='' names=()
+names=()
 for name in "${machines[@]}"; do
         ! machine_running "$name" || names+=("$name")
 done

@@ -1,6 +1,8 @@
 #!/bin/bash
-# The worker and then the VIP's holder lose power. triarch withdraws their endpoints and reports it, and `node out-of-service` frees a
-# stateful pod. Everything returns with the nodes. The test checks who acted; tests/bench/outage measures how fast.
+# The worker loses power. triarch withdraws its endpoints and reports it, and `node out-of-service` frees a stateful pod. Everything
+# returns with the node. The case "holder" then does the same to the VIP's holder, and requires that no new connection fails.
+# Step of lab/site
+# Case holder: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/outage.sh
@@ -96,7 +98,6 @@ lose() { # NODE SERVICES_REGEX
         expect "all nodes have the timeout for unanswered SYNs" poll 120 has_syn_timeout "${machines[@]}" "$worker"
         outage_begin "$1"
         expect "$1 loses power, and leaves every Service" wait_until 60 is_withdrawn "$1"
-        withdrawn_ms=$((($(now_ns) - mark_ns) / 1000000))
         expect_output "triarch has changed the endpoints" 10 "$2" changed_by_triarch
         expect_output "and marked the pod" 10 '^False +NodeUnreachable' ready_condition pods -l app=shop --field-selector "spec.nodeName=$1"
         expect "the journal has the verdict" prints "$1 is down" verdicts
@@ -110,12 +111,7 @@ lose() { # NODE SERVICES_REGEX
 expect_served() {
         expect "all requests succeed again" outage_watch 0
         outage_report
-        # A client sends its last SYN after 7 s, and an earlier one can keep a dead endpoint for 2 s.
-        if [ "$withdrawn_ms" -lt 5000 ]; then
-                expect "no new connection has failed" [ "${outage_totals[failed]}" = 0 ]
-        else
-                say "  the failed connections are not judged, because the withdrawal took up to $withdrawn_ms ms on this machine"
-        fi
+        [ "$TEST_CASE" != holder ] || expect "no new connection has failed" [ "${outage_totals[failed]}" = 0 ]
         outage_end >/dev/null
 }
 
@@ -162,21 +158,21 @@ k delete statefulset database --wait=false >/dev/null
 machine_boot "$worker"
 shop_settle
 
-active=$(vip_holders)
-survivor=$(other_masters "$active" | sed -n 1p)
-lose "$active" 'default/kubernetes .*default/shop'
-expect_served
-machine_boot "$active"
-cluster_settle
-shop_settle
-say "  ok: both nodes are back in every Service"
-expect "triarch removes the taint and its other marks from $worker" poll 120 is_unmarked "$worker"
-[ "${TEST_LONG:-0}" != 1 ] || expect "and from $active" poll 120 is_unmarked "$active"
+if [ "$TEST_CASE" = holder ]; then
+        active=$(vip_holders)
+        survivor=$(other_masters "$active" | sed -n 1p)
+        lose "$active" 'default/kubernetes .*default/shop'
+        expect_served
+        machine_boot "$active"
+        cluster_settle
+        shop_settle
+fi
+expect "triarch removes the taint and its other marks" poll 120 is_unmarked "${machines[@]}" "$worker"
 expect "no pod stays marked" poll 120 all_pods_are_ready
 expect "the status names no failed node" poll 90 status_is_clear
 
 k delete -f /root/lab/shop.yaml --wait=false >/dev/null
-# The taint has evicted the workload that the next test expects.
+# The taint has evicted the workload that the next step expects.
 k delete pod clients --ignore-not-found >/dev/null
 rm -f "$client_logs"/*
 workload_start

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The objects that init and join have made: rights, nodes, cluster-info with its signature.
+# Step of lab/setup
 # shellcheck source=tests/lab/cluster.sh
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"

@@ -2,6 +2,7 @@
 # `triarch drill` walks the address over all three and home. Then the active machine loses its power: the address answers from
 # another and stays there when it is back; while it is down a drill is refused. DNS in pods survives that, and a stopped agent
 # does not disturb it. Prometheus and the status page report the loss.
+# Level: long, timed
 source "$(dirname "$0")/changes.sh"
 source "$lab_dir/monitoring.sh"
 lab_enter "$@"
@@ -50,31 +51,13 @@ vip_stayed() {
         [ "$(vip_holders) $takeovers" = "$next 0" ]
 }
 
-# The booting machine shares its processors with the holder, whose API server can then time out, which moves the VIP
-# (docs/health.md). Only that move is a reason to measure again.
-boots_again() {
-        if machine_running "$active"; then # the measurement is repeated
-                machine_kill "$active"
-                wait_until 60 moved || fail "no other machine took the address"
-                next=$(vip_holders)
-        fi
+comes_back() {
         mark
         machine_boot "$active"
         cluster_settle
         measure
         say "  $active is back: the address is at $(vip_holders), longest gap $gap_ms ms, changes of owner $takeovers"
-        vip_stayed || ! grep -q "^$next .*apiServer: .* timed out" <<<"$(moves $((($(now_ns) - mark_ns) / 1000000)))"
-}
-
-comes_back() {
-        judged busy boots_again || true
         expect "the address stayed at $next" vip_stayed
-}
-
-# A machine without an answer in time gives the address back: so does one that is not let run.
-walks() {
-        timed on "$asked" triarch drill
-        [ "$status" = 0 ] || ! grep -q '^VIP .* is held by' "$log" # a refusal to start is not repeated
 }
 
 drill_refused() {
@@ -90,8 +73,8 @@ active=$(vip_holders)
 asked=host2
 [ "$active" != host2 ] || asked=host3
 capture_start
-probe_start $((${TEST_LONG:-0} ? 10 : 40)) # a hundred TLS handshakes a second take half a core
-judged busy walks || true
+probe_start
+timed on "$asked" triarch drill
 sed 's/^/    /' "$log"
 expect "the drill on $asked succeeds" [ "$status" = 0 ]
 expect "three moves" [ "$(grep -c ' -> .*responses' "$log")" = 3 ]
@@ -106,7 +89,7 @@ on "$active" systemctl start triarch-agent
 cluster_settle
 monitoring_sees_health host1
 
-for trial in $(few 1 5); do
+for trial in 1 2 3; do
         within 1000 power_loss
         expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
         [ "$trial" -gt 1 ] || drill_refused

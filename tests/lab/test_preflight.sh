@@ -1,5 +1,6 @@
 #!/bin/bash
 # init is refused for what it would run into, by kubeadm's names where kubeadm has them; nothing is left on disk.
+# Level: ci, untimed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner
@@ -70,7 +71,7 @@ PYTHON
 
 pids=()
 trap background_end EXIT
-bare_ensure
+machines_fresh host1
 disk_list host1 >"$lab_out/before"
 
 timed on host1 triarch init --vip "$vip/$prefix"
@@ -134,5 +135,4 @@ disk_list host1 >"$lab_out/after"
 expect "nothing is left on disk" cmp "$lab_out/before" "$lab_out/after"
 bend host1
 wait_clocks host1
-masters=bare                            # test_init_killed shows that init goes through now
 finish

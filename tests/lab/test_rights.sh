@@ -1,5 +1,6 @@
 #!/bin/bash
 # What the running services may do: the agent has four capabilities and reads no key but its own two, the services of root have none.
+# Step of lab/setup
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

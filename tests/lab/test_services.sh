@@ -1,7 +1,9 @@
 #!/bin/bash
 # serviceAddresses: `config apply` adds a pool, Helm installs a chart, and a client outside the cluster reaches it,
-# also in a partition. TEST_LONG=1 continues with a rolling update, kube-proxy's nftables mode, a power loss without API
+# also in a partition. The case "faults" continues with a rolling update, kube-proxy's nftables mode, a power loss without API
 # servers, a changed pool and a recovery.
+# Step of lab/site
+# Case faults: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -43,7 +45,7 @@ install_nftables() { # MACHINE...
 
         for name; do
                 install_libnftables "$name"
-                [ "${TEST_LONG:-0}" != 1 ] || install "$(command -v nft)" "$lab_state/$name/root/usr/sbin/"
+                [ "$TEST_CASE" != faults ] || install "$(command -v nft)" "$lab_state/$name/root/usr/sbin/"
         done
 }
 
@@ -92,7 +94,7 @@ observed() { # EVENT [LIMIT_MS]
         vip=$local_ip measure
         say "  $1: longest gap $gap_ms ms, changes of owner $takeovers, two owners $overlap_ms ms"
         expect "$1: never two owners" [ "${overlap_ms%.*}" -lt 1 ]
-        [ "${TEST_LONG:-0}" != 1 ] || expect "$1: the client does not wait for Kubernetes" [ "${gap_ms%.*}" -lt "${2:-2000}" ]
+        [ "$TEST_CASE" != faults ] || expect "$1: the client does not wait for Kubernetes" [ "${gap_ms%.*}" -lt "${2:-2000}" ]
         check "$1: both Services answer" wait_until 30 both_answer
 }
 
@@ -153,12 +155,8 @@ partition "$owner" -I
 check "the address leaves a master that is cut off from the others" wait_until 10 left $local_ip "$owner"
 observed partition
 partition "$owner" -D
-if [ "${TEST_LONG:-0}" = 1 ]; then
-        sleep 35 # longer than the delay of serviceFailback
-        check "and does not return to it" left $local_ip "$owner"
-fi
 
-if [ "${TEST_LONG:-0}" != 1 ]; then
+if [ "$TEST_CASE" != faults ]; then
         helm uninstall front >/dev/null
         k delete service web-outside >/dev/null
         shown=3 run host1 rollout undo "${quickly[@]}"
@@ -203,7 +201,8 @@ no_api_server() {
         done
 }
 
-masters='' # the recovery at the end leaves a different cluster
+sleep 35 # longer than the delay of serviceFailback
+check "the address does not return to $owner" left $local_ip "$owner"
 install_nftables "$worker"
 mark
 timed helm upgrade front "$lab_dir/chart" --wait --timeout 120s --reuse-values --set revision=2

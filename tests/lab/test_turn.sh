@@ -1,10 +1,10 @@
 #!/bin/bash
 # What people say to the turn: `maintenance pause` and `resume`, `maintenance begin`, `status` and `end`. Whole turns take minutes:
 # test_restarts.sh and test_maintenance.sh have those.
+# Step of lab/offline
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 
-[ "$(flavor=bare left_by)" != "${machines[*]}" ] || flavor=bare # the cluster of test_bundle.sh will do
 cluster_ensure
 scheduler=$(container host2 kube-scheduler)
 expect "paused on host1" on host1 triarch maintenance pause
@@ -33,5 +33,4 @@ expect "dead, it still has the turn" wait_until 60 told 's["turn"]["node"] == "h
 expect "until a person takes it away" wait_until 60 on host3 triarch maintenance end --node host1
 on host2 systemctl restart triarch-upkeep # as the timer would start it
 expect "then the scheduler of host2 is restarted" wait_until 120 restarted host2 kube-scheduler "$scheduler"
-masters=
 finish

@@ -2,6 +2,7 @@
 # Three masters of the oldest release get this version's package, one after the other: the address has one owner all the time and
 # is never away for longer than a planned move takes, masters of both versions tell one another their health, and what the
 # release has stored is read.
+# Step of lab/lifecycle
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 use_old_version
@@ -36,7 +37,7 @@ cluster_settle
 before=$(on host1 sha256sum /etc/triarch/vip.key /etc/triarch/members.json /etc/kubernetes/pki/ca.crt)
 words=$(join_words host1 --worker)
 capture_start
-probe_start $((${TEST_LONG:-0} ? 10 : 40)) # a hundred TLS handshakes a second take half a core
+probe_start 40 # a hundred TLS handshakes a second take half a core
 
 # The owner in the middle: its address goes to an older master, and is heard by a newer one.
 owner=$(vip_holders)
@@ -71,5 +72,4 @@ machine_boot host4
 timed on host4 triarch join $words "${join_options[@]}"
 expect "a token of the release lets a machine in" [ "$status" = 0 ]
 workload_start
-masters=${machines[*]}
 finish

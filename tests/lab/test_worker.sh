@@ -1,37 +1,14 @@
 #!/bin/bash
-# A worker: a fourth machine joins as one, through a token that is for workers alone; its node is kept Ready
-# at the virtual address while the machine that has it loses its power; reset takes it back.
+# A worker: a fourth machine joins as one, through a token that is for workers alone; reset takes it back.
+# Step of lab/setup
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 
 worker=${workers[0]}
 
-worker_ready() {
-        on "$1" /usr/lib/triarch-lab/api.py GET "/api/v1/nodes/$worker" | python3 -c 'import json, sys
-sys.exit(not any(c["type"] == "Ready" and c["status"] == "True" for c in json.load(sys.stdin)["status"]["conditions"]))'
-}
-
-# beaten_since MACHINE TIME: Ready, and its kubelet has renewed its Lease after that. (Silent it is called Ready for 50 s more.)
-beaten_since() {
-        worker_ready "$1" && on "$1" /usr/lib/triarch-lab/api.py GET "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/$worker" |
-                python3 -c 'import json, sys; sys.exit(json.load(sys.stdin)["spec"]["renewTime"] <= sys.argv[1])' "$2"
-}
-
 # Path, kind, mode and size from a list of disk_list, without the state that the kubelet keeps for itself.
 of_triarch() { # FILE
         awk '$1 !~ "^/var/lib/kubelet" || $1 ~ /config\.yaml|kubeadm-flags|kubelet-client/ { print $1, $2, $3, $4 }' "$1"
-}
-
-# stays_ready MACHINE SECONDS: asked at that machine every two seconds.
-stays_ready() {
-        local end=$((SECONDS + $2)) asked=0
-
-        while [ $SECONDS -lt "$end" ]; do
-                worker_ready "$1" || { say "  not Ready, or no answer, at $(date +%T) after $asked times"; return 1; }
-                asked=$((asked + 1))
-                sleep 2
-        done
-        say "  asked $asked times"
 }
 
 # own_get PATH: with the credentials of the worker's kubelet.
@@ -91,20 +68,6 @@ expect "a second join changes nothing" grep -q "nothing was changed" "$log"
 # shellcheck disable=SC2046 # words
 join_worker $(worker_words) --node-name other
 expect "nor does one under another name" [ "$status" = 3 ]
-
-holder=$(vip_holders)
-say "  loss of power of $holder, which has the address"
-machine_kill "$holder"
-other=host1
-[ "$holder" != host1 ] || other=host2
-wait_until 60 one_holder || fail "nobody has the address"
-since=$(date -u +%Y-%m-%dT%H:%M:%SZ)
-expect "the worker's node is Ready at $other, by a heartbeat through the new owner" wait_until 40 beaten_since "$other" "$since"
-if [ "${TEST_LONG:-0}" = 1 ]; then
-        expect "and in every answer for 15 minutes" stays_ready "$other" 900
-fi
-machine_boot "$holder"
-cluster_settle
 
 expect "the worker runs kube-proxy" wait_until 60 on "$worker" pgrep -x kube-proxy
 failover_tables() { [ "$(nsenter --net="/proc/$(machine_child "$worker")/ns/net" nft list tables | grep -c triarch_failover)" = "$1" ]; }

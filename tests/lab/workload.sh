@@ -23,10 +23,11 @@ k() {
 poll() {
         local end=$((SECONDS + $1))
 
-        until "${@:2}" >/dev/null 2>&1; do
-                [ $SECONDS -lt $end ] || return 1
+        while [ $SECONDS -lt $end ]; do
+                ! "${@:2}" >/dev/null 2>&1 || return 0
                 sleep 1
         done
+        "${@:2}" >&2 || return 1
 }
 
 # Prints the nodes of the ready pods with a label that are not terminating, each node once.
@@ -123,7 +124,7 @@ node_is_lost() { # NODE
 }
 
 # A cluster of three masters and the worker, with the application and its clients running, and CoreDNS on two nodes.
-# It reuses what the previous test has left.
+# It keeps what earlier steps of the scenario have created.
 workload_ensure() {
         cluster_ensure
         if ! machine_running "$worker" || [ ! -e "$client_logs/dns" ]; then
@@ -133,7 +134,7 @@ workload_ensure() {
         fi
         poll 120 dns_is_spread || { workload_report; die "CoreDNS runs only on $(dns_nodes)"; }
         wait_until 60 clients_served || { workload_report; die "the clients in the pod get no answers"; }
-        # If the previous test has rebooted the worker, the SYNs from before kube-proxy's start would block their ports for 120 s.
+        # If an earlier step has rebooted the worker, the SYNs from before kube-proxy's start would block their ports for 120 s.
         on "$worker" conntrack -D -p tcp --state SYN_SENT >/dev/null 2>&1 || true
 }
 

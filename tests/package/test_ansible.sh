@@ -1,5 +1,6 @@
 #!/bin/bash
 # ansible-lint accepts the role and its playbook. lab/ansible runs them.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/lib.sh"
 

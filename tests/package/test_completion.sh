@@ -1,5 +1,6 @@
 #!/bin/bash
 # Completion works in the real bash, zsh and fish: with the installed scripts, and with those of `triarch completion`.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/lib.sh"
 

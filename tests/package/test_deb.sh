@@ -1,5 +1,6 @@
 #!/bin/bash
 # The Debian package, by what dpkg and lintian say of it. Installing, removing and purging it: lab/package.
+# Level: ci, untimed
 source "$(dirname "$0")/lib.sh"
 
 package DEB

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Every command has its own help, and accepts every option that its help lists. The commands really run, because most refusals
 # come after parsing. They run as nobody, without a network and with an empty /run, so they cannot reach or change anything.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/lib.sh"
 [ "$(id -u)" = 0 ] || { echo "needs root"; exit 77; }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The RPM package: what rpm says of it, and what its scripts do in a tree of the lab, as which Debian's serves: rpm's database is
 # empty there, so nothing that it asks for is found.
+# Level: ci, untimed
 source "$(dirname "$0")/lib.sh"
 [ "$(id -u)" = 0 ] || { echo "needs root"; exit 77; }
 tree=$("$top/tests/lab/tree")

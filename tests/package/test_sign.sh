@@ -1,5 +1,6 @@
 #!/bin/bash
 # The signature of a release's checksums, verified with the commands of the manual.
+# Level: ci, untimed
 # shellcheck disable=SC2317 # functions that `holds` calls
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/lib.sh"

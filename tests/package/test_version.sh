@@ -1,5 +1,6 @@
 #!/bin/bash
 # What packaging/version.cmake makes of commits, changed files and archives; and that dpkg and rpm take the later for newer.
+# Level: ci, untimed
 source "$(dirname "$0")/lib.sh"
 
 export GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_NAME=n GIT_AUTHOR_EMAIL=n@example GIT_COMMITTER_NAME=n GIT_COMMITTER_EMAIL=n@example

@@ -2,6 +2,7 @@
  * change, and in random histories of everything that can go wrong in years. Exit status 0: they hold, and all
  * kinds of trouble have happened; 1: not so; 3: wrong use. */
 #include "tests/sim/turn_batch.h"
+#include "tests/unit/seed.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +21,7 @@ static const struct {
         const char *name;
         enum lock_step step;
         enum ts_truth truth;
-        unsigned faults, long_faults; /* the second with TEST_LONG */
+        unsigned faults, long_faults; /* the second in the full case */
 } orders[] = {
         { "API server restarts", LOCK_STEP_APISERVER, TS_GOOD, 0, 1 },
         { "API server does not start", LOCK_STEP_APISERVER, TS_CRASHES, 0, 1 },
@@ -40,7 +41,7 @@ static double seconds(void) {
 
 /* 0: no claim is violated, and what does no harm reaches its end. */
 static int one_order(unsigned k) {
-        unsigned faults = getenv("TEST_LONG") ? orders[k].long_faults : orders[k].faults;
+        unsigned faults = test_is_full() ? orders[k].long_faults : orders[k].faults;
         double begin = seconds();
         struct ts_orders o;
         unsigned all = 0;

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks the manual against the program: links, command lines, examples, the JSON Schema and the reference pages.
 # The arguments select tests, for example docs_links.
+# Level: ci, untimed
 set -euo pipefail
 cd "$(dirname "$0")"
 export TRIARCH=${TRIARCH:-$PWD/../../build/release/triarch}

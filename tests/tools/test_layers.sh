@@ -1,5 +1,6 @@
 #!/bin/bash
 # tests/layers accepts a correct tree, and reports each kind of violation.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/../package/lib.sh"
 

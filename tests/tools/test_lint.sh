@@ -1,5 +1,6 @@
 #!/bin/bash
 # tests/lint fails on a finding in a new file of each language, and skips the same file when it is exempt.
+# Level: ci, untimed
 # shellcheck disable=SC2016 # the samples are shell code
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/../package/lib.sh"
@@ -38,7 +39,7 @@ rejects c tests/new/good.h bugprone-macro-parentheses <<<$'#define ANSWER 0\n#de
 rejects shell tests/new/bad.sh SC2086 <<<'rm $1'
 rejects shell tests/new/script SC2086 <<<$'#!/usr/bin/env bash\nrm $1'
 rejects shell .ci/script SC3010 <<<$'#!/bin/sh\n[[ -n $1 ]]'
-TEST_LONG=1 rejects shell tests/new/typo.sh SC2154 <<<$'. "$(dirname "$0")/library.sh"\necho "$greeting $unknown"'
+TEST_CASE=full rejects shell tests/new/typo.sh SC2154 <<<$'. "$(dirname "$0")/library.sh"\necho "$greeting $unknown"'
 rejects python tests/new/bad.py F401 <<<'import os'
 rejects python tests/new/program F821 <<<$'#!/usr/bin/env python3\nprint(unknown)'
 exit "$failed"

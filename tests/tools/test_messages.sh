@@ -1,5 +1,6 @@
 #!/bin/bash
 # Every message that docs/troubleshooting.md quotes under "By message" exists in the product's source.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/../package/lib.sh"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The packaged alerting rules and dashboard, and the manual's Prometheus configuration. The lab runs them (power_loss).
+# Level: ci, untimed
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 command -v promtool >/dev/null || { echo "skipped: needs promtool"; exit 77; }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Without micromamba, tests/lab/programs downloads from the release sites: here from a mirror on loopback.
 # A download that fails in any way installs nothing.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/../package/lib.sh"
 

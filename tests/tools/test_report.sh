@@ -1,5 +1,6 @@
 #!/bin/bash
 # The results that tests/run prints and its exit status: for scripts, for CTest's tests, and for a fuzzer's finding.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/../package/lib.sh"
 

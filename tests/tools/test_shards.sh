@@ -1,5 +1,6 @@
 #!/bin/bash
 # The shards of tests/run --long: the rules of the split, and that the workflow's shards run every test exactly once.
+# Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/../package/lib.sh"
 cd "$top"

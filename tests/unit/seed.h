@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stdlib.h>
+#include <string.h>
 
 static inline unsigned test_seed(void) {
         const char *given = getenv("TEST_SEED");
@@ -11,9 +12,16 @@ static inline unsigned test_seed(void) {
         return given ? (unsigned)strtoul(given, NULL, 0) : 1;
 }
 
-/* Selects one of every `step` repetitions of an expensive check, and all of them with TEST_LONG. */
+/* Tells whether this run is the test's case "full" (see tests/catalog). */
+static inline bool test_is_full(void) {
+        const char *name = getenv("TEST_CASE");
+
+        return name && strcmp(name, "full") == 0;
+}
+
+/* Selects one of every `step` repetitions of an expensive check, and all of them in the full case. */
 static inline bool test_sampled(size_t repetition, size_t step) {
-        return getenv("TEST_LONG") || (repetition + test_seed()) % step == 0;
+        return test_is_full() || (repetition + test_seed()) % step == 0;
 }
 
 #endif

@@ -1,7 +1,7 @@
 ---
 # By default a stopping API server waits for its watches until it is killed after 30 s. This saves that time where
 # the kubelet or systemd stops it, as in a reboot. A rollout does not need it.
-# The demo, the benchmarks and TEST_LONG=1 keep the default.
+# Only LAB_FRUGAL=1 uses this file.
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 apiServer:

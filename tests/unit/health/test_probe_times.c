@@ -1,5 +1,6 @@
 /* When the probes ask, when a held connection is cut, and how soon that and silence are reported. */
 #include "tests/unit/probe_server.h"
+#include "tests/unit/seed.h"
 
 static void test_refused_is_asked_again_soon(void **state) {
         struct fixture f;
@@ -165,7 +166,7 @@ static unsigned connection_port(void) {
         return port;
 }
 
-/* A server shows a renewed certificate only on a new connection. The minute passes only with TEST_LONG. */
+/* A server shows a renewed certificate only on a new connection. The minute passes only in the full case. */
 static void test_a_connection_is_reused_for_a_minute(void **state) {
         pid_t pid = serve(ok_reply);
         struct fixture f;
@@ -178,7 +179,7 @@ static void test_a_connection_is_reused_for_a_minute(void **state) {
         http_probe_now(f.probe);
         spin_until_reports(&f.seen, 2);
         assert_int_equal(connection_port(), first);
-        if (getenv("TEST_LONG")) {
+        if (test_is_full()) {
                 spin(&f.seen, 63000);
                 http_probe_now(f.probe);
                 spin_until_reports(&f.seen, f.seen.n + 1);

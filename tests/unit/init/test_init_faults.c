@@ -21,9 +21,10 @@ static void empty(const struct tree *t) {
         assert_int_equal(mkdir(t->dir, 0700), 0);
 }
 
-/* Every so many points, and each in turn with TEST_LONG. The message of a failure has the point's number. */
+/* Every so many points, and each in turn in the full case. The message of a failure has the point's number.
+ */
 static size_t points_apart(void) {
-        return getenv("TEST_LONG") ? 1 : 41;
+        return test_is_full() ? 1 : 41;
 }
 
 static void at_many_points(struct tree *t, bool full, int want) {

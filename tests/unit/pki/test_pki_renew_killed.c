@@ -1,5 +1,5 @@
 /* A renewal that is killed, or runs out of disk, at each of its writes: every certificate is the old one or
- * the new one, with its key, and the next run completes the rest. Without TEST_LONG, every third write is
+ * the new one, with its key, and the next run completes the rest. By default, every third write is
  * tried. */
 #include "pki/renew.h"
 #include "tests/unit/faults.h"
@@ -49,7 +49,7 @@ static void assert_whole(const struct pki_params *p, long point) {
 
 static void stop_everywhere(void *state, bool full) {
         struct pki_params p = fixture_master(state, LATER);
-        long step = getenv("TEST_LONG") ? 1 : 3, n = 1 + (long)(test_seed() + full) % step;
+        long step = test_is_full() ? 1 : 3, n = 1 + (long)(test_seed() + full) % step;
 
         for (; n < MAX_POINTS && !run_with_fault(&p, n, full); n += step) {
                 assert_whole(&p, n);

@@ -1,5 +1,5 @@
 /* The issue stage of a rotation is killed, or runs out of disk, at each of its writes. A boot then completes
- * it, or a rollback reverts it, and all files match. Without TEST_LONG, every 17th write is tried. */
+ * it, or a rollback reverts it, and all files match. By default, every 17th write is tried. */
 #include "tests/unit/faults.h"
 #include "tests/unit/rotation_fixture.h"
 #include "tests/unit/seed.h"
@@ -23,7 +23,7 @@ static bool issue_with_fault(const struct pki_params *p, const struct versions *
 
 static void stop_everywhere(void *state, bool full, bool boots) {
         const struct pki_params p = fixture_master(state, FIXTURE_NOW + 60);
-        long step = getenv("TEST_LONG") ? 1 : 17, n = 1 + (long)(test_seed() + full + 2UL * boots) % step;
+        long step = test_is_full() ? 1 : 17, n = 1 + (long)(test_seed() + full + 2UL * boots) % step;
         CLEANUP(versions_done) struct versions v = { 0 };
         struct pki_error e;
 

@@ -5,6 +5,7 @@
 #include "agent/state/members/lost.h"
 #include "agent/state/render/static_pod.h"
 #include "tests/unit/faults.h"
+#include "tests/unit/seed.h"
 #include "tests/unit/tmpdir.h"
 #include <glob.h>
 #include <sys/wait.h>
@@ -126,11 +127,10 @@ static bool fail_at(long point, bool full) {
 }
 
 static void fail_everywhere(bool full, long stride) {
-        const char *all = getenv("TEST_LONG");
         long point = 1;
 
         while (fail_at(point, full))
-                point += all && *all == '1' ? 1 : stride;
+                point += test_is_full() ? 1 : stride;
         print_message("%ld points\n", point);
         assert_true(point > 50);
 }

@@ -2,6 +2,7 @@
 #include "agent/base/common/archive_lib.h"
 #include "agent/machine/runtime/image_archive.h"
 #include "agent/machine/runtime/registry_auth.h"
+#include "tests/unit/seed.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 
@@ -254,7 +255,7 @@ static void test_damaged(void **state) {
         assert_int_equal(fread(bytes, 1, (size_t)size, f), size);
         fclose(f);
         /* Seven has no factor in common with a block's 512: each place of a header is met in one of them. */
-        for (long i = 0; i < size; i += getenv("TEST_LONG") ? 1 : 7) {
+        for (long i = 0; i < size; i += test_is_full() ? 1 : 7) {
                 struct image_archive *a = NULL;
                 struct error e;
 

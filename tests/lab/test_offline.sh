@@ -1,0 +1,4 @@
+#!/bin/bash
+# Bare machines form a hardened cluster from a signed bundle, which then goes through the maintenance commands.
+# Level: ci, untimed
+exec "$(dirname "$0")/steps" bundle turn

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster whose address keepalived has is adopted while a client asks through it: backups first, the active machine last; back again; again.
 # The masters' files are those of `init` and `join`; test_life_adopt.sh adopts a cluster of the real kubeadm.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

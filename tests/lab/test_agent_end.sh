@@ -1,5 +1,6 @@
 #!/bin/bash
 # The agent of the active machine ends: stopped, killed, frozen. The address leaves in each case.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The Ansible role installs the latest release on bare machines, creates a cluster from a bundle, adds a witness and a worker,
 # and upgrades all of them to this version.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/bundles.sh

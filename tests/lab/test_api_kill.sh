@@ -1,5 +1,6 @@
 #!/bin/bash
 # The API server process of the active machine is killed: the address moves.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # kubernetesServiceOnVIP: `config apply` switches it on while a pod uses the API, the endpoint follows a new VIP and is
 # restored after a deletion, and the switch back returns the masters. tests/bench/watches covers `init` and a power loss.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/api_service.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster that was created from an unsigned bundle gets bundleKeys. Joins and upgrades then need a signature, and the key is rotated.
 # The bundles' programs are scripts, and the runtime is not containerd. test_bundle.sh installs real programs from a signed bundle.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/bundles.sh

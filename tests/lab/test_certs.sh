@@ -2,6 +2,7 @@
 # Certificates that live for a minute: twice all of them are renewed while a client opens a
 # new verified connection all the time, one master without power meanwhile. Leaves are renewed without a quorum, too. Then all
 # machines are off until every certificate has ended: switched on again, the cluster serves without a person.
+# Level: long, timed
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner

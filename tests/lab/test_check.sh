@@ -1,5 +1,6 @@
 #!/bin/bash
 # `triarch check` in a healthy cluster, with three faults at once, and interrupted. TEST_LONG=1 adds more faults and SIGKILL.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 # shellcheck disable=SC2154 # the variables of the sourced files
 source "$(dirname "$0")/changes.sh"

@@ -1,6 +1,8 @@
 #!/bin/bash
 # A master alone, which has nobody to ask or to give the address to: a broken etcd, a person who interferes with a step, what
 # `adopt` may not take in, and an etcd that ends after the point of no return.
+# Level: long, timed
+# Also installs Kubernetes 1.34
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Around `triarch config`: patches and a master that joins later, other kinds of settings, `undo`, a broken etcd, a refutation on
 # the second master, changes by hand and by kubeadm, a master that is off, and an address that is taken away.
+# Level: long, timed
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,6 +1,7 @@
 #!/bin/bash
 # One master and a worker from a bundle: manifests from the configuration, also bad ones; images for a node that is off or has no room; and
 # a bundle with another container runtime, which fails, succeeds and is undone. lab/bundle has the ordinary delivery.
+# Level: long, timed
 # shellcheck disable=SC2016 # code for eval, and for shells in the machines
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"

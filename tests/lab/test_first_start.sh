@@ -1,6 +1,7 @@
 #!/bin/bash
 # A learner's first start, in a real containerd: it gets the leader's snapshot, so that the kubelet's etcd needs none. Its pod is gone
 # after a join, after one that was killed and repeated, and after --undo. A first start that fails does not fail the join.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

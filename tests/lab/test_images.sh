@@ -1,6 +1,7 @@
 #!/bin/bash
 # `images add` with two masters and a worker that has its real timer: beside the last release that stored whole archives, in each role,
 # and then with a second version and damaged blobs.
+# Level: long, timed
 # shellcheck disable=SC2016 # code for shells in the machines
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A second init changes nothing; with a generated file deleted it makes just that file again. So does a join.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,5 +1,6 @@
 #!/bin/bash
 # init is killed at several moments and repeated: it completes, and reset takes the machine back.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A control plane of IPv6 alone: init, join, join; /livez at the address; the machine that has it loses its power.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,6 +1,7 @@
 #!/bin/bash
 # join is killed at every step of the program's own table, and repeated: it completes. Killed and taken back, it leaves nothing;
 # lab/join_undo shows that for every step.
+# Level: long, timed
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Two machines want etcd's one place for a learner: at the same moment, behind one that is stuck, behind one that is being promoted.
+# Level: long, timed
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner

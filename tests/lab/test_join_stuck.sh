@@ -1,5 +1,6 @@
 #!/bin/bash
 # A learner that cannot catch up is told the cause, and so is the machine behind it.
+# Level: long, timed
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner

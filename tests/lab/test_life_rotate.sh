@@ -3,6 +3,7 @@
 # ca.crt only at its start, and `kubectl logs`. After `finish`, a copy of a master's old disk gets nothing. Then a new
 # master joins, and a second rotation survives a master and a worker that are off.
 # In a lab that is still up, arguments select the parts to continue with.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

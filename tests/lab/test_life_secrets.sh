@@ -1,6 +1,7 @@
 #!/bin/bash
 # A client reads and writes Secrets through the VIP while encryption is enabled, and during a rotation with a join and
 # with a power loss in each stage. Then a snapshot from before the rotation is restored, and encryption is disabled.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

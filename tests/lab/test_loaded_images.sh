@@ -1,6 +1,7 @@
 #!/bin/bash
 # A kubelet that restarts during a pull still uses the image from the bundle. A worker that is reset and joins again gets another
 # pod CIDR, and runs pods without a reboot. The second part needs flannel in KUBE_BIN_DIR.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/bundles.sh

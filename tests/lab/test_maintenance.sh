@@ -1,6 +1,7 @@
 #!/bin/bash
 # `triarch maintenance run -- systemctl reboot` on all masters at the same moment: they reboot one after the other, each when the one
 # before is well again, while a client opens new connections through the address all the time.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

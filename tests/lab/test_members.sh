@@ -1,5 +1,6 @@
 #!/bin/bash
 # The address's members in a cluster: they change their key, lose the one that has the address and get it back, and one for good, which is replaced.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

@@ -2,6 +2,8 @@
 # Kubernetes 1.33 with etcd 3.4 goes to 1.34: what stands against it, no registry, etcd's bridge, a disruption budget, the kubelet's
 # package, `undo` before the point of no return, and on again while the program is killed at every step and a machine loses its power.
 # Debian has etcd 3.4 and 3.5; 3.5 also runs for the tag 3.6.
+# Level: long, timed
+# Also installs Kubernetes 1.34
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,6 +1,8 @@
 #!/bin/bash
 # Masters come and go around a change: a join that a change overtakes, a cause that is mended on one master, and the last member with
 # the old etcd is lost and removed.
+# Level: long, timed
+# Also installs Kubernetes 1.34
 source "$(dirname "$0")/changes.sh"
 source "$lab_dir/joins.sh"
 lab_enter "$@"

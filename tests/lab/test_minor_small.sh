@@ -1,5 +1,7 @@
 #!/bin/bash
 # From 1.34 to 1.35, where etcd keeps its minor version: a master alone, there and back; then two beside an administrator's etcd.
+# Level: long, timed
+# Also installs Kubernetes 1.34
 source "$(dirname "$0")/changes.sh"
 source "$lab_dir/external.sh"
 lab_enter "$@"

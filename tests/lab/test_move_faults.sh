@@ -2,6 +2,7 @@
 # `cluster readdress` with faults, on two masters and a witness: a canceled move, power losses in the middle, swapped addresses,
 # and the way back. Then a rollout, a lost master, a recovery from a snapshot with the old addresses,
 # the move of a single master, and a join. Two moves lose a master in the middle.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

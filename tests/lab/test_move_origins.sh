@@ -1,6 +1,7 @@
 #!/bin/bash
 # `cluster readdress` moves a hardened single master with a worker, or a cluster that was adopted from kubeadm and keepalived.
 # usage: test_move_origins.sh [hardened|adopted]
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

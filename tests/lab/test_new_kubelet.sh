@@ -1,6 +1,7 @@
 #!/bin/bash
 # The step that starts a kubelet of the next minor version, on a single master: the kubelet does not work, or the step is killed
 # while the manifests are hidden.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

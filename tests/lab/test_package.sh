@@ -1,6 +1,7 @@
 #!/bin/bash
 # The package on a machine with a cluster: reloaded, removed, installed again, purged. The cluster's keys outlive all of it, and
 # after a reset nothing is left.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,5 +1,6 @@
 #!/bin/bash
 # kubeadm itself upgrades two masters, and `config accept` takes that in. See real.sh.
+# Level: long, timed
 source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Two of three masters are lost. The third goes on alone from a snapshot, though `recover` is killed at each step. Then the two
 # are switched on together, and a new master joins. TEST_LONG=1: also from the living member, and on a bare machine.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

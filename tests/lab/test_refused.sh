@@ -2,6 +2,7 @@
 # An API server does not take its new certificate, and the renewal is killed while it waits for that. The next run takes it back
 # and tells; another master, whose own is due, waits. Once the first one is mended both go on.
 # TEST_LONG=1: nobody mends it. In its last two weeks the server is restarted in its turn, and serves the new one.
+# Level: long, timed
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner

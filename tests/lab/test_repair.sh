@@ -1,5 +1,6 @@
 #!/bin/bash
 # Damaged etcd data on two masters and a witness: when it is repaired, and when nothing may be touched.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/damage.sh

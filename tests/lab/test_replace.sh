@@ -1,6 +1,7 @@
 #!/bin/bash
 # Two of three masters are destroyed and replaced while a client uses the VIP. Then two running masters are removed, and the
 # last one is replaced. test_life_replace.sh replaces a running master of three.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

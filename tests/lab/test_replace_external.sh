@@ -1,5 +1,6 @@
 #!/bin/bash
 # Beside an administrator's etcd: a dead master is replaced and does not enlist again, and a living one is removed.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 source "$lab_dir/external.sh"
 lab_enter "$@"

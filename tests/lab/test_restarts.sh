@@ -2,6 +2,7 @@
 # Restarts that have to be: of an API server that has run for almost a year, on the master with the address, and of another master's
 # scheduler, whose kubeconfig was renewed. They come by themselves and one after the other, and a client that opens new connections
 # through the address all the time notices no more than a planned move.
+# Level: long, timed
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A master that was removed while it was off is switched on again: it retires, under systemd and in the units' sandboxes.
 # So do masters that are removed while they run.
+# Level: long, timed
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner

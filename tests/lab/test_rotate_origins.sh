@@ -3,6 +3,7 @@
 # witness, and a hardened one. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from before the
 # rotation, and undo.
 # In a lab that is still up, arguments select the clusters.
+# Level: long, timed
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"

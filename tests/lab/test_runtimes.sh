@@ -1,6 +1,7 @@
 #!/bin/bash
 # init and join on machines with the containerds of three Debians (12, 13 and the next), each configured as it comes, by a guide,
 # or by a GPU's toolkit. Then files that the operator puts there between two runs.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_inside || for suite in trixie forky; do # out here, where the mirror is
         "$lab_dir/../containerd" $suite >/dev/null

@@ -1,6 +1,7 @@
 #!/bin/bash
 # `triarch cluster shutdown`: a restart of all machines, cancellations, a failed snapshot, a timeout, an admission webhook, a lost
 # record, a held lock, and machines that stay on, stay off or return late.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/site.sh

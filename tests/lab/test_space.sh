@@ -2,6 +2,7 @@
 # etcd with a quota of 16 MiB is filled until it raises NOSPACE. While live data fills it, triarch says what to do. Once keys are deleted
 # it heals with nobody's help, one member at a time. A defragmentation waits for a snapshot. With TEST_LONG=1 also in the ordinary turn,
 # with a dead master, by a higher quota, and beside CORRUPT.
+# Level: long, timed
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
 use_podrunner

@@ -3,6 +3,7 @@
 # master, and cuts the power of the VIP's holder. If any master said "can tolerate", a client must write through the VIP again.
 #   FAULTS="NAME..."  only these faults
 #   CUT=promised      cut the power only if a master said "can tolerate". This checks the same, but leaves gaps in the table
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

@@ -3,6 +3,7 @@
 # continues the step and finishes the rollout, while clients keep working. The cluster of the latest release is hardened, was
 # installed from a bundle, and has a pool of Service addresses and a worker.
 # TEST_RELEASES selects the releases. The default is all but the oldest, which has no rollouts: see test_upgrade.sh.
+# Level: long, timed
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 # shellcheck source=tests/lab/bundles.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
 # The quick start on a machine with NetworkManager and firewalld. Both then reload, and the machine loses power.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # True power cuts of a single master during `images add`: while it stores a layer, when it has listed the image, while containerd unpacks
 # it, and right after the command. Only an image that was not yet listed needs the command again.
+# Level: long, timed
 # shellcheck disable=SC2016 # code for shells in the machine
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"

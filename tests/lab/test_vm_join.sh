@@ -1,6 +1,7 @@
 #!/bin/bash
 # Machines with their own kernel join a cluster of containers: one as a worker, then one as a master. Each loses power in the
 # middle of its join, and right after it.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # True power cuts of a single master, in the middle of and right after init, an image load, a renewal, a snapshot and a rollout.
 # An interrupted command is run again. What a command has reported as done must be there without that.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh

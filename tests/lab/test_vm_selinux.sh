@@ -1,5 +1,6 @@
 #!/bin/bash
 # The quick start with SELinux in enforcing mode and Debian's policy.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh

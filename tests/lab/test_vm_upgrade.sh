@@ -1,6 +1,7 @@
 #!/bin/bash
 # A single master with its own kernel is upgraded to the next minor version while CoreDNS and a pod with a memory limit run. The
 # power fails right after that, and again while `upgrade undo` replaces the kubelet.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh

@@ -2,6 +2,7 @@
 # Two masters and a witness survive the loss of a master or of the witness. The witness never holds the VIP, and gets no connections
 # that its owner spreads. With TEST_LONG=1 also: maintenance, an upgrade, a master that joins through the witness, replace,
 # recover with the witness alone, reset.
+# Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

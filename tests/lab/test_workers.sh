@@ -1,6 +1,7 @@
 #!/bin/bash
 # Settings reach two workers, of which kubeadm joined one. A setting that stops the kubelet is rolled back on the first worker. The
 # coordinating master loses power during the retry. A change that skips the workers follows, then a new VIP, SAN and time server.
+# Level: long, timed
 # shellcheck disable=SC2016 # code for eval
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"

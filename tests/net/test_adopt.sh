@@ -5,6 +5,7 @@
 # (as the manual has it) and the active machine first; each in network namespaces of its own, beside the others.
 #
 # usage: test_adopt.sh [CASE...]    KEEP=1: keep the logs
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What three fields of a configuration file do between agents on one network: clusterName, election, accept. The
 # transport is sealed, and all have the same key, members and port.
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

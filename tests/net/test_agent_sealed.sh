@@ -2,6 +2,7 @@
 # What commands and configuration ask of agents over the sealed transport. Three with the defaults: the address is moved, and
 # nodes stand by. Three with groups of many kinds, an IPv6 transport and a witness: who has which address, and when. Two that
 # become three: the key and the list of members. An observer sees that nothing ever has two owners.
+# Level: ci, exclusive
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

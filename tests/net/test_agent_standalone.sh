@@ -6,6 +6,7 @@
 # Times are from the end of the service or agent to the address on another host, by the kernels.
 #
 # usage: test_agent_standalone.sh [PART...]    (default: all, beside one another)
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The Ansible role on a worker that has already joined, with the real apt: missing package lists, an earlier package, and a worker of
 # another cluster. Each machine is a chroot into an overlay of this system. lab/ansible covers init and join.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 # shellcheck disable=SC2154 # alone.sh sets dir, triarch and failed
 set -u
 # shellcheck source=tests/net/alone.sh

@@ -2,6 +2,7 @@
 # apiServerLoadBalancing with three agents and a service on each host: the owner spreads new connections over all that
 # are healthy, follows their health, and serves alone when nobody else is left; the table is where the address is and
 # nowhere else, and does not outlive the agent. Whoever answers is told by its certificate.
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # `bundle create` and `init --download` against a local stand-in for the release sites, their mirrors and a proxy
 # (release_site.py); then `bundle check` and `init --bundle` with bad input. The network namespace has only a loopback interface.
+# Level: ci, untimed
 # shellcheck disable=SC2317 # functions that `check` and the trap call
 set -u
 if [ "$(id -u)" != 0 ] || ! command -v openssl python3 >/dev/null; then

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The path probe of `triarch check` over IPv4 and IPv6: host 2 is healthy, host 3 silently drops large packets,
 # and host 4 is behind a router that reports its small MTU. tests/lab/test_check.sh tests the whole command.
+# Level: ci, timed
 # shellcheck disable=SC2154 # the sourced files set dir and triarch
 set -u
 # shellcheck source=/dev/null

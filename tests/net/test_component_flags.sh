@@ -1,7 +1,7 @@
 #!/bin/bash
 # Compares the tables of removed flags, admission plugins, removed and locked feature gates, and mutually exclusive flags with
 # the real programs of every Kubernetes minor version that can be installed.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 set -eu
 directories=()
 for minor in $(tests/lab/programs --minors); do

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The container of a static pod in a real containerd: found by the kubelet's labels with the time of its start, and stopped; a
 # neighbour's, another pod's and one that has ended are not taken for it. In namespaces of its own.
+# Level: ci, untimed
 source "$(dirname "$0")/alone.sh"
 needs containerd ctr runc gcc
 alone "$@"

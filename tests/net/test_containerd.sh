@@ -4,6 +4,7 @@
 # goes by the sandbox image, the cgroup driver and the directory of registries that were wanted. In namespaces of its own.
 #
 # usage: test_containerd.sh [CASE...]
+# Level: ci, untimed
 set -u
 [ "$(id -u)" = 0 ] && command -v containerd >/dev/null || { echo "skipped: needs root and containerd"; exit 77; }
 

@@ -2,6 +2,7 @@
 # `triarch upkeep dns` with real API servers, a controller-manager and a scheduler. With `nodeFailover: report`, it spreads CoreDNS
 # without losing a ready pod, and withdraws only CoreDNS. With `enabled`, two masters and a witness (hosts 1 to 3) vote on each other
 # and on four workers. The test writes the status of nodes and pods in place of the kubelets.
+# Level: ci, timed
 # shellcheck disable=SC2016,SC2034,SC2154,SC2317 # the sourced files set dir and triarch, and read bin; wait_for calls functions
 set -u
 here=$(dirname "$0")

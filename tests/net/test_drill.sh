@@ -4,6 +4,7 @@
 # when a host is unwell. An observer follows the address in all kernels: never two owners.
 #
 # usage: test_drill.sh [PART...]    (default: both, beside one another)
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -2,6 +2,7 @@
 # An external etcd whose authentication is on, and whose user is the name in the client's certificate: etcd's gateway
 # refuses its JSON, so the same questions go over gRPC. Keys, the watch, the members, preflight; what the user may not
 # do is said in etcd's words. The same for an etcd whose gateway is switched off. ETCD=PROGRAM takes another etcd.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 . "$(dirname "$0")/etcd.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What upkeep asks of a full etcd, by the gateway (member 1) and by gRPC (member 2), and what it forgets of a removed master.
 # ETCD=PROGRAM takes another etcd. tests/lab/test_space.sh has whole masters.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs etcd etcdctl curl

@@ -1,6 +1,7 @@
 #!/bin/bash
 # agent/base/clients/etcd.h against a real etcd: mutual TLS with certificates of our own PKI, one voter, a learner that
 # is added, refused, started, promoted and removed. In a network namespace of its own.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs etcd

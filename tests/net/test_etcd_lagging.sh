@@ -2,6 +2,7 @@
 # A member of a real etcd that is cut off from the others, but not from who asks: it still has the members of before.
 # Nobody is taken for gone, added or removed by its word: a join and a reset that ask it first go on to the next one.
 # Real etcd of three members, each a host of its own; ETCD=PROGRAM takes another than the installed one.
+# Level: ci, timed
 set -u
 . "$(dirname "$0")/hosts.sh"
 needs etcd nft openssl

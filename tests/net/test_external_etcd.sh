@@ -1,6 +1,7 @@
 #!/bin/bash
 # An administrator's etcd (a real one) under two masters' trees: its endpoints one after the other when one has gone or
 # is silent, the masters' own list in it, preflight under kubeadm's names, and reset, which removes no member of it.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 . "$(dirname "$0")/etcd.sh"

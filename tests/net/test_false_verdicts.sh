@@ -1,10 +1,10 @@
 #!/bin/bash
 # Three members probe each other and 20 workers for 30 minutes, while all cores are saturated and every host drops 1% of the
 # packets that it receives. No node may get a verdict. As the control, a worker then really fails under the same conditions.
-# Runs only with TEST_LONG=1.
 #
 #   MINUTES   the duration
 #   BURNERS   the number of busy loops (default: two for each core); 0 if other work saturates the machine
+# Level: long, exclusive
 # shellcheck disable=SC2154,SC2034,SC2317 # the sourced files set dir and member, and use bin; wait_for calls functions
 set -u
 here=$(dirname "$0")

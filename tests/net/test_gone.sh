@@ -2,6 +2,7 @@
 # Claim S5 with real agents, root services and etcds: two of three masters are given up, and come back together. Then a master
 # is removed. This test stands in for systemd and the kubelet. OLD_TRIARCH: the program of the lost machines' agents.
 # In the last part, one of three masters starts with an empty etcd.
+# Level: ci, timed
 set -u
 . "$(dirname "$0")/hosts.sh"
 needs ip etcd openssl python3

@@ -2,6 +2,7 @@
 # The hardened profile with a real etcd, API server and controller manager, started with the commands of triarch's manifests:
 # the preview of the switch, Pod Security, the audit log, and the approval of kubelet serving certificates. The test sends
 # the requests in place of a kubelet.
+# Level: ci, untimed
 # shellcheck disable=SC2154,SC2317 # alone.sh sets dir and triarch; until_ok calls functions
 # shellcheck source=/dev/null
 source "$(dirname "$0")/alone.sh"

@@ -4,6 +4,7 @@
 # only one of them has moves the address; what all have does not. Never has the address two owners.
 #
 # usage: test_health_exchange.sh [PART...]    (default: all, beside one another)
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -8,7 +8,7 @@
 # addresses is read from the kernels.
 #
 # usage: test_hostile_ip.sh     KEEP=1: keep the logs
-# Runs only with TEST_LONG=1.
+# Level: long, exclusive
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -8,6 +8,7 @@
 #
 # TEST_SEED  of the orders and bytes that are random (1)
 # TEST_LONG  1: longer floods, more starts
+# Level: ci, exclusive
 set -u
 [ "$(id -u)" = 0 ] || { echo "skipped: needs root"; exit 77; }
 for tool in ip nsenter python3; do

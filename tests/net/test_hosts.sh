@@ -1,5 +1,6 @@
 #!/bin/bash
 # The cleanup of hosts.sh ends although a test leaves an orphan behind, such as a browser.
+# Level: ci, timed
 set -u
 # shellcheck source=tests/net/hosts.sh
 . "$(dirname "$0")/hosts.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Archives are stored and transferred as blobs, with the real bundle service and containerd 1.6 and 2. lab/images has a whole cluster.
+# Level: ci, untimed
 # shellcheck disable=SC2317 # functions that `check` calls
 # shellcheck source=tests/net/alone.sh
 source "$(dirname "$0")/alone.sh"

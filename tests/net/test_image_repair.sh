@@ -1,6 +1,7 @@
 #!/bin/bash
 # Loaded and pulled images survive a power failure, and damaged images are repaired, with containerd 1.6 and 2.
 # containerd's root is an ext4 file system in a file. A copy of that file lacks the page cache, like a disk after a power failure.
+# Level: ci, untimed
 set -u
 if [ "$(id -u)" != 0 ] || ! command -v containerd >/dev/null; then
 	echo "skipped: needs root and containerd"

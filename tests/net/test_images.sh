@@ -2,6 +2,7 @@
 # The images of a cluster by way of Debian's containerd: pulled through mirrors (one that is not there, one with another
 # CA, one that wants credentials), saved to an archive, loaded where there is no registry. The registry is a stand-in of
 # ours (registry.py) with small images under the real names. In a network namespace of its own.
+# Level: ci, untimed
 set -u
 [ "$(id -u)" = 0 ] && command -v containerd ctr openssl python3 >/dev/null ||
 	{ echo "skipped: needs root, containerd, openssl and python3"; exit 77; }

@@ -5,6 +5,7 @@
 # return) is one for all of them. The bridge snoops: whoever is in no multicast group hears nothing of it.
 #
 # usage: test_interop.sh     KEEP=1: keep the logs
+# Level: default, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

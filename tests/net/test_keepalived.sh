@@ -1,6 +1,7 @@
 #!/bin/bash
 # For each keepalived.conf in keepalived_cases.py, adopt must accept the file, and must derive the version, interval, priority and
 # password that the real keepalived sends.
+# Level: ci, untimed
 set -eu
 if [ "$(id -u)" != 0 ] || ! command -v keepalived >/dev/null; then
         echo "skipped: needs root and keepalived"

@@ -4,6 +4,7 @@
 # No cluster runs. kubeadm works in a directory tree (--rootfs), in private network, mount and UTS namespaces.
 #
 # usage: test_kubeadm.sh [MINOR...]    KEEP=1: keep the trees
+# Level: ci, untimed
 set -u
 here=$(dirname "$0")
 # shellcheck source=tests/net/alone.sh

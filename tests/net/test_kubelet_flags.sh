@@ -2,6 +2,7 @@
 # The kubelet's arguments from the configuration file to a process that a real systemd starts: through
 # kubeadm-flags.env, an EnvironmentFile and the splitting of $KUBELET_KUBEADM_ARGS into words, each value
 # arrives as it was given. In a container over this system's files, with no network.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs systemd-nspawn

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The warnings of `triarch status` about the pod network and default limits, with a real API server and hundreds of Node objects.
 # The four real programs run with the limits of each example for large clusters, and `config diff` plans that change.
+# Level: ci, timed
 source "$(dirname "$0")/alone.sh"
 needs python3 curl
 programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What others do to an interface while an agent owns addresses there: the address stays, or is back at once. With the
 # virtual MAC, whose interface somebody sets down or deletes, on links of high numbers; and a link-local address on two links.
+# Level: ci, timed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs ip

@@ -1,6 +1,7 @@
 #!/bin/bash
 # `triarch logs` and `triarch report --all` between three trees made by `init --root`. Each tree has a socket-activated log server
 # on a loopback address of its own, and real journal files.
+# Level: ci, untimed
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # triarch and the real kubectl read the same files, and must get the same objects.
+# Level: ci, untimed
 set -u
 here=$(realpath "$(dirname "$0")")
 # shellcheck source=tests/net/alone.sh

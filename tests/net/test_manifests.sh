@@ -1,6 +1,7 @@
 #!/bin/bash
 # Two versions of a product on a real API server: what is applied, removed and kept, and the undo of a broken webhook.
 # test_manifests_blocked.sh has the rarer cases.
+# Level: ci, untimed
 # shellcheck disable=SC2317 # until_ok calls functions by name
 set -u
 here=$(dirname "$0")

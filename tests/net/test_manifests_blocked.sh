@@ -1,6 +1,6 @@
 #!/bin/bash
 # Manifests beside the first release that had them, sets of several Secrets, and objects that block their successors.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 # shellcheck disable=SC2317 # until_ok calls functions by name
 set -u
 here=$(dirname "$0")

@@ -2,6 +2,7 @@
 # containerd 2 pulls through registryMirrors although its config_path lists several directories.
 #
 # usage: test_mirror_list.sh [CONTAINERD]
+# Level: ci, untimed
 set -eu
 [ "$(id -u)" = 0 ] || { echo "skipped: needs root"; exit 77; }
 here=$(cd "$(dirname "$0")" && pwd)

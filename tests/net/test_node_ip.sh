@@ -1,5 +1,6 @@
 #!/bin/bash
 # The node IP and the interface that init and join choose among real kernel addresses, and their warnings.
+# Level: ci, untimed
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The VIP follows the node IP to another interface, and the `link` check fails while a node cannot hold the VIP.
 # Hosts 1 to 3 run agents, and host 4 is the client. PEER_TRIARCH selects another release for host 2.
+# Level: ci, timed
 # shellcheck disable=SC2154,SC2034,SC2317 # the sourced files share variables; wait_for calls functions
 set -u
 here=$(dirname "$0")

@@ -1,6 +1,7 @@
 #!/bin/bash
 # What the operator sees of a failed node, and `triarch node out-of-service`: the real service, agent and control plane, with one
 # master (n1) and two workers. test_dns.sh covers the verdicts themselves.
+# Level: ci, timed
 # shellcheck disable=SC2016,SC2034,SC2154,SC2317 # the sourced files set dir and triarch; wait_for calls functions
 set -u
 here=$(dirname "$0")

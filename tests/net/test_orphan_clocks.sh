@@ -1,6 +1,7 @@
 #!/bin/bash
 # Three masters whose time server never responds, with real agents, real chronyd and the chrony files that triarch writes.
 # The test only makes chronyd faster. It reads the result of each clock check, which comes 30 s before the health status.
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

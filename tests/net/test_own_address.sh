@@ -2,6 +2,7 @@
 # A virtual address that is on the interface already, put there by something else: it may be the host's own. Neither the
 # agent nor `vip flush` removes it, ends its life, or takes others away with it; the agent says that it is there. What a
 # killed agent has left goes.
+# Level: ci, timed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs ip

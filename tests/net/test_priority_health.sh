@@ -2,6 +2,7 @@
 # Transport ip, whose priorities alone tell who is fit: two agents with groups of many kinds. Each address has one owner, and
 # leaves a node whose API server hangs whatever the priorities are and whoever may preempt; also where both hung and one is
 # well again. Nobody becomes deaf by an MTU that was small for a while.
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

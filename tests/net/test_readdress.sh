@@ -1,6 +1,7 @@
 #!/bin/bash
 # Three real etcd members are killed and get new peer URLs in their files. Writes that are only in the WAL of a majority survive.
 # ETCD names another etcd than Debian's.
+# Level: ci, untimed
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A move with a real API server: what the dry run finds at both sites, and the change of the objects while webhooks are down.
+# Level: ci, untimed
 # shellcheck source=tests/net/alone.sh
 source "$(dirname "$0")/alone.sh"
 needs ip

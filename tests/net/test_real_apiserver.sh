@@ -1,6 +1,7 @@
 #!/bin/bash
 # A real kube-apiserver and etcd, started with the commands of triarch's manifests: the kubelet's probes in verification
 # and in the health status, a drain of pods that are large or contain a NUL character, and the wait for add-ons.
+# Level: ci, timed
 source "$(dirname "$0")/alone.sh"
 needs python3
 programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1

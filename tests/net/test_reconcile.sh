@@ -1,6 +1,7 @@
 #!/bin/bash
 # The list of the virtual address's members kept in step with a real etcd (lease rule 12): three masters' trees, whose
 # members are three etcds. Who joins, who leaves, who is lost; a generation waits until the one before it has arrived.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 . "$(dirname "$0")/etcd.sh"

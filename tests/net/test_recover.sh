@@ -2,6 +2,7 @@
 # triarch recover --root with a real etcd: it serves what was made, and a member that joins gets the same; refusals.
 # ETCD names another etcd than Debian's, ETCD_BEFORE the one that wrote the data.
 # TEST_LONG=1: also a database of 1 GiB, which needs 5 GiB in /tmp.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs etcd etcdctl zstd gzip setpriv prlimit

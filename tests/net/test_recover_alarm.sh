@@ -1,6 +1,7 @@
 #!/bin/bash
 # A real etcd of two members with a CORRUPT alarm: recover and snapshot save report it, and recover prefers the other
 # member's disk. A snapshot in progress is visible to the defragmentation, which in turn makes a snapshot wait.
+# Level: ci, untimed
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"

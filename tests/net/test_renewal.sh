@@ -1,6 +1,7 @@
 #!/bin/bash
 # `triarch certs renew` on the files that operators leave behind. Each certificate must be renewed or reported as a failure.
 # Every case works on its own copy of one master's tree, and openssl verifies the results.
+# Level: ci, untimed
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The archive of `triarch report` has what support asks for and none of the secrets: a tree made by `init --root` with
 # secrets planted in every text that is collected; whatever stands in a key or token file is looked for in all of it.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs openssl

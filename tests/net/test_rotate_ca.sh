@@ -2,7 +2,7 @@
 # The rotation of all CAs and of the service account key on a master that the oldest release has created, with a worker that
 # syncs: the stages, joins between them, what blocks finish, undo, --same-key and snapshots. tests/lab/test_life_rotate.sh has
 # the rollouts.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 # shellcheck disable=SC2317 # until_ok and start_master call functions by name
 set -u
 here=$(dirname "$0")

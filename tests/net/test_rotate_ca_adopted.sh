@@ -1,7 +1,7 @@
 #!/bin/bash
 # A master that kubeadm has created with RSA keys, and that triarch has adopted. Its CAs are about to expire, and then do.
 # The test extends them as the manual says, and rotates all keys. kubeadm must accept the result.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 # shellcheck disable=SC2317 # until_ok and start_master call functions by name
 set -u
 here=$(dirname "$0")

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The rotation of an external cluster CA, whose key is on no master, in a cluster with an external etcd. The test follows
 # the manual.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 # shellcheck disable=SC2317 # until_ok and start_master call functions by name
 set -u
 here=$(dirname "$0")

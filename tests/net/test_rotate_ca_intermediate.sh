@@ -1,7 +1,7 @@
 #!/bin/bash
 # The rotation of an intermediate CA with pathlen:0, which cannot sign a cross certificate, in a cluster with the hardened
 # profile. The worker gets its serving certificate from the real approver.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 # shellcheck disable=SC2317 # until_ok and start_master call functions by name
 set -u
 here=$(dirname "$0")

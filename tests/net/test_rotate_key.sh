@@ -2,6 +2,7 @@
 # `triarch vip rotate-key` step by step on three agents with the sealed transport, as namespaces on one bridge: each
 # step that would leave a member unheard is refused, and while the key changes the address neither moves nor is
 # missing. Then the same with one agent that is down, and with key files that are not whole.
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

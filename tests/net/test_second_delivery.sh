@@ -1,7 +1,7 @@
 #!/bin/bash
 # What `config diff` and `config apply` say about a second version, with a real API server: an exported file that is applied
 # again, an emptied manifest, and the images of a bundle.
-# Runs only with TEST_LONG=1.
+# Level: long, untimed
 # shellcheck disable=SC2317 # until_ok calls functions by name
 set -u
 here=$(realpath "$(dirname "$0")")

@@ -2,6 +2,7 @@
 # The encryption of Secrets with a real API server and etcd: the preview, the transfer of a key, the rewrite, the status,
 # and `recover` from snapshots with other keys. tests/lab/test_life_secrets.sh has the rollouts.
 # TEST_LONG=1: also Secrets of 1 MB, and a master that runs the last release.
+# Level: ci, untimed
 # shellcheck disable=SC2317 # until_ok calls functions by name
 set -u
 here=$(dirname "$0")

@@ -1,6 +1,7 @@
 #!/bin/bash
 # serviceAddresses with real agents, allocators, an API server and kube-proxy in both modes; see pool.sh.
 # TEST_LONG=1 adds what needs the product's long delays, and thousands of Services.
+# Level: ci, untimed
 # shellcheck disable=SC2154,SC2034,SC2317 # the sourced files set dir and triarch, and use bin; wait_for calls functions
 set -u
 here=$(dirname "$0")

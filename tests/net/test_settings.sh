@@ -1,6 +1,7 @@
 #!/bin/bash
 # Settings whose effect depends on the machine or on the rendered files: the shell's proxy, a read-only /usr, the installed
 # kubelet, a configuration that only root can read, and patches.
+# Level: ci, untimed
 # shellcheck disable=SC2154 # alone.sh sets dir, triarch and failed
 set -u
 # shellcheck source=tests/net/alone.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Three clusters share one external etcd. Each keeps its own masters and VIP key, the first keeps the keys where earlier
 # releases put them, and resetting one cluster leaves the others alone. `status` does not expect the masters in etcd.
+# Level: ci, timed
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"

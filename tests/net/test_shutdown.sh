@@ -2,6 +2,7 @@
 # `cluster shutdown` with a real API server and StatefulSet controller: pods that depend on each other, and admission webhooks
 # that are down. TEST_LONG=1 adds webhooks that hang, the waits of `check`, and workers that start long after the master.
 # No kubelet runs, so a pod has no grace period unless it is meant to hang.
+# Level: ci, untimed
 # shellcheck source=tests/net/alone.sh disable=SC2154,SC2317 # the variables of alone.sh; functions that are called by name
 source "$(dirname "$0")/alone.sh"
 needs python3

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A worker downloads through a link of 2 Mbit/s with a queue of 3 s, for 10 s or with TEST_LONG=1 for ten minutes. It must get no
 # verdict. As the control, it then really fails, while an admission webhook is down. Its Lease is not renewed, so only the probes count.
+# Level: ci, timed
 # shellcheck disable=SC2154,SC2034,SC2317 # the sourced files set dir and member, and use bin; wait_for calls functions
 set -u
 here=$(dirname "$0")

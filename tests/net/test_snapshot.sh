@@ -1,6 +1,7 @@
 #!/bin/bash
 # triarch snapshot with a real etcd: saved, checked, restored by etcdctl and read back; sealed; every day; what a full disk,
 # a killed run, a cut or altered file and a wrong key do.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs etcd etcdctl zstd

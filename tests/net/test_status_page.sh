@@ -2,6 +2,7 @@
 # The status page of host1 in Chromium, while three masters go through the states that matter. The agents, their etcd members
 # and triarch-watch.service are real; the API servers are stand-ins. Also: the metrics for other machines, and `triarch status`
 # with a disabled etcd check. Screenshots go to build/log/status-page; TEST_LONG=1 adds those in dark mode and at narrow widths.
+# Level: ci, timed
 # shellcheck disable=SC2154 # the variables of hosts.sh, agents.sh and services.sh
 set -u
 here=$(dirname "$0")

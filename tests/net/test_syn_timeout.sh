@@ -1,6 +1,7 @@
 #!/bin/bash
 # A connection whose first SYN went to a dead endpoint reaches a live one after the withdrawal. Host 1 is a node with rules like
 # kube-proxy's, host 2 a client, host 3 the live endpoint, and host 4 the dead one. lab/node_loss covers the real kube-proxy, and workers.
+# Level: ci, timed
 # shellcheck disable=SC2154,SC2034,SC2317 # the sourced files set dir; wait_for calls functions
 set -u
 here=$(dirname "$0")

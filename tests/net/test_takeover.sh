@@ -1,6 +1,7 @@
 #!/bin/bash
 # The takeover checks between three agents, and the exit statuses of `status --check`. The servers are listening sockets, because
 # only the kernel takes part in a probe. lab/tolerance compares the verdict with a real failover.
+# Level: ci, timed
 # shellcheck disable=SC2154 # the variables of hosts.sh and agents.sh
 set -u
 here=$(dirname "$0")

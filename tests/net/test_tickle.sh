@@ -2,6 +2,7 @@
 # When the holder of the VIP loses power, its successor resets the idle connections to the API server's port. This must
 # work for IPv4 and IPv6, for a list of several pages, for a client on a master, and through firewalls that drop
 # packets which conntrack calls invalid.
+# Level: ci, timed
 # shellcheck disable=SC2154,SC2317 # the sourced files set dir, owner and agent; wait_for calls functions
 set -u
 here=$(dirname "$0")

@@ -9,6 +9,7 @@
 # usage: test_timeliness.sh [PART...]    (checks requests; default: both, beside one another)
 #
 # TEST_LONG=1: each check hangs alone, too
+# Level: ci, exclusive
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Tokens of two masters' trees in a real etcd, by its gateway and by gRPC: joiners that race for the uses, tokens that end
 # with nobody's help, and files beside them. ETCD=PROGRAM takes another etcd.
+# Level: ci, untimed
 set -u
 . "$(dirname "$0")/alone.sh"
 . "$(dirname "$0")/etcd.sh"

@@ -1,5 +1,6 @@
 #!/bin/bash
 # `config validate` and `init` agree on the files of validate_init.py, on a machine with the address 192.0.2.11/24.
+# Level: ci, untimed
 set -u
 # shellcheck source=tests/net/alone.sh
 . "$(dirname "$0")/alone.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A host whose default router is a virtual one of two, over IPv6 and IPv4, with the virtual MAC. The backup discards what is
 # sent to that MAC; the active says to be a router and advertises from its link-local address.
+# Level: ci, timed
 set -u
 . "$(dirname "$0")/alone.sh"
 needs ip tcpdump python3

@@ -3,6 +3,7 @@
 # agent has all groups at once: IPv4, IPv6, unicast, a virtual MAC, both forms of the checksum, with and without preemption.
 #
 # usage: test_vrrp_ip.sh     KEEP=1: keep the logs
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -4,6 +4,7 @@
 # end, die, freeze, are cut off, suspended and robbed of the address. One line for each case, with what was measured.
 #
 # usage: test_vrrp_sealed.sh [CASE...]    (default: all, in three groups of hosts at once)    KEEP=1: keep the logs
+# Level: ci, timed
 set -u
 here=$(dirname "$0")
 . "$here/hosts.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The rollout over four simulated workers, with the real `node` commands, etcd and API server. The test plays the masters' rollout,
 # the timers and the kubelets.
+# Level: ci, untimed
 # shellcheck source=tests/net/alone.sh
 source "$(dirname "$0")/alone.sh"
 needs python3

@@ -40,13 +40,19 @@ build_unit_programs() {
 
 # A network namespace cannot reach a mirror, so the programs must be in the cache before a test starts.
 download() {
-	local minors=(1.33) minor tree
+	local minors=(1.33 1.32 helm) minor tree
 	! wants '^lab/' || tests/lab/tree &
 	tree=$!
 	! wants '^net/.* (ci|long) ' || mapfile -t minors < <(tests/lab/programs --minors)
 	for minor in "${minors[@]}"; do tests/lab/programs "$minor" || return; done
 	wait $tree
 }
+
+# Prepares what later scenarios would otherwise wait for. If this fails, they try again and report it.
+prefetch() {
+	! wants '^lab/lifecycle ' || tests/lab/released oldest
+	! wants '^lab/vm_' || tests/lab/tree-vm
+} >"$TRIARCH_LOG/prefetch.log" 2>&1
 
 # --- unit, asan
 

@@ -5,10 +5,10 @@ source "$(dirname "${BASH_SOURCE[0]}")/changes.sh"
 
 plain_text=never-stored-or-logged
 
-# One master and the worker. No other test can reuse it.
+# One master and the worker.
 small_cluster() {
         machines_fresh host1 "$worker"
-        machines=(host1) flavor=small
+        machines=(host1)
         timed on host1 triarch init "${init_options[@]}"
         [ "$status" = 0 ] || { cat "$log"; die "init exited with $status"; }
         worker_join

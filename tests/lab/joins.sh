@@ -21,10 +21,6 @@ END
         line+=(--config /tmp/join.yaml)
 }
 
-is_long() {
-        [ "${TEST_LONG:-0}" = 1 ]
-}
-
 steps() {
         "$lab_programs/joinkill" steps "${1:-master}"
 }

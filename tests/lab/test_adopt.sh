@@ -160,5 +160,4 @@ say "  power loss of host1, all adopted: longest time without an answer $gap_ms 
 for name in "${machines[@]}"; do
         machine_wipe "$name"
 done
-masters= # the next test makes its own cluster
 finish

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The agent of the active machine ends: stopped, killed, frozen. The address leaves in each case.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

@@ -2,6 +2,7 @@
 # The Ansible role installs the latest release on bare machines, creates a cluster from a bundle, adds a witness and a worker,
 # and upgrades all of them to this version.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/bundles.sh

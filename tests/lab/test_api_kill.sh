@@ -1,6 +1,7 @@
 #!/bin/bash
 # The API server process of the active machine is killed: the address moves.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

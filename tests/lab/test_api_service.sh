@@ -2,6 +2,7 @@
 # kubernetesServiceOnVIP: `config apply` switches it on while a pod uses the API, the endpoint follows a new VIP and is
 # restored after a deletion, and the switch back returns the masters. tests/bench/watches covers `init` and a power loss.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/api_service.sh
@@ -17,7 +18,6 @@ expect_api_served() {
 }
 
 workload_ensure
-masters='' # the cluster ends with another VIP
 mark
 api_service_on_vip True
 expect "config apply switches the setting on" exited 0

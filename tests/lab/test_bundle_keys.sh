@@ -97,5 +97,4 @@ expect "a trusted bundle upgrades the cluster" exited 0
 expect "the other master has fetched it" on host1 grep -qF "$(public a)" /var/lib/triarch/bundles/$next.json
 apply "agent['bundleKeys'] = []"
 store host2 $next
-masters=
 finish

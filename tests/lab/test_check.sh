@@ -1,6 +1,7 @@
 #!/bin/bash
-# `triarch check` in a healthy cluster, with three faults at once, and interrupted. TEST_LONG=1 adds more faults and SIGKILL.
+# `triarch check` in a healthy cluster, with several faults at once, interrupted and killed.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 # shellcheck disable=SC2154 # the variables of the sourced files
 source "$(dirname "$0")/changes.sh"
@@ -140,9 +141,7 @@ healthy
 [ "$failures" = 0 ] || finish
 three_faults
 interrupted
-if [ "${TEST_LONG:-0}" = 1 ]; then
-        worker_without_triarch
-        other_faults
-        killed
-fi
+worker_without_triarch
+other_faults
+killed
 finish

@@ -88,5 +88,4 @@ on host1 mv /usr/lib/triarch-lab/bin/etcd{.away,}
 expect "it keeps its version, and serves again" wait_until 180 eval 'declared "c[\"result\"] == \"refuted\"" 2>/dev/null && [ "$(image host1 etcd)" = 3.5.32-0 ] && livez'
 run host1 config adopt "${quickly[@]}"
 expect "adopt takes that in" eval '[ $status = 0 ] && on host1 grep -q 3.5.32-0 /etc/triarch/config.yaml'
-masters=
 finish

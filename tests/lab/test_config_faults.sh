@@ -133,5 +133,4 @@ machine_kill host3
 edit host1 "argument('apiServer', 'v', '1')"
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "nothing begins while a master is off" eval '[ $status = 2 ] && said "error: host3: the master did not respond"'
-masters=
 finish

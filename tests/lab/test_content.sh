@@ -2,6 +2,7 @@
 # One master and a worker from a bundle: manifests from the configuration, also bad ones; images for a node that is off or has no room; and
 # a bundle with another container runtime, which fails, succeeds and is undone. lab/bundle has the ordinary delivery.
 # Level: long, timed
+# Frugal
 # shellcheck disable=SC2016 # code for eval, and for shells in the machines
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
@@ -128,7 +129,7 @@ part_runtime() {
 
 use_bare_machines
 machines_fresh host1 "$worker"
-machines=(host1) flavor=small
+machines=(host1)
 install_libnftables host1
 product_give host1 1 /root/bundle.tar
 first_id=$(workstation_triarch bundle check --config "$lab_dir/node/cluster.yaml" "$lab_state/host1/root/root/bundle.tar" | sed -n 's/^ID: //p')

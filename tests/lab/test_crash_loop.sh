@@ -1,6 +1,7 @@
 #!/bin/bash
 # init and join name a kubelet, a static pod or an add-on that keeps exiting, and their advice leads to a working cluster.
 # Level: long, timed
+# Frugal
 # shellcheck disable=SC2154 # the variables of cluster.sh
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"

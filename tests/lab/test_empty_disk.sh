@@ -1,6 +1,7 @@
 #!/bin/bash
 # The three defenses against a master that has lost its etcd data, each without the others. lab/life_repair shows them together.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/damage.sh

@@ -2,6 +2,7 @@
 # `config apply` switches a running master and its worker to the hardened profile, and `config undo` switches them back.
 # test_bundle.sh has a cluster that is hardened from its start.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"

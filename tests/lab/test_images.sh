@@ -2,6 +2,7 @@
 # `images add` with two masters and a worker that has its real timer: beside the last release that stored whole archives, in each role,
 # and then with a second version and damaged blobs.
 # Level: long, timed
+# Frugal
 # shellcheck disable=SC2016 # code for shells in the machines
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
@@ -91,5 +92,4 @@ for part in beside_an_old_master second_version with_an_old_worker; do
         say "$part, at $SECONDS s:"
         $part
 done
-machines_wipe
 finish

@@ -44,13 +44,10 @@ expected_change() {
         esac
 }
 
-made_again() { # PATH...
-        local expected
-
-        expected=$(for path; do expected_change "$path"; done | sort -u | xargs)
-        delete_and_init "$@"
-        if [ "$status" = 0 ] && [ "$changed" = "$expected" ]; then
-                remade=$((remade + $#))
+made_again() { # PATH
+        delete_and_init "$1"
+        if [ "$status" = 0 ] && [ "$changed" = "$(expected_change "$1" | xargs)" ]; then
+                remade=$((remade + 1))
         else
                 fail "$* deleted: status $status, changed: $changed; $(tail -n 1 "$log")"
                 on host1 tar -xPf "$keep"
@@ -89,16 +86,10 @@ for path in "${paths[@]}"; do
         fi
 done
 
-# Each init takes seconds: five files that have nothing to do with one another go together, or each alone.
-rounds=$(((${#others[@]} + 4) / 5)) remade=0
-[ "${TEST_LONG:-0}" != 1 ] || rounds=${#others[@]}
-for ((i = 0; i < rounds; i++)); do
-        set --
-        for ((k = i; k < ${#others[@]}; k += rounds)); do
-                # The kubelet's certificate of an earlier round is not there any more.
-                ! on host1 test -e "${others[k]}" || set -- "$@" "${others[k]}"
-        done
-        [ $# = 0 ] || made_again "$@"
+remade=0
+for path in "${others[@]}"; do
+        # The kubelet's certificate of an earlier round is not there any more.
+        ! on host1 test -e "$path" || made_again "$path"
 done
 on host1 rm -f "$keep"
 say "  files deleted and made again alone: $remade"

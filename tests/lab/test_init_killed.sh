@@ -27,5 +27,4 @@ for moment in "${moments[@]}"; do
         before_init >"$lab_out/after"
         diff "$lab_out/before" "$lab_out/after" >"$lab_out/reset.diff" || fail "reset left: $(head -20 "$lab_out/reset.diff")"
 done
-masters=bare
 finish

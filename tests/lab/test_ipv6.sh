@@ -1,6 +1,7 @@
 #!/bin/bash
 # A control plane of IPv6 alone: init, join, join; /livez at the address; the machine that has it loses its power.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

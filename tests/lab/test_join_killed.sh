@@ -61,5 +61,4 @@ ends 1 'has already finished joining.*nothing was changed' host3 triarch join --
 cluster_settle
 say "  ok: killed before and after the journal had each of $(steps | wc -l) steps: voters $(voters)"
 for name in "${machines[@]}"; do compared "$name"; done
-masters="host1 host2 host3"
 finish

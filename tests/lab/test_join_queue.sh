@@ -68,5 +68,4 @@ interrupt 'has requested promotion' wake host3 join "${line[@]}" || { fail "no r
 wait $first || fail "$(cat "$lab_out/other.log")"
 cluster_settle
 expect "a learner that is promoted while its removal is announced stays" grep -q "^$id, started" <(etcd host1 member list)
-masters="host1 host2 host3"
 finish

@@ -23,5 +23,4 @@ wait $slow || { fail "$(cat "$lab_out/other.log")"; finish; }
 tc qdisc del dev vb-host2 root
 expect "a slow one is told so, and is waited for ($seconds s)" grep 'etcd is connected and' "$lab_out/other.log"
 cluster_settle
-masters=
 finish

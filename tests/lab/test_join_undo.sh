@@ -11,8 +11,7 @@ on host2 sh -c 'mkdir -p /var/lib/triarch/snapshots /var/lib/etcd /etc/kubernete
         echo old >/var/lib/triarch/snapshots/old && systemctl --quiet enable kubelet'
 note_traces host2
 
-moments=(added $(steps | sed 's/^/done:/'))
-! is_long || moments+=($(steps | sed '$d; s/^/noted:/'))
+moments=(added $(steps | sed 's/^/done:/') $(steps | sed '$d; s/^/noted:/'))
 for moment in "${moments[@]}"; do
         new_line
         killed_at "$moment" host2
@@ -52,5 +51,4 @@ done
 ends 0 'is now a master' host2 triarch join
 cluster_settle 120 host1 host2
 say "  ok: killed within each write of the journal, and switched off as a learner and as a voter: voters $(voters)"
-masters="host1 host2"
 finish

@@ -1,9 +1,10 @@
 #!/bin/bash
 # All CAs and the service account key are rotated while three clients run: one with the old kubeconfig, a pod that read
 # ca.crt only at its start, and `kubectl logs`. After `finish`, a copy of a master's old disk gets nothing. Then a new
-# master joins, and a second rotation survives a master and a worker that are off.
+# master joins. If TEST_SEED is odd, a second rotation survives a master and a worker that are off.
 # In a lab that is still up, arguments select the parts to continue with.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -93,6 +94,7 @@ part_join() {
         cluster_settle
         expect "the new master serves the cross certificate" has_cross host3
         expect "kubectl logs and exec work through it" poll 60 reaches_pods host3
+        expect "triarch's services reach etcd with the new CA" on host2 triarch vip rotate-key
         expect_old_pod
 }
 
@@ -145,13 +147,12 @@ part_second_finish() {
         k rollout status deployment web --timeout 120s >/dev/null || fail "the application runs"
         truncate -s 0 "$client_logs"/*
         clients_start
-        expect "triarch's services reach etcd with the new CA" on host2 triarch vip rotate-key
-        k delete configmap rotated >/dev/null
-        on "$worker" sh -c "rm $sync_drop_in && systemctl daemon-reload"
-        masters=${machines[*]}
 }
 
-[ $# -gt 0 ] || set -- cluster rotate finish join second second_finish
+parts=(cluster rotate finish join)
+[ $((${TEST_SEED:-1} % 2)) = 0 ] || parts+=(second second_finish)
+[ $# -gt 0 ] || set -- "${parts[@]}"
+say "TEST_SEED=${TEST_SEED:-1}: $*"
 for part; do
         say "$part, at $SECONDS s:"
         [ "$part" = cluster ] || [ -n "${probe_pid:-}" ] || { capture_start && probe_start 50; }

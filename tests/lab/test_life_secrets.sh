@@ -2,6 +2,7 @@
 # A client reads and writes Secrets through the VIP while encryption is enabled, and during a rotation with a join and
 # with a power loss in each stage. Then a snapshot from before the rotation is restored, and encryption is disabled.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -150,7 +151,7 @@ expect_client "every Secret stayed readable, and only the power losses failed re
 # ---- a recovery of the data from before the rotation ----
 
 kill "$client"
-masters='' kubectl_on=host1
+kubectl_on=host1
 machine_wipe host2
 machine_wipe host3
 on host1 sh -c "rm /etc/kubernetes/pki/ring/*$first*" # as on a master that joined after the rotation

@@ -2,6 +2,7 @@
 # A kubelet that restarts during a pull still uses the image from the bundle. A worker that is reset and joins again gets another
 # pod CIDR, and runs pods without a reboot. The second part needs flannel in KUBE_BIN_DIR.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/bundles.sh
@@ -73,6 +74,4 @@ expect "with its default policy, the kubelet refuses the same image" poll 60 pod
 if lab_has_flannel; then
         rejoin_with_flannel
 fi
-machine_wipe "$worker"
-rm -r "$lab_state/bundles"
 finish

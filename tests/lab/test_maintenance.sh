@@ -57,5 +57,4 @@ expect "each has rebooted once, while the two others served" [ "$(sort "$lab_sta
 expect "they have other boot ids" [ "$(sort <<<"$before"$'\n'"$(boots)" | uniq -u | wc -l)" = 6 ]
 expect "never two owners" [ "${overlap_ms%.*}" -lt 1 ]
 [ "$gap_ms" != none ] && [ "${gap_ms%.*}" -lt 300 ] || fail "a planned move takes less than 300 ms"
-masters= # the last one has its turn for two more minutes: a cluster that nobody goes on with
 finish

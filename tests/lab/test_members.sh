@@ -1,6 +1,7 @@
 #!/bin/bash
 # The address's members in a cluster: they change their key, lose the one that has the address and get it back, and one for good, which is replaced.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

@@ -151,5 +151,4 @@ expect "the data is there, in etcd $(etcd_cluster)" [ "$(etcd host2 get --print-
 run host2 config diff
 expect "each file is the generation's" eval '[ $status = 0 ] && ! said "^(note|warning|error)"'
 cluster_settle
-masters=
 finish

@@ -50,5 +50,4 @@ on host2 cp /root/config.yaml /etc/triarch/
 run host1 upgrade undo
 expect "undo leaves both with the bridge" [ "$status $(image host1 etcd) $(image host2 etcd) $(image host1 kube-apiserver)" = "0 3.5.32-0 3.5.32-0 $old" ]
 expect "and they serve" livez
-masters=
 finish

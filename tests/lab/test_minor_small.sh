@@ -75,5 +75,4 @@ goes host2 config apply -f /root/F
 expect "a flag goes to both" eval '[ $status = 0 ] && has_flag kube-apiserver --event-ttl=2h host1 host2'
 run host1 upgrade plan $next
 expect "Debian's etcd is too old for an upgrade" eval '[ $status = 2 ] && said "error: .*etcd .*3\.4\."'
-masters=
 finish

@@ -2,6 +2,8 @@
 # `cluster readdress` moves a hardened single master with a worker, or a cluster that was adopted from kubeadm and keepalived.
 # usage: test_move_origins.sh [hardened|adopted]
 # Level: long, timed
+# Case adopted: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -54,12 +56,7 @@ move_and_check() {
         expect "check passes" exited 0
 }
 
-if [ $# = 1 ]; then
-        site_pool=()
-        "create_$1"
-        move_and_check
-else # each cluster begins with the lab's own addresses
-        "$0" hardened || fail "the hardened cluster moves"
-        "$0" adopted || fail "the adopted cluster moves"
-fi
+site_pool=()
+"create_${TEST_CASE:-hardened}"
+move_and_check
 finish

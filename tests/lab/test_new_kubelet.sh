@@ -2,6 +2,7 @@
 # The step that starts a kubelet of the next minor version, on a single master: the kubelet does not work, or the step is killed
 # while the manifests are hidden.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -54,5 +55,4 @@ tail -n 5 "$log"
 expect "a step that was killed completes" exited 0
 expect "with all manifests in place" manifests_are_shown
 expect "and the new kubelet" poll 60 kubelets_are "$kube_version" host1
-masters=
 finish

@@ -2,6 +2,7 @@
 # The package on a machine with a cluster: reloaded, removed, installed again, purged. The cluster's keys outlive all of it, and
 # after a reset nothing is left.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

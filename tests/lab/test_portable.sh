@@ -2,6 +2,7 @@
 # The portable release forms a cluster on Debian 11: two masters and a worker get the .deb, and one master gets the tarball.
 # The test builds the release and starts a lab of its own, because its machines need another base tree (tree-debian11).
 # Level: long, timed
+# Frugal
 # shellcheck disable=SC2016 # single quotes are expanded inside the lab or a machine
 if [[ ${TRIARCH_LAB_RUN:-} != *.portable ]]; then
         # shellcheck source=tests/lab/lib.sh

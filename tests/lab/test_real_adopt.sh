@@ -1,6 +1,7 @@
 #!/bin/bash
 # kubeadm itself upgrades two masters, and `config accept` takes that in. See real.sh.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 
@@ -47,5 +48,4 @@ expect "each file is the generation's" eval '[ $status = 0 ] && ! said "^(note|w
 edit host2 'argument("scheduler", "v", "3")'
 run host2 config apply -f /root/F "${quickly[@]}"
 expect "changes work again" eval '[ $status = 0 ] && on host1 pgrep -f "^kube-scheduler .*--v=3" >/dev/null'
-masters=
 finish

@@ -1,6 +1,7 @@
 #!/bin/bash
 # `config apply` and `upgrade apply` with real kubelets, containerd and no registry: two masters, a witness and a worker. See real.sh.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 
@@ -78,5 +79,4 @@ expect "the pod was evicted, and no node is cordoned" eval '! k get $pod 2>/dev/
 timed on host1 kubeadm upgrade plan "$next" "$kubeadm_overlooks"
 grep -E 'Cluster version|^(kube-|etcd|kubelet )|rror|ERROR' "$log" | sed 's/^/    kubeadm: /' || true
 expect "kubeadm upgrade plan agrees" eval '[ $status = 0 ] && said "Cluster version: v?${next#v}"'
-masters=
 finish

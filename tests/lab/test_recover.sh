@@ -1,6 +1,6 @@
 #!/bin/bash
 # Two of three masters are lost. The third goes on alone from a snapshot, though `recover` is killed at each step. Then the two
-# are switched on together, and a new master joins. TEST_LONG=1: also from the living member, and on a bare machine.
+# are switched on together, and a new master joins. Then recoveries from the living member, and on a bare machine.
 # Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
@@ -57,14 +57,8 @@ retired() { # MACHINE
         on "$1" test -e /etc/triarch/retired.json && [ -z "$(on "$1" ss -Htln '( sport = 2379 or sport = 2380 or sport = 6443 )')" ]
 }
 
-joins() { # MACHINE
-        # shellcheck disable=SC2046 # words
-        timed on "$1" triarch join $(join_words host3) "${join_options[@]}"
-        [ "$status" = 0 ] || { cat "$log"; fail "$1 does not join"; finish; }
-}
-
 cluster_ensure
-masters= cluster_ca=${cluster_ca/host1/host3}
+cluster_ca=${cluster_ca/host1/host3}
 token=$(on host3 triarch token create | cut -c1-6)
 etcd host3 put /test/a before >/dev/null
 keys host3 >"$lab_out/keys"
@@ -76,18 +70,16 @@ refused 'has a quorum' "${order[@]}"
 seen=$(etcd host3 get none -w fields | sed -n 's/^"Revision" : //p')
 
 machine_kill host1
-if [ "${TEST_LONG:-0}" = 1 ]; then
-        on host2 systemctl stop kubelet pod-etcd pod-kube-apiserver
-        refused 'host2 is not lost: its agent' "${order[@]}"
-        refused 'list them all: --lost host1,host2' --lost host1
-else
-        on host2 systemctl kill --signal STOP pod-etcd
-        refused 'host2 is not lost: its etcd' "${order[@]}"
-fi
+on host2 systemctl kill --signal STOP pod-etcd
+refused 'host2 is not lost: its etcd' "${order[@]}"
+on host2 systemctl kill --signal CONT pod-etcd
+on host2 systemctl stop kubelet pod-etcd pod-kube-apiserver
+refused 'host2 is not lost: its agent' "${order[@]}"
+refused 'list them all: --lost host1,host2' --lost host1
 machine_kill host2
 
 # A step may be over before the signal comes: the next run then does not tell of it.
-for moment in "${moments[@]:$((${TEST_LONG:-0} ? 0 : 2))}"; do
+for moment in "${moments[@]}"; do
         killed_at "$moment" || break
         say "  killed at \"$moment\""
 done
@@ -121,10 +113,9 @@ expect "one owner, all the time" [ "$(vip_holders) $takeovers" = "host3 0" ]
 expect "one quorum" [ "$(voters host3)" = host3 ]
 
 on host2 triarch reset --force >"$lab_out/$test_name.reset"
-joins host2
+cluster_join host2 host3
 cluster_settle 120 host2 host3
 expect "a new master has joined in $seconds s, and has the data" [ "$(voters host2) $(value host2 /test/a)" = "host2 host3 before" ]
-[ "${TEST_LONG:-0}" = 1 ] || finish
 
 say "  the living member, which has started again without a quorum:"
 etcd host3 put /test/a living >/dev/null
@@ -148,6 +139,6 @@ done
 timed on host1 triarch recover --from /root/snapshot --lost host2
 expect "refused on another machine: $(cat "$log")" [ "$status" = 2 ]
 recovers host3 --from /root/snapshot --lost host2
-joins host1
+cluster_join host1 host3
 expect "a new master has the data" [ "$(value host1 /test/a)" = living ]
 finish

@@ -1,7 +1,7 @@
 #!/bin/bash
 # An API server does not take its new certificate, and the renewal is killed while it waits for that. The next run takes it back
 # and tells; another master, whose own is due, waits. Once the first one is mended both go on.
-# TEST_LONG=1: nobody mends it. In its last two weeks the server is restarted in its turn, and serves the new one.
+# If it stays broken, the server is restarted under the maintenance lock in the last two weeks, and serves the new certificate.
 # Level: long, timed
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"
@@ -104,20 +104,15 @@ kubelet=$(kubelet_settled host2)
 unit_run host2 triarch-certs
 expect "and the one after it does not" [ "$(kubelet_settled host2)" = "$kubelet" ]
 
-if [ "${TEST_LONG:-0}" = 1 ]; then
-        age host1 5
-        server_with host1 copy
-        runtime_start host1
-        server=$(container host1 kube-apiserver) old1=$(in_file host1)
-        on host1 systemctl start triarch-certs
-        expect "five days before the end the server is restarted" wait_until 200 restarted host1 kube-apiserver "$server"
-        expect "in its turn" told 's["turn"]["node"] == "host1"'
-        expect "the new one stays" [ "$(in_file host1)" != "$old1" ]
-        expect "and is served" wait_until 60 serves_file host1
-        expect "all is over without a person" wait_until 300 told 'not s["turn"] and not host1["certificates"]["refused"]'
-        upkeep_show
-        masters= # with such a server
-fi
-on host1 systemctl reset-failed
-for name in host1 host2; do on $name systemctl start triarch-certs.timer; done
+age host1 5
+server_with host1 copy
+runtime_start host1
+server=$(container host1 kube-apiserver) old1=$(in_file host1)
+on host1 systemctl start triarch-certs
+expect "five days before the end the server is restarted" wait_until 200 restarted host1 kube-apiserver "$server"
+expect "in its turn" told 's["turn"]["node"] == "host1"'
+expect "the new one stays" [ "$(in_file host1)" != "$old1" ]
+expect "and is served" wait_until 60 serves_file host1
+expect "all is over without a person" wait_until 300 told 'not s["turn"] and not host1["certificates"]["refused"]'
+upkeep_show
 finish

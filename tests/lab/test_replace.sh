@@ -161,5 +161,4 @@ at=host3
 offer host3
 replaces host1 host3 host1
 expect "the new master was added first" grep -q 'Quorum now: 2 of 2' "$log"
-masters=
 finish

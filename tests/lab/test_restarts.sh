@@ -40,5 +40,4 @@ for name in "${machines[@]}"; do
         on "$name" rm -rf /run/containerd /etc/triarch-lab/old
 done
 cluster_settle
-masters= # the last turn ends later
 finish

@@ -76,5 +76,4 @@ on host3 sh -ec 'systemctl stop triarch-reconcile; rm /etc/triarch/retired.json 
 cluster_join host1 host2
 timed on host3 triarch reset --force
 expect "reset leaves a successor of its name alone: $(grep 'a different machine' "$log")" [ "$status $(voters host1)" = "0 host1 host2" ]
-masters=
 finish

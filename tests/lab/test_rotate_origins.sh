@@ -2,8 +2,9 @@
 # Clusters of other origins rotate all keys: one that kubeadm made and triarch adopted, one of an earlier release, one with a
 # witness, and a hardened one. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from before the
 # rotation, and undo.
-# In a lab that is still up, arguments select the clusters.
+# Each run has one of the four, selected by TEST_SEED.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 lab_enter "$@"
@@ -11,8 +12,6 @@ lab_enter "$@"
 source "$lab_dir/kubeadm.sh"
 # shellcheck source=tests/lab/rotation.sh
 source "$lab_dir/rotation.sh"
-
-flavor=small
 
 begin_rotation() {
         worker_syncs_often
@@ -155,12 +154,9 @@ part_hardened() {
         expect_hardened host1
 }
 
-[ $# -gt 0 ] || set -- adopted released witness hardened
-for part; do
-        say "$part, at $SECONDS s:"
-        machine_wipe host2
-        machine_wipe host3
-        machines=(host1)
-        "part_$part"
-done
+origins=(adopted released witness hardened)
+origin=${origins[${TEST_SEED:-1} % ${#origins[@]}]}
+say "TEST_SEED=${TEST_SEED:-1}: $origin"
+machines=(host1)
+"part_$origin"
 finish

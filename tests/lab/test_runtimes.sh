@@ -57,7 +57,6 @@ as_wanted host1 1.6
 expect "host1: also for the GPU's runtime" goes_by host1 "runtime nvidia"
 as_wanted host2 1.7
 as_wanted host3 2
-masters=${machines[*]}
 cluster_settle 120
 
 say "another file between two runs, with which containerd runs, but not once it is changed"

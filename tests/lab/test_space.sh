@@ -1,6 +1,6 @@
 #!/bin/bash
 # etcd with a quota of 16 MiB is filled until it raises NOSPACE. While live data fills it, triarch says what to do. Once keys are deleted
-# it heals with nobody's help, one member at a time. A defragmentation waits for a snapshot. With TEST_LONG=1 also in the ordinary turn,
+# it heals with nobody's help, one member at a time. A defragmentation waits for a snapshot. Then also in the ordinary turn,
 # with a dead master, by a higher quota, and beside CORRUPT.
 # Level: long, timed
 source "$(dirname "$0")/upkeep.sh"
@@ -91,7 +91,6 @@ timed on host1 triarch init --config /root/small.yaml "${init_options[@]}"
 cluster_join host2
 cluster_join host3
 cluster_settle 120
-masters=
 member=$(container host2 etcd)
 
 expect "13 MiB are written" fill 1 136
@@ -128,7 +127,7 @@ expect "nobody stands by" wait_until 30 eval '! says_verbose host1 "^(vip|  host
 show host1
 cluster_settle 240
 defragment_during_snapshot host3
-[[ ${TEST_LONG:-0} = 1 && $failures = 0 ]] || finish
+[ "$failures" = 0 ] || finish
 
 expect "host3 releases the maintenance lock" poll 300 told 'not s["turn"]'
 # The next fill leaves no room for the ballast.

@@ -2,6 +2,7 @@
 # The masters' clocks. The time server of the active machine alone drifts: the address leaves, status and metrics there say why,
 # init and signing are refused. All time servers drift together: nothing moves. Right again all are healthy, and the address stays.
 # Level: long, timed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 

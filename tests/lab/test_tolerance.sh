@@ -4,6 +4,7 @@
 #   FAULTS="NAME..."  only these faults
 #   CUT=promised      cut the power only if a master said "can tolerate". This checks the same, but leaves gaps in the table
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -145,7 +146,6 @@ for name in "${chosen[@]}"; do
 done
 
 cluster_ensure
-flavor=tolerance # the next test must not reuse the modified backup
 prefer_broken_backup
 give_etcd_a_disk
 on "$broken" systemctl -q mask --runtime triarch-repair # it would heal an empty disk before the power cut

@@ -4,6 +4,7 @@
 # installed from a bundle, and has a pool of Service addresses and a worker.
 # TEST_RELEASES selects the releases. The default is all but the oldest, which has no rollouts: see test_upgrade.sh.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/hardened.sh
 source "$(dirname "$0")/hardened.sh"
 # shellcheck source=tests/lab/bundles.sh
@@ -92,7 +93,7 @@ create_full_cluster() {
                 install_libnftables "$name"
         done
         dpkg-deb -x "$released" "$workstation"
-        rm -rf "$lab_state/bundles" # the release creates this bundle, and no other test uses it
+        rm -rf "$lab_state/bundles" # the release creates this bundle
         bundle_give host1 "$kube_minor" /root/bundle.tar
         rm -r "$lab_state/bundles" "$workstation"
         on host1 sed -i "/^kind: AgentConfiguration/a serviceAddresses: [$service_ip-$spare_ip]" /root/lab/cluster.yaml

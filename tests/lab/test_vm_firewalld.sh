@@ -42,5 +42,4 @@ type_in host1 'systemctl restart NetworkManager && nmcli connection up lan'
 expect_reachable
 power_cycle host1
 expect_reachable
-machines_wipe
 finish

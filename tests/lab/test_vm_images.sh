@@ -62,5 +62,4 @@ expect_image unpacked
 expect "every blob matches its digest" blobs_are_intact
 expect "no partial blob is left" [ -z "$(on host1 find "$blobs" -name '*.part')" ]
 expect_working_master host1
-machines_wipe
 finish

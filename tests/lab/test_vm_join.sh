@@ -2,6 +2,7 @@
 # Machines with their own kernel join a cluster of containers: one as a worker, then one as a master. Each loses power in the
 # middle of its join, and right after it.
 # Level: long, timed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh
@@ -38,5 +39,4 @@ require host2 "the control plane is healthy" is_healthy host2
 ! machine_has_vip host1 || type_in host2 'triarch vip move host2'
 expect "host2 has the VIP" grep -q "inet $vip/" <(on host2 ip address)
 expect "and serves the API there" livez
-machines_wipe
 finish

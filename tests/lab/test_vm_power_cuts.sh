@@ -89,5 +89,4 @@ cut_renewal
 cut_snapshot
 cut_rollout
 expect "the cluster's data is still there" k get configmap before
-machines_wipe
 finish

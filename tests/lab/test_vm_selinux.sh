@@ -22,5 +22,4 @@ type_in host1 'ls -Z /etc/kubernetes/pki/ca.key'
 expect "the CA's key has no label that every container may read" eval '! said container_file_t'
 power_cycle host1
 expect_working_master host1
-machines_wipe
 finish

@@ -31,5 +31,4 @@ require host1 "the master runs $kube_version" runs_version "$kube_version"
 cut_when host1 '[ /usr/local/bin/kubelet -nt /run/start ]' upgrade undo "${quickly[@]}"
 require host1 "the rollback completes by itself" runs_version "$(kube_version_of "$kube_old_minor")"
 expect_working_master host1
-machines_wipe
 finish

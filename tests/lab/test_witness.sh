@@ -1,6 +1,6 @@
 #!/bin/bash
 # Two masters and a witness survive the loss of a master or of the witness. The witness never holds the VIP, and gets no connections
-# that its owner spreads. With TEST_LONG=1 also: maintenance, an upgrade, a master that joins through the witness, replace,
+# that its owner spreads. Then maintenance, an upgrade, a master that joins through the witness, replace,
 # recover with the witness alone, reset.
 # Level: long, timed
 source "$(dirname "$0")/cluster.sh"
@@ -76,7 +76,6 @@ lose() { # MACHINE SURVIVING_MASTER
 }
 
 cluster_ensure host1 host2
-masters= # no other test begins with a witness
 for name in host1 host2; do
         on $name sh -c 'dpkg -i /var/cache/triarch-lab/libnftables1_*.deb >/dev/null &&
                 sed -i "/^apiServerLoadBalancing/s/false/true/" /etc/triarch/config.yaml && systemctl restart triarch-agent'
@@ -125,7 +124,6 @@ expect "all its processes together never held 512 MiB: $(peak_mib host3) MiB" [ 
 lose host3 host1
 expect "the witness never announced the address, or answered from it" \
         [ "$(tcpdump -nr "$capture" "ether src $mac and src host $vip" 2>/dev/null | wc -l)" = 0 ]
-[ "${TEST_LONG:-0}" = 1 ] || finish
 
 says 0 ' -> .*responses' host3 drill
 expect "the drill makes two moves" [ "$(grep -c ' -> .*responses' "$log")" = 2 ]

@@ -2,6 +2,7 @@
 # Settings reach two workers, of which kubeadm joined one. A setting that stops the kubelet is rolled back on the first worker. The
 # coordinating master loses power during the retry. A change that skips the workers follows, then a new VIP, SAN and time server.
 # Level: long, timed
+# Frugal
 # shellcheck disable=SC2016 # code for eval
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
@@ -165,5 +166,4 @@ new_vip
 no_gap 300 # for a client that knows only the old VIP
 expect_application_served
 [ "$failures" = 0 ] || workers_report
-masters= # the next test needs the old VIP
 finish

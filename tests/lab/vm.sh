@@ -12,7 +12,6 @@ source "$lab_dir/vm_bundle.sh"
 
 vm_tree=$("$lab_dir/tree-vm")
 hypervisor=$(lab_hypervisor)
-flavor=vm
 few_cpus=()
 [ "$hypervisor" != uml ] || few_cpus=(--ignore-preflight-errors=NumCPU)
 

@@ -14,8 +14,10 @@ from lab import Lab, Unavailable, shell
 from runner import Run
 
 
-def schedule_of(source, length):
-    return schedule.generate(int(source), length) if source.isdigit() else schedule.parse(pathlib.Path(source).read_text())
+def schedule_of(source, options):
+    if not source.isdigit():
+        return schedule.parse(pathlib.Path(source).read_text())
+    return schedule.complete(int(source)) if options.complete else schedule.generate(int(source), options.steps)
 
 
 def record_of(lab):
@@ -75,11 +77,10 @@ def summary(name, events, violations):
 
 
 def run_schedule(source, options):
-    lab, steps = Lab(), schedule_of(source, options.steps)
+    lab, steps = Lab(), schedule_of(source, options)
     out = directory(lab, f"seed-{source}" if source.isdigit() else "replay")
     print(f"{out.name}:")
-    if not options.existing:
-        ensure_cluster(lab, steps)
+    ensure_cluster(lab, steps)
     events, violations = play(lab, steps, out)
     if violations:
         report_failure(lab, out, events, violations)
@@ -105,7 +106,7 @@ def run_plant(name, options):
 
 
 def print_schedule(source, options):
-    print(schedule.dump(schedule_of(source, options.steps)), end="")
+    print(schedule.dump(schedule_of(source, options)), end="")
     return True
 
 
@@ -123,7 +124,7 @@ def main():
                                  ("--plant", run_plant, f"plant defects: all, {', '.join(plants.PLANTS)}")):
         parser.add_argument(option, dest="action", action="store_const", const=action, default=run_schedule, help=text)
     parser.add_argument("--steps", type=int, default=schedule.LENGTH, help="the number of operations of a seed (default: %(default)s)")
-    parser.add_argument("--existing", action="store_true", help="use the cluster of another test, which supports no upgrade, pool or full disk")
+    parser.add_argument("--complete", action="store_true", help="a seed draws each operation once, and each kind of fault")
     parser.add_argument("sources", nargs="+", metavar="SEED|FILE|NAME")
     options = parser.parse_args()
     sources = plants.PLANTS if options.sources == ["all"] else options.sources

@@ -33,16 +33,39 @@ def draw_fault(dice, operation, others):
             "delay": round(dice.random() * (0.3 if cue == STARTED else 2), 2), "seconds": dice.pick(FAULTS[kind].seconds)}
 
 
-def generate(seed, length):
-    dice, steps, name = Dice(seed), [], None
-    while name or len(steps) < length:
-        name = name or dice.weighted(OPERATIONS, used_up(steps))
+def draw_steps(dice, length, excluded):
+    """Draws `length` steps and the follower of the last, or stops when `excluded(steps)` returns all operations."""
+    steps, name = [], None
+    while name or (len(steps) < length and drawable(OPERATIONS) - excluded(steps)):
+        name = name or dice.weighted(OPERATIONS, excluded(steps))
         operation, faults = OPERATIONS[name], []
         for _ in range(dice.pick(operation.faults)):
             faults.append(draw_fault(dice, operation, faults))
         steps.append({"operation": name, "variant": dice.pick(operation.variants), "node": dice.pick(MASTERS), "faults": faults})
         name = dice.pick(operation.then)
     return steps
+
+
+def generate(seed, length):
+    return draw_steps(Dice(seed), length, used_up)
+
+
+def complete(seed):
+    """Returns a schedule with each operation that a seed can draw exactly once, and with each such fault."""
+    dice = Dice(seed)
+    while True:
+        steps = draw_steps(dice, len(OPERATIONS), operations_of)
+        followers = {follower for name in operations_of(steps) for follower in OPERATIONS[name].then if follower}
+        if followers <= operations_of(steps) and {fault["kind"] for step in steps for fault in step["faults"]} == drawable(FAULTS):
+            return steps
+
+
+def drawable(table):
+    return {name for name, entry in table.items() if entry.weight}
+
+
+def operations_of(steps):
+    return {step["operation"] for step in steps}
 
 
 def used_up(steps):

@@ -44,6 +44,21 @@ undo() {
         ! grep warning "$log" || fail "--undo warns"
 }
 
+leave() { # MASTER...
+        local name
+
+        for name; do
+                ends 0 '' "$name" triarch reset --force
+        done
+}
+
+# Replaces host2 and host3, which are not members, by new machines for the next step.
+new_joiners() {
+        machine_wipe host2
+        machine_wipe host3
+        machine_boot host2 host3
+}
+
 # All that a join of this machine changes: its files, units, settings and addresses, and what the cluster has of it.
 traces() {
         disk_list "$1" | cut -d' ' -f1-3
@@ -58,8 +73,6 @@ traces() {
 }
 
 note_traces() {
-        etcd host1 del "/triarch/upkeep/node/$1" >/dev/null # of its time as a master, in a test before
-        etcd host1 del "/triarch/upkeep/leaves/$1" >/dev/null
         traces "$1" >"$lab_out/traces"
 }
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A cluster whose address keepalived has is adopted while a client asks through it: backups first, the active machine last; back again; again.
+# `adopt` is killed at five moments on the master that holds keepalived's VIP, and is repeated and undone.
 # The masters' files are those of `init` and `join`; test_life_adopt.sh adopts a cluster of the real kubeadm.
 # Level: long, timed
 source "$(dirname "$0")/cluster.sh"
@@ -49,28 +49,6 @@ adopted() {
                 ! on "$1" pgrep -x keepalived
 }
 
-# host3 asks the cluster for its kubeadm-config and kubelet-config. Who is asked again, as this machine stood still, goes back first.
-adopt_once() { # MACHINE
-        if adopted "$1" >/dev/null 2>&1; then
-                timed on "$1" triarch adopt --undo
-                wait_until 60 holder_is host1 || return 1
-        fi
-        mark
-        if [ "$1" = host3 ]; then timed on "$1" triarch adopt; else adopt "$1"; fi
-        sed 's/^/    /' "$log"
-        sleep 1 # adopt itself has watched for 3 s after keepalived's end, which is missed after 3.6
-        measure
-        say "  adopt of $1: $seconds s, longest time without an answer for the client $gap_ms ms (with nothing happening $calm_ms ms)"
-}
-
-adopt_measured() { # MACHINE, what it was
-        within 300 adopt_once "$1"
-        expect "$1 ($2) is adopted" [ "$status" = 0 ]
-        expect "$1: agent enabled and active, keepalived masked and gone" adopted "$1"
-        expect "nobody resigned, nobody took over" [ "$priority0 $takeovers" = "0 0" ]
-        expect "the address is at host1 alone" holder_is host1
-}
-
 kill_adopt_at() { # PATTERN of the last line that it prints
         mark
         interrupt "$1" triarch_kill host1 adopt --kubeadm-config "$kubeadm" || fail "adopt ended before it printed $1"
@@ -78,10 +56,6 @@ kill_adopt_at() { # PATTERN of the last line that it prints
         measure
         say "  adopt of host1 killed after \"$reached\": longest time without an answer $gap_ms ms"
         expect "the address is at host1 alone" holder_is host1
-}
-
-moved() {
-        one_holder && ! holder_is host1
 }
 
 cluster_ensure
@@ -93,22 +67,14 @@ capture_start
 probe_start 20
 sleep 2
 
-# ---- what is refused ----
-on host1 sed -i 's/advert_int 1/&\n authentication {\n auth_type AH\n auth_pass secret\n }/' /etc/keepalived/keepalived.conf
-adopt host1
-expect "AH authentication is refused: status 2" [ "$status" = 2 ]
-expect "by its name" grep -q 'ERROR Keepalived-Authentication' "$log"
-on host1 sed -i '/authentication/,/}/d' /etc/keepalived/keepalived.conf
-on host1 sh -c "sed 's/podSubnet: .*/podSubnet: 10.245.0.0\/16/' $kubeadm >/root/other.yaml"
-timed on host1 triarch adopt --kubeadm-config /root/other.yaml
-expect "another configuration than runs is refused: status 2" [ "$status" = 2 ]
-expect "with path and both values" grep -q 'is `--cluster-cidr=.*`, would be `--cluster-cidr=10.245.0.0/16`' "$log"
-expect "and nothing is on disk" on host1 test ! -e /etc/triarch
-
-# ---- adoption ----
-adopt_measured host3 backup
-adopt_measured host2 backup
-adopt_measured host1 active
+mark
+for name in host3 host2 host1; do
+        adopt $name
+        [ "$status" = 0 ] || die "adopt on $name exited with $status: $(cat "$log")"
+done
+sleep 1 # adopt has watched for 3 s after keepalived's exit, and a backup would take over after 3.6 s
+measure
+expect "nobody resigned, nobody took over" [ "$priority0 $takeovers" = "0 0" ]
 expect "no stray address of keepalived's is left" on host1 sh -c "! ip -o addr show | grep -q '$vip/$prefix'"
 expect "the drop-in is gone" on host1 test ! -e /run/systemd/system/triarch-agent.service.d
 adopt host1
@@ -152,12 +118,4 @@ expect "and the address is there" holder_is host1
 # ---- one of triarch's now ----
 timed on host2 triarch certs renew
 expect "kubeadm's certificates are renewed: $(grep -c ^renewed "$log")" [ "$status" = 0 ]
-mark
-machine_kill host1
-wait_until 60 moved || fail "nobody took over from host1"
-measure
-say "  power loss of host1, all adopted: longest time without an answer $gap_ms ms (VRRP version 2, advertisements each second)"
-for name in "${machines[@]}"; do
-        machine_wipe "$name"
-done
 finish

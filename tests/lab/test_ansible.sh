@@ -101,5 +101,4 @@ machines_fresh host1
 play --limit host1
 expect "no cluster is created while another master is unreachable" exited 2 'unreachable=1' 'host2 port 22'
 expect "and the machine stays bare" on host1 test ! -e /etc/kubernetes/pki
-rm -r "$project" "$lab_state/bundles"
 finish

@@ -1,10 +1,10 @@
 #!/bin/bash
-# A control plane of IPv6 alone: init, join, join; /livez at the address; the machine that has it loses its power.
+# An IPv6-only cluster: init, two joins, a pod that reaches a Service by name, and a power loss of the VIP's holder.
 # Level: long, timed
 # Frugal
 source "$(dirname "$0")/cluster.sh"
+source "$lab_dir/workload.sh"
 lab_enter "$@"
-use_podrunner
 
 vip=$vip6 loopback='[::1]'
 init_options+=(--vip "$vip6/$prefix6" --apiserver-advertise-address "${machine_address6[host1]}"
@@ -14,7 +14,18 @@ moved() {
         one_holder && ! holder_is "$active"
 }
 
+# The IPv6 form of machine_pod_network in lib.sh.
+pod_network() { # MACHINE
+        local other
+
+        on "$1" sed -i "s|10.244.*/24|fd01:0:0:${1#host}::/64|; s|0.0.0.0/0|::/0|" /etc/cni/net.d/10-lab.conflist
+        for other in "${machines[@]}"; do
+                [ "$other" = "$1" ] || on "$1" ip route add "fd01:0:0:${other#host}::/64" via "${machine_address6[$other]}"
+        done
+}
+
 machines_fresh
+for name in "${machines[@]}"; do pod_network "$name"; done
 timed on host1 triarch init "${init_options[@]}"
 say "  init on host1: $seconds s, status $status"
 [ "$status" = 0 ] || { cat "$log"; fail "init"; finish; }
@@ -24,10 +35,10 @@ for name in host2 host3; do
         say "  join on $name: $seconds s"
 done
 cluster_settle
-say "  voting members, started, as etcd says: $(voters)"
-expect "they are three" [ "$(voters)" = "host1 host2 host3" ]
-say "  the address is on: $(vip_holders)"
-expect "exactly one machine has it" one_holder
+expect "all nodes are Ready" poll 60 nodes_ready "${machines[@]}"
+k run client --image lab.invalid/workload:1 --overrides '{"spec": {"nodeName": "host3"}}' --command -- sleep infinity >/dev/null
+expect "a pod reaches the kubernetes Service by name" poll 120 k exec client -- python3 -c \
+        'import socket; assert socket.create_connection(("kubernetes.default", 443), 3).getpeername()[0] == "fd02::1"'
 expect "https://[$vip]:6443/livez from the client, verified against the cluster CA" livez
 on host1 systemctl start triarch-certs
 expect "renewal may ask the machine's own ports" grep -F "${machine_address6[host1]}/128" <(on host1 systemctl show -p IPAddressAllow triarch-certs)

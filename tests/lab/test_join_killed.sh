@@ -1,7 +1,7 @@
 #!/bin/bash
 # join is killed at every step of the program's own table, and repeated: it completes. Killed and taken back, it leaves nothing;
-# lab/join_undo shows that for every step.
-# Level: long, timed
+# test_join_undo.sh shows that for every step.
+# Step of lab/join_faults
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner
@@ -61,4 +61,10 @@ ends 1 'has already finished joining.*nothing was changed' host3 triarch join --
 cluster_settle
 say "  ok: killed before and after the journal had each of $(steps | wc -l) steps: voters $(voters)"
 for name in "${machines[@]}"; do compared "$name"; done
+
+wait_until 60 eval 'on host3 triarch vip move host3; holder_is host3' || fail "the VIP does not move to host3"
+leave host3
+expect "after a reset of the VIP's holder, the other two serve it" state 120 whole host1 host2
+leave host2
+new_joiners
 finish

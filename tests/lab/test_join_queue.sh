@@ -1,6 +1,6 @@
 #!/bin/bash
 # Two machines want etcd's one place for a learner: at the same moment, behind one that is stuck, behind one that is being promoted.
-# Level: long, timed
+# Step of lab/join_faults
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner
@@ -19,14 +19,6 @@ together() { # MACHINE MASTER MACHINE MASTER
         ends 0 'is now a master' "$3" triarch join
         wait $first || fail "$(cat "$lab_out/other.log")"
         ! grep 'removed learner' "$log" "$lab_out/other.log" || fail "one removed the other"
-}
-
-leave() {
-        local name
-
-        for name; do
-                ends 0 '' "$name" triarch reset --force
-        done
 }
 
 cluster_ensure host1
@@ -68,4 +60,6 @@ interrupt 'has requested promotion' wake host3 join "${line[@]}" || { fail "no r
 wait $first || fail "$(cat "$lab_out/other.log")"
 cluster_settle
 expect "a learner that is promoted while its removal is announced stays" grep -q "^$id, started" <(etcd host1 member list)
+leave host3 host2
+new_joiners
 finish

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A learner that is only slow is told so, goes on beyond its time-outs, and keeps its place.
-# Level: long, timed
+# Step of lab/join_faults
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A learner that cannot catch up is told the cause, and so is the machine behind it.
-# Level: long, timed
+# Step of lab/join_faults
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner
@@ -63,6 +63,5 @@ on host2 mount -o remount,size=1g /var/lib/etcd
 killed_at noted:etcd-promote host2
 expect "with room on its disk, the removed one gets its vote" test "$(voters)" = "host1 host2"
 undo host2
-machine_wipe host2
-machine_boot host2
+new_joiners
 finish

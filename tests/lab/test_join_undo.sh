@@ -1,7 +1,7 @@
 #!/bin/bash
 # `join --undo` leaves nothing after any step of a master or a worker, and keeps what the machine had before. The cluster has one
 # master: it would lose its quorum by a second voter that just went away.
-# Level: long, timed
+# Step of lab/join_faults
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner

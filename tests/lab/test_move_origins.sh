@@ -1,6 +1,5 @@
 #!/bin/bash
 # `cluster readdress` moves a hardened single master with a worker, or a cluster that was adopted from kubeadm and keepalived.
-# usage: test_move_origins.sh [hardened|adopted]
 # Level: long, timed
 # Case adopted: long, timed
 # Frugal

@@ -5,7 +5,6 @@
 # Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
-use_podrunner
 
 package() { # WORD...: of dpkg
         timed on host1 env DEBIAN_FRONTEND=noninteractive dpkg "$@"

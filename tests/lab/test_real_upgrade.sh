@@ -5,8 +5,6 @@
 source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 
-new=172.18.0.193
-
 # Each node has a kube-proxy of that version, which asks the endpoint: the worker reaches a Service that is made now.
 proxies_serve() { # VERSION NUMBER
         wait_until 300 eval '[ "$(k -n kube-system get pods -l k8s-app=kube-proxy --no-headers \
@@ -32,20 +30,6 @@ shown=8 run host1 config apply -f /root/F "${quickly[@]}"
 expect "an unknown feature gate of the kubelet is rolled back" eval '[ $status = 1 ] && said "failed on host1: .*kubelet.*NoSuchGate"'
 expect "all files are as they were" [ "$(files_of "${machines[@]}")" = "$files" ]
 
-say "  a mirror, and a new address"
-edit host1 "agent['vip']['address'] = '$new/$prefix'; agent['registryMirrors'] = {'registry.k8s.io': ['http://127.0.0.1:5000']}"
-shown=6 run host1 config apply -f /root/F "${quickly[@]}"
-expect "containerd has the mirror" eval '[ $status = 0 ] && on host3 grep -q 127.0.0.1:5000 /etc/containerd/certs.d/registry.k8s.io/hosts.toml'
-expect "the worker's line works" on host4 sh -ec "$(sed -n 's/^ *host4 ([^)]*): //p' "$log" | tail -n 1)"
-edit host1 "agent['vip']['address'] = '$new/$prefix'; agent['registryMirrors'] = {}"
-shown=6 run host1 config apply -f /root/F "${quickly[@]}"
-expect "the mirror is gone" eval '[ $status = 0 ] && on host3 test ! -e /etc/containerd/certs.d/registry.k8s.io/hosts.toml'
-expect "so are the copy for a rollback and its directory" wait_until 60 on host3 test ! -e /etc/containerd/certs.d/registry.k8s.io
-expect "so is the old address" eval '! livez && livez $new'
-renewed=$(k -n kube-node-lease get lease host4 -o jsonpath='{.spec.renewTime}')
-expect "the worker's kubelet goes on" wait_until 60 eval '[ "$(k -n kube-node-lease get lease host4 -o jsonpath={.spec.renewTime})" != "$renewed" ]'
-expect "so does its kube-proxy" proxies_serve "$old" 101
-
 say "  $old to $next, from an archive"
 # It tolerates a cordon, too: its successor comes back to the node that is drained.
 k create deployment stubborn --image registry.k8s.io/pause:3.6 --dry-run=client -o json | python3 -c '
@@ -63,7 +47,6 @@ for name in "${machines[@]}"; do
         # shellcheck disable=SC2046 # names
         on "$name" ctr -n k8s.io images rm $(grep "$next" <<<"$next_images") >/dev/null
 done
-vip=$new
 capture_start
 probe_start 50
 mark

@@ -114,5 +114,6 @@ expect "in its turn" told 's["turn"]["node"] == "host1"'
 expect "the new one stays" [ "$(in_file host1)" != "$old1" ]
 expect "and is served" wait_until 60 serves_file host1
 expect "all is over without a person" wait_until 300 told 'not s["turn"] and not host1["certificates"]["refused"]'
+expect "the restart is recorded as verified" poll 30 told 'any(d["change"].startswith("kube-apiserver") and d["outcome"] == "well" for d in host1["done"])'
 upkeep_show
 finish

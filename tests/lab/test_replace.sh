@@ -1,6 +1,6 @@
 #!/bin/bash
-# Two of three masters are destroyed and replaced while a client uses the VIP. Then two running masters are removed, and the
-# last one is replaced. test_life_replace.sh replaces a running master of three.
+# Two of three masters are destroyed and replaced while a client uses the VIP. Then a lost and two running masters are removed,
+# and the last one is replaced. test_life_replace.sh replaces a running master of three.
 # Level: long, timed
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
@@ -145,6 +145,21 @@ timed on host3 triarch upkeep status
 expect "the replacement has the turn" grep -q 'host2.*remove' "$log"
 replaces host2 host2 host2 host3 host4
 expect "the old machine's request is deleted" absent "$requests/host2"
+
+# ---- a lost master, whose removal is killed, and finished on another master ----
+machine_kill host4
+key=$(vip_key)
+wait_until 60 on host2 triarch master remove host4 --dry-run || fail "host4 cannot be removed"
+expect "a dry run leaves it" [ "$(members host2)" = "host2 host3 host4" ]
+interrupt 'removing host4; maintenance' triarch_kill host2 master remove host4 || fail "the removal: $reached"
+expect "the list shows the unfinished removal" grep 'triarch master remove host4' <(on host3 triarch master list 2>&1)
+expect "another master finishes it" on host3 triarch master remove HOST4
+expect "host4 has left etcd" [ "$(members host2)" = "host2 host3" ]
+expect "and the VIP's members" all_list host2 host3
+expect "the VIP key is new" [ "$(vip_key)" != "$key" ]
+another host4
+cluster_join host4 host3
+cluster_settle 120 host2 host3 host4
 
 # ---- running masters that hold the VIP ----
 for name in host4 host2; do

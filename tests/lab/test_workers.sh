@@ -133,10 +133,12 @@ cluster.setdefault('apiServer', {})['certSANs'] = ['api.example.org']"
                 expect "$name serves the new SAN" serves_name "$name" api.example.org
                 expect "its admin.conf has the new VIP" on "$name" grep -q "server: .\?https://$new:6443" /etc/kubernetes/admin.conf
         done
-        expect "so has cluster-info" api_has /api/v1/namespaces/kube-public/configmaps/cluster-info "https://$new:6443"
+        expect "a removed mirror leaves no file or directory" wait_until 60 on host3 test ! -e /etc/containerd/certs.d/quay.io
+        expect "cluster-info has the new VIP" api_has /api/v1/namespaces/kube-public/configmaps/cluster-info "https://$new:6443"
         expect "and kube-proxy" api_has /api/v1/namespaces/kube-system/configmaps/kube-proxy "https://$new:6443"
         for name in "$worker" "$second"; do
                 expect "the kubelet of $name uses the new VIP" uses_new_vip "$name"
+                expect "so does its kube-proxy" poll 120 eval 'on $name ss -Htnp dst $new:6443 | grep kube-proxy'
                 expect "its containerd has the mirror" on "$name" grep -q 127.0.0.1:5000 /etc/containerd/certs.d/registry.k8s.io/hosts.toml
                 expect "its chronyd has the server" on "$name" grep -q "^server $server_address " /etc/chrony/conf.d/triarch.conf
         done

@@ -43,15 +43,15 @@ kept_waiting() { # FROM_MS TO_MS
 		END { printf "%.0f\n", sum }'
 }
 
-# judged [busy] COMMAND...: it measures and judges. A miss counts unless the machine stood still meanwhile.
+# judged [busy] COMMAND...: it measures and judges. A miss counts unless the machine stood still meanwhile, for 20 ms or more: every
+# bound has that much slack. The third miss always counts. tests/report.sh counts the repetitions by their message.
 judged() {
 	local busy= from ms try
 	[ "$1" != busy ] || { busy=busy; shift; }
-	for try in 1 2 3 4 5; do
+	for try in 1 2 3; do
 		from=$(stall_now)
 		"$@" && return
-		ms=$(stalled "$from" $busy) || return 1
+		[ $try -lt 3 ] && ms=$(stalled "$from" $busy) && [ "$ms" -ge 20 ] || return 1
 		echo "        this machine stood still for $ms ms: measured again"
 	done
-	return 1
 }

@@ -1,25 +1,20 @@
 #!/bin/bash
 # Measures the CPU time and memory of the node failover (triarch-dns.service) with a real etcd and API server, three members,
-# and simulated workers with ten Services each (tests/net/simnodes.sh).
+# and simulated workers with ten Services each (simnodes.sh).
 #
 # usage: bench_nodes.sh [WORKERS...]      (default: 100 1000)
 #
 # Each figure is that of the busiest member. The memory is the peak of its resident set since the start. The CPU time includes
 # the workers' answers, which the same kernel computes. No figure fails the benchmark.
-# shellcheck disable=SC2154,SC2034,SC2317 # the sourced files set dir and member, and use bin; wait_for calls functions
-set -u
+. "$(dirname "$0")/simnodes.sh"
 [ $# -gt 0 ] || set -- 100 1000
 if [ $# -gt 1 ]; then
 	for workers; do "$0" "$workers" || exit; done
 	exit
 fi
 [[ $1 =~ ^[1-9][0-9]+$ ]] || { echo "usage: $0 [WORKERS...], at least 10 each" >&2; exit 2; }
-net=$(dirname "$0")/../net
-[ "$(id -u)" != 0 ] || bin=$("$net/../lab/programs" 1.33) || exit 1
-# shellcheck source=/dev/null
-for library in hosts agents node_loss simnodes; do . "$net/$library.sh"; done
 needs nft curl python3
-own_namespaces "$@"
+isolate "$@"
 workers=$1 used_ns=() note=
 
 # Prints the row for the time since the previous one.

@@ -4,15 +4,9 @@
 # `kubectl get secrets -A -o json | kubectl replace -f -`. Prints "name value unit".
 #
 #   COUNTS   the numbers of Secrets, ascending (default: 1000 10000)
-set -u
-here=$(dirname "$0")
-# shellcheck source=tests/net/alone.sh
-. "$here/../net/alone.sh"
+. "$(dirname "$0")/../net/secrets.sh"
 needs python3 curl containerd
-programs=$("$here/../lab/programs" 1.33) || exit 1
-alone "$@"
-# shellcheck source=tests/net/secrets.sh
-. "$here/../net/secrets.sh"
+isolate "$@"
 
 report() { printf '%-50s %8s %s\n' "$@"; }
 activate_new_key() {
@@ -31,6 +25,7 @@ print(f"{time.monotonic() - begin:.2f}", resource.getrusage(resource.RUSAGE_CHIL
 }
 
 start_master
+start_services
 verb=enable have=0
 for count in ${COUNTS:-1000 10000}; do
 	create_secrets "s$count" $((count - have)) 1024
@@ -38,7 +33,7 @@ for count in ${COUNTS:-1000 10000}; do
 	activate_new_key
 	must keystage purge
 	read -r rewritten seconds kib <<<"$out"
-	[ "$rewritten" = "$count" ] || { bad "all Secrets are rewritten" "$out"; exit 1; }
+	[ "$rewritten" = "$count" ] || fatal "all Secrets are rewritten" "$out"
 	report "triarch: rewrite $count Secrets" "$seconds" s
 	report "triarch: peak memory, $count Secrets" $((kib / 1024)) MiB
 	must keystage enter 2

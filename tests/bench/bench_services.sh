@@ -4,14 +4,9 @@
 #
 #   TRIALS   repetitions of each event (default: 5)
 #   RETRIES  see `repeat` (default: 5)
-# shellcheck disable=SC2154,SC2034,SC2317 # the sourced files set dir and triarch, and use bin; wait_for calls functions
-set -u
-here=$(dirname "$0")
-[ "$(id -u)" != 0 ] || bin=$("$here/../lab/programs" 1.33) || exit 1
-# shellcheck source=/dev/null
-for library in hosts agents pool; do . "$here/../net/$library.sh"; done
+. "$(dirname "$0")/../net/pool.sh"
 needs nft iptables curl systemd-sysusers keepalived
-own_namespaces "$@"
+isolate "$@"
 address=10.77.0.200
 cpu_seconds=20
 declare -A keepalived=()

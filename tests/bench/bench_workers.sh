@@ -5,15 +5,11 @@
 # usage: bench_workers.sh [WORKERS]      (default: 100, then 1000)
 #
 # It fails if the workers send more than 40 requests per second at rest, or if the machine cannot keep their schedule.
+. "$(dirname "$0")/../net/workers.sh"
 [ $# -gt 0 ] || { "$0" 100 && "$0" 1000; exit; }
-# shellcheck source=tests/net/alone.sh
-source "$(dirname "$0")/../net/alone.sh"
 needs python3
-programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1
-alone "$@"
-PATH=$programs:$PATH
-# shellcheck source=tests/net/workers.sh
-source "$(dirname "$0")/../net/workers.sh"
+isolate "$@"
+simworkers=$BUILD/tests/simworkers
 count=$1 rest_s=30
 
 # The API server's own count of the requests for the kinds that triarch uses here, without the simulated kubelets' renewals.
@@ -44,11 +40,11 @@ start_master
 mkdir /var/lib/workers # a tmpfs: real workers do not share a disk
 "$simworkers" create /var/lib/workers "$count" && "$simworkers" once /var/lib/workers 1 || exit 1
 coordinate >/dev/null &
-until_ok 60 is_published && "$simworkers" once /var/lib/workers "$count" >/dev/null && wait $! || exit 1
+wait_for 60 is_published && "$simworkers" once /var/lib/workers "$count" >/dev/null && wait $! || exit 1
 
 before=$(watches) memory=$(metric process_resident_memory_bytes)
 "$simworkers" watches /var/lib/workers "$count" &
-until_ok 300 has_watches $((before + count)) || exit 1
+wait_for 300 has_watches $((before + count)) || exit 1
 report "API server's memory for the watches" $((($(metric process_resident_memory_bytes) - memory) >> 20)) MiB
 
 before=$(requests) began=$EPOCHREALTIME

@@ -1,11 +1,8 @@
-# Sourced after hosts.sh: an agent on each host, from a configuration file alone. The caller has called
+# Sourced: an agent on each host, from a configuration file alone. The caller has called
 # build_hosts; files of host I are in $dir/aI: config.yaml, agent.sock, log, members.json.
 
-triarch=${TRIARCH:-$BUILD/triarch}
+. "$(dirname "${BASH_SOURCE[0]}")/hosts.sh"
 declare -A agent=()
-
-ok() { printf 'ok      %-66s %s\n' "$1" "${2:-}"; }
-bad() { printf 'FAILED  %s: %s\n' "$1" "$2"; failed=1; }
 
 make_key() { # FILE
 	printf 'send 1 %s\n' "$(openssl rand -hex 32)" >"$1" && chmod 640 "$1"

@@ -135,7 +135,7 @@ def check_state(browser, url, directory, name, expected):
     for scheme, width in VIEWS:
         browser.emulate(scheme, width)
         faults += [f"{scheme}, {width} px: {fault}" for fault in browser.evaluate(f"{AUDIT}({json.dumps(scheme == 'dark')}, {width})")]
-        if faults or os.environ.get("TEST_LONG") or (scheme, width) == VIEWS[0]:
+        if faults or os.environ.get("TEST_CASE") == "screenshots" or (scheme, width) == VIEWS[0]:
             browser.screenshot(directory / f"{name}-{scheme}-{width}.png", width)
     return faults
 

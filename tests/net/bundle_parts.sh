@@ -1,5 +1,5 @@
-# Small bundles for tests that need only their manifests and images. Sourced after `alone`; works in the current directory.
-# shellcheck shell=bash disable=SC2154 # the variables of alone.sh, and `here`
+# Small bundles for tests that need only their manifests and images. Works in the current directory.
+# shellcheck shell=bash disable=SC2154 # the variables of fixture.sh
 
 # Writes FILE with the manifests in site/, and leaves the output in `out`. Without an IMAGE, uses the previous ones.
 bundle_of_site() { # FILE IMAGE...
@@ -10,6 +10,5 @@ bundle_of_site() { # FILE IMAGE...
 	done
 	rm -f "$1"
 	[ $# = 1 ] || "$here/../lab/images.py" --oci images.tar 1.33 "${@:2}"
-	# shellcheck disable=SC2034 # for `expect`
-	out=$("$triarch" bundle create "$1" --from programs --images images.tar --manifests site 2>&1)
+	run "$triarch" bundle create "$1" --from programs --images images.tar --manifests site
 }

@@ -1,21 +1,16 @@
-# Sourced after hosts.sh: agents with many virtual routers over protocol 112 at once, each from one configuration file, and
+# Sourced: agents with many virtual routers over protocol 112 at once, each from one configuration file, and
 # a witness (witness.py) that tells who has which. What one start, one crash or one cut cable does to ten groups is seen
 # in the time that one takes.
 #
 # A group is called by its VRID, and no two have the same. Host I's agent has its files in $dir/aI; what it says is $dir/I.
 
-triarch=${TRIARCH:-$BUILD/triarch}
-failed=0 groups=()
+. "$(dirname "${BASH_SOURCE[0]}")/hosts.sh"
+groups=()
 bits=24 # of the IPv4 networks
-declare -A pid=() family=() version=() priority=() lines=() speaks=() has=()
+declare -A family=() version=() priority=() lines=() speaks=() has=()
 
-ok() { printf 'ok      %-54s %s\n' "$1" "${2:-}"; }
-bad() { # WHAT HOW: and what the agents said last
-	local i
-	printf 'FAILED  %s: %s\n' "$1" "$2"
-	for i in $hosts; do [ ! -f "$dir/$i" ] || tail -n 12 "$dir/$i" | sed "s/^/        $i: /"; done
-	failed=1
-}
+show_state() { tail -n 12 "$dir"/[0-9]; }
+fail() { fatal "$case" "$1"; }
 
 # PRIORITIES: of host 1, 2, 3 ..., "-": takes no part. LINE: more of the group's configuration.
 group() { # VRID FAMILY VERSION PRIORITIES [LINE...]
@@ -81,7 +76,6 @@ said() { # HOST TEXT...: each of them, as it stands there
 }
 
 start_witness() { # HOST[+]...
-	[ -z "${KEEP:-}" ] || echo "logs: $dir"
 	mkfifo "$dir/fifo"
 	"$here/witness.py" "$@" > >(exec tee "$dir/witness" >"$dir/fifo") 2>"$dir/witness.err" &
 	witness_pid=$!
@@ -125,4 +119,3 @@ now_has() { # HOST VRID...
 	local v
 	for v in ${@:2}; do has_group $1 $v || return 1; done
 }
-finish() { exec 2>/dev/null; remove_hosts; } # nobody wants to know who was killed

@@ -1,35 +1,28 @@
-# shellcheck shell=bash disable=SC2034,SC2154 # the caller sets bin, dir and triarch, and reads the process IDs
-# Sourced after hosts.sh and agents.sh: a real control plane on host 1, Nodes with Leases, and members that run `triarch upkeep dns`.
-# It mounts an overlay on /etc, so the caller needs own_namespaces.
+# A real control plane on host 1, Nodes with Leases, and members that run `triarch upkeep dns`.
+# shellcheck disable=SC2034 # the tests use member
+. "$(dirname "${BASH_SOURCE[0]}")/api_host.sh"
 
-pki=/etc/kubernetes/pki
+api_host=1
+etcd_pki=$pki/etcd
+api_options=(--service-cluster-ip-range 10.96.0.0/12 --disable-admission-plugins 'TaintNodesByCondition,ServiceAccount'
+	--etcd-cafile "$pki/etcd/ca.crt" --etcd-certfile "$pki/apiserver-etcd-client.crt" --etcd-keyfile "$pki/apiserver-etcd-client.key")
 member=()
 
-k() { in_ns 1 "$bin/kubectl" --kubeconfig /etc/kubernetes/admin.conf --cache-dir "$dir/cache" -n kube-system "$@"; }
+k() { in_ns 1 kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-system "$@"; }
 api() { # POST PATH YAML | PATCH PATH JSON: cheaper than kubectl. PATH may have curl's {a,b}
 	local type=yaml
 	[ "$1" = POST ] || type=strategic-merge-patch+json
-	in_ns 1 curl -sS --fail-with-body --noproxy '*' --cacert $pki/ca.crt --cert "$dir/admin.pem" -X "$1" -H "Content-Type: application/$type" \
+	in_ns 1 curl -sS --fail-with-body --cacert "$pki/ca.crt" --cert "$dir/admin.pem" -X "$1" -H "Content-Type: application/$type" \
 		--data-binary "$3" "https://10.77.0.1:6443/$2"
 }
-must() { "$@" >"$dir/out" 2>&1 || { bad "$*" "$(tail -n 5 "$dir/out" "$dir"/*.log)"; exit 1; }; }
-expect() { # WHAT COMMAND...
-	if wait_for 60 "${@:2}"; then ok "$1"; else bad "$1" "${*:2}: $(k get pods,nodes -A -o wide; tail -n 40 "$dir"/member*.log)"; exit 1; fi
-}
-serve() { # PROGRAM ARGUMENT...: on $host, by default 1
-	ip netns exec "h${host:-1}" "$bin/$1" "${@:2}" >"$dir/$1${host:-}.log" 2>&1 &
-}
+show_state() { k get pods,nodes -A -o wide; }
+logged() { grep -q "$1" "$dir"/member*.log; }
+recorded() { k get nodes -o 'jsonpath={.items[?(@.metadata.annotations.triarch\.dev/withdrawn)].metadata.name}'; } # the withdrawn nodes
 
-configure_member() { # I MODE [FIELDS OF THE AgentConfiguration]
+configure_member() { # I MODE [LINE...]
 	mkdir -p "$dir/member$1"
-	cat >"$dir/member$1/new" <<-END
-		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, kubernetesVersion: v1.33.4, controlPlaneEndpoint: 10.77.0.1,
-		  encryptionAlgorithm: ECDSA-P256, apiServer: { certSANs: [10.77.0.2] } }
-		---
-		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, localAPIEndpoint: { advertiseAddress: 10.77.0.$1 }, nodeRegistration: { name: n$1 } }
-		---
-		{ apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, nodeFailover: $2, ${3:-} }
-	END
+	kubeadm_config "n$1" "10.77.0.$1" 'kubernetesVersion: v1.33.4' 'controlPlaneEndpoint: 10.77.0.1' 'apiServer: { certSANs: [10.77.0.2] }' >"$dir/member$1/new"
+	agent_config "nodeFailover: $2" "${@:3}" >>"$dir/member$1/new"
 	mv "$dir/member$1/new" "$dir/member$1/config.yaml"
 }
 start_member() { # as configure_member. A host without an API server uses that of host 1
@@ -41,43 +34,33 @@ start_member() { # as configure_member. A host without an API server uses that o
 	member[$1]=$!
 }
 
-start_api_server() { # 1 or 2
-	host=$1 serve kube-apiserver --advertise-address "10.77.0.$1" --service-cluster-ip-range 10.96.0.0/12 --etcd-servers https://10.77.0.1:2379 \
-		--etcd-cafile $pki/etcd/ca.crt --client-ca-file $pki/ca.crt --tls-cert-file $pki/apiserver.crt --tls-private-key-file $pki/apiserver.key \
-		--service-account-issuer https://kubernetes.default.svc --service-account-key-file $pki/sa.pub --authorization-mode RBAC \
-		--service-account-signing-key-file $pki/sa.key --disable-admission-plugins TaintNodesByCondition,ServiceAccount
+# Host 3 sends to host 2 through a link of 2 Mbit/s with a queue of 3 s. No node may get a verdict.
+download_slowly() { # SECONDS
+	local megabytes delay_ms
+	must ip -n h3 link set eth0 gso_max_segs 1
+	must in_ns 0 tc qdisc add dev port2 root tbf rate 2mbit burst 4kb latency 3s
+	on_host=2 spawn receiver python3 "$here/../net/downloads.py" receive
+	on_host=2 await_port :5000
+	read -r megabytes delay_ms < <(in_ns 3 python3 "$here/../net/downloads.py" send 10.77.0.2 "$1")
+	check "$megabytes MB of downloads have delayed handshakes by up to $delay_ms ms" test "$delay_ms" -gt 1500
+	check "no verdict in $1 s" prints '' grep 'is down' "$dir/member1.log"
 }
-create_credentials() {
-	local phase
-	configure_member 1 report
-	mkdir -p "$dir/root/etc/triarch" "$dir/kubelets"
-	for phase in certs kubeconfig; do
-		must in_ns 1 "$triarch" init phase "$phase" all --root "$dir/root" --config "$dir/member1/config.yaml"
-	done
-	must mount -t overlay -o "lowerdir=$dir/root/etc:/etc" over /etc
-	sed -n 's/^ *client-.*-data: //p' /etc/kubernetes/super-admin.conf | base64 -d >"$dir/admin.pem"
-}
+
 start_api_with_etcd() {
-	create_credentials
-	serve etcd --data-dir "$dir/etcd" --unsafe-no-fsync --listen-client-urls https://127.0.0.1:2379,https://10.77.0.1:2379 \
-		--advertise-client-urls https://10.77.0.1:2379 --cert-file $pki/etcd/server.crt --key-file $pki/etcd/server.key
-	start_api_server 1
-	must wait_for 180 in_ns 1 curl -sf --noproxy '*' --cacert $pki/ca.crt https://10.77.0.1:6443/readyz
-	must k --kubeconfig /etc/kubernetes/super-admin.conf create clusterrolebinding admins --clusterrole cluster-admin --group kubeadm:cluster-admins
+	mkdir "$dir/kubelets"
+	configure_member 1 report
+	start_api_host "$dir/member1/config.yaml"
 }
-start_control_plane() { # OPTION...: of the controller manager
+start_control_plane() { # CONTROLLERS [OPTION...]
 	start_api_with_etcd
-	serve kube-controller-manager --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0 "$@"
-	controller_manager=$!
+	on_host=1 start_controllers "$@"
 	renew_leases >/dev/null 2>&1 &
 }
 etcd_has_deleted() { # API servers delete in transactions, so this is triarch's request
-	in_ns 1 curl -s --noproxy '*' --cacert $pki/etcd/ca.crt https://127.0.0.1:2379/metrics | grep -q '^grpc_server_handled_total.*"OK".*"DeleteRange".* [1-9]'
+	in_ns 1 curl -s --cacert "$etcd_pki/ca.crt" --cert "$etcd_pki/peer.crt" --key "$etcd_pki/peer.key" https://127.0.0.1:2379/metrics |
+		grep -q '^grpc_server_handled_total.*"OK".*"DeleteRange".* [1-9]'
 }
-master_leases() { # prints their number
-	in_ns 1 curl -s --noproxy '*' --cacert $pki/etcd/ca.crt https://127.0.0.1:2379/v3/kv/range \
-		-d "{\"key\": \"$(printf /registry/masterleases/ | base64)\", \"range_end\": \"$(printf /registry/masterleases0 | base64)\"}" | grep -oP '"count":\s*"\K\d+'
-}
+master_leases() { on_host=1 etcd_ctl get --prefix --keys-only /registry/masterleases/ | grep -c .; }
 
 leases=apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases
 add_node() { # I: its Lease is renewed while the file $dir/kubelets/nI exists

@@ -1,18 +1,20 @@
-# Sourced after hosts.sh and agents.sh: a cluster with serviceAddresses, in network namespaces.
+# A cluster with serviceAddresses, in network namespaces.
 #
 # Hosts 1 to 3 are the masters, with the agent, the allocator, kube-proxy and one pod each (namespace pI, 10.244.I.2).
 # kube-proxy runs in iptables mode on host 1, and in nftables mode on the others. Host 4 is the client. Host 5 runs etcd and
 # the API server, so that the test can stop a master and the API server independently. The test writes the Nodes and
-# EndpointSlices. The caller has set `bin` to the directory of tests/lab/programs.
-# shellcheck shell=bash disable=SC2154,SC2034 # the variables of hosts.sh and agents.sh
+# EndpointSlices.
+# shellcheck disable=SC2034 # the callers use the variables
+. "$(dirname "${BASH_SOURCE[0]}")/api_host.sh"
 
+api_host=5
+api_options=(--service-cluster-ip-range '10.96.0.0/12,fd96::/112')
 masters=(1 2 3)
 client_program=$(realpath "$(dirname "${BASH_SOURCE[0]}")/service_client.py")
 gap_program=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../lab/gap.py")
 declare -A allocator=() proxy=()
 
-k() { in_ns 5 "$bin/kubectl" --kubeconfig /etc/kubernetes/admin.conf --cache-dir "$dir/cache" "$@"; }
-must() { "$@" >"$dir/out" 2>&1 || { bad "$*" "$(tail -n 5 "$dir/out" "$dir"/*.log)"; exit 1; }; }
+k() { in_ns 5 kubectl --kubeconfig /etc/kubernetes/admin.conf "$@"; }
 
 # Becomes a program on a master, with that master's /etc/triarch.
 exec_on() { # I PROGRAM ARGUMENT...
@@ -22,19 +24,9 @@ exec_on() { # I PROGRAM ARGUMENT...
 
 write_config() { # I POOL [LINE]
 	cat >"$dir/a$1/etc/config.yaml" <<-END
-		apiVersion: kubeadm.k8s.io/v1beta4
-		kind: ClusterConfiguration
-		kubernetesVersion: v1.33.4
-		controlPlaneEndpoint: api.test
-		encryptionAlgorithm: ECDSA-P256
-		networking: { podSubnet: "10.244.0.0/16,fd44::/48", serviceSubnet: "10.96.0.0/12,fd96::/112" }
-		apiServer: { certSANs: [10.77.0.5] }
-		---
-		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, localAPIEndpoint: { advertiseAddress: 10.77.0.$1 }, nodeRegistration: { name: n$1 } }
-		---
-		apiVersion: triarch.dev/v1alpha1
-		kind: AgentConfiguration
-		vip: { address: 10.77.0.100/24, interface: eth0, keyFile: $dir/vip.key }
+		$(master_config "n$1" "10.77.0.$1" "address: 10.77.0.100/24, interface: eth0, keyFile: $dir/vip.key" \
+			'kubernetesVersion: v1.33.4' 'controlPlaneEndpoint: api.test' 'apiServer: { certSANs: [10.77.0.5] }' \
+			'networking: { podSubnet: "10.244.0.0/16,fd44::/48", serviceSubnet: "10.96.0.0/12,fd96::/112" }')
 		socket: $dir/a$1/agent.sock
 		stateDir: $dir/a$1
 		health:
@@ -71,41 +63,8 @@ add_pod() { # I
 	disown
 }
 
-prepare_files() { # POOL
-	local i phase list=
-	make_key "$dir/vip.key"
-	for i in "${masters[@]}"; do
-		list+="${list:+,}{\"id\": \"000000000000000$i\", \"name\": \"n$i\", \"address\": \"10.77.0.$i\", \"witness\": false}"
-		mkdir -p "$dir/a$i/etc"
-		write_config "$i" "$1"
-	done
-	mkdir -p "$dir/root/etc/triarch" "$dir/work"
-	for phase in certs kubeconfig; do
-		must in_ns 1 "$triarch" init phase "$phase" all --root "$dir/root" --config "$dir/a1/etc/config.yaml"
-	done
-	for i in "${masters[@]}"; do
-		cp -a "$dir/root/etc/triarch/pki" "$dir/a$i/etc/"
-		echo "{\"gen\": 1, \"members\": [$list]}" >"$dir/a$i/etc/members.json"
-	done
-	printf '127.0.0.1 localhost\n10.77.0.5 api.test\n' >"$dir/root/etc/hosts"
-	must mount -t overlay -o "lowerdir=/etc,upperdir=$dir/root/etc,workdir=$dir/work" over /etc
-	must systemd-sysusers "$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../packaging/triarch.sysusers")"
-}
-
-start_api_server() {
-	local pki=/etc/kubernetes/pki
-	ip netns exec h5 "$bin/kube-apiserver" --advertise-address 10.77.0.5 --service-cluster-ip-range 10.96.0.0/12,fd96::/112 \
-		--etcd-servers http://127.0.0.1:2379 --authorization-mode RBAC --client-ca-file $pki/ca.crt \
-		--tls-cert-file $pki/apiserver.crt --tls-private-key-file $pki/apiserver.key \
-		--service-account-issuer https://kubernetes.default.svc --service-account-key-file $pki/sa.pub \
-		--service-account-signing-key-file $pki/sa.key >>"$dir/api.log" 2>&1 &
-	api_server=$!
-	disown
-}
-api_answers() { in_ns 5 curl -sf --cacert /etc/kubernetes/pki/ca.crt https://api.test:6443/readyz; }
-
 start_proxy() { # I
-	ip netns exec "h$1" "$bin/kube-proxy" --kubeconfig /etc/kubernetes/admin.conf --hostname-override "n$1" \
+	ip netns exec "h$1" kube-proxy --kubeconfig /etc/kubernetes/admin.conf --hostname-override "n$1" \
 		--proxy-mode "$([ "$1" = 1 ] && echo iptables || echo nftables)" --cluster-cidr 10.244.0.0/16,fd44::/48 --oom-score-adj 0 \
 		--conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0 \
 		>>"$dir/proxy$1.log" 2>&1 &
@@ -127,24 +86,24 @@ stop_master() { # I [SIGNAL]
 
 start_cluster() { # POOL
 	local i
-	trap 'remove_hosts 2>/dev/null; umount -l /etc; [ -n "$keep" ] || rm -rf "$dir"' EXIT
-	keep=${KEEP:-}
-	KEEP=1 # until /etc is unmounted
 	build_hosts 5
-	ip netns exec h5 "$bin/etcd" --data-dir "$dir/etcd" --unsafe-no-fsync >"$dir/etcd.log" 2>&1 &
-	disown
-	prepare_files "$1"
-	start_api_server
-	for i in "${masters[@]}"; do add_pod "$i"; done
-	must wait_for 180 api_answers
-	must k --kubeconfig /etc/kubernetes/super-admin.conf create -f - <<-END
-		{ apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: { name: admins },
-		  roleRef: { kind: ClusterRole, name: cluster-admin }, subjects: [{ kind: Group, name: "kubeadm:cluster-admins" }] }
-		$(for i in "${masters[@]}"; do
-			printf -- '---\n{ apiVersion: v1, kind: Node, metadata: { name: n%s }, status: { addresses: [%s, %s] } }\n' \
-				"$i" "{ type: InternalIP, address: 10.77.0.$i }" "{ type: InternalIP, address: \"fd77::$i\" }"
-		done)
-	END
+	make_key "$dir/vip.key"
+	for i in "${masters[@]}"; do
+		mkdir -p "$dir/a$i/etc"
+		write_config "$i" "$1"
+		members_json 1 n 10.77.0. 3 >"$dir/a$i/etc/members.json"
+		add_pod "$i"
+	done
+	printf '127.0.0.1 localhost\n10.77.0.5 api.test\n' | install -D -m 644 /dev/stdin "$dir/root/etc/hosts"
+	start_api_host "$dir/a1/etc/config.yaml"
+	must systemd-sysusers "$here/../../packaging/triarch.sysusers"
+	for i in "${masters[@]}"; do
+		cp -a /etc/triarch/pki "$dir/a$i/etc/"
+		must k create --validate=false -f - <<-END
+			{ apiVersion: v1, kind: Node, metadata: { name: n$i },
+			  status: { addresses: [{ type: InternalIP, address: 10.77.0.$i }, { type: InternalIP, address: "fd77::$i" }] } }
+		END
+	done
 	for i in "${masters[@]}"; do
 		start_proxy "$i"
 		start_master "$i"
@@ -194,7 +153,6 @@ probe_start() { # ADDRESS [PERIOD_MS]
 	disown
 	must wait_for 30 test -s "$dir/probe"
 }
-now_ns() { local ms; ms=$(now); echo "${ms/./}000"; }
 
 # Drops the masters' messages to and from one of them. The client can still reach all.
 partition() { # I

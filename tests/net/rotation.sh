@@ -1,34 +1,26 @@
-# One master with a real etcd, API server and controller manager, for the rotation of CAs; sourced after `alone`. No kubelet
-# runs, so rotatestage performs the steps of a rollout. The caller has set `programs`.
-# shellcheck shell=bash disable=SC2154,SC2034 # the variables of alone.sh
-
-# shellcheck source=tests/net/secrets.sh
-. "$(dirname "$0")/secrets.sh"
+# The rotation of CAs on the master of master.sh, with a controller manager. rotatestage performs the steps of a rollout.
+# shellcheck disable=SC2034 # the tests use old_token
+. "$(dirname "${BASH_SOURCE[0]}")/master.sh"
 
 old=$dir/old worker=$dir/worker api=https://10.9.0.1:6443
-has() { # WHAT PATTERN
-	if grep -Eq -- "$2" <<<"$out"; then ok "$1"; else bad "$1" "wanted $2, got: $out"; fi
-}
-is() { out=$2; expect "$1" "^$3\$"; }
 rotatestage() { "$BUILD/tests/rotatestage" "$@"; }
-answered() { run "$triarch" certs rotate-ca "$@" </dev/null; ! grep -Eq 'did not respond|at the same time' <<<"$out"; }
-rotate() { until_ok 300 answered "$@"; }
+rotate() { ask_master certs rotate-ca "$@"; }
 begin() {
 	rotate "$@" --yes --no-wait --settle 1s
-	grep -q 'continues in the background' <<<"$out" || { bad "rotate-ca $* begins" "$out"; exit 1; }
+	grep -q 'continues in the background' <<<"$out" || fatal "rotate-ca $* begins" "$out"
 }
 # Without an election, a new process need not wait for the lease of the one that was killed.
 kube-controller-manager() { exec "$programs/kube-controller-manager" "$@" --leader-elect=false; }
 restart() { # POD...
-	[[ $* != *etcd* ]] || { stop kube-apiserver && start etcd; }
+	[[ $* != *etcd* ]] || { stop kube-apiserver && start_pod etcd; }
 	[[ $* != *apiserver* ]] || start_api_server
-	[[ $* != *controller* ]] || start kube-controller-manager
+	[[ $* != *controller* ]] || start_pod kube-controller-manager
 }
 enter() {
 	must rotatestage enter
 	restarted=$(xargs <<<"$out")
 	restart "$restarted"
-	until_ok 120 run rotatestage verify || { bad "the servers have the keys of the stage" "$out"; exit 1; }
+	wait_for 120 run rotatestage verify || fatal "the servers have the keys of the stage" "$out"
 }
 stage() { enter && must rotatestage publish; }
 count() { grep -c 'BEGIN CERT'; }
@@ -75,7 +67,7 @@ beat() {
 has_synced() {
 	run on_worker "$triarch" node sync --root "$worker"
 	echo "$out" >>"$dir/worker.log"
-	kubectl get node w1 -o 'jsonpath={.metadata.annotations.triarch\.dev/sync}' | grep -q "\"ca\":\"$1:" || { sleep 0.5 && false; }
+	kubectl get node w1 -o 'jsonpath={.metadata.annotations.triarch\.dev/sync}' | grep -q "\"ca\":\"$1:"
 }
 sync_worker() { # STAGE
 	while beat; do sleep 1; done >/dev/null 2>&1 &
@@ -83,17 +75,17 @@ sync_worker() { # STAGE
 	run on_worker "$triarch" node sync --root "$worker"
 	while "$triarch" node coordinate; do sleep 1; done >>"$dir/coordinator.log" 2>&1 &
 	pid[coordinator]=$!
-	until_ok 300 has_synced "$1" || { bad "the worker syncs" "$(tail -n 5 "$dir"/{worker,coordinator}.log)"; exit 1; }
-	stop beat
-	stop coordinator
+	wait_for 300 has_synced "$1" || fatal "the worker syncs" "$(tail -n 5 "$dir"/{worker,coordinator}.log)"
+	stop beat coordinator
 }
 
 start_cluster() {
 	start_master
+	start_services
 	must "$triarch" init phase upload-config all
 	must "$triarch" init phase bootstrap-token
-	start kube-controller-manager
+	start_pod kube-controller-manager
 	cp -a /etc/kubernetes "$old"
-	must until_ok 300 kubectl get serviceaccount default
+	must wait_for 300 kubectl get serviceaccount default
 	old_token=$(kubectl create token default)
 }

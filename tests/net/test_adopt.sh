@@ -6,24 +6,19 @@
 #
 # usage: test_adopt.sh [CASE...]    KEEP=1: keep the logs
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+. "$(dirname "$0")/agents.sh"
 needs keepalived openssl python3
-. "$here/agents.sh"
 all="v2_password_prefix24 v2_prefix32 v2_password_unicast_active_first v3_unicast_prefix32 v3_active_first"
 probe=$BUILD/tests/probe
-[ -x "$probe" ] && [ -x "$triarch" ] || { echo "no $probe: build first"; exit 1; }
 
-own_namespaces "$@"
-failed=0
+isolate "$@"
 vip=10.77.0.100
 limit_ms=500 # a lost address costs three seconds and more; the rest is the host
 waits=4      # seconds, more than any backup of keepalived's
 
+show_state() { tail -n 12 "$dir"/[123]; }
 fail() {
 	bad "$case" "$*"
-	for i in 1 2 3; do [ -f "$dir/$i" ] && tail -n 12 "$dir/$i" | sed "s/^/        $i: /"; [ -f "$dir/a$i/log" ] && tail -n 12 "$dir/a$i/log" | sed "s/^/        agent $i: /"; done
 	return 1
 }
 
@@ -129,10 +124,10 @@ hand_over() { # I: what adopt does with the processes
 		end_keepalived $i TERM
 	fi
 }
-mark() { from=$(mono_ns); }
+mark() { from=$(now_ns); }
 measure() { # TEXT LIMIT-MS: since the mark. What this machine kept processes waiting in the gap does not count, up to a second.
 	local gap calm to since waited
-	to=$(mono_ns)
+	to=$(now_ns)
 	wait_for 5 answered_since $to
 	gap=$("$here/../lab/gap.py" "$dir/probe" $from $to 2>&1) || { fail "$1: $gap"; return 1; }
 	read -r gap calm since <<<"$gap"
@@ -140,7 +135,6 @@ measure() { # TEXT LIMIT-MS: since the mark. What this machine kept processes wa
 	[ $waited -lt 1000 ] || waited=1000
 	if below "$gap" $(($2 + waited)); then ok "$case: $1" "longest time without an answer $gap ms, before it $calm ms, kept waiting $waited ms"; else fail "$1: $gap ms without an answer, before it $calm ms, kept waiting $waited ms"; fi
 }
-mono_ns() { local ms; ms=$(now); echo "${ms/./}000"; }
 answered_since() { tail -n 2 "$dir/probe" | awk -v t="$1" '$1 > t { n = 1 } END { exit !n }'; } # NS
 
 one_case() {
@@ -151,7 +145,7 @@ one_case() {
 	case $1 in *unicast*) unicast=1 ;; esac
 	case $1 in *active_first*) steps=(1 '2 3') ;; esac
 	case $1 in *password_unicast*) password=42 ;; *password*) password='"hunter2 is long"' ;; esac
-	build_hosts 4 || return 1
+	build_hosts 4
 	copy_trees || return 1
 	for i in 1 2 3; do write_keepalived $i && api_server $i; done
 	for i in 1 2 3; do run_keepalived $i; done
@@ -205,7 +199,7 @@ wrong_passwords() {
 	! grep -rE 'hunter2|68756e74657232' "$dir/status" "$dir"/a[23] "$dir/adopt2" || fail "a password is revealed"
 	stop_agent 2
 	"$triarch" reset --force --root "$dir/r2" >"$dir/out" 2>&1 && [ ! -e "$key" ] || fail "reset keeps the password: $(cat "$dir/out")"
-	[ $failed = 1 ] || ok "wrong and missing passwords are reported, and reset removes the file"
+	has_failed || ok "wrong and missing passwords are reported, and reset removes the file"
 }
 
 # On files alone: adopt --dry-run on host 1; its status, and what it says in $dir/out.
@@ -285,13 +279,10 @@ refusals() {
 
 if [ -n "${TREES:-}" ]; then
 	trees=$TREES
-	trap remove_hosts EXIT
-	case $1 in refusals | other_masters | wrong_passwords) $1 ;; *) one_case $1 || failed=1 ;; esac
-	exit $failed
+	case $1 in refusals | other_masters | wrong_passwords) $1 ;; *) one_case $1 ;; esac
+	exit
 fi
 
-TREES=$(mktemp -d /tmp/triarch-adopt-XXXXXX) dir=$TREES
-export TREES
-trap 'rm -rf "$TREES"' EXIT
-for i in 1 2 3; do make_tree $i || { bad "host $i" "its files cannot be made"; exit 1; }; done
+export TREES=$dir
+for i in 1 2 3; do make_tree $i || fatal "host $i" "its files cannot be made"; done
 side_by_side ${@:-refusals other_masters wrong_passwords $all}

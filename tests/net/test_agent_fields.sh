@@ -2,15 +2,10 @@
 # What three fields of a configuration file do between agents on one network: clusterName, election, accept. The
 # transport is sealed, and all have the same key, members and port.
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+. "$(dirname "$0")/agents.sh"
 needs openssl python3
-. "$here/agents.sh"
-own_namespaces "$@"
-trap remove_hosts EXIT
+isolate "$@"
 build_hosts 3
-failed=0
 
 stop_all() {
 	for i in $hosts; do
@@ -23,7 +18,6 @@ sessions() { field $1 'sorted(m["name"] for m in s["members"] if m.get("session"
 sessions_are() { [ "$(sessions $1)" = "$2" ]; }
 dropped() { in_ns $1 awk 'NR > 1 { n += $NF } END { print n + 0 }' /proc/net/udp; } # I: by the filter of its sockets
 drops() { [ "$(dropped $1)" -ge $2 ]; }                                            # I AT-LEAST
-answers() { in_ns $1 timeout 3 bash -c "exec 3<>/dev/tcp/$2/1" 2>&1 | grep -q refused; } # I ADDRESS: that nobody listens is one
 finds() { ip -n h$1 neigh show "$2" dev eth0 | grep -q lladdr; }                         # I ADDRESS
 other_than() { for i in $hosts; do [ $i = $1 ] || { echo $i; return; }; done; }
 
@@ -46,7 +40,7 @@ start_agent 1
 wait_for 10 sessions_are 1 "['n2', 'n3']" && of_the_others && ok "n1 with their name: it is one of them" || bad clusterName "n1 hears $(sessions 1)"
 owner=$(owners)
 other=$(other_than $owner)
-for a in 10.77.0.100 fd77::100; do answers $other $a || bad "accept: true" "$a does not answer"; done
+for a in 10.77.0.100 fd77::100; do reaches $other $a || bad "accept: true" "$a does not answer"; done
 stop_all
 
 # --- election: priority: nobody is asked
@@ -67,10 +61,8 @@ owner=$(owners)
 owner=${owner% }
 other=$(other_than $owner)
 ip -n h$other neigh flush dev eth0
-answers $other 10.77.0.$owner || bad "accept: false" "n$owner's own address does not answer"
+reaches $other 10.77.0.$owner || bad "accept: false" "n$owner's own address does not answer"
 for a in 10.77.0.100 fd77::100; do
-	! answers $other $a && finds $other $a && owner_is $owner && ok "accept: false: $a is found, and takes no packets" ||
+	! reaches $other $a 3 && finds $other $a && owner_is $owner && ok "accept: false: $a is found, and takes no packets" ||
 		bad "accept: false" "$a: $(ip -n h$other neigh show $a dev eth0), $(owners)"
 done
-
-exit $failed

@@ -3,16 +3,11 @@
 # nodes stand by. Three with groups of many kinds, an IPv6 transport and a witness: who has which address, and when. Two that
 # become three: the key and the list of members. An observer sees that nothing ever has two owners.
 # Level: ci, exclusive
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
-needs nft openssl python3
-. "$here/agents.sh"
+. "$(dirname "$0")/agents.sh"
 . "$here/sealed.sh"
-own_namespaces "$@"
-trap remove_hosts EXIT
-build_hosts 3 || { echo "FAILED  cannot build the test network"; exit 1; }
-failed=0
+needs nft openssl python3
+isolate "$@"
+build_hosts 3
 refused() { # WHAT PATTERN I ARGUMENTS
 	local what=$1 pattern=$2
 	shift 2
@@ -163,4 +158,3 @@ start_agent 1
 wait_for 10 waits 1 "Increase it by 1" && ok "members changed, membersGeneration not: it does not take part" "$(field 1 's["vip"]["problem"]' | cut -c -120)" ||
 	bad members "$(field 1 's["vip"]')"
 never_two
-exit $failed

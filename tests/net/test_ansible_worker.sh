@@ -2,12 +2,9 @@
 # The Ansible role on a worker that has already joined, with the real apt: missing package lists, an earlier package, and a worker of
 # another cluster. Each machine is a chroot into an overlay of this system. lab/ansible covers init and join.
 # Level: long, untimed
-# shellcheck disable=SC2154 # alone.sh sets dir, triarch and failed
-set -u
-# shellcheck source=tests/net/alone.sh
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs ansible-playbook dpkg-scanpackages
-alone "$@"
+isolate "$@"
 playbook=$(realpath "$(dirname "$0")/../../packaging/ansible/site.yml")
 mount -t tmpfs tmpfs "$dir" && cd "$dir" || exit 1
 
@@ -57,4 +54,3 @@ play 2
 expect "a member gets its packages, although apt had no lists" '^status 0: needed 1 triarch 2;'
 play 1
 expect "an earlier package is installed" '^status 0: needed 1 triarch 1;'
-exit "$failed"

@@ -3,28 +3,19 @@
 # are healthy, follows their health, and serves alone when nobody else is left; the table is where the address is and
 # nowhere else, and does not outlive the agent. Whoever answers is told by its certificate.
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
-. "$here/agents.sh"
+. "$(dirname "$0")/agents.sh"
 . "$here/services.sh"
 needs openssl python3 nft
-own_namespaces "$@"
-trap 'remove_hosts 2>/dev/null; umount /etc "$dir/over"; rm -rf "$dir"' EXIT
-export KEEP=1 # until nothing is mounted below it
+isolate "$@"
 build_hosts 4 # the fourth is the client
 hosts="1 2 3"
-failed=0
 
 make_key "$dir/vip.key"
 make_ca
 # What a cluster's agents find in /etc/triarch: over this machine's /etc, in our own mount namespace.
-mkdir "$dir/over" && mount -t tmpfs over "$dir/over" && mkdir "$dir/over/up" "$dir/over/work" &&
-	mount -t overlay -o "lowerdir=/etc,upperdir=$dir/over/up,workdir=$dir/over/work" over /etc || exit 1
+overlay_etc
 mkdir -p /etc/triarch
-printf '{"gen": 1, "members": [%s]}\n' "$(for i in $hosts; do
-	printf '{"id": "%016x", "name": "n%s", "address": "10.77.0.%s", "witness": false}\n' $i $i $i
-done | paste -sd,)" >/etc/triarch/members.json
+members_json 1 n 10.77.0. 3 >/etc/triarch/members.json
 balanced=true
 write_config() { # I
 	{
@@ -158,4 +149,3 @@ done
 settled 20
 sleep 0.5
 [ -z "$(tables)" ] && ok "off: no table" || bad off "$(tables)"
-exit $failed

@@ -2,54 +2,26 @@
 # `bundle create` and `init --download` against a local stand-in for the release sites, their mirrors and a proxy
 # (release_site.py); then `bundle check` and `init --bundle` with bad input. The network namespace has only a loopback interface.
 # Level: ci, untimed
-# shellcheck disable=SC2317 # functions that `check` and the trap call
-set -u
-if [ "$(id -u)" != 0 ] || ! command -v openssl python3 >/dev/null; then
-        echo "skipped: needs root, openssl and python3"
-        exit 77
-fi
-[ -n "${IN_NAMESPACE:-}" ] || IN_NAMESPACE=1 exec unshare --net --mount --propagation private "$0" "$@"
+. "$(dirname "$0")/fixture.sh"
+needs openssl python3
+isolate "$@"
+arch=$(dpkg --print-architecture) version=v1.36.9 mirror=http://127.0.0.1:8080
+cd "$dir" || exit 1
 
-triarch=$(realpath "${TRIARCH:-build/release/triarch}")
-here=$(cd "$(dirname "$0")" && pwd)
-dir=$(mktemp -d /tmp/triarch-bundle-XXXXXX)
-arch=$(dpkg --print-architecture) version=v1.36.9 mirror=http://127.0.0.1:8080 failed=0 out='' status='' server=''
-finish() {
-        kill "$server"
-        umount "$dir/small"
-        rm -rf "$dir"
-} 2>/dev/null
-trap finish EXIT
-ip link set lo up && cd "$dir" || exit 1
-
-check() { # WHAT COMMAND...
-        if "${@:2}" >/dev/null 2>&1; then
-                echo "ok      $1"
-        else
-                printf 'FAILED  %s; the last output was (status %s):\n%s\n' "$1" "$status" "$out"
-                failed=1
-        fi
-}
-
-run() {
+run_triarch() {
         : >requests
-        out=$(timeout 120 "$triarch" "$@" 2>&1)
-        status=$?
-}
-
-exited() { # STATUS REGEX
-        [ "$status" = "$1" ] && grep -Eq -- "$2" <<<"$out"
+        run timeout 120 "$triarch" "$@"
 }
 
 create() { # FAULT FILE OPTION...
         echo "$1" >fault
-        run bundle create "$2" --kubernetes-version $version --digests digests "${@:3}"
+        run_triarch bundle create "$2" --kubernetes-version $version --digests digests "${@:3}"
 }
 
 # Checks the error, and that the machine is unchanged.
 init_refuses() { # WHAT FILE REGEX [ROOT]
         mkdir -p "${4:-bare}/var/lib/triarch"
-        run init phase install --root "${4:-bare}" --bundle "$2"
+        run_triarch init phase install --root "${4:-bare}" --bundle "$2"
         check "init refuses $1" exited 1 "$3"
         check "and writes no file" [ -z "$(find "${4:-bare}" -type f ! -name triarch.lock)" ]
 }
@@ -89,14 +61,9 @@ make_site() {
 
 make_site
 : >fault
-python3 "$here/release_site.py" "$dir" 8080 2>server.log &
-server=$!
-for _ in {1..600}; do
-        (: <>/dev/tcp/127.0.0.1/8080) 2>/dev/null && break
-        sleep 0.1
-done
+spawn site python3 "$here/release_site.py" "$dir" 8080
+await_port :8080
 export https_proxy=$mirror no_proxy=127.0.0.1 SSL_CERT_FILE=$dir/site.crt
-unset http_proxy HTTPS_PROXY NO_PROXY all_proxy ALL_PROXY
 
 # --- downloads
 create '' origin.tar
@@ -104,7 +71,7 @@ check "a bundle is created through the proxy" exited 0 "wrote origin.tar .*Kuber
 check "the registry's token was requested" grep '^ghcr.io /token' requests
 check "no partial download is left" [ ! -e origin.tar.partial ]
 id=$(grep -o 'ID is sha256:.*' <<<"$out" | cut -d' ' -f3)
-run bundle check origin.tar
+run_triarch bundle check origin.tar
 check "it is intact, and has the same ID" exited 0 "^ID: $id"
 check "its kubelet is the site's" cmp <(tar -xOf origin.tar kubelet/kubelet) www/dl.k8s.io/*/*/*/*/*/kubelet
 create '' origin.tar
@@ -146,7 +113,7 @@ check "and nothing is left" [ -z "$(ls -d bad.tar* 2>/dev/null)" ]
 create other-layers bad.tar --mirror $mirror
 check "other bytes in an image are refused" exited 1 '/blobs/.*does not match its digest'
 echo >fault
-run bundle create table.tar --kubernetes-version $version --mirror $mirror
+run_triarch bundle create table.tar --kubernetes-version $version --mirror $mirror
 check "the built-in digest refuses another containerd" exited 1 'containerd-static.*does not match its digest'
 create '' missing.tar --mirror $mirror --kubernetes-version v1.36.2
 check "a release that the mirror lacks is named" exited 1 'v1.36.2.*HTTP status 404'
@@ -221,7 +188,7 @@ create '' shop.tar --manifests shop
 check "the images that manifests name are downloaded" exited 0 '8 programs and 11 images'
 check "one that is named by digest keeps that name" grep -F "ghcr.io/shop/setup@${pinned#*@}" <(tar -xOf shop.tar images/images.tar | tar -xO index.json)
 check "only root can read such a bundle" [ "$(stat -c %a shop.tar)" = 600 ]
-run bundle check shop.tar
+run_triarch bundle check shop.tar
 check "it is intact" [ "$status" = 0 ]
 check "and its objects are listed" exited 0 '^Pod +- +web +shop/web.yaml:1'
 sed -i s/web:1/web:2/ shop/web.yaml
@@ -235,7 +202,7 @@ create '' added.tar --manifests shop --skip-image '*/web:2' --image ghcr.io/shop
 check "--image adds it" exited 0 '8 programs and 11 images'
 check "and ends that warning" [ "$(grep -c 'probably needs' <<<"$out")" = 0 ]
 check "a namespace that is not created is named" exited 0 'use the namespace shop, but do not create it'
-run bundle check added.tar -o json
+run_triarch bundle check added.tar -o json
 check "--namespace is stored in the objects" exited 0 '"namespace": "shop"'
 for option in --namespace=Shop '--image=a b' --image=shop.tar; do
         create '' invalid.tar --manifests shop "$option"
@@ -244,19 +211,19 @@ done
 
 echo >fault
 mkdir downloaded
-run init phase install --root downloaded --download --mirror $mirror --digests digests --kubernetes-version $version
+run_triarch init phase install --root downloaded --download --mirror $mirror --digests digests --kubernetes-version $version
 check "init --download installs the kubelet" cmp downloaded/usr/local/bin/kubelet www/dl.k8s.io/*/*/*/*/*/kubelet
 check "and keeps the same bundle" [ -e "downloaded/var/lib/triarch/bundles/${id#sha256:}" ]
 printf '%064d  kubelet\n' 0 >wrong
-run init phase install --root downloaded --download --digests wrong --kubernetes-version $version
+run_triarch init phase install --root downloaded --download --digests wrong --kubernetes-version $version
 check "--digests also applies to an earlier download" exited 1 'kubelet does not match this digest'
-run bundle check origin.tar --digests wrong
+run_triarch bundle check origin.tar --digests wrong
 check "and to check" exited 1 'kubelet does not match this digest'
 
 # --- the kubelet's policy for loaded images
 init_tree() { # ROOT OPTION...
         mkdir -p "$1"
-        run init --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11 --node-name n1 --kubernetes-version $version --root "$@"
+        run_triarch init --vip 192.0.2.100/24 --interface eth0 --apiserver-advertise-address 192.0.2.11 --node-name n1 --kubernetes-version $version --root "$@"
 }
 init_tree offline --bundle origin.tar
 check "with a bundle, the kubelet uses each image that is present" grep 'Policy: NeverVerify$' offline/var/lib/kubelet/config.yaml
@@ -268,51 +235,51 @@ check "without a bundle, the kubelet keeps its default" [ "$status $(grep -c Nev
 # --- the operator's own files
 tar -xOf origin.tar images/images.tar >images.tar
 cp www/dl.k8s.io/*/*/*/*/*/kube{let,ctl} www/github.com/*/*/*/*/*/* own/
-run bundle create own.tar --from own --images images.tar
+run_triarch bundle create own.tar --from own --images images.tar
 check "--from takes the release files, and the kubelet's version" cmp origin.tar own.tar
 check "without any request" [ ! -s requests ]
 read -r digest name < <(grep /pause: image-digests)
-run bundle create by-digest.tar --from own --images images.tar --image "$name@$digest,ghcr.io/shop/web@$digest"
+run_triarch bundle create by-digest.tar --from own --images images.tar --image "$name@$digest,ghcr.io/shop/web@$digest"
 check "an archive provides an image by its digest, but only in its repository" [ "$(grep -o 'not contain [^@]*' <<<"$out")" = 'not contain ghcr.io/shop/web' ]
-run bundle create listed.tar --from own --images images.tar --digests all-digests
+run_triarch bundle create listed.tar --from own --images images.tar --digests all-digests
 check "an index's digest cannot be verified in an archive" exited 0 'all-digests:[0-9]+: the digest of registry.k8s.io/pause.* multi-platform'
 check "but those of the programs are" [ -z "$(grep warning <<<"$out" | grep -v multi-platform)" ]
 for name in kubelet "runc.$arch" bridge own/containerd-*.tar.gz images.tar; do
         printf '%064d  %s\n' 0 "$name" >wrong
-        run bundle create other.tar --from own --images images.tar --digests wrong
+        run_triarch bundle create other.tar --from own --images images.tar --digests wrong
         check "--digests applies to the operator's $name" exited 1 "wrong:1:1: ${name#own/} does not match this digest"
 done
 printf '%064d  kubelte\n' 0 >wrong
 create '' misspelled.tar --from own --digests wrong
 check "a line that matches nothing is named" exited 0 'wrong:1: the digest of kubelte was not verified'
-run bundle create other.tar --from own --images images.tar --kubernetes-version v1.35.1
+run_triarch bundle create other.tar --from own --images images.tar --kubernetes-version v1.35.1
 check "a kubelet of another version is refused" exited 3 "the kubelet is $version, but"
 chmod -x own/kubelet
-run bundle create plain.tar --from own --images images.tar --mirror cn
+run_triarch bundle create plain.tar --from own --images images.tar --mirror cn
 check "a kubelet that is not executable gives its version too" cmp origin.tar plain.tar
 check "a mirror without downloads is named" exited 0 '--mirror is ignored'
-run config images list --auth-file nowhere
+run_triarch config images list --auth-file nowhere
 check "and so are credentials without a pull" exited 0 '--auth-file is ignored'
 "$here/../lab/images.py" docker.tar 1.36 registry.k8s.io/kube-proxy:$version
-run bundle create other.tar --from own --images docker.tar
+run_triarch bundle create other.tar --from own --images docker.tar
 check "Docker's old format is named" exited 1 'docker save. before Docker 25'
 mkdir s390x && printf '#!/bin/sh\necho s390x\n' >s390x/dpkg && chmod +x s390x/dpkg
 PATH=$dir/s390x:$PATH "$here/../lab/images.py" --oci s390x.tar 1.36 registry.k8s.io/kube-proxy:$version
-run bundle create other.tar --from own --images s390x.tar
+run_triarch bundle create other.tar --from own --images s390x.tar
 check "images of another architecture are refused" exited 1 'the images are for the s390x architecture'
 install_with_default() { # ROOT SETTING: installs a bundle whose containerd has this built-in CNI setting
         cp -r own "$1" && rm "$1"/containerd-*.tar.gz && mv "$1"/bin/* "$1"
         printf '#!/bin/sh\ncat <<END\nversion = 3\n[plugins."io.containerd.cri.v1.runtime".cni]\n%s\nEND\n' "$2" >"$1/containerd"
-        run bundle create "$1.tar" --from "$1" --images images.tar
-        run init phase install --root "$1" --bundle "$1.tar"
+        run_triarch bundle create "$1.tar" --from "$1" --images images.tar
+        run_triarch init phase install --root "$1" --bundle "$1.tar"
 }
 install_with_default one 'bin_dir = "/usr/lib/cni"'
 check "the plugins go where the bundle's containerd looks" exited 0 'CNI plugins in /usr/lib/cni'
 install_with_default both 'bin_dirs = ["/usr/lib/cni", "/opt/cni/bin"]'
-run init phase install --root both --bundle both.tar
+run_triarch init phase install --root both --bundle both.tar
 check "and into only one of its directories" [ "$status $(find both/{opt,usr} -name bridge)" = "0 both/opt/cni/bin/bridge" ]
 echo '<html>' >own/kubectl
-run bundle create other.tar --from own --images images.tar
+run_triarch bundle create other.tar --from own --images images.tar
 check "a file that is not a program is refused" exited 3 'kubectl is not a program'
 
 # --- bad bundles
@@ -321,11 +288,11 @@ repack() { # FILE COMMAND [TAR OPTION...]: COMMAND changes the unpacked bundle
                 (cd unpacked && eval "$2") && tar -C unpacked -cPf "$1" "${@:3}" .
 }
 repack again.tar.gz true -z
-run bundle check again.tar.gz -o json
+run_triarch bundle check again.tar.gz -o json
 check "a repacked and compressed bundle is accepted" exited 0 "\"id\": \"$id\""
 repack mac.tar 'touch .DS_Store runc/._runc' --transform 's,^\.,离线包,' --format=pax
 python3 -c 'import lzma, sys; sys.stdout.buffer.write(lzma.compress(sys.stdin.buffer.read(), preset=0))' <mac.tar >mac.tar.xz
-run bundle check mac.tar.xz
+run_triarch bundle check mac.tar.xz
 check "also in a directory, with macOS metadata and xz" exited 0 "^ID: $id"
 python3 -m zipfile -c bundle.zip origin.tar
 init_refuses "a zip archive" bundle.zip 'is a zip archive. Unpack'
@@ -334,29 +301,29 @@ init_refuses "an archive around a bundle" nested.tar 'contains origin.tar. Unpac
 repack older.tar "sed -i '/kubernetesVersion/s/$version/v1.35.1/' bundle.json"
 init_refuses "a kubelet that is newer than the bundle claims" older.tar "its kubelet is $version"
 program packaged/usr/bin/kubelet
-run init phase install --root packaged --bundle older.tar
+run_triarch init phase install --root packaged --bundle older.tar
 check "but only warns if the machine has its own kubelet" exited 0 "warning: .*its kubelet is $version"
 repack patch.tar "sed -i '/kubernetesVersion/s/$version/v1.36.1/' bundle.json"
-run bundle check patch.tar
+run_triarch bundle check patch.tar
 check "another patch release is a warning" exited 0 "warning: .*its kubelet is $version"
 repack renamed.tar 'sed -i s,/pause:,/other:, bundle.json'
 init_refuses "a list of other images than the archive has" renamed.tar 'lists the image registry.k8s.io/other'
-run init phase install --root packaged --bundle renamed.tar --cri-socket unix:///run/crio/crio.sock
+run_triarch init phase install --root packaged --bundle renamed.tar --cri-socket unix:///run/crio/crio.sock
 check "but only warns if the runtime does not load them" exited 0 'warning: .*lists the image'
 for command in 'bundle check' 'init phase install --root downloaded --bundle'; do
         # shellcheck disable=SC2086 # several words
-        run $command origin.tar --image-repository r.example/k8s
+        run_triarch $command origin.tar --image-repository r.example/k8s
         check "${command%% -*} names the bundle's repository" exited 0 'warning: .*imageRepository.* to registry.k8s.io$'
 done
 { head -2 registries.yaml && echo 'flannel: {imageRepository: r.example}'; } >flannel.yaml
-run bundle check origin.tar --config flannel.yaml
+run_triarch bundle check origin.tar --config flannel.yaml
 check "and that of its flannel" exited 0 'set flannel.imageRepository to ghcr.io/flannel-io$'
 head -c 500000 origin.tar >short.tar
-run bundle check short.tar
+run_triarch bundle check short.tar
 check "check finds a truncated bundle" exited 1 'truncated'
 init_refuses "a truncated bundle" short.tar truncated
 repack altered.tar 'printf X | dd of=runc/runc bs=1 seek=9 conv=notrunc status=none'
-run bundle check altered.tar
+run_triarch bundle check altered.tar
 check "check finds an altered bundle" exited 1 'does not match its digest.*runc/runc'
 init_refuses "an altered bundle" altered.tar 'does not match its digest.*runc/runc'
 repack foreign.tar "sed -i s/\\\"$arch\\\"/\\\"s390x\\\"/ bundle.json"
@@ -383,7 +350,7 @@ for name in old new; do
         openssl genpkey -algorithm ed25519 -out $name.key && openssl pkey -in $name.key -pubout -out $name.pub
         trust $name.yaml "$(sed -n 2p $name.pub)"
 done
-run bundle sign origin.tar old.tar --key old.key
+run_triarch bundle sign origin.tar old.tar --key old.key
 check "sign prints the public key as openssl does" grep -F "public key $(sed -n 2p old.pub)" <<<"$out"
 check "and leaves no temporary store" [ ! -e old.tar.partial ]
 tar -xOf old.tar bundle.json | python3 -c '
@@ -392,65 +359,62 @@ manifest = json.load(sys.stdin)
 open("signature", "wb").write(base64.b64decode(*manifest.pop("signatures").values()))
 open("message", "w").write("triarch bundle 1\n" + json.dumps(manifest, sort_keys=True, separators=(",", ":")))'
 check "openssl verifies the signature" openssl pkeyutl -verify -pubin -inkey old.pub -rawin -in message -sigfile signature
-run bundle sign origin.tar new.tar --key new.key
-run bundle sign old.tar both-keys.tar --key - < <(printf '\xef\xbb\xbf' && sed 's/$/\r/' new.key)
+run_triarch bundle sign origin.tar new.tar --key new.key
+run_triarch bundle sign old.tar both-keys.tar --key - < <(printf '\xef\xbb\xbf' && sed 's/$/\r/' new.key)
 for name in old new; do
-        run bundle check both-keys.tar --config $name.yaml
+        run_triarch bundle check both-keys.tar --config $name.yaml
         check "a bundle with two signatures verifies with the $name key" exited 0 '^Signature: verified with MCow'
 done
-run bundle check old.tar
+run_triarch bundle check old.tar
 check "without keys, check claims nothing" exited 0 '^Signature: not verified'
-run bundle check old.tar --config new.yaml
+run_triarch bundle check old.tar --config new.yaml
 check "check refuses another key's bundle" exited 1 'not by a key in bundleKeys'
 trust typo.yaml old.pub
-run bundle check old.tar --config typo.yaml
+run_triarch bundle check old.tar --config typo.yaml
 check "an invalid public key is an error" exited 3 'typo.yaml:3:.*Ed25519 public key'
 sed s/bundleKeys/bundelKeys/ old.yaml >misspelled.yaml
 for name in nowhere.yaml shop misspelled.yaml; do
-        run bundle check origin.tar --config $name
+        run_triarch bundle check origin.tar --config $name
         check "check fails if it cannot use the keys in $name" exited 3 "^triarch: $name"
 done
 openssl pkey -in old.key -aes256 -passout pass:example -out encrypted.key
 for name in 'old.pub: .*not an Ed25519 private' 'site.key: .*not an Ed25519 private' 'encrypted.key: .*is encrypted' 'nowhere: failed to read'; do
-        run bundle sign origin.tar unsigned.tar --key "${name%%:*}"
+        run_triarch bundle sign origin.tar unsigned.tar --key "${name%%:*}"
         check "sign refuses the key ${name%%:*}" exited 3 "$name"
 done
-run bundle sign altered.tar unsigned.tar --key old.key
+run_triarch bundle sign altered.tar unsigned.tar --key old.key
 check "a corrupt bundle is not signed" exited 1 'does not match its digest'
 check "and nothing is left" [ -z "$(ls -d unsigned.tar* 2>/dev/null)" ]
-run bundle sign origin.tar old.tar --key new.key
+run_triarch bundle sign origin.tar old.tar --key new.key
 check "sign overwrites nothing" exited 3 'already exists'
 
 packed=old.tar repack edited.tar "sed -i '1a \"future\": 1,' bundle.json"
 packed=old.tar repack swapped.tar 'cp cni/bridge runc/runc'
 for name in old new; do
-        run bundle sign edited.tar unsigned.tar --key $name.key
+        run_triarch bundle sign edited.tar unsigned.tar --key $name.key
         check "an altered bundle is not signed with the $name key" exited 1 'altered after it was signed'
 done
-run bundle check edited.tar
+run_triarch bundle check edited.tar
 check "check warns of it even without keys" exited 0 'warning: .*altered after it was signed'
 repack hidden.tar 'sed -i /kube-apiserver:/d bundle.json'
-run bundle check hidden.tar
+run_triarch bundle check hidden.tar
 check "and of an image that its list omits" exited 0 'contains the image .*kube-apiserver.*does not list it'
 mkdir signed
 init=(init --root signed --vip 192.0.2.10/24 --apiserver-advertise-address 192.0.2.11 --interface eth0 --node-name host1)
 for name in 'origin.tar: .*is not signed' 'new.tar: .*not by a key' 'edited.tar: .*altered after it was signed' 'swapped.tar: .*its digest'; do
-        run "${init[@]}" --config old.yaml --bundle "${name%%:*}"
+        run_triarch "${init[@]}" --config old.yaml --bundle "${name%%:*}"
         check "init with bundleKeys refuses ${name%%:*}" exited 1 "$name"
 done
-run "${init[@]}" --config old.yaml --download --mirror $mirror
+run_triarch "${init[@]}" --config old.yaml --download --mirror $mirror
 check "and a download" exited 3 'bundleKeys requires a signed bundle'
 check "and writes no file" [ -z "$(find signed -type f ! -name triarch.lock)" ]
-run "${init[@]}" --config old.yaml --bundle old.tar
+run_triarch "${init[@]}" --config old.yaml --bundle old.tar
 check "init installs the signed bundle" cmp signed/usr/local/bin/kubelet own/kubelet
-run "${init[@]}" --bundle old.tar
+run_triarch "${init[@]}" --bundle old.tar
 check "a second init without the file keeps the keys" exited 0 'nothing was changed'
-run "${init[@]}" phase install --config new.yaml --bundle new.tar
+run_triarch "${init[@]}" phase install --config new.yaml --bundle new.tar
 check "the cluster's keys apply in spite of --config" exited 1 'not by a key'
-run init phase install --root signed --bundle both-keys.tar
+run_triarch init phase install --root signed --bundle both-keys.tar
 check "a master takes a bundle that was signed again" grep -F "$(sed -n 2p new.pub)" signed/var/lib/triarch/bundles/$version.json
-run init phase install --root bare --bundle old.tar
+run_triarch init phase install --root bare --bundle old.tar
 check "a machine without keys accepts a signed bundle" exited 0 'created .*kubelet'
-
-[ $failed = 0 ] || cat server.log
-exit $failed

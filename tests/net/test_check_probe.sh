@@ -2,20 +2,13 @@
 # The path probe of `triarch check` over IPv4 and IPv6: host 2 is healthy, host 3 silently drops large packets,
 # and host 4 is behind a router that reports its small MTU. tests/lab/test_check.sh tests the whole command.
 # Level: ci, timed
-# shellcheck disable=SC2154 # the sourced files set dir and triarch
-set -u
-# shellcheck source=/dev/null
-for library in hosts agents; do . "$(dirname "$0")/$library.sh"; done
+. "$(dirname "$0")/agents.sh"
 needs nft
-own_namespaces "$@"
-trap 'remove_hosts 2>/dev/null' EXIT
+isolate "$@"
 build_hosts 4
-failed=0
 
-expect() { # WHAT POSITION READING: of both families
-	local found
-	found=$(grep -o '[0-9][0-9,]*[0-9]' "$dir/results" | sed -n "$((2 * $2 - 1)),+1p" | xargs)
-	if [ "$found" = "$3 $3" ]; then ok "$1" "$3"; else bad "$1" "$found"; fi
+reads() { # WHAT POSITION READING: of both families
+	is "$1" "$(grep -o '[0-9][0-9,]*[0-9]' "$dir/results" | sed -n "$((2 * $2 - 1)),+1p" | xargs)" "$3 $3"
 }
 
 in_ns 3 nft 'table inet fault { chain input { type filter hook input priority 0; meta length > 1397 drop; }; }'
@@ -40,9 +33,8 @@ done
 probes=()
 for address in 10.77.0.2 fd77::2 10.77.0.3 fd77::3 10.78.0.4 fd78::4; do probes+=(path "$address" 7648); done
 in_ns 1 "$triarch" check-probe --results "$dir/results" "${probes[@]}" tcp 10.77.0.2 1 tcp fd77::2 1 newer a 0 newer b 0
-expect "full-size packets get through" 1 1,1500,1500,1500
-expect "a silent size limit is found exactly" 2 1,1500,1397,1500
-expect "path MTU discovery is recognized" 3 1,1500,1300,1300
-expect "a closed port is refused" 4 3,0,0,0
-expect "a probe of a newer release stays untested" 5 0,0,0,0
-exit $failed
+reads "full-size packets get through" 1 1,1500,1500,1500
+reads "a silent size limit is found exactly" 2 1,1500,1397,1500
+reads "path MTU discovery is recognized" 3 1,1500,1300,1300
+reads "a closed port is refused" 4 3,0,0,0
+reads "a probe of a newer release stays untested" 5 0,0,0,0

@@ -2,11 +2,11 @@
 # The container of a static pod in a real containerd: found by the kubelet's labels with the time of its start, and stopped; a
 # neighbour's, another pod's and one that has ended are not taken for it. In namespaces of its own.
 # Level: ci, untimed
-source "$(dirname "$0")/alone.sh"
-needs containerd ctr runc gcc
-alone "$@"
+. "$(dirname "$0")/containerd.sh"
+needs runc gcc
+isolate "$@"
 
-pod() { "$BUILD/tests/cripod" "$dir/c.sock" "$@"; }
+pod() { "$BUILD/tests/cripod" "$dir/node/c.sock" "$@"; }
 # What runs in the pods: ends when it is asked to, or has to be killed.
 cat >"$dir/wait.c" <<-END
 	#include <signal.h>
@@ -33,29 +33,13 @@ python3 - "$dir" <<-'END' || exit 1
 	open(directory + "/image.tar", "wb").write(
 	    tar({"config.json": config, "layer.tar": layer, "manifest.json": json.dumps(manifest).encode()}))
 END
-cat >"$dir/config.toml" <<-END
-	version = 2
-	root = "$dir/root"
-	state = "/run/state"
-	[grpc]
-	  address = "$dir/c.sock"
-	[plugins."io.containerd.internal.v1.opt"]
-	  path = "$dir/opt"
-	[plugins."io.containerd.grpc.v1.cri"]
-	  sandbox_image = "example.org/wait:1"
-	  disable_tcp_service = true
-	  restrict_oom_score_adj = true
-	[plugins."io.containerd.grpc.v1.cri".containerd]
-	  snapshotter = "native"
-END
-containerd -c "$dir/config.toml" >"$dir/log" 2>&1 &
-until_ok 20 ctr -a "$dir/c.sock" version >/dev/null 2>&1 || { echo "containerd does not start"; tail -n 5 "$dir/log"; exit 1; }
-ctr -a "$dir/c.sock" -n k8s.io images import --snapshotter native "$dir/image.tar" >/dev/null || exit 1
+start_containerd node 'sandbox_image = "example.org/wait:1"' 'restrict_oom_score_adj = true' 'containerd.snapshotter = "native"'
+must in_containerd node images import --snapshotter native "$dir/image.tar"
 
 out=$(pod find kube-apiserver host1 2>&1)
 expect "none runs" '^none$'
 before=$(date +%s%6N)
-first=$(pod run kube-apiserver host1 example.org/wait:1 /wait) || { echo "FAILED  no pod can be run"; tail -n 5 "$dir/log"; exit 1; }
+first=$(pod run kube-apiserver host1 example.org/wait:1 /wait) || fatal "no pod can be run"
 other=$(pod run kube-apiserver host10 example.org/wait:1 /wait)
 stubborn=$(pod run kube-scheduler host1 example.org/wait:1 /wait for ever)
 out=$(pod find kube-apiserver host1 2>&1)
@@ -76,4 +60,3 @@ out=$(pod find kube-apiserver host10 2>&1)
 expect "the neighbour runs" "^$other "
 out=$(pod stop "$stubborn" 1 2>&1; echo "status $?"; pod find kube-scheduler host1 2>&1)
 expect "who does not listen is killed" '^none$'
-exit $failed

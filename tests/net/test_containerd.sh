@@ -3,26 +3,17 @@
 # containerd.d is what somebody has before; "default" is what that containerd prints as its own. Afterwards CRI answers, and
 # goes by the sandbox image, the cgroup driver and the directory of registries that were wanted. In namespaces of its own.
 #
-# usage: test_containerd.sh [CASE...]
+# usage: test_containerd.sh [SUITE [CASE...]]
 # Level: ci, untimed
-set -u
-[ "$(id -u)" = 0 ] && command -v containerd >/dev/null || { echo "skipped: needs root and containerd"; exit 77; }
-
-here=$(cd "$(dirname "$0")" && pwd)
-if [ -z "${IN_NAMESPACE:-}" ]; then
-	programs=/usr/bin/containerd
-	for suite in trixie forky; do
-		tree=$("$here/../containerd" $suite) || { echo "containerd of $suite cannot be had"; exit 1; }
-		programs+=" $tree/usr/bin/containerd"
-	done
-	IN_NAMESPACE=$programs exec unshare --net --mount --propagation private "$0" "$@"
-fi
-
-triarch=$(realpath "${TRIARCH:-build/release/triarch}")
-cristatus=$(realpath "${BUILD:-build/release}/tests/cristatus")
-dir=$(mktemp -d /tmp/triarch-containerd-XXXXXX)
-trap '[ -n "${KEEP:-}" ] || rm -rf "$dir"' EXIT
-mount -t tmpfs none /run && mount -t tmpfs none /opt || exit 1 # where containerd makes sockets and directories
+# Case full: long, untimed
+. "$(dirname "$0")/fixture.sh"
+needs containerd
+declare -A programs=([bookworm]=/usr/bin/containerd)
+for suite in trixie forky; do programs[$suite]=$("$here/../containerd" $suite)/usr/bin/containerd || exit 1; done
+isolate "$@"
+[ $# -gt 0 ] || { side_by_side "${!programs[@]}"; exit; }
+cristatus=$BUILD/tests/cristatus
+must mount -t tmpfs none /opt # where containerd makes directories
 
 cat >"$dir/config.yaml" <<-END
 	apiVersion: kubeadm.k8s.io/v1beta4
@@ -48,13 +39,7 @@ goes_by() {
 	mount --bind "$d/etc/containerd" /etc/containerd || return
 	"$program" --root "$d/root" --state "$d/state" --address "$d/c.sock" --log-level info >"$d/log" 2>&1 &
 	daemon=$!
-	# That line comes last, also where CRI was left out.
-	until grep -q 'containerd successfully booted' "$d/log" || ! kill -0 $daemon 2>/dev/null; do sleep 0.05; done
-	# But CRI starts beside it.
-	for _ in {1..200}; do
-		[[ $("$cristatus" "$d/c.sock" 2>&1) == *'not initialized yet'* ]] || break
-		sleep 0.05
-	done
+	wait_for 60 "$cristatus" "$d/c.sock" &>/dev/null
 	"$cristatus" "$d/c.sock"
 	# From 2.0 on, CRI does not tell these.
 	"$program" config dump 2>/dev/null | sed -n "s/^ *\(config_path\|sandbox\) = ['\"]\(.\+\)['\"]$/\1 \2/p"
@@ -84,35 +69,15 @@ judge() { # VERSION PROGRAM CASE
 	for line in 'sandbox registry.k8s.io/pause:3.10.1' 'driver systemd' 'config_path /etc/containerd/certs.d'; do
 		grep -qx "$line" "$d/have" || wrong+="${wrong:+, }no \"$line\""
 	done
-	[ -z "$wrong" ] && echo "ok      containerd $1: $3" && return
-	echo "FAILED  containerd $1: $3: $wrong"
-	cat "$d/out" "$d/have"
-	grep -E 'level=(error|fatal)|^containerd:' "$d/log"
-	return 1
+	[ -z "$wrong" ] && ok "containerd $1: $3" ||
+		bad "containerd $1: $3" "$wrong $(cat "$d/out" "$d/have"; grep -E 'level=(error|fatal)|^containerd:' "$d/log")"
 }
 
-judge_all() { # PROGRAM CASE...
-	local program=$1 version name failed=0
-
-	# 1.7 reads as 1.6 does.
-	[[ $program != */trixie/* || -n ${TEST_LONG:-}${chosen:-} ]] || set -- "$1" default gpu-drop-in
-	version=$("$program" --version | grep -Eo ' [0-9]+\.[0-9]+\.[0-9]+' | head -n 1)
-	for name in "${@:2}"; do
-		[[ $version = " 1."* && $name = format-3* ]] || judge "${version# }" "$program" "$name" || failed=1
-	done
-	return $failed
-}
-export -f judge_all judge goes_by phase
-
-chosen=$*
-[ $# -gt 0 ] || set -- default $(ls "$here/containerd.d")
-export dir here triarch cristatus chosen
-failed=0 runs=()
-for program in $IN_NAMESPACE; do # each with mounts of its own
-	unshare --mount bash -c 'judge_all "$@"' - "$program" "$@" &
-	runs+=($!)
+program=${programs[$1]}
+# 1.7 reads as 1.6 does.
+[ "$*" != trixie ] || is_case full || set -- "$1" default gpu-drop-in
+[ $# -gt 1 ] || set -- "$1" default $(ls "$here/containerd.d")
+version=$("$program" --version | grep -Eo ' [0-9]+\.[0-9]+\.[0-9]+' | head -n 1)
+for name in "${@:2}"; do
+	[[ $version = " 1."* && $name = format-3* ]] || judge "${version# }" "$program" "$name"
 done
-for run in "${runs[@]}"; do
-	wait "$run" || failed=1
-done
-exit $failed

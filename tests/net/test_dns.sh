@@ -2,19 +2,14 @@
 # `triarch upkeep dns` with real API servers, a controller-manager and a scheduler. With `nodeFailover: report`, it spreads CoreDNS
 # without losing a ready pod, and withdraws only CoreDNS. With `enabled`, two masters and a witness (hosts 1 to 3) vote on each other
 # and on four workers. The test writes the status of nodes and pods in place of the kubelets.
+# The full case adds partitions, the worker's return, and `disabled`.
 # Level: ci, timed
-# shellcheck disable=SC2016,SC2034,SC2154,SC2317 # the sourced files set dir and triarch, and read bin; wait_for calls functions
-set -u
-here=$(dirname "$0")
-[ "$(id -u)" != 0 ] || bin=$("$here/../lab/programs" 1.33) || exit 1
-# shellcheck source=/dev/null
-for library in hosts agents node_loss; do . "$here/$library.sh"; done
-needs nft curl
-own_namespaces "$@"
-trap 'remove_hosts 2>/dev/null; umount -l /etc; rm -rf "$dir"' EXIT
-export KEEP=1 # until /etc is unmounted
+# Case full: long, timed
+. "$(dirname "$0")/node_loss.sh"
+needs nft
+isolate "$@"
 build_hosts 7
-failed=0 pod_count=0
+pod_count=0
 
 pods_on() { k get pods --field-selector "spec.nodeName=n$1" -o name; }
 has_pods() { [ "$(pods_on "$1" | wc -l)" = "$2" ]; } # I COUNT
@@ -49,7 +44,6 @@ power_on() { # I...
 	local i
 	for i; do ip -n h0 link set "port$i" up && touch "$dir/kubelets/n$i"; done
 }
-is() { [ "$("${@:2}")" = "$1" ]; } # OUTPUT COMMAND...
 serving() { # SERVICE: the nodes with a ready endpoint
 	k get endpointslices -A -l "kubernetes.io/service-name=$1" -o 'jsonpath={.items[*].endpoints[?(@.conditions.ready==true)].nodeName}' | xargs -n 1 | sort -u | xargs
 }
@@ -58,9 +52,11 @@ marked() { # NAMESPACE
 	k -n "$1" get pods -o 'custom-columns=:metadata.name,:status.conditions[*].reason' | awk '/NodeUnreachable/ { print $1 }' | xargs
 }
 of_node() { k get node "n$1" -o "jsonpath={$2}"; }
-recorded() { k get nodes -o 'jsonpath={.items[?(@.metadata.annotations.triarch\.dev/withdrawn)].metadata.name}'; }
 events() { k -n default get events --field-selector "involvedObject.name=n$1,source=triarch-node-loss" -o 'jsonpath={.items[*].reason}' | xargs -n 1 | sort | xargs; }
-logged() { grep -q "$1" "$dir"/member*.log; }
+action() { # I: what member 1 has done about that node
+	json "*(f['action'] for f in s['failures'] if f['name'] == 'n$1' and f['action'] != 'none')" <"$dir/run1/triarch-dns/nodes.json"
+}
+is_restored() { prints "$all" serving web && prints "" recorded; }
 may() { k auth can-i --as system:serviceaccount:kube-system:triarch-node-loss "$@" 2>/dev/null; }
 add_pod() { # SERVICE I
 	local pods=api/v1/namespaces/default/pods
@@ -72,48 +68,48 @@ add_service() { # NAME SELECTOR [FIELD]
 	must api POST api/v1/namespaces/default/services "{metadata: {name: $1}, spec: {selector: {app: $2}, ports: [{port: 80}], ${3:-}}}"
 }
 
-start_control_plane --controllers deployment,replicaset,endpointslice
-start_api_server 2
-serve kube-scheduler --kubeconfig /etc/kubernetes/admin.conf --leader-elect=false --secure-port 0
-scheduler=$!
+start_control_plane deployment,replicaset,endpointslice
+! is_case full || spawn_api_server 2
+on_host=1 spawn scheduler kube-scheduler --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0
 add_node 2
 must k apply -f "$here/../unit/golden/addon/coredns.yaml" -f "$here/../unit/golden/addon/coredns-deployment.yaml"
 must k expose service kube-dns --name kube-dns-upstream # as NodeLocal DNSCache has it
-expect "both pods start on the only node" has_pods 2 2
+eventually "both pods start on the only node" has_pods 2 2
 make_ready 2
 start_member 1 report
 
 add_node 3
-expect "a surge pod is scheduled on the new node" has_pods 3 1
-expect "no pod terminates before it is ready" is_terminating ""
+eventually "a surge pod is scheduled on the new node" has_pods 3 1
+eventually "no pod terminates before it is ready" is_terminating ""
 make_ready 3
-expect "then one old pod terminates" is_terminating n2
-expect "both nodes serve" is "n2 n3" serving kube-dns
-expect "the ReplicaSet controls the new pod, and the Deployment is unchanged" \
+eventually "then one old pod terminates" is_terminating n2
+eventually "both nodes serve" prints "n2 n3" serving kube-dns
+eventually "the ReplicaSet controls the new pod, and the Deployment is unchanged" \
 	test "$(k get "$(pods_on 3)" -o 'jsonpath={.metadata.ownerReferences[*].controller}') $(k get deployment coredns -o 'jsonpath={.metadata.generation}')" = "true 1"
 
-kill "$scheduler"
+stop scheduler
 
 # ---- nodeFailover: report. No kubelet listens on any host, so all answers are refused connections.
 
 await_rounds 3 1 2
 add_service web web
 for i in 2 3; do add_pod web $i; done
-expect "an application runs on both nodes" is "n2 n3" serving web
-expect "the account cannot change its endpoints" is no may patch endpointslices -n default
-kill -STOP "$controller_manager" # as if its leader had run on the failed machine
+eventually "an application runs on both nodes" prints "n2 n3" serving web
+eventually "the account cannot change its endpoints" prints no may patch endpointslices -n default
+kill -STOP "${pid[controllers]}" # as if its leader had run on the failed machine
 power_off 3
-expect "a lost node leaves kube-dns without the controller-manager" is n2 serving kube-dns
-expect "and every other Service of CoreDNS" is n2 serving kube-dns-upstream
-expect "its CoreDNS pod is marked as not ready" is "$(basename "$(pods_on 3)")" marked kube-system
-expect "an event reports the loss" is NodeUnreachable events 3
-expect "the application keeps its endpoints" is "n2 n3" serving web
-kill -CONT "$controller_manager"
+eventually "a lost node leaves kube-dns without the controller-manager" prints n2 serving kube-dns
+eventually "and every other Service of CoreDNS" prints n2 serving kube-dns-upstream
+eventually "its CoreDNS pod is marked as not ready" prints "$(basename "$(pods_on 3)")" marked kube-system
+eventually "an event reports the loss" prints NodeUnreachable events 3
+eventually "the application keeps its endpoints" prints "n2 n3" serving web
+must wait_for 60 prints reported action 3
+kill -CONT "${pid[controllers]}"
 ip -n h0 link set port3 up # without its Lease, whose renewal could end the verdict before a probe does
-expect "the member notices its return" logged "n3 answers again" # a kubelet would repeat an earlier report, but this test does not
+eventually "the member notices its return" prints '' action 3 # a kubelet would repeat an earlier report, but this test does not
 power_on 3
 make_ready 3
-expect "the endpoint returns when the kubelet reports the pod as ready" is "n2 n3" serving kube-dns
+eventually "the endpoint returns when the kubelet reports the pod as ready" prints "n2 n3" serving kube-dns
 
 # ---- nodeFailover: enabled
 
@@ -128,47 +124,49 @@ must api POST apis/discovery.k8s.io/v1/namespaces/default/endpointslices "{metad
 must k label node n1 n2 node-role.kubernetes.io/control-plane=
 must k label node n3 node-role.kubernetes.io/witness=
 all="n2 n3 n4 n5 n6 n7"
-expect "the application runs on six nodes" is "$all" serving web
-expect "both API servers are endpoints" is "10.77.0.1 10.77.0.2" api_servers
+eventually "the application runs on six nodes" prints "$all" serving web
 configure_member 1 enabled
-expect "the running service widens the account's permissions" is yes may patch endpointslices -n default
-expect "but not to Secrets, or to the spec of pods and nodes" test "$(may get secrets) $(may patch pods) $(may patch nodes)" = "no no no"
+eventually "the running service widens the account's permissions" prints yes may patch endpointslices -n default
+eventually "but not to Secrets, or to the spec of pods and nodes" test "$(may get secrets) $(may patch pods) $(may patch nodes)" = "no no no"
 start_member 2 enabled
 start_member 3 enabled "witness: true"
 
 ip netns exec h5 python3 -c 'import socket; s = socket.create_server(("", 10250))
 while s.accept(): print(flush=True)' >"$dir/accepted" &
 for i in 1 2 3; do await_rounds 5 $i 4; done
-expect "a listening kubelet does not see the probes" test "$(wc -l <"$dir/accepted")" -lt 4 # a stalled prober completes the handshake
+eventually "a listening kubelet does not see the probes" test "$(wc -l <"$dir/accepted")" -lt 4 # a stalled prober completes the handshake
 
-rm "$dir/kubelets/n5"
-block 5 10.77.0.1
-port=10248 await_rounds 5 1 11 # the unanswered probes of port 10250 are retransmitted
-expect "one member's vote is not enough, even if the kubelet is stopped" is "" recorded
-unblock 5
-power_on 5
+if is_case full; then
+	rm "$dir/kubelets/n5"
+	block 5 10.77.0.1
+	port=10248 await_rounds 5 1 11 # the unanswered probes of port 10250 are retransmitted
+	eventually "one member's vote is not enough, even if the kubelet is stopped" prints "" recorded
+	unblock 5
+	power_on 5
 
-power_off 6 7
-expect "half of the workers are cut off: the members only report it" logged "n7 is down: . of 3 members .* too many nodes"
-power_on 6
-await_rounds 6 1 10
-expect "also when only one of them is still cut off" is "" recorded
-power_on 7
-expect "all their endpoints have stayed" is "$all" serving web
+	power_off 6 7
+	eventually "half of the workers are cut off: the members only report it" prints too-many action 7
+	power_on 6
+	await_rounds 6 1 10
+	eventually "also when only one of them is still cut off" prints "" recorded
+	power_on 7
+	eventually "all their endpoints have stayed" prints "$all" serving web
+fi
 
 for i in 1 2 3; do await_rounds 7 $i 2; done
-kill -STOP "$controller_manager"
+kill -STOP "${pid[controllers]}"
 begun=$(now)
 power_off 4
-expect "a lost worker loses its endpoint without the controller-manager" is "n2 n3 n5 n6 n7" serving web
+eventually "a lost worker loses its endpoint without the controller-manager" prints "n2 n3 n5 n6 n7" serving web
 ok "that took at most" "$(since "$begun") ms"
-expect "then the Node is marked as not ready" is NodeUnreachable of_node 4 '.status.conditions[?(@.type=="Ready")].reason'
-expect "and its pods, except the last endpoint of a Service" is "job4 web4" marked default
-expect "that endpoint, published ones and a foreign slice stay" test "$(serving single), $(serving peers), $(serving manual)" = "n4, $all, n4 n5"
-expect "three members create one event for each step" is "EndpointsWithdrawn NodeMarkedNotReady" events 4
-kill -CONT "$controller_manager"
+eventually "then the Node is marked as not ready" prints NodeUnreachable of_node 4 '.status.conditions[?(@.type=="Ready")].reason'
+eventually "and its pods, except the last endpoint of a Service" prints "job4 web4" marked default
+eventually "that endpoint, published ones and a foreign slice stay" test "$(serving single), $(serving peers), $(serving manual)" = "n4, $all, n4 n5"
+eventually "three members create one event for each step" prints "EndpointsWithdrawn NodeMarkedNotReady" events 4
+kill -CONT "${pid[controllers]}"
 api PATCH api/v1/nodes/n4/status '{"status": {"conditions": [{"type": "Ready", "lastTransitionTime": "2020-01-01T00:00:00Z"}]}}' >/dev/null
-expect "the last pod is marked when the grace period of Kubernetes is over" is "job4 single4 web4" marked default
+eventually "the last pod is marked when the grace period of Kubernetes is over" prints "job4 single4 web4" marked default
+is_case full || exit 0
 
 must k taint node n4 n5 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute other=x:NoSchedule
 must k annotate node n4 triarch.dev/out-of-service=true
@@ -178,38 +176,38 @@ kill "${member[1]}" "${member[2]}"
 for i in 1 2; do start_member $i enabled; done
 power_on 4
 must api PATCH api/v1/nodes/n4/status '{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}]}}'
-expect "restarted masters restore a pod that its kubelet has missed" is "$all" serving web
-expect "and remove the record" is "" recorded
-expect "no pod stays marked" is "" marked default
-expect "a pod whose containers are not ready gets no traffic" is "" serving single
-expect "the out-of-service taint stays while a pod is terminating" is nodeshutdown of_node 4 '.spec.taints[?(@.effect=="NoExecute")].value'
+eventually "restarted masters restore a pod that its kubelet has missed" prints "$all" serving web
+eventually "and remove the record" prints "" recorded
+eventually "no pod stays marked" prints "" marked default
+eventually "a pod whose containers are not ready gets no traffic" prints "" serving single
+eventually "the out-of-service taint stays while a pod is terminating" prints nodeshutdown of_node 4 '.spec.taints[?(@.effect=="NoExecute")].value'
 must k -n default delete pod job4 --force
-expect "then only that taint is removed" is other of_node 4 '.spec.taints[*].key'
-expect "an operator's own taint stays" is nodeshutdown of_node 5 '.spec.taints[?(@.effect=="NoExecute")].value'
+eventually "then only that taint is removed" prints other of_node 4 '.spec.taints[*].key'
+eventually "an operator's own taint stays" prints nodeshutdown of_node 5 '.spec.taints[?(@.effect=="NoExecute")].value'
 
+eventually "both API servers are endpoints" prints "10.77.0.1 10.77.0.2" api_servers
 rm "$dir/kubelets/n2"
 block 2 "{ 10.77.0.1, 10.77.0.3 }"
-expect "a master is cut off from the others: a master and a witness decide" logged "n2 is down: 2 of 3 members .* withdrawn"
-expect "it leaves the kubernetes Service" logged "n2 is down: removed .*default/kubernetes"
-expect "its master lease is deleted" eval 'etcd_has_deleted && is 1 master_leases && is 10.77.0.1 api_servers'
-expect "it cannot vote itself" grep -q "cannot vote" "$dir/member2.log"
+eventually "a master is cut off from the others: a master and a witness decide" logged "n2 is down: 2 of 3 members .* withdrawn"
+eventually "it leaves the kubernetes Service" logged "n2 is down: removed .*default/kubernetes"
+eventually "its master lease is deleted" eval 'etcd_has_deleted && prints 1 master_leases && prints 10.77.0.1 api_servers'
+eventually "it cannot vote itself" grep -q "cannot vote" "$dir/member2.log"
 unblock 2
 power_on 2
-expect "its API server returns" is "10.77.0.1 10.77.0.2" api_servers
-expect "it has withdrawn no other node" eval "! recorded | grep -q 'n[^2]' && ! grep -q 'is down' '$dir/member2.log'"
+eventually "its API server returns" prints "10.77.0.1 10.77.0.2" api_servers
+eventually "it has withdrawn no other node" eval "! recorded | grep -q 'n[^2]' && ! grep -q 'is down' '$dir/member2.log'"
 
 for i in 1 2 3; do await_rounds 6 $i 2; done
 must api PATCH api/v1/nodes/n2/status '{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}]}}'
 rm "$dir/kubelets/n6"
 block 6 10.77.0.0/24
-expect "a new firewall makes a node look lost" logged "n6 is down: .* withdrawn"
+eventually "a new firewall makes a node look lost" says 'withdrawn|marked-not-ready' action 6
 power_on 6
-expect "its renewed Lease undoes the verdict" logged "n6 is running"
+eventually "its renewed Lease undoes the verdict" prints '' action 6
 
 # ---- nodeFailover: disabled
 
 kill "${member[2]}" "${member[3]}"
 configure_member 1 disabled
-expect "the account loses its permission to write" is no may patch endpointslices
-expect "the endpoints still return" eval '[[ $(serving web) = "$all" && -z $(recorded) ]]'
-exit "$failed"
+eventually "the account loses its permission to write" prints no may patch endpointslices
+eventually "the endpoints still return" is_restored

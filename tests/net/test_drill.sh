@@ -5,16 +5,12 @@
 #
 # usage: test_drill.sh [PART...]    (default: both, beside one another)
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+# Case full: long, timed
+. "$(dirname "$0")/agents.sh"
 needs openssl python3
-. "$here/agents.sh"
-own_namespaces "$@"
+isolate "$@"
 [ $# = 1 ] || { side_by_side ${@:-walks refusals}; exit; }
-trap remove_hosts EXIT
 build_hosts 3
-failed=0
 
 make_key "$dir/vip.key"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$dir/key.pem" -out "$dir/ca.crt" -subj /CN=test -days 2 \
@@ -22,16 +18,9 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$d
 serve() { # I
 	mkdir -p "$dir/s$1"
 	cat "$dir/key.pem" "$dir/ca.crt" >"$dir/s$1/server.pem"
-	ip netns exec h$1 "$here/standin_https.py" 6443 "$dir/s$1" &
-	service[$1]=$!
-	disown
-	wait_for 10 in_ns $1 bash -c ': </dev/tcp/127.0.0.1/6443' 2>/dev/null || bad "service on n$1" "does not listen"
+	on_host=$1 spawn service$1 "$here/standin_https.py" 6443 "$dir/s$1"
+	on_host=$1 await_port :6443
 }
-end_service() { # I
-	kill ${service[$1]}
-	wait_for 5 gone ${service[$1]}
-}
-declare -A service=()
 for i in $hosts; do
 	configure_default $i </dev/null
 	serve $i
@@ -60,18 +49,19 @@ if [ $1 = walks ]; then
 	[ "$(grep -c ' -> ' "$dir/out")" = 3 ] || bad "round" "not three moves: $(cat "$dir/out")"
 	owner_is $home || bad "round" "it is at n$(owners), not at home n$home"
 	read_json() { # prints the longest gap
-		python3 -c 'import json,sys; d = json.load(open(sys.argv[1])); assert len(d["moves"]) == 6 and d["owner"] == "n" + sys.argv[2]; print("longest", round(d["longestMs"], 1), "ms")' "$dir/out" $home 2>&1
+		python3 -c 'import json,sys; d = json.load(open(sys.argv[1])); assert len(d["moves"]) == 3 * int(sys.argv[3]) and d["owner"] == "n" + sys.argv[2]; print("longest", round(d["longestMs"], 1), "ms")' "$dir/out" $home $rounds 2>&1
 	}
-	drill $elsewhere --rounds 2 -o json && longest=$(read_json) && ok "twice round, asked on another host, as JSON" "$longest" ||
+	is_case full && rounds=2 || rounds=1
+	drill $elsewhere --rounds $rounds -o json && longest=$(read_json) && ok "--rounds $rounds, asked on another host, as JSON" "$longest" ||
 		bad "round from another" "${longest:-} $(cat "$dir/out")"
 	observed
-	[ "$(grep -c ' add ' "$dir/observer")" -ge 9 ] || bad "the observer" "missed moves: $(cat "$dir/observer")"
+	[ "$(grep -c ' add ' "$dir/observer")" -ge $((3 + 3 * rounds)) ] || bad "the observer" "missed moves: $(cat "$dir/observer")"
 	[ -n "$two" ] && below "$two" 1 && ok "never two owners" "in $(grep -c ' del ' "$dir/observer") moves" || bad "two owners" "${two:-?} ms"
-	exit $failed
+	exit 0
 fi
 
 # --- a station that does not answer
-end_service $elsewhere
+stop service$elsewhere
 drill $home
 status=$?
 [ $status = 1 ] && said | grep -q "does not respond while n$elsewhere holds" && said | grep -q "was moved back to n$home" && owner_is $home &&
@@ -86,7 +76,7 @@ refused() { # WHAT PATTERN
 	status=$?
 	[ $status = 2 ] && said | grep -q "$2" && [ "$(owners)" = "$before" ] && ok "refused: $1" "$(said)" || bad "$1" "status $status: $(cat "$dir/out")"
 }
-end_service $home
+stop service$home
 refused "the address does not answer" 'does not respond'
 serve $home
 ctl $elsewhere vip standby on >/dev/null
@@ -100,16 +90,16 @@ refused "one has just failed" "n$elsewhere is unreachable"
 refused "one is down" "n$elsewhere is unreachable"
 start_agent $elsewhere
 wait_for 20 ready
-echo 0.04 >"$dir/s$elsewhere/overloaded" # a quarter of the drill's rate
-drill $home && ok "and again when all are healthy, and one is slow" "$(said)" || bad "again" "$(cat "$dir/out")"
-rm "$dir/s$elsewhere/overloaded"
-for i in $hosts; do echo 0.2 >"$dir/s$i/slow"; done
-began=$SECONDS
-drill $home && responses=$(awk '/ -> / { n += $(NF - 1) } END { print n }' "$dir/out") && [ $responses -le $((8 * (SECONDS - began + 1))) ] &&
-	ok "a slow server gets one request at a time" "$responses responses in $((SECONDS - began)) s" || bad "slow servers" "$(cat "$dir/out")"
+if is_case full; then
+	echo 0.04 >"$dir/s$elsewhere/overloaded" # a quarter of the drill's rate
+	drill $home && ok "and again when all are healthy, and one is slow" "$(said)" || bad "again" "$(cat "$dir/out")"
+	rm "$dir/s$elsewhere/overloaded"
+	for i in $hosts; do echo 0.2 >"$dir/s$i/slow"; done
+	began=$SECONDS
+	drill $home && responses=$(awk '/ -> / { n += $(NF - 1) } END { print n }' "$dir/out") && [ $responses -le $((8 * (SECONDS - began + 1))) ] &&
+		ok "a slow server gets one request at a time" "$responses responses in $((SECONDS - began)) s" || bad "slow servers" "$(cat "$dir/out")"
+fi
 drill $home --group 7
 [ $? = 3 ] && ok "no such group" "$(said)" || bad "no such group" "$(cat "$dir/out")"
 in_ns $home "$triarch" drill --config "$dir/a$home/config.yaml" --socket "$dir/a$home/agent.sock" --url https://10.77.0.100:6443/ >"$dir/out" 2>&1
 [ $? = 3 ] && said | grep -q 'no cluster CA.*--ca-file' && ok "--url needs --ca-file without Kubernetes" "$(said)" || bad "--url alone" "$(cat "$dir/out")"
-
-exit $failed

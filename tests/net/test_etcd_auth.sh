@@ -3,23 +3,15 @@
 # refuses its JSON, so the same questions go over gRPC. Keys, the watch, the members, preflight; what the user may not
 # do is said in etcd's words. The same for an etcd whose gateway is switched off. ETCD=PROGRAM takes another etcd.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
-. "$(dirname "$0")/etcd.sh"
+. "$(dirname "$0")/fixture.sh"
 needs etcd etcdctl curl
-alone "$@"
+isolate "$@"
 "$client" certs "$dir" etcd1 127.0.0.1 || exit 1
-pki=$dir/pki/etcd
+pki=$dir/pki/etcd etcd_pki=$dir/pki/etcd
 user=$(openssl x509 -in "$pki/healthcheck-client.crt" -noout -subject -nameopt multiline | sed -n 's/^ *commonName *= //p')
-start_etcd() { # OPTION...
-	"${ETCD:-etcd}" --name one --data-dir "$dir/data" --listen-client-urls https://127.0.0.1:2379 \
-		--advertise-client-urls https://127.0.0.1:2379 --listen-peer-urls http://127.0.0.1:2380 --cert-file "$pki/server.crt" \
-		--key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --client-cert-auth "$@" >>"$dir/etcd.log" 2>&1 &
-	etcd=$!
-}
 openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$dir/root.key" -subj /CN=root -CA "$pki/ca.crt" -CAkey "$pki/ca.key" \
 	-x509 -days 2 -out "$dir/root.crt" -addext extendedKeyUsage=clientAuth 2>/dev/null || exit 1
-ctl() { ETCDCTL_API=3 etcdctl --endpoints https://127.0.0.1:2379 --cacert "$pki/ca.crt" --cert "$dir/root.crt" --key "$dir/root.key" "$@" >/dev/null; }
+ctl() { etcd_ctl --cert "$dir/root.crt" --key "$dir/root.key" "$@" >/dev/null; }
 raw() { # what the gateway says to JSON
 	out=$(curl -s --cacert "$pki/ca.crt" --cert "$pki/healthcheck-client.crt" --key "$pki/healthcheck-client.key" \
 		https://127.0.0.1:2379/v3/kv/range -d '{"key": "YQ=="}')
@@ -48,11 +40,11 @@ questions() {
 	call_etcd get /triarch/a
 	expect "deleted" '^0 0 none$'
 	call_etcd list-local
-	expect "the members" '^[0-9]+ one http://localhost:2380 voter$'
+	expect "the members" '^[0-9]+ one https://127.0.0.1:2380 voter$'
 }
 
-start_etcd
-until_etcd list
+start_etcd one 127.0.0.1
+await_etcd
 ctl role add masters && ctl role grant-permission masters --prefix=true readwrite /triarch/ && ctl user add "$user" --no-password &&
 	ctl user grant-role "$user" masters && ctl user add root --no-password && ctl user grant-role root root && ctl auth enable ||
 	{ echo "FAILED  authentication cannot be set up"; exit 1; }
@@ -62,17 +54,8 @@ questions
 call_etcd get /registry/x
 expect "what this user may not read is said in etcd's words" '^EACCES: etcd kv/range: etcdserver: permission denied \(code 7\)$'
 
-cat >"$dir/config.yaml" <<-END
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: ClusterConfiguration
-	kubernetesVersion: v1.30.14
-	controlPlaneEndpoint: 10.78.0.100:6443
-	etcd: { external: { endpoints: [ "https://127.0.0.1:2379" ], caFile: $pki/ca.crt, certFile: $pki/healthcheck-client.crt, keyFile: $pki/healthcheck-client.key } }
-	---
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: InitConfiguration
-	localAPIEndpoint: { advertiseAddress: 10.78.0.1 }
-END
+kubeadm_config n1 10.78.0.1 'kubernetesVersion: v1.30.14' 'controlPlaneEndpoint: 10.78.0.100:6443' >"$dir/config.yaml" \
+	"etcd: { external: { endpoints: ['https://127.0.0.1:2379'], caFile: $pki/ca.crt, certFile: $pki/healthcheck-client.crt, keyFile: $pki/healthcheck-client.key } }"
 ip address add 10.78.0.1/24 dev lo
 preflight() { out=$("$triarch" init phase preflight --config "$dir/config.yaml" 2>&1 | grep -E 'preflight|ExternalEtcd'); }
 preflight
@@ -83,10 +66,9 @@ ctl role grant-permission masters --prefix=true readwrite /registry/
 preflight
 [[ $out = *preflight* && $out != *ExternalEtcd* ]] && ok "preflight finds nothing wrong with it" || bad "preflight" "$(grep ExternalEtcd <<<"$out")"
 
-kill "$etcd"; wait "$etcd" 2>/dev/null
-start_etcd --enable-grpc-gateway=false
-until_etcd get /triarch/a
+signal=TERM stop one
+start_etcd one 127.0.0.1 --enable-grpc-gateway=false
+await_etcd
 raw
 expect "no gateway at all" '404'
 questions
-exit $failed

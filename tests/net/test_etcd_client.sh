@@ -2,22 +2,13 @@
 # agent/base/clients/etcd.h against a real etcd: mutual TLS with certificates of our own PKI, one voter, a learner that
 # is added, refused, started, promoted and removed. In a network namespace of its own.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs etcd
-alone "$@"
-declare -A pid
+isolate "$@"
+etcd_pki=$dir/pki/etcd
 
-start_etcd() { # NAME CLIENT-PORT PEER-PORT INITIAL-CLUSTER STATE
-	etcd --name "$1" --data-dir "$dir/$1" --initial-cluster "$4" --initial-cluster-state "$5" \
-		--listen-client-urls "https://127.0.0.1:$2" --advertise-client-urls "https://127.0.0.1:$2" \
-		--listen-peer-urls "https://127.0.0.1:$3" --initial-advertise-peer-urls "https://127.0.0.1:$3" \
-		--cert-file "$dir/pki/etcd/server.crt" --key-file "$dir/pki/etcd/server.key" \
-		--trusted-ca-file "$dir/pki/etcd/ca.crt" --client-cert-auth \
-		--peer-cert-file "$dir/pki/etcd/peer.crt" --peer-key-file "$dir/pki/etcd/peer.key" \
-		--peer-trusted-ca-file "$dir/pki/etcd/ca.crt" --peer-client-cert-auth >>"$dir/$1.log" 2>&1 &
-	pid[$1]=$!
-	disown
+start_second() {
+	etcd_port=2391 start_etcd host2 127.0.0.1 --initial-cluster-state existing --initial-cluster host1=https://127.0.0.1:2380,host2=https://127.0.0.1:2392
 }
 call() { # VERB [ARGUMENT]: sets out
 	out=$("$client" "https://127.0.0.1:${port:-2379}" "${ca:-$dir/pki/etcd/ca.crt}" \
@@ -26,14 +17,13 @@ call() { # VERB [ARGUMENT]: sets out
 "$client" certs "$dir" host1 127.0.0.1 || exit 1
 call list
 expect "nothing listens" '^EAGAIN: etcd kv/range at https://127.0.0.1:2379 failed: '
-start_etcd host1 2379 2380 host1=https://127.0.0.1:2380 new
-until_ok 60 call list || { echo "etcd did not start:"; tail -5 "$dir/host1.log"; exit 1; }
+start_etcd host1 127.0.0.1
+await_etcd
+call list
 expect "one voter" '^[0-9]+ host1 https://127.0.0.1:2380 voter$'
 voter=${out%% *}
-for _ in {1..40}; do # a connection reset before the alert is read says nothing: EAGAIN, and again
-	cert=$dir/pki/front-proxy-client call list
-	[[ $out == EAGAIN:* ]] || break
-done
+is_answered() { call list; [[ $out != EAGAIN:* ]]; } # a connection reset before the alert is read says nothing
+cert=$dir/pki/front-proxy-client wait_for 60 is_answered
 expect "client certificate of another CA" '^EACCES: '
 ca=$dir/pki/front-proxy-ca.crt call list
 expect "server certificate of another CA" '^EACCES: '
@@ -93,18 +83,17 @@ expect "it is gone" "^1 $voter host1 [^ ]+ voter\$"
 
 call add-learner https://127.0.0.1:2392 # its id is made from the URL and the second: not the removed one's
 learner=$(sed -n 's/^added //p' <<<"$out")
-start_etcd host2 2389 2392 host1=https://127.0.0.1:2380,host2=https://127.0.0.1:2392 existing
-until_ok 60 call promote "$learner"
+start_second
+wait_for 60 call promote "$learner"
 expect "promote as soon as it is in sync" '^$'
 named() { call list && [[ $out == *" host2 "* ]]; } # it tells its name itself
-until_ok 30 named
+wait_for 30 named
 expect "two voters" "^$learner host2 https://127.0.0.1:2392 voter\$"
-kill -KILL "${pid[host2]}" # its connections end with it: one that is silent counts as connected for 5 s
+stop host2 # its connections end with it: one that is silent counts as connected for 5 s
 noticed() { grep 'became.* \(in\)\?active' "$dir/host1.log" | tail -n 1 | grep -q inactive; }
-until_ok 30 noticed
+wait_for 30 noticed
 call add-learner https://127.0.0.1:2391
 expect "add while a voter does not answer" '^EAGAIN: .*unhealthy'
-start_etcd host2 2389 2392 host1=https://127.0.0.1:2380,host2=https://127.0.0.1:2392 existing
-until_ok 60 call remove "$learner"
+start_second
+wait_for 60 call remove "$learner"
 expect "remove a voter" '^$'
-exit $failed

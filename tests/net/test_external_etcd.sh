@@ -2,22 +2,16 @@
 # An administrator's etcd (a real one) under two masters' trees: its endpoints one after the other when one has gone or
 # is silent, the masters' own list in it, preflight under kubeadm's names, and reset, which removes no member of it.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
-. "$(dirname "$0")/etcd.sh"
+. "$(dirname "$0")/fixture.sh"
 needs etcd
-alone "$@"
-ip link add uplink type veth peer name far
-ip link set uplink up
-ip link set far up
-for i in 1 2; do ip address add 10.78.0.$i/24 dev uplink; done
+isolate "$@"
+add_interface uplink 10.78.0.{1,2}/24
+call() { out=$("$client" reconcile "$dir/$1" "$2"); }
 
 # The administrator's PKI: nothing of it is below /etc/kubernetes.
 "$client" certs "$dir/admin" etcd1 127.0.0.1 || exit 1
-pki=$dir/admin/pki/etcd
-etcd --name other --data-dir "$dir/data" --listen-client-urls https://127.0.0.1:2379 \
-	--advertise-client-urls https://127.0.0.1:2379 --listen-peer-urls http://127.0.0.1:2380 --cert-file "$pki/server.crt" \
-	--key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --client-cert-auth >"$dir/etcd.log" 2>&1 &
+etcd_pki=$dir/admin/pki/etcd
+start_etcd other 127.0.0.1
 # The first endpoint: what can be taken away, and silenced.
 forward() {
 	python3 - <<-'PYTHON' &
@@ -37,44 +31,29 @@ forward() {
 	        threading.Thread(target=copy, args=pair, daemon=True).start()
 	PYTHON
 	forwarder=$!
-	until (: </dev/tcp/127.0.0.1/2377) 2>/dev/null; do kill -0 $forwarder || { echo "the forwarder has ended"; exit 1; }; sleep 0.05; done
+	await_port :2377
 }
 
 tree() { # N
 	mkdir -p "$dir/$1/etc/triarch" "$dir/$1/var/lib/triarch" "$dir/$1/etc/etcd" "$dir/$1/etc/kubernetes"
-	cp "$pki/ca.crt" "$dir/$1/etc/etcd/ca.crt"
-	cp "$pki/healthcheck-client.crt" "$dir/$1/etc/etcd/client.crt"
-	cp "$pki/healthcheck-client.key" "$dir/$1/etc/etcd/client.key"
-	cat >"$dir/$1/etc/triarch/config.yaml" <<-END
-		apiVersion: triarch.dev/v1alpha1
-		kind: AgentConfiguration
-		nodeName: host$1
-		vip: { address: 10.78.0.100/24, interface: uplink }
-		---
-		apiVersion: kubeadm.k8s.io/v1beta4
-		kind: ClusterConfiguration
-		kubernetesVersion: ${version:-v1.30.14}
-		etcd:
-		  external:
-		    endpoints: [ "https://127.0.0.1:2377", "https://127.0.0.1:2379" ]
-		    caFile: /etc/etcd/ca.crt
-		    certFile: /etc/etcd/client.crt
-		    keyFile: /etc/etcd/client.key
-		---
-		apiVersion: kubeadm.k8s.io/v1beta4
-		kind: InitConfiguration
-		localAPIEndpoint: { advertiseAddress: 10.78.0.$1 }
-	END
+	cp "$etcd_pki/ca.crt" "$dir/$1/etc/etcd/ca.crt"
+	cp "$etcd_pki/healthcheck-client.crt" "$dir/$1/etc/etcd/client.crt"
+	cp "$etcd_pki/healthcheck-client.key" "$dir/$1/etc/etcd/client.key"
+	master_config host$1 10.78.0.$1 'address: 10.78.0.100/24, interface: uplink' 'kubernetesVersion: v1.30.14' 'etcd:
+  external:
+    endpoints: [ "https://127.0.0.1:2377", "https://127.0.0.1:2379" ]
+    caFile: /etc/etcd/ca.crt
+    certFile: /etc/etcd/client.crt
+    keyFile: /etc/etcd/client.key' >"$dir/$1/etc/triarch/config.yaml"
 }
 masters() { out=$(etcd_call get /triarch/masters | sed '1s/^[^ ]* [^ ]* //' | python3 -c 'import json,sys; print(*[m["name"]+" "+m["url"] for m in json.load(sys.stdin)], sep="; ")'); }
 
-until_etcd list
+await_etcd
 members=$(etcd_call list)
 
 tree 1
 tree 2
-echo '{"gen": 1, "members": [{"id": "00000000000000a1", "name": "host1", "address": "10.78.0.1", "witness": false}]}' \
-	>"$dir/1/etc/triarch/members.json"
+members_json 1 host 10.78.0. 1 >"$dir/1/etc/triarch/members.json"
 call 1 once
 expect "the first endpoint has gone: the second serves" '^0$'
 masters
@@ -161,5 +140,4 @@ for key in /triarch/masters /triarch/vip/members /triarch/vip/keys $upkeep; do
 done
 out=$(etcd_call list)
 [ "$out" = "$members" ] || bad "etcd's members changed" "$members -> $out"
-expect "etcd's own member is untouched" '^[0-9]+ other http://localhost:2380 voter$'
-exit $failed
+expect "etcd's own member is untouched" '^[0-9]+ other https://127.0.0.1:2380 voter$'

@@ -3,44 +3,17 @@
 # the preview of the switch, Pod Security, the audit log, and the approval of kubelet serving certificates. The test sends
 # the requests in place of a kubelet.
 # Level: ci, untimed
-# shellcheck disable=SC2154,SC2317 # alone.sh sets dir and triarch; until_ok calls functions
-# shellcheck source=/dev/null
-source "$(dirname "$0")/alone.sh"
-needs python3 openssl
-programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1
-alone "$@"
-PATH=$programs:$PATH
-export KUBECONFIG=/etc/kubernetes/super-admin.conf KUBECACHEDIR=$dir/kubectl
-failed=0 out=
+. "$(dirname "$0")/master.sh"
+isolate "$@"
 
-mkdir -p /run/over/{upper,work} /run/triarch /run/triarch-watch "$dir/tree"
-mount -t overlay -o lowerdir=/etc,upperdir=/run/over/upper,workdir=/run/over/work over /etc &&
-	mount -t tmpfs lib /var/lib && mount -t tmpfs log /var/log && mkdir -p /var/log/kubernetes/audit &&
-	ip link add eth0 type veth peer name eth1 && ip addr add 10.9.0.1/24 dev eth0 && ip link set eth0 up && ip link set eth1 up || exit 1
-
-must() { out=$("$@" 2>&1) || { bad "$*" "$out $(tail -n 5 "$dir"/*.log)"; exit 1; }; }
-holds() { if until_ok 60 "${@:2}" >/dev/null 2>&1; then ok "$1"; else bad "$1" "$(cat "$dir/approver.log")"; fi; }
-start() { # POD [ARGUMENT...]
-	local command
-	mapfile -t command < <(sed -n '/- command:/,/^    [a-z]/s/^    - //p' "/etc/kubernetes/manifests/$1.yaml")
-	"${command[@]}" "${@:2}" >>"$dir/$1.log" 2>&1 &
+create_master() {
+	echo 'apiServer: {certSANs: [10.9.0.100]}' >>"$dir/config.yaml"
+	agent_config 'cni: none' >>"$dir/config.yaml"
+	must init_tree --profile hardened
 }
-serves() { kubectl get --raw /readyz && kubectl get namespace default kube-system; } >/dev/null 2>&1
-
-cat >"$dir/config.yaml" <<-END
-	{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, cni: none}
-	---
-	{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, kubernetesVersion: v1.33.4, controlPlaneEndpoint: 10.9.0.1,
-	 encryptionAlgorithm: ECDSA-P256, apiServer: {certSANs: [10.9.0.100]}}
-END
-must "$triarch" init --root "$dir/tree" --config "$dir/config.yaml" --profile hardened --node-name n1 \
-	--apiserver-advertise-address 10.9.0.1 --ignore-preflight-errors all
-cp -a "$dir"/tree/etc/{kubernetes,triarch} /etc/
-start etcd --unsafe-no-fsync
 must openssl genrsa -out "$dir/tokens.key" 2048
-start kube-apiserver --disable-admission-plugins=ServiceAccount --service-account-key-file="$dir/tokens.key"
-must until_ok 300 serves
-start kube-controller-manager --controllers=csrsigning --leader-elect=false --use-service-account-credentials=false --kubeconfig="$KUBECONFIG"
+start_master --disable-admission-plugins=ServiceAccount --service-account-key-file="$dir/tokens.key"
+start_pod kube-controller-manager --controllers=csrsigning --leader-elect=false --use-service-account-credentials=false --kubeconfig="$KUBECONFIG"
 must "$triarch" init phase upload-config all
 
 # --- Pod Security. The pods are created while their namespace allows them, as in a cluster before the switch.
@@ -111,6 +84,7 @@ must kubectl --kubeconfig /dev/null --server https://10.9.0.1:6443 \
 # --- the preview of the switch, on a master whose configuration has the default profile. The same change adds a pool.
 cp /etc/triarch/config.yaml "$dir/hardened.yaml"
 sed -i 's|^profile:.*|vip: {address: 10.9.0.100/16, interface: eth0}|; /^controlPlaneEndpoint:/d' /etc/triarch/config.yaml
+start_watch # otherwise the preview waits for this master until its deadline
 preview=$("$triarch" config diff -f - <<<'{apiVersion: triarch.dev/v1alpha1, kind: AgentConfiguration, profile: hardened,
   serviceAddresses: [198.51.100.7, 10.9.7.7]}' 2>&1)
 out=$(sed -n 's|.*Pod Security would reject pod \([^:]*\):.*|\1|p' <<<"$preview" | sort | xargs)
@@ -128,12 +102,13 @@ out=$(grep 'To allow them' <<<"$preview")
 expect "and says how to allow them" 'kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged'
 out=$(grep 'serving certificate' <<<"$preview")
 expect "it asks to approve the address of an existing worker" 'error.*w1 needs a serving certificate for 10.9.0.21.*node approve w1'
+stop watch
 cp "$dir/hardened.yaml" /etc/triarch/config.yaml
 
 # --- the audit log
 must kubectl create secret generic audited --from-literal key=never-in-the-log
 must kubectl get secret audited -o yaml
-holds "the audit log records the access to a Secret" grep -q '"verb":"get".*"resource":"secrets".*"name":"audited"' /var/log/kubernetes/audit/audit.log
+eventually "the audit log records the access to a Secret" grep -q '"verb":"get".*"resource":"secrets".*"name":"audited"' /var/log/kubernetes/audit/audit.log
 out=$(grep -c -e never-in-the-log -e "$(printf never-in-the-log | base64)" /var/log/kubernetes/audit/audit.log)
 expect "but not its content" '^0$'
 
@@ -156,15 +131,15 @@ logged() { grep -Eq "$1" "$dir/approver.log"; }
 
 request master n1 n1 DNS:n1,IP:10.9.0.1
 "$triarch" upkeep approver >"$dir/approver.log" 2>&1 &
-holds "a master gets its certificate" is_signed master 10.9.0.1
+eventually "a master gets its certificate" is_signed master 10.9.0.1
 request worker w1 w1 DNS:w1,IP:10.9.0.21
-holds "an unverified address waits" logged 'w1 \(worker\) is not approved: .*triarch node approve w1'
-holds "the Node has an event that says so" sh -c 'kubectl describe node w1 | grep ServingCertificatePending'
+eventually "an unverified address waits" logged 'w1 \(worker\) is not approved: .*triarch node approve w1'
+eventually "the Node has an event that says so" sh -c 'kubectl describe node w1 | grep ServingCertificatePending'
 request of-master w1 w1 DNS:w1,IP:10.9.0.1
 request of-api w2 w2 DNS:w2,IP:10.9.0.100
 request of-service w1 w1 DNS:kubernetes.default.svc,IP:10.9.0.21
 request of-other w2 w2 DNS:w1,IP:10.9.0.21
-holds "the approver has reviewed all requests" logged 'w2 \(of-other\) is not approved'
+eventually "the approver has reviewed all requests" logged 'w2 \(of-other\) is not approved'
 
 out=$("$triarch" node approve 2>&1)
 expect "node approve lists the addresses" '^w1 +10.9.0.21 +not approved$'
@@ -176,14 +151,13 @@ out=$("$triarch" node approve w1 2>&1 </dev/null)
 expect "it needs a confirmation" 'Use --yes'
 out=$("$triarch" node approve w1 --yes 2>&1)
 expect "it approves a worker" '^Approved 1 address\.$'
-holds "whose waiting request is then signed" is_signed worker 10.9.0.21
-holds "the approver logs that" logged 'approved the serving certificate of w1'
+eventually "whose waiting request is then signed" is_signed worker 10.9.0.21
+eventually "the approver logs that" logged 'approved the serving certificate of w1'
 out=$(kubectl get events -o name | grep serving-certificate | xargs)
 expect "only the other node keeps its event" '^event/w2.serving-certificate$'
 request renewed w1 w1 DNS:w1,IP:10.9.0.21
-holds "its renewal needs no operator" is_signed renewed 10.9.0.21
+eventually "its renewal needs no operator" is_signed renewed 10.9.0.21
 out=$(kubectl get csr --no-headers | awk '$NF == "Pending" { print $1 }' | xargs)
 expect "no request for a foreign name or address is approved" '^of-api of-master of-other of-service$'
 out=$(kubectl --as system:node:w1 --as-group system:nodes -n kube-system patch configmap triarch-node-addresses -p '{"data": {"10.9.0.9": "w1"}}' 2>&1)
 expect "a node cannot change the record" Forbidden
-exit $failed

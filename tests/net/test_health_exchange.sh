@@ -5,19 +5,15 @@
 #
 # usage: test_health_exchange.sh [PART...]    (default: all, beside one another)
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
-needs openssl python3 chronyd
-. "$here/agents.sh"
+. "$(dirname "$0")/agents.sh"
 . "$here/sealed.sh"
 . "$here/services.sh"
-own_namespaces "$@"
+needs openssl python3 chronyd
+isolate "$@"
 [ $# = 1 ] || { side_by_side ${@:-hang services clocks one_clock liar}; exit; }
-trap remove_hosts EXIT
-build_hosts 3 || { echo "FAILED  cannot build the test network"; exit 1; }
+build_hosts 3
 shifter=$(realpath "$BUILD/tests/clockshift.so")
-failed=0 lasted=
+lasted=
 declare -A clock
 
 make_files() { # I; the interval: a lease that survives half a second in which this machine was busy elsewhere
@@ -64,7 +60,7 @@ start_all() { # CHRONYD: which; sets old, the owner that the next change is abou
 	# Who is healthy from the start did not get the address because others were not: after such a move there is a rest.
 	for i in $hosts; do
 		[ $1 != start_chronyd ] || in_ns $i chronyc -h 127.0.0.1 waitsync 300 0 0 0.1 >/dev/null || bad "n$i" "its chronyd knows no time"
-		wait_for 10 in_ns $i bash -c ": </dev/tcp/10.77.0.$i/6443" 2>/dev/null || bad "n$i" "its service does not listen"
+		on_host=$i await_port :6443
 	done
 	for i in $hosts; do begin_agent $i; done
 	settled 20
@@ -78,12 +74,6 @@ restart_agents() { # a new start has no rest behind it
 	old=$owner
 }
 others() { for i in $hosts; do [ $i = $owner ] || echo $i; done; }
-remains() { # SECONDS: the address where it is, all the time
-	local from
-	from=$(now)
-	pause $1
-	! happened '[123]' $from && owner_is $owner
-}
 
 hangs() { # the API server of the owner accepts and never answers; sets lasted, until another has the address
 	local from
@@ -120,7 +110,7 @@ part_services() {
 	pause 1
 	echo 0.8 >"$dir/a$owner/slow"
 	wait_for 10 withholds
-	remains 3 && withholds && ok "slow here, not fast elsewhere: it stays" "$(reason $owner)" || bad "slow alone" "owners: $(owners); $(classes)"
+	stays $owner 3 && withholds && ok "slow here, not fast elsewhere: it stays" "$(reason $owner)" || bad "slow alone" "owners: $(owners); $(classes)"
 	fast=$(others | head -1)
 	rm "$dir/a$fast/slow"
 	wait_for 10 taken && owner_is $fast && ok "one of the others becomes fast: it moves there" "n$fast" || bad "one becomes fast" "owners: $(owners); $(classes)"
@@ -136,11 +126,11 @@ part_clocks() {
 	none_beyond() { local i; for i in $hosts; do ! beyond $i || return; done; }
 	from=$(now)
 	bend 0 0.04 $hosts
-	wait_for 20 all_beyond && remains 2 && all_healthy && ! happened '[123]' $from && ok "all clocks drift together: it stays, nobody is degraded" "$(field $owner 's["clock"]["reason"]')" ||
+	wait_for 20 all_beyond && stays $owner 2 && all_healthy && ! happened '[123]' $from && ok "all clocks drift together: it stays, nobody is degraded" "$(field $owner 's["clock"]["reason"]')" ||
 		bad "all clocks drift" "owners: $(owners); $(classes)"
 	seconds=$(since $from)
 	bend "$(awk -v ms=$seconds 'BEGIN { print 0.04 * ms / 1000 }')" -0.04 $hosts
-	wait_for 20 none_beyond && remains 2 && all_healthy && ! happened '[123]' $from && ok "and back: it stays" || bad "all clocks drift back" "owners: $(owners); $(classes)"
+	wait_for 20 none_beyond && stays $owner 2 && all_healthy && ! happened '[123]' $from && ok "and back: it stays" || bad "all clocks drift back" "owners: $(owners); $(classes)"
 }
 
 part_one_clock() {
@@ -156,7 +146,7 @@ part_one_clock() {
 part_liar() {
 	local from correction
 	start_all start_content_chronyd
-	remains 1 && all_healthy || bad "chronyds that are content" "owners: $(owners); $(classes)"
+	stays $owner 1 && all_healthy || bad "chronyds that are content" "owners: $(owners); $(classes)"
 	from=$(now)
 	shift_clock $owner 5000000000
 	wait_for 15 taken && ok "one of three follows a server that lies by 5 s: the odd one out" "$(since $from) ms: $(reason $old)" ||
@@ -176,4 +166,3 @@ part_liar() {
 
 part_$1
 never_two
-exit $failed

@@ -9,15 +9,10 @@
 #
 # usage: test_hostile_ip.sh     KEEP=1: keep the logs
 # Level: long, exclusive
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+. "$(dirname "$0")/groups.sh"
 needs curl python3
 flood=$BUILD/tests/flood
-[ -x "$flood" ] || { echo "no $flood: build first"; exit 1; }
-own_namespaces "$@"
-. "$here/groups.sh"
-trap finish EXIT
+isolate "$@"
 
 ranks="250 230 210"
 lower=240 # than the owner's, higher than the next one's
@@ -90,7 +85,6 @@ bounded() { # TEXT ATTACK FROM_MS MAX-NONE MAX-DOUBLE
 	held+=("$(printf '%-54s none for %4s ms (bound %s), two for %2s ms (bound %s)' "$1" $most "$4" $most_double "$5")")
 }
 tell() { printf 'ok      %s\n' "${held[@]}"; held=(); }
-fail() { bad "$case" "$1"; exit 1; }
 
 ones() { now_has 1 "${groups[@]}"; }
 begin() { # with the groups that there are
@@ -104,7 +98,7 @@ begin() { # with the groups that there are
 notices() { grep -c ' dropped: \| advertises ' "$dir/$1"; } # HOST
 
 case=start
-build_hosts 4 || fail "the network cannot be built"
+build_hosts 4
 start_witness 1+ 2+ 3+ || fail "no witness"
 for name in malformed own-address lower highest highest-often zero zero-by-owner replayed; do groups_for $name 3,4 3,6 2,4; done
 for name in highest-slow death; do groups_for $name 3,4 3,6; done
@@ -211,4 +205,3 @@ for kind in checksum vrid advert:100:200; do
 	judged flooded $kind || fail "$why"
 	ok "$case, $rate/s" "$why"
 done
-exit $failed

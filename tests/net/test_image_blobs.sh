@@ -1,30 +1,25 @@
 #!/bin/bash
 # Archives are stored and transferred as blobs, with the real bundle service and containerd 1.6 and 2. lab/images has a whole cluster.
 # Level: ci, untimed
-# shellcheck disable=SC2317 # functions that `check` calls
-# shellcheck source=tests/net/alone.sh
-source "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs python3 containerd systemd-socket-activate
-here=$(realpath "$(dirname "$0")")
 newest=$("$here/../containerd" forky) || exit
-alone "$@"
+isolate "$@"
 
 master=/var/lib/master/var/lib/triarch worker=/var/lib/worker blobs=bundles/images/blobs
 
 as() { ln -sfn "$1" /var/lib/triarch && out=$("$BUILD/tests/imageblobs" "${@:2}" 2>&1); } # STATE_DIRECTORY ARGUMENT...
-check() { if "${@:2}"; then ok "$1"; else bad "$1" "$out"; fi; }
 is_intact() { find "$master/$blobs" -type f -printf '%f  %p\n' | sha256sum --check --quiet; }
 has_layers() { [ "$(find "$1/$blobs" -size +1M "${@:3}" | wc -l)" = "$2" ]; } # STATE_DIRECTORY COUNT [TEST...]
 is_unpacked() { ctr -n k8s.io images check "name==lab.invalid/ballast:$1" | grep -q ' complete .* true'; }
 damage() { dd if=/dev/zero of="$1" bs=1k seek=3000 count=1 conv=notrunc status=none; }
 
 start_containerd() { # PROGRAM SHARING_POLICY
-	[ -z "${daemon:-}" ] || { kill "$daemon" && wait "$daemon"; }
+	signal=TERM stop containerd
 	rm -rf /var/lib/containerd "$worker/bundles"
 	printf '%s\n' 'version = 2' '[plugins."io.containerd.metadata.v1.bolt"]' "content_sharing_policy = '$2'" >containerd.toml
-	"$1" -c containerd.toml &>containerd.log &
-	daemon=$!
-	until_ok 60 "$BUILD/tests/cristatus" /run/containerd/containerd.sock &>/dev/null || { cat containerd.log; exit 1; }
+	spawn containerd "$1" -c containerd.toml
+	await_runtime /run/containerd/containerd.sock
 }
 
 loads_both_versions() { # PROGRAM SHARING_POLICY
@@ -38,15 +33,14 @@ loads_both_versions() { # PROGRAM SHARING_POLICY
 	[ "$2" = isolated ] || check "containerd shares that file" has_layers "$worker" 1 -links 2
 }
 
-triarch=$(realpath "$triarch")
-cd "$dir" && mkdir -p /run/over/{upper,work} && mount -t overlay -o lowerdir=/etc,upperdir=/run/over/upper,workdir=/run/over/work over /etc &&
-	mount -t tmpfs lib /var/lib && mount -t tmpfs opt /opt && mkdir -p "$master" "$worker" || exit 1
+overlay_etc
+cd "$dir" && mount -t tmpfs lib /var/lib && mount -t tmpfs opt /opt && mkdir -p "$master" "$worker" || exit 1
 "$triarch" init --root /var/lib/master --vip 192.0.2.10/24 --apiserver-advertise-address 192.0.2.11 --interface eth0 --node-name n1 \
 	--ignore-preflight-errors all &>init.log || { cat init.log; exit 1; }
 cp -a /var/lib/master/etc/{kubernetes,triarch} /etc/ && cp -a /var/lib/master/var/lib/kubelet /var/lib/
 # shellcheck disable=SC2016
 systemd-socket-activate --accept --inetd -l 127.0.0.1:7646 sh -c 'exec "$0" bundle serve --root /var/lib/master >&2' "$triarch" &>serve.log &
-until_ok 60 grep -qs Listening serve.log
+wait_for 60 grep -qs Listening serve.log
 for tag in 1 2; do "$here/../lab/ballast.py" $tag.tar "lab.invalid/ballast:$tag" base:5 "top$tag:1"; done
 cp 2.tar bad.tar && damage bad.tar
 
@@ -99,4 +93,3 @@ check "pruning keeps the shared layer" has_layers "$master" 2
 rm "$base"
 as "$worker" whole "${two[@]}"
 expect "a master that lacks a blob does not offer the archive" 'no master serves'
-exit "$failed"

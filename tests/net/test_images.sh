@@ -3,73 +3,20 @@
 # CA, one that wants credentials), saved to an archive, loaded where there is no registry. The registry is a stand-in of
 # ours (registry.py) with small images under the real names. In a network namespace of its own.
 # Level: ci, untimed
-set -u
-[ "$(id -u)" = 0 ] && command -v containerd ctr openssl python3 >/dev/null ||
-	{ echo "skipped: needs root, containerd, openssl and python3"; exit 77; }
-[ -n "${IN_NAMESPACE:-}" ] || IN_NAMESPACE=1 exec unshare --net --mount --propagation private "$0" "$@"
+. "$(dirname "$0")/containerd.sh"
+needs openssl
+isolate "$@"
+must ip addr add 10.77.0.1/32 dev lo
 
-triarch=${TRIARCH:-build/release/triarch}
-here=$(cd "$(dirname "$0")" && pwd)
-dir=$(mktemp -d /tmp/triarch-images-XXXXXX)
-declare -A daemon=()
-failed=0 out= status=
-ip link set lo up && ip addr add 10.77.0.1/32 dev lo || exit 1
-finish() {
-	kill "${daemon[@]}" 2>/dev/null
-	wait 2>/dev/null
-	umount "$dir"/*/root 2>/dev/null
-	[ -n "${KEEP:-}" ] || rm -rf "$dir"
-}
-trap finish EXIT
-
-check() { # WHAT COMMAND...
-	local what=$1
-	shift
-	if "$@" >/dev/null 2>&1; then
-		printf 'ok      %s\n' "$what"
-	else
-		printf 'FAILED  %s; the last output was (status %s):\n%s\n' "$what" "$status" "$out"
-		failed=1
-	fi
-}
-wait_for() { # SECONDS COMMAND...
-	local end=$((SECONDS + $1))
-	shift
-	until "$@" >/dev/null 2>&1; do [ $SECONDS -lt $end ] || return 1; sleep 0.1; done
-}
 images() { # NAME ARGUMENTS...: sets out and status
 	local name=$1
 	shift
-	out=$(timeout 60 "$triarch" config images "$@" --config "$dir/config.yaml" --cri-socket "unix://$dir/$name/c.sock" 2>&1)
-	status=$?
+	run timeout 60 "$triarch" config images "$@" --config "$dir/config.yaml" --cri-socket "unix://$dir/$name/c.sock"
 }
-says() { grep -Eq -- "$1" <<<"$out"; }
+mentions() { grep -Eq -- "$1" <<<"$out"; }
 counts() { [ "$(grep -Ec -- "$2" <<<"$out")" = "$1" ]; } # N PATTERN
-done_with() { [ "$status" = "$1" ]; }
 
-start_containerd() { # NAME: its root may be a file system of its own
-	local d=$dir/$1
-	mkdir -p "$d/root" "$dir/certs.d"
-	cat >"$d/config.toml" <<-END
-		version = 2
-		root = "$d/root"
-		state = "$d/state"
-		[grpc]
-		  address = "$d/c.sock"
-		[plugins."io.containerd.internal.v1.opt"]
-		  path = "$d/opt"
-		[plugins."io.containerd.grpc.v1.cri"]
-		  sandbox_image = "registry.k8s.io/pause:3.10.2"
-		  disable_tcp_service = true
-		[plugins."io.containerd.grpc.v1.cri".registry]
-		  config_path = "${certs:-$dir/certs.d}"
-	END
-	containerd -c "$d/config.toml" >"$d/log" 2>&1 &
-	daemon[$1]=$!
-	wait_for 20 ctr -a "$d/c.sock" version || { echo "containerd did not start:"; tail -5 "$d/log"; exit 1; }
-}
-stop_containerd() { kill "${daemon[$1]}"; wait "${daemon[$1]}" 2>/dev/null; unset "daemon[$1]"; }
-in_containerd() { local name=$1; shift; ctr -a "$dir/$name/c.sock" -n k8s.io "$@"; }
+start_runtime() { start_containerd "$1" 'sandbox_image = "registry.k8s.io/pause:3.10.2"'; } # NAME
 has_images() { [ "$(in_containerd "$1" images ls -q | grep -vc sha256:)" = "$2" ]; } # NAME N
 complete() { # NAME: all blobs of all images are there
 	! in_containerd "$1" images check | grep -v ^REF | grep -vq ' complete '
@@ -77,9 +24,8 @@ complete() { # NAME: all blobs of all images are there
 unpacked() { [ "$(in_containerd "$1" images check | grep -v '^[^ ]*sha256:' | grep -c ' true *$')" = "$2" ]; } # NAME N
 snapshots() { in_containerd "$1" snapshots ls | sort; }
 start_registry() { # NAME PORT [OPTIONS]
-	python3 "$here/registry.py" serve "$dir/registry" "10.77.0.1:$2" --log "$dir/$1.requests" "${@:3}" &
-	daemon[$1]=$!
-	wait_for 10 bash -c ": </dev/tcp/10.77.0.1/$2"
+	spawn "$1" python3 "$here/registry.py" serve "$dir/registry" "10.77.0.1:$2" --log "$dir/$1.requests" "${@:3}"
+	await_port ":$2"
 }
 mirror() { # CA PLACE...: where registry.k8s.io and ghcr.io are looked for; triarch is told the same
 	local ca=$1 registry place
@@ -113,14 +59,13 @@ networking: { podSubnet: 10.244.0.0/16 }
 apiVersion: triarch.dev/v1alpha1
 kind: AgentConfiguration
 END
-out=$("$triarch" config images list --config "$dir/config.yaml" 2>&1)
-status=$?
+run "$triarch" config images list --config "$dir/config.yaml"
 n=$(grep -c . <<<"$out")
 check "list: control plane, pause, etcd, flannel" eval \
-	'done_with 0 && [ "$n" -ge 9 ] && says "/kube-apiserver:v1.36.2$" && says "/pause:" && says "/flannel:"'
+	'exited 0 && [ "$n" -ge 9 ] && mentions "/kube-apiserver:v1.36.2$" && mentions "/pause:" && mentions "/flannel:"'
 names=$(sed 's|^[^/]*/||' <<<"$out")
 some=$(head -1 <<<"$out") pause=$(grep /pause: <<<"$out")
-[ $failed = 0 ] || exit 1
+! has_failed || exit 1
 # shellcheck disable=SC2086
 LAYER_BYTES=300000 python3 "$here/registry.py" make "$dir/registry" 1 $names other/thing-plain:1 || exit 1
 authority ca && authority stranger
@@ -131,13 +76,13 @@ openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=10.77.0
 tls=(--tls "$dir/server.crt" "$dir/server.key")
 start_registry good 5001 "${tls[@]}"
 start_registry closed 5002 "${tls[@]}" --user site:secret
-start_containerd one
+start_runtime one
 
 # --- what does not work says why, and where was looked
 # A mirror that is not there is asked three times for each image: meanwhile the test goes on.
 mirror "$dir/ca.crt" https://10.77.0.1:5009
 mkdir "$dir/off" && mv "$dir/certs.d" "$dir/off/"
-certs=$dir/off/certs.d start_containerd off
+certs=$dir/off/certs.d start_runtime off
 printf '%s\n' "apiVersion: kubeadm.k8s.io/v1beta4" "kind: InitConfiguration" "nodeRegistration: { imagePullSerial: false }" --- |
 	cat - "$dir/config.yaml" >"$dir/off.yaml"
 declare -A asking=()
@@ -155,85 +100,82 @@ answered() { # NAME: sets out and status
 }
 
 phase() { # PHASE: of init, with the same configuration
-	out=$(timeout 60 "$triarch" init phase "$1" --config "$dir/config.yaml" --apiserver-advertise-address 10.77.0.1 \
-		--cri-socket "unix://$dir/one/c.sock" 2>&1)
-	status=$?
+	run timeout 60 "$triarch" init phase "$1" --config "$dir/config.yaml" --apiserver-advertise-address 10.77.0.1 \
+		--cri-socket "unix://$dir/one/c.sock"
 }
 printf '%s\n' --- "apiVersion: kubeadm.k8s.io/v1beta4" "kind: InitConfiguration" \
 	"nodeRegistration: { imagePullPolicy: Never }" >"$dir/never.yaml"
 { echo ---; cat "$dir/config.yaml"; } >>"$dir/never.yaml"
-out=$("$triarch" init phase images --config "$dir/never.yaml" --apiserver-advertise-address 10.77.0.1 \
-	--cri-socket "unix://$dir/one/c.sock" 2>&1)
-status=$?
-check "imagePullPolicy: Never" eval 'done_with 2 && counts $n "ERROR ImagePull\]: .*imagePullPolicy is Never"'
+run "$triarch" init phase images --config "$dir/never.yaml" --apiserver-advertise-address 10.77.0.1 \
+	--cri-socket "unix://$dir/one/c.sock"
+check "imagePullPolicy: Never" eval 'exited 2 && counts $n "ERROR ImagePull\]: .*imagePullPolicy is Never"'
 mirror "$dir/stranger.crt" https://10.77.0.1:5001
 images one pull "$pause"
-check "wrong CA: says so, and what to do" eval 'done_with 1 && says "x509: .*unknown authority" && says caFile'
+check "wrong CA: says so, and what to do" eval 'exited 1 && mentions "x509: .*unknown authority" && mentions caFile'
 mirror "$dir/ca.crt" https://10.77.0.1:5002
 images one pull "$pause"
-check "credentials missing: says so, and what to do" eval 'done_with 1 && says "401|authorization" && says passwordFile'
+check "credentials missing: says so, and what to do" eval 'exited 1 && mentions "401|authorization" && mentions passwordFile'
 mirror "$dir/ca.crt" https://10.77.0.1:5001
 images one pull registry.k8s.io/pause:0.0
-check "no such image" eval 'done_with 1 && says "failed to pull registry.k8s.io/pause:0.0: " && says "images load"'
+check "no such image" eval 'exited 1 && mentions "failed to pull registry.k8s.io/pause:0.0: " && mentions "images load"'
 check "nothing is there after all that" has_images one 0
 
 # --- what works
 echo '{"auths": {"registry.k8s.io": {"auth": "'"$(printf site:secret | base64)"'"}}}' >"$dir/auth.json"
 mirror "$dir/ca.crt" https://10.77.0.1:5002
 images one pull "$pause" --auth-file "$dir/auth.json"
-check "credentials of a file like the kubelet's" eval 'done_with 0 && says "pulled $pause"'
+check "credentials of a file like the kubelet's" eval 'exited 0 && mentions "pulled $pause"'
 echo '{"auths": {"registry.k8s.io": {"auth": "!"}}}' >"$dir/auth.json"
 images one pull "$pause" --auth-file "$dir/auth.json"
-check "a file that is no such file" eval 'done_with 3 && says "auth.json: .*base64"'
+check "a file that is no such file" eval 'exited 3 && mentions "auth.json: .*base64"'
 mirror "$dir/ca.crt" https://10.77.0.1:5009 https://10.77.0.1:5001
 images one pull
 check "the second mirror, as the first is not there" eval \
-	'done_with 0 && counts 1 "kept $pause" && counts $((n - 1)) "pulled "'
+	'exited 0 && counts 1 "kept $pause" && counts $((n - 1)) "pulled "'
 check "asked of the mirror alone" grep -q "^200 GET /v2/kube-apiserver/manifests" "$dir/good.requests"
 images one pull
-check "again: all kept" eval 'done_with 0 && counts $n "kept " && counts 0 "pulled "'
+check "again: all kept" eval 'exited 0 && counts $n "kept " && counts 0 "pulled "'
 phase images
-check "init phase images: content" done_with 0
+check "init phase images: content" exited 0
 
 # --- all of one image's requests before the next image's, or not
 for serial in true false; do
-	start_containerd serial-$serial
+	start_runtime serial-$serial
 	: >"$dir/good.requests"
 	mirror "$dir/ca.crt" https://10.77.0.1:5001
 	printf '%s\n' "apiVersion: kubeadm.k8s.io/v1beta4" "kind: InitConfiguration" \
 		"nodeRegistration: { imagePullSerial: $serial }" --- | cat - "$dir/config.yaml" >"$dir/serial.yaml"
-	out=$(timeout 60 "$triarch" init phase images --config "$dir/serial.yaml" --apiserver-advertise-address 10.77.0.1 \
-		--cri-socket "unix://$dir/serial-$serial/c.sock" 2>&1)
-	status=$?
+	run timeout 60 "$triarch" init phase images --config "$dir/serial.yaml" --apiserver-advertise-address 10.77.0.1 \
+		--cri-socket "unix://$dir/serial-$serial/c.sock"
 	mixed=$(sed -En 's,.* GET /v2/(.+)/(manifests|blobs)/.*,\1,p' "$dir/good.requests" | uniq | sort | uniq -d | grep -c .)
-	check "imagePullSerial: $serial" eval 'done_with 0 && counts $n "pulled " &&
+	check "imagePullSerial: $serial" eval 'exited 0 && counts $n "pulled " &&
 		[ "$((mixed > 0))" = $([ $serial = true ]; echo $?) ]'
-	stop_containerd serial-$serial
+	signal=TERM stop serial-$serial
 done
 
 answered pull
-check "unreachable mirror: the image, the places, status 1" eval 'done_with 1 && counts $n "failed to pull [^ ]+: " &&
-	says "failed to pull $some: .*Tried https://10.77.0.1:5009 \(registryMirrors\), then registry.k8s.io"'
+check "unreachable mirror: the image, the places, status 1" eval 'exited 1 && counts $n "failed to pull [^ ]+: " &&
+	mentions "failed to pull $some: .*Tried https://10.77.0.1:5009 \(registryMirrors\), then registry.k8s.io"'
 for p in preflight images; do
 	answered $p
-	check "unreachable mirror: init phase $p" eval 'done_with 2 &&
+	check "unreachable mirror: init phase $p" eval 'exited 2 &&
 		counts $n "ERROR ImagePull\]: failed to pull [^ ]+: .*Tried https://10.77.0.1:5009"'
 done
-stop_containerd off
+signal=TERM stop off
 
 # --- an archive
 images one save "$dir/all.tar"
-check "save" eval 'done_with 0 && counts $((n + 1)) "^\[images\]" && says "^\[images\] wrote $n images \("'
+check "save" eval 'exited 0 && counts $((n + 1)) "^\[images\]" && mentions "^\[images\] wrote $n images \("'
 images one save "$dir/all.tar"
-check "an archive that exists is left alone" eval 'done_with 3 && says "the file already exists"'
+check "an archive that exists is left alone" eval 'exited 3 && mentions "the file already exists"'
 images one save "$dir/none.tar" registry.k8s.io/absent:1
-check "save: an image that is not here" eval 'done_with 1 && says "absent:1 is not present on this node" && ! ls "$dir"/none.tar*'
+check "save: an image that is not here" eval 'exited 1 && mentions "absent:1 is not present on this node" && ! ls "$dir"/none.tar*'
 images one save "$dir/again.tar"
 check "the same images make the same archive" cmp "$dir/all.tar" "$dir/again.tar"
 mkdir -p "$dir/small" && mount -t tmpfs -o size=1m small "$dir/small"
 images one save "$dir/small/all.tar"
 check "save to a full disk: says so, leaves nothing" eval \
-	'done_with 1 && says "No space left on device" && [ -z "$(ls -A "$dir/small")" ]'
+	'exited 1 && mentions "No space left on device" && [ -z "$(ls -A "$dir/small")" ]'
 umount "$dir/small"
 check "what docker load wants is in it" python3 -c '
 import json, sys, tarfile
@@ -244,39 +186,39 @@ for image in json.load(tar.extractfile("manifest.json")):
 assert json.load(tar.extractfile("oci-layout"))["imageLayoutVersion"] == "1.0.0"' "$dir/all.tar"
 
 # --- into an empty containerd, with no registry
-kill "${daemon[good]}" "${daemon[closed]}"
-start_containerd two
+stop good closed
+start_runtime two
 size=$(stat -c %s "$dir/all.tar")
 for at in 100 5000 $((size / 3)) $((size / 2)) $((size - 20000)); do
 	head -c "$at" "$dir/all.tar" >"$dir/cut.tar"
 	images two load "$dir/cut.tar"
-	check "cut short at $at of $size: refused" eval 'done_with 1 && says "cut.tar: .*(truncated|does not match its digest)"'
+	check "cut short at $at of $size: refused" eval 'exited 1 && mentions "cut.tar: .*(truncated|does not match its digest)"'
 done
 cp "$dir/all.tar" "$dir/altered.tar"
 printf 'X' | dd of="$dir/altered.tar" bs=1 seek=$((size / 2)) conv=notrunc status=none
 images two load "$dir/altered.tar"
-check "a byte altered: refused" eval 'done_with 1 && says "does not match its digest"'
+check "a byte altered: refused" eval 'exited 1 && mentions "does not match its digest"'
 check "nothing was loaded" eval 'has_images two 0 && [ -z "$(in_containerd two content ls -q)" ]'
 images two load "$dir/all.tar" registry.k8s.io/absent:1
-check "load: an image that is not in it" eval 'done_with 1 && says "does not contain the image registry.k8s.io/absent:1"'
+check "load: an image that is not in it" eval 'exited 1 && mentions "does not contain the image registry.k8s.io/absent:1"'
 images two load "$dir/all.tar" "$pause"
-check "load: one by its name" eval 'done_with 0 && counts 1 "loaded " && has_images two 1'
+check "load: one by its name" eval 'exited 0 && counts 1 "loaded " && has_images two 1'
 images two load "$dir/all.tar"
-check "load: the others" eval 'done_with 0 && counts $((n - 1)) "loaded " && counts 1 "kept $pause" && has_images two $n'
+check "load: the others" eval 'exited 0 && counts $((n - 1)) "loaded " && counts 1 "kept $pause" && has_images two $n'
 digest_of() { in_containerd "$1" images ls "name==$2" | awk 'NR == 2 { print $3 }'; } # NAME IMAGE
 images two pull "$some@$(digest_of one "$some")" "${some%:*}@$(digest_of two "$some")"
-check "the runtime finds an image by the digests of its index and its manifest" eval 'done_with 0 && counts 2 "kept "'
+check "the runtime finds an image by the digests of its index and its manifest" eval 'exited 0 && counts 2 "kept "'
 check "every blob of every image is there" complete two
 check "all are unpacked, as a pull does it" eval 'unpacked two $n && [ "$(snapshots two)" = "$(snapshots one)" ]'
 images two pull
-check "the runtime has all, no registry needed" eval 'done_with 0 && counts $n "kept "'
+check "the runtime has all, no registry needed" eval 'exited 0 && counts $n "kept "'
 images two load "$dir/all.tar"
-check "load again: all kept" eval 'done_with 0 && counts $n "kept " && counts 0 "loaded "'
+check "load again: all kept" eval 'exited 0 && counts $n "kept " && counts 0 "loaded "'
 images two save "$dir/back.tar"
 check "saved again: the same archive" cmp "$dir/all.tar" "$dir/back.tar"
 gzip -k "$dir/all.tar"
 images two load "$dir/all.tar.gz"
-check "a compressed archive" eval 'done_with 0 && counts $n "kept "'
+check "a compressed archive" eval 'exited 0 && counts $n "kept "'
 
 # --- pins, which protect loaded images from the kubelet's garbage collection
 pinned() { in_containerd two images ls -q 'labels."io.cri-containerd.pinned"==pinned'; }
@@ -287,18 +229,18 @@ in_containerd one images export "$dir/versions.tar" "$older" "$newer" "$applicat
 images two load "$dir/versions.tar"
 check "an archive of other versions is pinned, too" test "$(pinned | wc -l)" = $((n + 3))
 images two load "$dir/all.tar"
-check "the next load unpins only the older version" says "unpinned $older"
+check "the next load unpins only the older version" mentions "unpinned $older"
 check "... and keeps the other pins" test "$(pinned | grep -cvF "$older")/$(pinned | wc -l)" = $((n + 2))/$((n + 2))
 in_containerd two images rm "$older" "$newer" "$application" >/dev/null
 
 # --- others' tools
-start_containerd three
+start_runtime three
 check "ctr images import reads it" in_containerd three images import "$dir/all.tar"
 check "... whole" eval 'has_images three $n && complete three'
 in_containerd two images export "$dir/ctr.tar" "$pause" "$some" >/dev/null
 in_containerd three images rm "$pause" "$some" >/dev/null
 images three load "$dir/ctr.tar"
-check "an archive of ctr images export is read" eval 'done_with 0 && counts 2 "loaded " && has_images three $n'
+check "an archive of ctr images export is read" eval 'exited 0 && counts 2 "loaded " && has_images three $n'
 
 python3 - "$dir/false.tar" <<-'END'
 	import hashlib, io, json, sys, tarfile
@@ -317,18 +259,18 @@ python3 - "$dir/false.tar" <<-'END'
 	archive.close()
 END
 images two load "$dir/false.tar"
-check "a layer under another's name is not unpacked" eval 'says "does not match its diff ID in the image configuration" && [ "$(snapshots two)" = "$(snapshots one)" ]'
+check "a layer under another's name is not unpacked" eval 'mentions "does not match its diff ID in the image configuration" && [ "$(snapshots two)" = "$(snapshots one)" ]'
 
 # --- a disk that is full: known before, or in the middle
 mkdir -p "$dir/four/root" && mount -t tmpfs -o size=2m four "$dir/four/root"
-start_containerd four
+start_runtime four
 images four load "$dir/all.tar"
-check "not enough room: known before" eval 'done_with 1 && says "not enough disk space to load .*No image was loaded. Free up space" &&
+check "not enough room: known before" eval 'exited 1 && mentions "not enough disk space to load .*No image was loaded. Free up space" &&
 	has_images four 0'
 used=$(df --output=iused "$dir/four/root" | tail -1)
 mount -o remount,size=64m,nr_inodes=$((used + 24)) "$dir/four/root"
 images four load "$dir/all.tar"
-check "full in the middle: says so" eval 'done_with 1 && says "disk is full|no space left"'
+check "full in the middle: says so" eval 'exited 1 && mentions "disk is full|no space left"'
 check "... what was written is given back" eval '[ -z "$(in_containerd four content ls -q)" ] && has_images four 0'
 mount -o remount,size=64m,nr_inodes=100000 "$dir/four/root"
 for after in 0.02 0.05 0.1; do
@@ -336,7 +278,7 @@ for after in 0.02 0.05 0.1; do
 		>/dev/null 2>&1
 done
 images four load "$dir/all.tar"
-check "with room, and after three that were killed: complete" eval 'done_with 0 && has_images four $n && complete four && unpacked four $n'
+check "with room, and after three that were killed: complete" eval 'exited 0 && has_images four $n && complete four && unpacked four $n'
 
 # --- not containerd
 python3 -c '
@@ -344,12 +286,9 @@ import socket, sys
 s = socket.socket(socket.AF_UNIX); s.bind(sys.argv[1]); s.listen()
 while True:
     c = s.accept()[0]; c.recv(65536); c.sendall(b"HTTP/1.1 400 Bad Request\r\n\r\n"); c.shutdown(1); [0 for _ in iter(lambda: c.recv(65536), b"")]' "$dir/other.sock" &
-daemon[other]=$!
-wait_for 5 test -S "$dir/other.sock"
-out=$("$triarch" config images pull --cri-socket "unix://$dir/other.sock" 2>&1)
-status=$?
-check "something that is no runtime" eval 'done_with 1 && says "not a gRPC server"'
-stop_containerd two
+wait_for 60 test -S "$dir/other.sock"
+run "$triarch" config images pull --cri-socket "unix://$dir/other.sock"
+check "something that is no runtime" eval 'exited 1 && mentions "not a gRPC server"'
+signal=TERM stop two
 images two pull
-check "a runtime that is not running" eval 'done_with 1 && says "cannot reach the container runtime.*Start it"'
-exit $failed
+check "a runtime that is not running" eval 'exited 1 && mentions "cannot reach the container runtime.*Start it"'

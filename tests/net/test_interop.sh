@@ -6,15 +6,11 @@
 #
 # usage: test_interop.sh     KEEP=1: keep the logs
 # Level: default, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+. "$(dirname "$0")/groups.sh"
+. "$here/makers.sh"
 needs keepalived python3 tcpdump
 [ -x /usr/lib/frr/vrrpd ] || { echo "skipped: needs frr"; exit 77; }
-own_namespaces "$@"
-. "$here/groups.sh"
-. "$here/makers.sh"
-trap finish EXIT
+isolate "$@"
 
 # below: another maker's router has it while that one is there; above: ours has.
 below=() above=()
@@ -60,7 +56,6 @@ step() { # NAME COMMAND...: within what version 2 needs, with intervals of a sec
 	ip netns exec h0 bridge mdb show | sed 's/^/        /'
 	fail "not every group has the owner it should"
 }
-fail() { bad "$case" "$1"; exit 1; }
 # Why ours did what it did, in each of these groups since the mark.
 each_says() { # REASON VRID...
 	local v vips
@@ -105,7 +100,7 @@ client_knows() {
 }
 by_virtual_mac() { client_talks; wait_for 5 client_knows || fail "the client knows $(ip -n h4 neigh show dev eth0 | tr '\n' ';')"; }
 
-build_hosts 4 || { bad network "cannot be built"; exit 1; }
+build_hosts 4
 ip -n h0 link set br0 type bridge mcast_snooping 1 mcast_querier 1 mcast_igmp_version 3 mcast_mld_version 2 mcast_startup_query_interval 50
 configure 1
 start_witness 1+ 2+ 3 || { bad witness "does not start"; exit 1; }
@@ -194,4 +189,3 @@ case="nobody complains"
 ! grep -E 'dropped:|advertises' "$dir/1" || fail "ours does"
 ! grep -hv 'lower priority' "$dir/2" "$dir/3" | grep -iE 'invalid|bogus|mismatch|checksum|unexpected|incorrect|discard' || fail "another does"
 ok "$case"
-exit $failed

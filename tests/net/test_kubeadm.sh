@@ -5,27 +5,20 @@
 #
 # usage: test_kubeadm.sh [MINOR...]    KEEP=1: keep the trees
 # Level: ci, untimed
-set -u
-here=$(dirname "$0")
-# shellcheck source=tests/net/alone.sh
-. "$here/alone.sh"
+# Case full: long, untimed
+. "$(dirname "$0")/fixture.sh"
 needs openssl python3 unshare
 
-# Downloads need the network, so they come before the namespaces.
-if [ -z "${ALONE:-}" ]; then
-	KUBEADM_DIRS=
-	minors=$("$here/../lab/programs" --minors)
-	[ -n "${TEST_LONG:-}" ] || minors=$(xargs -n 1 <<<"$minors" | sed -n '1p;$p') # the oldest and the newest
-	minors=${*:-$minors}
-	for minor in $minors; do
-		KUBEADM_DIRS+="$("$here/../lab/programs" "$minor") " || exit 1
-	done
-	export KUBEADM_DIRS
-fi
-alone "$@"
-for name in $(compgen -e); do [[ ${name,,} != *_proxy ]] || unset "$name"; done
-ip link add eth0 type veth peer name peer0 && ip link set eth0 up && ip link set peer0 up &&
-	ip address add 192.168.1.11/24 dev eth0 && ip route add default via 192.168.1.1 || exit 1
+minors=$("$here/../lab/programs" --minors)
+is_case full || minors=$(sed -n '1p;$p' <<<"$minors") # the oldest and the newest
+# shellcheck disable=SC2086 # a list of words
+[ $# -gt 0 ] || set -- $minors
+for minor; do bin=$("$here/../lab/programs" "$minor") || exit 1; done
+isolate "$@"
+[ $# = 1 ] || { side_by_side "$@"; exit; }
+hostname node1
+add_interface eth0 192.168.1.11/24
+must ip route add default via 192.168.1.1
 
 pki=etc/kubernetes/pki
 
@@ -46,7 +39,7 @@ new_tree() { # NAME [CLUSTER-CONFIGURATION-LINE...]
 }
 
 kubeadm() { # ARGUMENT...
-	unshare --uts sh -c 'hostname node1 && exec "$@"' - "$bin/kubeadm" "$@" --rootfs "$root" --config /kubeadm.yaml
+	"$bin/kubeadm" "$@" --rootfs "$root" --config /kubeadm.yaml
 }
 
 kubeadm_phases() { # PHASE...
@@ -63,15 +56,7 @@ init() { "$triarch" init --root "$root" --config "$root/kubeadm.yaml" --vip 192.
 checksums() { (cd "$root" && find etc/kubernetes var/lib/kubelet -type f -exec sha256sum {} + | sort); }
 subject() { openssl x509 -noout -subject -in "$root/$pki/$1.crt"; }
 
-check() { # WHAT COMMAND...: leaves the output in $out
-	if out=$("${@:2}" 2>&1); then ok "$version: $1"; else bad "$version: $1" "$out"; fi
-}
-said() { # WHAT PATTERN
-	if grep -Eq -- "$2" <<<"$out"; then ok "$version: $1"; else bad "$version: $1" "expected $2 in: $out"; fi
-}
-same() { # WHAT EXPECTED ACTUAL
-	if [ "$2" = "$3" ]; then ok "$version: $1"; else bad "$version: $1" "$(diff <(echo "$2") <(echo "$3"))"; fi
-}
+same() { check "$1" diff <(echo "$2") <(echo "$3"); } # WHAT EXPECTED ACTUAL
 
 # RSA is kubeadm's default. Generating its keys takes seconds, so only the oldest version uses it.
 key_setting() {
@@ -88,17 +73,17 @@ triarch_adopts() {
 	check "kubeadm creates a master" kubeadm_phases "certs all" "kubeconfig all" "${manifest_phases[@]}"
 	cp -a "$root/etc/kubernetes" "$dir/$version-files"
 	before=$(checksums)
-	https_proxy=http://192.168.1.3:3128 check "triarch adopts it, whatever proxy its shell has" adopt
+	https_proxy=http://192.168.1.3:3128 check "triarch adopts it, whatever proxy its shell has" run adopt
 	same "adopt reports no finding" "" "$(grep -E 'WARNING|ERROR' <<<"$out")"
 	same "adopt changes no file of Kubernetes" "$before" "$(checksums)"
 	out=$(cat "$root/etc/triarch/config.yaml")
-	said "the key algorithm is kubeadm's" "encryptionAlgorithm: $([ -n "$(key_setting)" ] && echo ECDSA-P256 || echo RSA-2048)"
+	expect "the key algorithm is kubeadm's" "encryptionAlgorithm: $([ -n "$(key_setting)" ] && echo ECDSA-P256 || echo RSA-2048)"
 	check "init accepts kubeadm's certificates" "$triarch" init phase certs all --root "$root"
 	check "init accepts kubeadm's static pods" "$triarch" init phase control-plane all --root "$root"
 	before=$(subject apiserver-kubelet-client)
 	sed -i 's/\(certificateValidityPeriod:\).*/\1 17520h/' "$root/etc/triarch/config.yaml"
-	check "triarch renews kubeadm's certificates" "$triarch" certs renew --root "$root"
-	said "kubeadm's kubeconfigs are among them" '^renewed admin.conf'
+	check "triarch renews kubeadm's certificates" run "$triarch" certs renew --root "$root"
+	expect "kubeadm's kubeconfigs are among them" '^renewed admin.conf'
 	same "the API server keeps its rights on the kubelets" "$before" "$(subject apiserver-kubelet-client)"
 }
 
@@ -108,15 +93,15 @@ triarch_adopts_special() {
 	cp -a "$dir/$version-files" "$root/etc/kubernetes"
 	rm "$root/$pki/ca.key"
 	https_proxy=http://192.168.1.3:3128 NO_PROXY=192.168.0.0/16 check "kubeadm creates an unusual master" kubeadm_phases "${manifest_phases[@]}"
-	check "triarch adopts it" adopt
-	said "the external CA is a warning" 'WARNING ExternalCA'
-	said "the overlap is a warning" 'WARNING NetworkOverlap'
+	check "triarch adopts it" run adopt
+	expect "the external CA is a warning" 'WARNING ExternalCA'
+	expect "the overlap is a warning" 'WARNING NetworkOverlap'
 	check "a signing request is written" openssl req -noout -verify -in "$root/etc/triarch/pki/enroll.csr"
 	check "the configuration allows the overlap" grep -x 'allowNetworkOverlap: true' "$root/etc/triarch/config.yaml"
 	check "the configuration is valid" "$triarch" config validate "$root/etc/triarch/config.yaml"
 	sed -i 's/^\( *\)- name: https_proxy/\1- {name: GOGC, value: "50"}\n&/' "$root/etc/kubernetes/manifests/kube-scheduler.yaml"
 	out=$(adopt --dry-run 2>&1)
-	said "a variable that was added manually is named" 'env\[[0-9]\]: is .GOGC., would be removed'
+	expect "a variable that was added manually is named" 'env\[[0-9]\]: is .GOGC., would be removed'
 }
 
 # Prints the static pods as canonical JSON, without the null fields of kubeadm up to 1.33.
@@ -141,27 +126,13 @@ kubeadm_accepts() {
 	rm "$root"/etc/kubernetes/manifests/*
 	check "kubeadm writes the static pods again" kubeadm_phases "etcd local" "control-plane all"
 	same "they equal triarch's" "$before" "$(pods)"
-	check "kubeadm renews triarch's certificates" kubeadm certs renew all
+	check "kubeadm renews triarch's certificates" run kubeadm certs renew all
 	same "kubeadm misses none" "" "$(grep MISSING <<<"$out")"
 	check "triarch accepts the renewed files" init
 }
 
-one_version() { # DIRECTORY
-	bin=$1
-	version=$("$bin/kubeadm" version -o short) || exit 1
-	triarch_adopts
-	triarch_adopts_special
-	kubeadm_accepts
-	exit "$failed"
-}
-
-jobs=()
-for bin in $KUBEADM_DIRS; do
-	one_version "$bin" >"$dir/log${#jobs[@]}" 2>&1 &
-	jobs+=($!)
-done
-for i in "${!jobs[@]}"; do
-	wait "${jobs[i]}" || failed=1
-	cat "$dir/log$i"
-done
-exit "$failed"
+version=$("$bin/kubeadm" version -o short) || exit 1
+section=$version
+triarch_adopts
+triarch_adopts_special
+kubeadm_accepts

@@ -3,10 +3,9 @@
 # kubeadm-flags.env, an EnvironmentFile and the splitting of $KUBELET_KUBEADM_ARGS into words, each value
 # arrives as it was given. In a container over this system's files, with no network.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs systemd-nspawn
-alone "$@"
+isolate "$@"
 mkdir "$dir/root" "$dir/over" "$dir/shared" "$dir/tree"
 
 cat >"$dir/config.yaml" <<'EOF'

@@ -2,20 +2,13 @@
 # `triarch logs` and `triarch report --all` between three trees made by `init --root`. Each tree has a socket-activated log server
 # on a loopback address of its own, and real journal files.
 # Level: ci, untimed
-set -u
-# shellcheck source=tests/net/alone.sh
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 journal_remote=/lib/systemd/systemd-journal-remote
 needs openssl systemd-socket-activate $journal_remote
-alone "$@"
+isolate "$@"
 export TZ=UTC0
 machine_id=0123456789abcdef0123456789abcdef
 noon=$(date -d 'yesterday 12:00' +%s)
-declare -A servers
-
-check() { # WHAT COMMAND...
-	if "${@:2}"; then ok "$1"; else bad "$1" "$out"; fi
-}
 
 make_tree() { # NAME NUMBER [TREE-WITH-THE-CA]
 	mkdir -p "$dir/$1/etc/kubernetes/pki" "$dir/$1/var/log/journal/$machine_id"
@@ -23,27 +16,13 @@ make_tree() { # NAME NUMBER [TREE-WITH-THE-CA]
 	[ -z "${3:-}" ] || cp -p "$dir/$3"/etc/kubernetes/pki/ca.{crt,key} "$dir/$1/etc/kubernetes/pki/"
 	"$triarch" init --root "$dir/$1" --node-name "$1" --vip 10.9.0.9/24 --interface eth0 --apiserver-advertise-address "10.9.0.$2" \
 		--ignore-preflight-errors all >"$dir/log" 2>&1 || bad "init $1" "$(tail -n 3 "$dir/log")"
-	cat >"$dir/$1/etc/triarch/members.json" <<-END
-		{"gen": 3, "members": [{"id": "0000000000000001", "name": "n1", "address": "10.9.0.1", "witness": false},
-		{"id": "0000000000000002", "name": "n2", "address": "10.9.0.2", "witness": false},
-		{"id": "0000000000000003", "name": "n3", "address": "10.9.0.3", "witness": false}]}
-	END
-}
-
-listens() { # NUMBER
-	[ -n "$(ss -Hltn src "10.9.0.$1:7647")" ]
+	members_json 3 n 10.9.0. 3 >"$dir/$1/etc/triarch/members.json"
 }
 
 serve() { # TREE NUMBER
-	systemd-socket-activate --listen "10.9.0.$2:7647" --accept --inetd \
-		sh -c 'exec "$@" >&2' - "$triarch" log-server --root "$dir/$1" 2>"$dir/$1.server" &
-	servers[$2]=$!
-	until_ok 30 listens "$2" || bad "server of $1" "$(cat "$dir/$1.server")"
-}
-
-stop() { # NUMBER
-	kill "${servers[$1]}"
-	wait "${servers[$1]}"
+	spawn "$1" systemd-socket-activate --listen "10.9.0.$2:7647" --accept --inetd \
+		sh -c 'exec "$@" >&2' - "$triarch" log-server --root "$dir/$1"
+	await_port "10.9.0.$2:7647"
 }
 
 pod_line() { # TREE POD SECONDS-AFTER-NOON TEXT [TAG]
@@ -173,9 +152,9 @@ for type in crt key; do cp -b "$dir/client.$type" "$dir/n2/etc/triarch/pki/enrol
 check "it is accepted if the server's has expired too" answers "$dir"/client.{crt,key}
 for file in "$dir"/n[12]/etc/triarch/pki/enroll.{crt,key}; do mv "$file~" "$file"; done
 five_refusals() {
-	[ "$(grep -c "^refused 10.9.0.., which did not present a master's certificate" "$dir/n2.server")" = 5 ]
+	[ "$(grep -c "^refused 10.9.0.., which did not present a master's certificate" "$dir/n2.log")" = 5 ]
 }
-check "the server logs each refusal" until_ok 30 five_refusals
+check "the server logs each refusal" wait_for 30 five_refusals
 
 # --- a report of all masters has no secrets
 pod_line n3 kube-apiserver 40 'joining with tok3n1.planted0' P
@@ -210,7 +189,7 @@ check "lines keep their times after a removed key" grep -qF '12:00:45.500000000Z
 check "no secret is in it" [ -z "$(grep -rlF -e planted -e secret00 -e "$(sed -n 2p "$pki/ca.key")" "$dir/all")" ]
 
 # --- missing masters
-stop 3
+stop n3
 logs n1 --since yesterday api
 check "the other masters still answer" [ "$(wc -l <"$dir/out")" = 2 ]
 noted "a master without the service is named" 1 'the logs of n3 are missing: .*Connection refused.*older release'
@@ -225,4 +204,3 @@ logs n1 --since yesterday api
 noted "without a member list or etcd, masters may be missing" 0 'masters may be missing'
 logs n1 --since yesterday --node 10.9.0.2 kubelet
 check "and can be named by their address" printed 0 '12:00:05.000Z 10.9.0.2 kubelet: pod is crashing'
-exit "$failed"

@@ -1,16 +1,10 @@
 #!/bin/bash
 # triarch and the real kubectl read the same files, and must get the same objects.
 # Level: ci, untimed
-set -u
-here=$(realpath "$(dirname "$0")")
-# shellcheck source=tests/net/alone.sh
-. "$here/alone.sh"
-needs python3 iconv
-programs=$("$here/../lab/programs" 1.33) || exit 1
-alone "$@"
-# shellcheck source=tests/net/bundle_parts.sh
+. "$(dirname "$0")/control_plane.sh"
 . "$here/bundle_parts.sh"
-triarch=$(realpath "$triarch")
+needs python3 iconv
+isolate "$@"
 cd "$dir" && mkdir site || exit 1
 
 yaml() { printf 'apiVersion: a.example/v1\nkind: A\nmetadata: {name: %s}\nx: %b' "$1" "$2"; } # NAME VALUE
@@ -38,10 +32,10 @@ json long-key "{\"$(printf %02000d 0)\""$'\n\t: 1}' >site/long-key.json
 json flow '[yes, a,]' >site/flow.yaml
 echo '{"apiVersion": "a.example/v1", "kind": "AList", "items": [{"metadata": {"name": "item"}, "x": 1}]}' >site/list.json
 
-bundle_of_site bundle.tar lab.invalid/workload:1 || { bad "triarch reads the files" "$out"; exit 1; }
+bundle_of_site bundle.tar lab.invalid/workload:1 || fatal "triarch reads the files" "$out"
 tar -xf bundle.tar manifests/set
 "$programs/kubectl" label --local -f site unused- -o jsonpath='{@}{"\n"}' >theirs || exit 1
-python3 - <<'END' || failed=1
+python3 - <<'END' || bad "the objects differ"
 import json, sys, zlib
 def by_name(objects):
     return {o["metadata"]["name"]: json.dumps([o["apiVersion"], o["kind"], o["x"]], sort_keys=True) for o in objects}
@@ -53,4 +47,3 @@ sys.exit(ours != theirs)
 END
 out=$(grep -F 'the key on ' <<<"$out")
 expect "a key that changes its spelling is named" 'keys.yaml:4: the key on becomes "true"'
-exit "$failed"

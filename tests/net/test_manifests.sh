@@ -2,18 +2,9 @@
 # Two versions of a product on a real API server: what is applied, removed and kept, and the undo of a broken webhook.
 # test_manifests_blocked.sh has the rarer cases.
 # Level: ci, untimed
-# shellcheck disable=SC2317 # until_ok calls functions by name
-set -u
-here=$(dirname "$0")
-# shellcheck source=tests/net/alone.sh
-. "$here/alone.sh"
-needs python3 curl containerd
-programs=$("$here/../lab/programs" 1.33) || exit 1
-alone "$@"
-# shellcheck source=tests/net/secrets.sh
-. "$here/secrets.sh"
-# shellcheck source=tests/net/manifests.sh
-. "$here/manifests.sh"
+. "$(dirname "$0")/manifests.sh"
+needs containerd
+isolate "$@"
 
 unchanged() {
 	deployment scaled 1
@@ -46,13 +37,13 @@ must kubectl apply --validate=false -f "$dir/before.yaml"
   names: {kind: Shelf, plural: shelves}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}'
 } >"$site/a.yaml"
 deliver
-said "one object fails" '1 of .* objects failed.*later/late' '^status 1'
-said "the API server's warning is shown" 'warning: Deployment shop/user: would violate PodSecurity "baseline'
+expect "one object fails" '1 of .* objects failed.*later/late' '^status 1'
+expect "the API server's warning is shown" 'warning: Deployment shop/user: would violate PodSecurity "baseline'
 must kubectl delete job once
 must kubectl scale deployment scaled web --replicas 0
 must kubectl create namespace later
 invoke upkeep content
-said "the retry applies only the failed object" 'created ConfigMap later/late' '!Job|Deployment'
+expect "the retry applies only the failed object" 'created ConfigMap later/late' '!Job|Deployment'
 
 {
 	deployment web 1 '' '' other
@@ -62,7 +53,7 @@ said "the retry applies only the failed object" 'created ConfigMap later/late' '
 	object v1 ConfigMap typo 'dta: {}'
 } >"$site/a.yaml"
 preview
-said "errors keep their reasons" 'error.*Deployment web.*field is immutable' 'error.*Job seed.*field is immutable' \
+expect "errors keep their reasons" 'error.*Deployment web.*field is immutable' 'error.*Job seed.*field is immutable' \
 	'error.*Job migrate.*supported values.*Never' 'error.*Secret pin.*expected string' '!314159' 'error.*a.yaml:[0-9]+: .*dta' '^status 2'
 
 {
@@ -76,25 +67,24 @@ said "errors keep their reasons" 'error.*Deployment web.*field is immutable' 'er
 	object rbac.authorization.k8s.io/v1 ClusterRole '"re spelled", namespace: two'
 } >"$site/a.yaml"
 deliver
-said "the second version leaves unchanged objects alone" '^status 0' '!Job once|Deployment scaled' 'pruned ConfigMap later/late' '!pruned ClusterRole'
-said "it names the edits that it reverts" 'overwrote .*spec.replicas'
-said "only a hook for upgrades runs again" 'Job migrate: this hook is replaced' 'replaced Job migrate' 'left Job seed unchanged'
+expect "the second version leaves unchanged objects alone" '^status 0' '!Job once|Deployment scaled' 'pruned ConfigMap later/late' '!pruned ClusterRole'
+expect "it names the edits that it reverts" 'overwrote .*spec.replicas'
+expect "only a hook for upgrades runs again" 'Job migrate: this hook is replaced' 'replaced Job migrate' 'left Job seed unchanged'
 field_is "removed fields leave an adopted object" deployment/web '{..env[*].name} {..containerPort}{..livenessProbe}{..httpGet}' 'MODE 80'
 field_is "fields that the files never had stay" configmap/partial '{.data}' '{"theirs":"b"}'
 field_is "a removed key leaves a Secret" secret/login '{.data}' '{"new":"Yw==","user":"YQ=="}'
 
 invoke manifests apply --prune --yes
-said "manifests apply applies all" 'created Job once' 'updated Deployment scaled'
-said "--prune spares what is in use" 'pruned Namespace unused' '!pruned (Namespace shop|Custom|Persistent)' 'was not deleted' '^status 1'
+expect "manifests apply applies all" 'created Job once' 'updated Deployment scaled'
+expect "--prune spares what is in use" 'pruned Namespace unused' '!pruned (Namespace shop|Custom|Persistent)' 'was not deleted' '^status 1'
 invoke manifests status
-said "the status says why" 'shop +kept +Deployment shop/user still' 'data +kept +Deployment shop/user still' 'kept +Shelf first still'
+expect "the status says why" 'shop +kept +Deployment shop/user still' 'data +kept +Deployment shop/user still' 'kept +Shelf first still'
 
 sed -i 's/web:2/web:3/' "$site/a.yaml"
-webhook Validating guard "'*'" >"$site/guard.yaml"
+webhook guard "'*'" "'*'" >"$site/guard.yaml"
 deliver
-said "a webhook for everything does not lock triarch out" '^status 0' || exit 1
-must until_ok 60 rejects 'failed calling webhook' deployment/web
+expect "a webhook for everything does not lock triarch out" '^status 0' || exit 1
+must wait_for 60 rejects 'failed calling webhook' deployment/web
 change undo
-said "undo removes it" 'pruned ValidatingWebhookConfiguration guard' '^status 0'
+expect "undo removes it" 'pruned ValidatingWebhookConfiguration guard' '^status 0'
 field_is "and restores the previous version" deployment/web '{..image}' web:2
-exit "$failed"

@@ -1,11 +1,9 @@
 #!/bin/bash
 # The node IP and the interface that init and join choose among real kernel addresses, and their warnings.
 # Level: ci, untimed
-set -u
-# shellcheck source=tests/net/alone.sh
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs ip ss
-alone "$@"
+isolate "$@"
 
 lease='valid_lft 3600 preferred_lft 3600'
 vip4=(--vip 192.0.2.100/24)
@@ -13,15 +11,15 @@ networks6=(--service-cidr fd00:96::/112 --pod-network-cidr fd00:244::/56)
 vip6=(--vip fd00:1::100/64 "${networks6[@]}")
 
 mkdir "$dir/master" /run/old
-ip netns add peer
-ip link add eth0 type veth peer name eth0 netns peer
-ip link add eth1 type veth peer name eth1 netns peer # has no carrier
+ip netns add h1
+ip link add eth0 type veth peer name eth0 netns h1
+ip link add eth1 type veth peer name eth1 netns h1 # has no carrier
 sysctl -qw net.ipv6.conf.eth0.accept_dad=0 net.ipv6.conf.eth0.use_tempaddr=2
 ip link set eth0 up
 ip link set eth1 up
-ip -n peer link set eth0 up
-ip -n peer address add 192.0.2.1/24 dev eth0
-ip -n peer address add fd00:1::1/64 dev eth0 nodad
+ip -n h1 link set eth0 up
+ip -n h1 address add 192.0.2.1/24 dev eth0
+ip -n h1 address add fd00:1::1/64 dev eth0 nodad
 
 settled() { [ -z "$(ip address show dev eth0 tentative)" ]; }
 addresses() { # 'ADDRESS [OPTION...]'...: replaces those of eth0
@@ -32,7 +30,7 @@ addresses() { # 'ADDRESS [OPTION...]'...: replaces those of eth0
 		read -ra words <<<"$address"
 		ip address add dev eth0 "${words[@]}" || exit 1
 	done
-	until_ok 30 settled
+	wait_for 30 settled
 }
 # Sets out to "INTERFACE NODE-IP", followed by the warnings and errors.
 init() { # OPTION...
@@ -107,9 +105,8 @@ expect "a temporary address is skipped" '^eth0 fd00:1::11 .* first address is te
 # --- join
 
 "$triarch" init --root "$dir/master" --node-name m1 --apiserver-advertise-address fd00:1::1 "${vip6[@]}" >"$dir/log" 2>&1 || bad init "$(cat "$dir/log")"
-ip netns exec peer "$triarch" enroll --root "$dir/master" --listen '[fd00:1::1]:7644' 2>"$dir/enroll.log" &
-listens() { ip netns exec peer ss -Hltn | grep -q :7644; }
-until_ok 30 listens || bad enroll "$(cat "$dir/enroll.log")"
+ip netns exec h1 "$triarch" enroll --root "$dir/master" --listen '[fd00:1::1]:7644' 2>"$dir/enroll.log" &
+on_host=1 await_port :7644
 join_as() { out=$("$BUILD/tests/joinsource" fd00:1::1 7644 "$@" 2>&1 | tr '\n' ' '); }
 join_as master
 expect "a master skips the temporary address" 'not from the node IP.* fd00:1::11 $'
@@ -133,4 +130,3 @@ mount --bind /run/old/etc /etc
 out=$("$triarch" init phase agent --dry-run --node-name n1 --kubernetes-version v1.33.0 "${vip4[@]}" -v 2>&1)
 expect "a repeated init keeps the stored node IP" 'the node IP 192.0.2.50 on eth0'
 expect "it accepts the stored file" 'kept /etc/triarch/config.yaml'
-exit "$failed"

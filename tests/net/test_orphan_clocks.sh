@@ -2,28 +2,19 @@
 # Three masters whose time server never responds, with real agents, real chronyd and the chrony files that triarch writes.
 # The test only makes chronyd faster. It reads the result of each clock check, which comes 30 s before the health status.
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+. "$(dirname "$0")/agents.sh"
 needs openssl python3 chronyd chronyc
-. "$here/agents.sh"
-own_namespaces "$@"
-trap remove_hosts EXIT
-build_hosts 4 || exit 1
+isolate "$@"
+build_hosts 4
 hosts="1 2 3" # host 4 is a client in another subnet
 shifter=$(realpath "$BUILD/tests/clockshift.so")
 declare -A chronyd
 
-expect() { # DESCRIPTION COMMAND...
-	local i
-	wait_for 60 "${@:2}" && { ok "$1"; return; }
-	bad "$1" "owners: $(owners)"
+show_state() {
 	for i in $hosts; do
 		field "$i" "$clock"
 		in_ns "$i" chronyc -n -h 127.0.0.1 sources
-		tail -n 5 "$dir/a$i/log" "$dir/a$i/chronyd.log"
 	done
-	exit 1
 }
 
 write_chrony_files() { # I MAIN-FILE
@@ -88,28 +79,28 @@ for i in $hosts; do
 	shift_clock "$i" 0
 	start_master "$i"
 done
-expect "n2 and n3 follow n1, and all clocks pass" leads 1 2 3
+eventually "n2 and n3 follow n1, and all clocks pass" leads 1 2 3
 
 ip -n h4 address del 10.77.0.4/24 dev eth0
 ip -n h4 address add 198.51.100.4/24 dev eth0
 ip -n h4 route add 10.77.0.0/24 dev eth0
 ip -n h1 route add 198.51.100.0/24 dev eth0
-expect "a node in another subnet gets the time" serves_other_subnet
+eventually "a node in another subnet gets the time" serves_other_subnet
 
 stop_master 1
-expect "n1 fails: n3 follows n2" leads 2 3
+eventually "n1 fails: n3 follows n2" leads 2 3
 start_master 1
-expect "n1 returns and leads again" leads 1 2 3
+eventually "n1 returns and leads again" leads 1 2 3
 
 block_ntp 1 || exit 1
-expect "n1 loses NTP: n3 follows n2" leads 2 3
-expect "n1 passes while its clock agrees" clock_is 1 '^healthy ok .*local mode'
-expect "no clock has degraded a master so far" never_degraded
+eventually "n1 loses NTP: n3 follows n2" leads 2 3
+eventually "n1 passes while its clock agrees" clock_is 1 '^healthy ok .*local mode'
+eventually "no clock has degraded a master so far" never_degraded
 shift_clock 1 5
-expect "n1 is degraded once its clock is wrong" clock_is 1 "^degraded .* ahead of the other masters' clocks"
-expect "another master holds the VIP" owner_is_not 1
-expect "n2 and n3 still pass" leads 2 3
+eventually "n1 is degraded once its clock is wrong" clock_is 1 "^degraded .* ahead of the other masters' clocks"
+eventually "another master holds the VIP" owner_is_not 1
+eventually "n2 and n3 still pass" leads 2 3
 
 rm -r "$dir/a1/root/etc/chrony" "$dir/a2/root/etc/chrony/conf.d"
-expect "chronyd accepts the include line without /etc/chrony" parses 1
-expect "chronyd accepts the include line without conf.d" parses 2
+eventually "chronyd accepts the include line without /etc/chrony" parses 1
+eventually "chronyd accepts the include line without conf.d" parses 2

@@ -3,10 +3,9 @@
 # agent nor `vip flush` removes it, ends its life, or takes others away with it; the agent says that it is there. What a
 # killed agent has left goes.
 # Level: ci, timed
-set -u
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs ip
-alone "$@"
+isolate "$@"
 
 addresses() { ip -o addr show dev eth0 scope global | awk '{ print $4, / (dynamic|valid_lft [0-9]+sec)/ ? "for a while" : "for ever" }' | sort; }
 agent() { # PATTERN [COMMAND...]: once it has said so; all that it says is in out
@@ -14,7 +13,7 @@ agent() { # PATTERN [COMMAND...]: once it has said so; all that it says is in ou
 	rm -f "$dir/log" # the last agent's: it may say the same
 	"$triarch" agent --config "$dir/config.yaml" >"$dir/log" 2>&1 &
 	agent=$!
-	until_ok 10 grep -Eqs -- "$1" "$dir/log" || bad "the agent" "$(cat "$dir/log")"
+	wait_for 10 grep -Eqs -- "$1" "$dir/log" || bad "the agent" "$(cat "$dir/log")"
 	"${@:2}"
 	kill $agent 2>/dev/null
 	wait $agent 2>/dev/null
@@ -73,4 +72,3 @@ agent "backup -> active" kill_it
 agent "initialize -> backup"
 expect "left by a killed agent: removed" "removed stale VIP fd00:1::3"
 has_stayed "the agent after it"
-exit $failed

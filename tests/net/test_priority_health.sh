@@ -3,16 +3,11 @@
 # leaves a node whose API server hangs whatever the priorities are and whoever may preempt; also where both hung and one is
 # well again. Nobody becomes deaf by an MTU that was small for a while.
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
-needs ip openssl python3
-. "$here/agents.sh"
+. "$(dirname "$0")/agents.sh"
 . "$here/services.sh"
-own_namespaces "$@"
-trap remove_hosts EXIT
-build_hosts 2 || { echo "FAILED  cannot build the test network"; exit 1; }
-failed=0
+needs ip openssl python3
+isolate "$@"
+build_hosts 2
 make_ca
 
 group() { # ADDRESS VRID PRIORITY MORE...
@@ -67,4 +62,3 @@ ip -n h2 addr add fe80::2/64 dev eth0 nodad && ip -n h2 addr add fd77::2/64 dev 
 wait_for 10 is_class 2 healthy || bad "the MTU" "$(classes)"
 pause 2
 all_at "a backup's MTU was small for a while: it still hears the owner" 1
-exit $failed

@@ -1,98 +1,61 @@
 #!/bin/bash
 # A real kube-apiserver and etcd, started with the commands of triarch's manifests: the kubelet's probes in verification
 # and in the health status, a drain of pods that are large or contain a NUL character, and the wait for add-ons.
-# Level: ci, timed
-source "$(dirname "$0")/alone.sh"
-needs python3
-programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1
-alone "$@"
-PATH=$programs:$PATH
-export KUBECONFIG=/etc/kubernetes/admin.conf KUBECACHEDIR=$dir/kubectl
+# Level: ci, untimed
+. "$(dirname "$0")/master.sh"
+isolate "$@"
 manifest=/etc/kubernetes/manifests/kube-apiserver.yaml
 
-mkdir -p /run/over/{upper,work} /run/triarch /run/triarch-watch
-mount -t overlay -o lowerdir=/etc,upperdir=/run/over/upper,workdir=/run/over/work over /etc && mount -t tmpfs lib /var/lib &&
-	ip link add eth0 type veth peer name eth1 && ip addr add 10.9.0.1/24 dev eth0 && ip link set eth0 up && ip link set eth1 up || exit 1
-
-cat >"$dir/config.yaml" <<-END
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: InitConfiguration
-	localAPIEndpoint: {advertiseAddress: 10.9.0.1}
-	nodeRegistration: {name: n1}
-	---
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: ClusterConfiguration
-	kubernetesVersion: v1.33.4
-	controlPlaneEndpoint: 10.9.0.1:6443
-	apiServer:
-	  extraArgs: [{name: authentication-config, value: /etc/auth/config.yaml}]
-	  extraVolumes: [{name: auth, hostPath: /etc/auth, mountPath: /etc/auth, readOnly: true}]
-	---
-	apiVersion: triarch.dev/v1alpha1
-	kind: AgentConfiguration
-	health: {clock: {enabled: false}, kubelet: {enabled: false}}
-END
 set_anonymous() { # VALUE
 	mkdir -p {"$dir/tree",}/etc/auth
 	printf '%s\n' "apiVersion: apiserver.config.k8s.io/v1beta1" "kind: AuthenticationConfiguration" "anonymous: $1" |
 		tee "$dir/tree/etc/auth/config.yaml" >/etc/auth/config.yaml
 }
-init() { out=$("$triarch" init --root "$dir/tree" --config "$dir/config.yaml" --ignore-preflight-errors all 2>&1); }
-start() { # POD
-	local command
-	mapfile -t command < <(sed -n '/- command:/,/^    [a-z]/s/^    - //p' "/etc/kubernetes/manifests/$1.yaml")
-	"${command[@]}" >>"$dir/$1.log" 2>&1 &
-}
-check() { out=$("$BUILD/tests/podcheck" "$@" 2>&1); }
-is_ready() { check ready "$1" && [[ $out = ok:* ]]; }
-serves() { kubectl --kubeconfig /etc/kubernetes/super-admin.conf get --raw /readyz >/dev/null 2>&1; }
-status_has() { out=$("$triarch" status -o json 2>&1); out=$(grep -E -m1 -- "$1" <<<"$out"); }
-start_api_server() {
-	start kube-apiserver
-	api_server=$!
-	until_ok 300 serves || { bad "the API server starts" "$(tail -n 3 "$dir/kube-apiserver.log")"; exit 1; }
-}
+podcheck() { out=$("$BUILD/tests/podcheck" "$@" 2>&1); }
+is_ready() { podcheck ready "$1" && [[ $out = ok:* ]]; }
+reported() { json_of "s['$1']" "$triarch" status; } # FIELD
+
+allowed='{enabled: true, conditions: [{path: /livez}, {path: /readyz}]}'
 
 # --- the known cause is refused before anything is written
-for value in '{enabled: false}' '{}'; do
-	set_anonymous "$value"
-	init
-	expect "anonymous: $value is refused" '/etc/auth/config.yaml:3:[0-9]+: anonymous.enabled is false.*HTTP 401'
-done
-set_anonymous '{enabled: true, conditions: [{path: /livez}]}'
-init
-expect "so is a list without /readyz" 'anonymous.conditions does not list /readyz'
-allowed='{enabled: true, conditions: [{path: /livez}, {path: /readyz}]}'
-set_anonymous "$allowed"
-init || { bad "the probes' paths are enough" "$out"; exit 1; }
-cp -a "$dir"/tree/etc/{kubernetes,triarch} /etc/
+create_master() {
+	cat >>"$dir/config.yaml" <<-END
+		apiServer:
+		  extraArgs: [{name: authentication-config, value: /etc/auth/config.yaml}]
+		  extraVolumes: [{name: auth, hostPath: /etc/auth, mountPath: /etc/auth, readOnly: true}]
+		$(agent_config 'health: {clock: {enabled: false}, kubelet: {enabled: false}}')
+	END
+	for value in '{enabled: false}' '{}'; do
+		set_anonymous "$value"
+		check "anonymous: $value is refused" prints_line '/etc/auth/config.yaml:3:[0-9]+: anonymous.enabled is false.*HTTP 401' init_tree
+	done
+	set_anonymous '{enabled: true, conditions: [{path: /livez}]}'
+	check "so is a list without /readyz" prints_line 'anonymous.conditions does not list /readyz' init_tree
+	set_anonymous "$allowed"
+	must init_tree
+	set_anonymous '{enabled: false}'
+}
 
-# --- the file changes behind triarch's back
-set_anonymous '{enabled: false}'
-start etcd
-start_api_server
-"$triarch" agent 2>"$dir/agent.log" &
-agent=$!
-"$triarch" upkeep watch 2>"$dir/watch.log" &
-until_ok 60 is_ready etcd || bad "etcd's probes succeed" "$out"
-check ready kube-apiserver
+# --- the file has changed behind triarch's back
+start_master
+spawn agent "$triarch" agent
+start_watch
+wait_for 60 is_ready etcd || bad "etcd's probes succeed" "$out"
+podcheck ready kube-apiserver
 expect "verification sees what the kubelet sees" '^rejected: .*startupProbe \(https://10.9.0.1:6443/livez\) fails with HTTP 401'
-until_ok 120 status_has '"reason": ?"apiServer: .*HTTP 401'
-expect "so does the health status" 'startupProbe'
+eventually "so does the health status" says '^apiServer: .*startupProbe.*HTTP 401' reported reason
 
 set_anonymous "$allowed"
-kill -KILL "$api_server"
-wait "$api_server" 2>/dev/null
 start_api_server
-until_ok 60 is_ready kube-apiserver || bad "the fixed API server is ready" "$out"
-until_ok 120 status_has '"reason": ?"all checks pass' || bad "and healthy" "$("$triarch" status 2>&1)"
-kill "$agent"
+wait_for 60 is_ready kube-apiserver || bad "the fixed API server is ready" "$out"
+must wait_for 120 prints healthy reported class
+signal=TERM stop agent
 
 # --- other faults of a manifest
 cp "$manifest" "$dir/good.yaml"
 with() { # SED_SCRIPT [BASELINE]
 	sed "$1" "$dir/good.yaml" >"$manifest"
-	check ready kube-apiserver "${@:2}"
+	podcheck ready kube-apiserver "${@:2}"
 }
 with 's|path: /readyz|path: /metrics|'
 expect "a readiness probe of a protected path" '^rejected: .*readinessProbe .*/metrics\) fails with HTTP 401'
@@ -109,13 +72,10 @@ expect "a sidecar that does not run" '^not ready: container kms is not running'
 cp "$dir/good.yaml" "$manifest"
 
 # --- a drain: 18 MB of pods, and a NUL in one termination message
-export KUBECONFIG=/etc/kubernetes/super-admin.conf
 python3 - >"$dir/objects.json" <<-'END'
 	import json
 	owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "1", "controller": True}
-	items = [{"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}},
-	         {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "admins"},
-	          "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [{"kind": "Group", "name": "kubeadm:cluster-admins"}]}]
+	items = [{"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}}]
 	for i in range(6):
 	    container = {"name": "c", "image": "web", "env": [{"name": "LARGE", "value": "<" * 500000}]}
 	    items.append({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"web-{i}", "ownerReferences": [owner]},
@@ -125,23 +85,20 @@ END
 kubectl create --validate=false -f "$dir/objects.json" >/dev/null &&
 	kubectl patch pod web-0 --subresource status -p '{"status": {"message": "core\u0000dumped"}}' >/dev/null || exit 1
 "$triarch" certs kubeconfig --ttl 1h >"$dir/new.conf" 2>"$dir/new.log" || bad "certs kubeconfig" "$(<"$dir/new.log")"
-is_admin() { out=$(kubectl --kubeconfig "$dir/new.conf" auth can-i '*' '*' 2>&1); }
-until_ok 60 is_admin # the authorizer may not know the binding yet
-expect "a new kubeconfig has an administrator's rights" '^yes$'
+check "a new kubeconfig has an administrator's rights" prints yes kubectl --kubeconfig "$dir/new.conf" auth can-i '*' '*'
 all_evicted() {
-	check drain
+	podcheck drain
 	[ "$(kubectl get pods --no-headers | grep -c Terminating)" = 6 ]
 }
-until_ok 120 all_evicted || bad "the drain" "$out: $(kubectl get pods 2>&1)"
+wait_for 120 all_evicted || bad "the drain" "$out: $(kubectl get pods 2>&1)"
 expect "all pods are listed and evicted" '^pod default/web-[0-9]+ has not terminated yet$'
 
 # --- the add-ons. The controller manager is real; this test reports the state of the pods, as a kubelet would.
 for addon in coredns kube-proxy; do
-	"$triarch" init phase addon "$addon" --config /etc/triarch/config.yaml >"$dir/addon.log" 2>&1 || { bad "$addon is installed" "$(<"$dir/addon.log")"; exit 1; }
+	"$triarch" init phase addon "$addon" --config /etc/triarch/config.yaml >"$dir/addon.log" 2>&1 || fatal "$addon is installed" "$(<"$dir/addon.log")"
 done
 kubectl create -f - <<<'{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1", "labels": {"kubernetes.io/os": "linux"}}}' >/dev/null
-kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
-	--controllers daemonset,deployment,replicaset >"$dir/controllers.log" 2>&1 &
+start_controllers daemonset,deployment,replicaset
 pods() { kubectl -n kube-system get pods -l "k8s-app=$1" -o "jsonpath={range .items[*]}{.metadata.name} {.spec.containers[0].image}{'\n'}{end}"; }
 has_pods() { [ "$(pods "$1" | grep -c "$2")" -ge "${3:-1}" ]; } # LABEL IMAGE [COUNT]
 report() { # LABEL IMAGE READY STATE
@@ -152,15 +109,15 @@ report() { # LABEL IMAGE READY STATE
 			"containerStatuses": [{"name": "c", "image": "'"$image"'", "imageID": "", "ready": false, "restartCount": 0, "state": '"$4"'}]}}'
 	done < <(pods "$1" | grep "$2") >/dev/null
 }
-until_ok 120 has_pods kube-proxy registry.k8s.io && until_ok 120 has_pods kube-dns registry.k8s.io 2 || bad "the add-ons get pods" "$(tail -n 3 "$dir/controllers.log")"
+wait_for 120 has_pods kube-proxy registry.k8s.io && wait_for 120 has_pods kube-dns registry.k8s.io 2 || bad "the add-ons get pods" "$(tail -n 3 "$dir/controllers.log")"
 report kube-proxy . True '{"running": {}}'
 sed 's|^kind: ClusterConfiguration$|&\nimageRepository: mirror.example|; /^imageRepository:/d' /etc/triarch/config.yaml >"$dir/next.yaml"
 
 "$BUILD/tests/podcheck" publish "$dir/next.yaml" 300 >"$dir/publish.log" 2>&1 &
 waiting=$!
-until_ok 120 has_pods kube-proxy mirror.example || bad "kube-proxy is updated" "$(<"$dir/publish.log")"
+wait_for 120 has_pods kube-proxy mirror.example || bad "kube-proxy is updated" "$(<"$dir/publish.log")"
 report kube-proxy mirror.example False '{"waiting": {"reason": "ImagePullBackOff", "message": "Back-off pulling image"}}'
-until_ok 120 grep -q 'waiting for kube-proxy: 1 of 1 pods' "$dir/publish.log" || bad "the rollout waits for kube-proxy" "$(uniq "$dir/publish.log")"
+wait_for 120 grep -q 'waiting for kube-proxy: 1 of 1 pods' "$dir/publish.log" || bad "the rollout waits for kube-proxy" "$(uniq "$dir/publish.log")"
 report kube-proxy mirror.example True '{"running": {}}'
 wait "$waiting"
 out=$(grep -v upload-config "$dir/publish.log" | uniq)
@@ -170,8 +127,8 @@ expect "a CoreDNS that has never started is only mentioned" '^note: CoreDNS was 
 report kube-dns . False '{"terminated": {"reason": "Error", "exitCode": 1}}'
 report kube-proxy . False '{"terminated": {"reason": "Error", "exitCode": 1}}'
 is_unavailable() { [ "$(kubectl -n kube-system get daemonset kube-proxy -o 'jsonpath={.status.numberUnavailable}')" = 1 ]; }
-until_ok 120 is_unavailable
-check publish "$dir/next.yaml" 1
+wait_for 120 is_unavailable
+podcheck publish "$dir/next.yaml" 1
 out=$(uniq <<<"$out")
 expect "a kube-proxy that crashes is reported" '^note: kube-proxy did not become ready: 1 of 1 pods are updated, 0 available. Pod kube-proxy-[a-z0-9]+ is not ready: Error'
 expect "so is CoreDNS" '^note: CoreDNS did not become ready: .* of 2 pods .*kubectl -n kube-system get pods'
@@ -182,8 +139,7 @@ kubectl -n kube-system get pods -l k8s-app=kube-proxy -o name | xargs -I{} kubec
 	python3 -c 'import json, sys; print(json.dumps({"apiVersion": "v1", "kind": "Binding", "target": {"name": "n1"},
 		"metadata": {"name": json.load(sys.stdin)["metadata"]["name"]}}))' | kubectl -n kube-system create -f - >/dev/null
 kubectl patch node n1 --subresource status --type merge -p '{"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}' >/dev/null
-check publish "$dir/next.yaml" 1
+podcheck publish "$dir/next.yaml" 1
 out=$(uniq <<<"$out")
 expect "a node that is powered off is named" '^note: kube-proxy has 1 of 1 pods updated, and waits for node n1'
 expect "and does not fail the rollout" '^ready$'
-exit "$failed"

@@ -2,63 +2,39 @@
 # The list of the virtual address's members kept in step with a real etcd (lease rule 12): three masters' trees, whose
 # members are three etcds. Who joins, who leaves, who is lost; a generation waits until the one before it has arrived.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
-. "$(dirname "$0")/etcd.sh"
+. "$(dirname "$0")/fixture.sh"
 needs etcd openssl
-alone "$@"
+isolate "$@"
 for i in 1 2 3; do ip address add 10.78.0.$i/24 dev lo; done
 
-start_etcd() { # N STATE MEMBER...: N listens at 10.78.0.N, the first for everybody's questions too
-	local n=$1 state=$2 pki=$dir/$1/pki/etcd own= list=
-	shift 2
-	[ "$n" != 1 ] || own=,https://127.0.0.1:2379
-	for i; do list+=${list:+,}host$i=https://10.78.0.$i:2380; done
-	etcd --name "host$n" --data-dir "$dir/data$n" --initial-cluster "$list" --initial-cluster-state "$state" \
-		--listen-client-urls "https://10.78.0.$n:2379$own" --advertise-client-urls "https://10.78.0.$n:2379" \
-		--listen-peer-urls "https://10.78.0.$n:2380" --initial-advertise-peer-urls "https://10.78.0.$n:2380" \
-		--cert-file "$pki/server.crt" --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --client-cert-auth \
-		--peer-cert-file "$pki/peer.crt" --peer-key-file "$pki/peer.key" --peer-trusted-ca-file "$pki/ca.crt" \
-		--peer-client-cert-auth --strict-reconfig-check=false >"$dir/etcd$n.log" 2>&1 & # it wants 5 s between two members
+call() { out=$("$client" reconcile "$dir/$1" "$2"); }
+until_etcd() { wait_for 60 call_etcd "$@" || fatal "$*" "$out"; } # VERB ARGUMENT
+start_member() { # N STATE MEMBER...: N listens at 10.78.0.N, the first for everybody's questions too
+	etcd_pki=$dir/$1/pki/etcd start_etcd host$1 10.78.0.$1 --initial-cluster-state $2 $(initial_cluster host https://10.78.0. "${@:3}") \
+		--listen-client-urls "https://10.78.0.$1:2379$([ $1 != 1 ] || echo ,https://127.0.0.1:2379)" \
+		--strict-reconfig-check=false # it wants 5 s between two members
 }
 tree() { # N
-	mkdir -p "$dir/$1/etc/triarch" "$dir/$1/var/lib/triarch" "$dir/$1/etc/kubernetes"
-	mkdir -p "$dir/$1/pki/etcd"
-	[ "$1" = 1 ] || cp "$dir/1/pki/etcd/"ca.* "$dir/$1/pki/etcd/"
-	"$client" certs "$dir/$1" "host$1" "10.78.0.$1" || exit 1
+	etcd_tree "$dir/$1" host$1 10.78.0.$1
 	# All hosts' etcds dial from one address here, and etcd looks for the caller's in its certificate.
 	openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$dir/$1/pki/etcd/peer.key" -subj "/CN=host$1" \
 		-CA "$dir/$1/pki/etcd/ca.crt" -CAkey "$dir/$1/pki/etcd/ca.key" -x509 -days 2 -out "$dir/$1/pki/etcd/peer.crt" \
 		-addext subjectAltName=IP:10.78.0.1,IP:10.78.0.2,IP:10.78.0.3 -addext extendedKeyUsage=serverAuth,clientAuth 2>/dev/null
-	ln -s "$dir/$1/pki" "$dir/$1/etc/kubernetes/pki"
-	cat >"$dir/$1/etc/triarch/config.yaml" <<-END
-		apiVersion: triarch.dev/v1alpha1
-		kind: AgentConfiguration
-		nodeName: host$1
-		vip: { address: 10.78.0.100/24, interface: lo }
-		---
-		apiVersion: kubeadm.k8s.io/v1beta4
-		kind: ClusterConfiguration
-		---
-		apiVersion: kubeadm.k8s.io/v1beta4
-		kind: InitConfiguration
-		localAPIEndpoint: { advertiseAddress: 10.78.0.$1 }
-	END
+	master_config host$1 10.78.0.$1 'address: 10.78.0.100/24, interface: lo' >"$dir/$1/etc/triarch/config.yaml"
 }
 gen() { python3 -c 'import json,sys; d=json.load(open(sys.argv[1])); print(d["gen"], *[m["name"] for m in d["members"]])' "$dir/$1/etc/triarch/members.json"; }
 
-pki=$dir/1/pki/etcd
+etcd_pki=$dir/1/pki/etcd
 for i in 1 2 3; do tree $i; done
 call 1 once
 expect "etcd does not answer" '^EAGAIN: '
-start_etcd 1 new 1
-until_etcd list
+start_member 1 new 1
+await_etcd
 call 1 once
 expect "no list anywhere: nothing to do" '^0$'
 call 2 fetch
 expect "a joiner finds no list yet" '^ENOENT: '
-echo '{"gen": 1, "members": [{"id": "00000000000000a1", "name": "host1", "address": "10.78.0.1", "witness": false}]}' \
-	>"$dir/1/etc/triarch/members.json"
+members_json 1 host 10.78.0. 1 >"$dir/1/etc/triarch/members.json"
 call 1 once
 expect "the first master's list goes to etcd" '^copied member list generation 1 from this machine to etcd'
 call 1 once
@@ -67,7 +43,7 @@ expect "a second look changes nothing" '^0$'
 join() { # N MEMBER...
 	until_etcd add-learner "https://10.78.0.$1:2380"
 	local id=$(sed -n 's/^added //p' <<<"$out")
-	start_etcd "$1" existing "${@:2}"
+	start_member "$1" existing "${@:2}"
 	call "$1" enter
 	expect "host$1, a learner, is not listed" '^0 this machine is not a voting etcd member'
 	until_etcd promote "$id"
@@ -144,7 +120,7 @@ expect "both have the new one alone" '^2 send 2;$'
 out=$(uniq "$dir/steps" | tr '\n' ' ')
 expect "host3 saw every step" '^(send 1; )?send 1;accept 2; accept 1;send 2; (send 2; )?$'
 out=$(cat "$dir/3/etc/triarch/vip.key")
-[[ $out != *$first* ]] || { echo "FAILED  the old key is still there"; failed=1; }
+[[ $out != *$first* ]] || bad "the old key is still there"
 # host2 was taken out. Its certificates open etcd as before.
 (umask 027; echo "send 1 $first" >"$dir/2/etc/triarch/vip.key")
 call 2 once
@@ -152,23 +128,16 @@ out=$(cut -d' ' -f1,2 "$dir/2/etc/triarch/vip.key")
 expect "who is not listed does not get it" '^send 1$'
 
 # All members of etcd from a snapshot: they have new ids and are the same machines.
-restore_etcd() {
-	local i
-	ETCDCTL_API=3 etcdctl --endpoints https://127.0.0.1:2379 --cacert "$pki/ca.crt" --cert "$pki/healthcheck-client.crt" \
-		--key "$pki/healthcheck-client.key" snapshot save "$dir/snapshot" >"$dir/restore.log" 2>&1 || return
-	pkill -x etcd
-	until_ok 10 eval '! pgrep -x etcd >/dev/null' || return
-	for i in 1 2 3; do
-		rm -r "$dir/data$i"
-		ETCDCTL_API=3 etcdctl snapshot restore "$dir/snapshot" --name host$i --data-dir "$dir/data$i" --initial-cluster-token again \
-			--initial-cluster host1=https://10.78.0.1:2380,host2=https://10.78.0.2:2380,host3=https://10.78.0.3:2380 \
-			--initial-advertise-peer-urls https://10.78.0.$i:2380 >>"$dir/restore.log" 2>&1 || return
-	done
-	for i in 1 2 3; do start_etcd $i existing 1 2 3; done
-}
-restore_etcd || { echo "FAILED  etcd cannot be restored: $(tail -n 3 "$dir/restore.log")"; exit 1; }
+must etcd_ctl snapshot save "$dir/snapshot"
+stop host{1,2,3}
+rm -r /run/etcd
+for i in 1 2 3; do
+	must etcdctl snapshot restore "$dir/snapshot" --name host$i --data-dir /run/etcd/host$i --initial-cluster-token again \
+		$(initial_cluster host https://10.78.0. 1 2 3) --initial-advertise-peer-urls https://10.78.0.$i:2380
+done
+for i in 1 2 3; do start_member $i existing 1 2 3; done
 with_a_leader() { call 1 once; [[ $out != *EAGAIN* ]]; }
-until_ok 60 with_a_leader
+wait_for 60 with_a_leader
 expect "etcd was made anew: nobody is taken out" '^0$'
 call 3 once
 expect "nor by another master" '^0$'
@@ -199,17 +168,18 @@ expect "which is sealed to three" '^6$'
 id=$(etcd_call list | awk '$2 == "host3" { print $1 }')
 id2=$(etcd_call list | awk '$2 == "host2" { print $1 }')
 until_etcd remove "$id2"
-until_ok 30 with_a_leader # who is taken out may have been it
+wait_for 30 with_a_leader # who is taken out may have been it
 expect "host2 is lost: taken out" 'removed host2 from the member list because it is no longer a voting etcd member'
 call 3 once
 until_etcd remove "$id"
-until_ok 30 with_a_leader
+wait_for 30 with_a_leader
 expect "host3 is lost: taken out" 'removed host3 from the member list because it is no longer a voting etcd member'
 out=$(gen 1)
 expect "host1 is alone" '^7 host1$'
 call 1 leave
 expect "the last one stays" '^1$'
-rm -r "$dir/data2"
+stop host2
+rm -r /run/etcd/host2
 join 2 1 2
 call 2 enter
 expect "a list that went from two to one grows again" '^1$'
@@ -222,4 +192,3 @@ expect "a lost list comes back from disk" '^copied member list generation 8 from
 etcd_call put /triarch/vip/members "$(etcd_call get /triarch/vip/members | cut -d' ' -f1 | head -1)" '{"list": 7}' >/dev/null
 call 1 once
 expect "a list that is none is refused by name" "EBADMSG: etcd key /triarch/vip/members does not contain a member list"
-exit $failed

@@ -1,35 +1,29 @@
 #!/bin/bash
 # triarch recover --root with a real etcd: it serves what was made, and a member that joins gets the same; refusals.
 # ETCD names another etcd than Debian's, ETCD_BEFORE the one that wrote the data.
-# TEST_LONG=1: also a database of 1 GiB, which needs 5 GiB in /tmp.
+# The full case adds a database of 1 GiB, which needs 5 GiB in /tmp.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
+# Case full: long, untimed
+. "$(dirname "$0")/fixture.sh"
 needs etcd etcdctl zstd gzip setpriv prlimit
-alone "$@"
-root=$dir/m pki=$dir/pki data=$dir/m/var/lib/etcd manifests=$dir/m/etc/kubernetes/manifests self=172.18.0.154
+isolate "$@"
+root=$dir/m etcd_pki=$dir/pki data=$dir/m/var/lib/etcd manifests=$dir/m/etc/kubernetes/manifests self=172.18.0.154
 ip address add $self/32 dev lo
 
-start() { # NAME DATA PORT [OPTION...]; sets pid
-	"${ETCD:-etcd}" --name "$1" --data-dir "$2" --{listen,advertise}-client-urls="https://127.0.0.1:$3" \
-		--{listen,initial-advertise}-peer-urls="https://$self:$(($3 + 1))" --{,peer-}cert-file="$pki/peer.crt" \
-		--{,peer-}key-file="$pki/peer.key" --{,peer-}trusted-ca-file="$pki/ca.crt" --{,peer-}client-cert-auth \
-		--heartbeat-interval 20 --election-timeout 200 "${@:4}" >"$dir/$1.log" 2>&1 &
-	pid=$!
-	port=$3 until_ok 60 serves || { tail -20 "$dir/$1.log"; exit 1; }
+signal=TERM
+start() { # NAME DATA PORT [OPTION...]
+	local etcd_port=$3
+	rm -f "$dir/$1.log"
+	start_etcd "$1" $self --data-dir "$2" --{listen,advertise}-client-urls="https://127.0.0.1:$3" --heartbeat-interval 20 --election-timeout 200 "${@:4}"
+	await_etcd --consistency s # a learner serves no other read
 }
-serves() { ss -Htln "sport = $port" | grep -q . && ctl get --consistency s none >/dev/null; }
-stop() { kill $pid; wait $pid; }
-ctl() {
-	ETCDCTL_API=3 etcdctl --endpoints "https://127.0.0.1:${port:-2379}" --cacert "$pki/ca.crt" --cert "$pki/peer.crt" \
-		--key "$pki/peer.key" --command-timeout 30s "$@" 2>&1
-}
+ctl() { etcd_ctl "$@" 2>&1; }
 # Keys and values, with their revisions, versions and leases.
 all() { ctl get /registry --prefix --consistency s -w fields | sed -n '/^"Key"/,$p' | sha256sum; }
 revision() { ctl get none -w fields | sed -n 's/^"Revision" : //p'; }
 tree() { find "$root" -type d -o -printf '%p %s %T@\n' | sort; }
 recover() { out=$("$triarch" recover --root "$root" "$@" 2>&1); }
-recovers() { recover "$@" || { bad "recover $*" "$out"; exit 1; }; }
+recovers() { recover "$@" || fatal "recover $*" "$out"; }
 refused() { # STATUS PATTERN OPTION...
 	local before=$(tree)
 	recover "${@:3}"
@@ -37,7 +31,6 @@ refused() { # STATUS PATTERN OPTION...
 	expect "refused" "^$1 .*$2"
 	[ "$before" = "$(tree)" ] || bad "a refusal has changed files"
 }
-is() { out=$2; expect "$1" "^$3\$"; }
 init() {
 	mkdir -p "$1"
 	"$triarch" init --root "$1" --vip 172.18.0.192/22 --interface eth0 --node-name host1 --apiserver-advertise-address $self \
@@ -46,7 +39,7 @@ init() {
 keys() { echo "resources: [{providers: [{aescbc: {keys: [{name: $1, secret: $2}]}}]}]" >"$root/etc/kubernetes/pki/keys.yaml"; }
 
 init "$root"
-cp -r "$root/etc/kubernetes/pki/etcd" "$pki"
+cp -r "$root/etc/kubernetes/pki/etcd" "$etcd_pki"
 keys one b25l
 sed -i '/^    - kube-apiserver$/a\    - --encryption-provider-config=/etc/kubernetes/pki/keys.yaml' "$manifests/kube-apiserver.yaml"
 ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379 --max-txn-ops 5000
@@ -67,12 +60,12 @@ ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379 --max-txn-ops 5000
 	"$triarch" snapshot save "$dir/sealed" --root "$root" --seal-to "$(cat "$dir/public")"
 } >/dev/null
 saved=$(all)
-stop
+stop host1
 cp -a "$data" "$dir/behind"
 ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379
 ctl put /registry/later x >/dev/null
 latest=$(all) seen=$(revision)
-stop
+stop host1
 cp -a "$data" "$dir/ahead"
 
 before=$(tree)
@@ -160,7 +153,7 @@ is "the old data is set aside" "$(diff -r "$dir/behind/member" "$data"/member.be
 start host1 "$data" 2379
 is "a newer disk is taken" "$(all)" "$latest"
 first=$(revision)
-stop
+stop host1
 refused 3 'predates a recovery' --disk "$dir/ahead"
 
 # From etcdctl's snapshot. The number of the old maintenance lock would cause a wait of ten minutes.
@@ -179,7 +172,7 @@ root_ca() { ctl put /registry/configmaps/kube-system/kube-root-ca.crt <"$1/etc/k
 	root_ca "$root" && ctl snapshot save "$dir/newer.db"
 } >/dev/null
 first=$(revision)
-stop
+stop host1
 refused 3 'belongs to another cluster.*kube-root-ca.crt' --from "$dir/foreign.db"
 refused 3 'is from Kubernetes v1.99.0' --from "$dir/newer.db"
 
@@ -195,17 +188,15 @@ is "a watcher from the lost future is told" "$(ctl watch /registry --prefix --re
 is "roles stay" "$(ctl role list)" reader
 ctl lease revoke "$lease" >/dev/null
 is "a key ends with its lease" "$(ctl get /registry/events/a)" ''
-until_ok 60 grep -q "initial cluster version" "$dir/host1.log" # nobody joins before
+wait_for 60 grep -q "initial cluster version" "$dir/host1.log" # nobody joins before
 ctl member add host2 --learner --peer-urls https://$self:2480 >/dev/null
-leader=$pid
 start host2 "$dir/joined" 2479 --initial-cluster-state existing --initial-cluster host1=https://$self:2380,host2=https://$self:2480
-is "a member that joins gets all" "$(port=2479 all)" "$(all)"
+is "a member that joins gets all" "$(etcd_port=2479 all)" "$(all)"
 lists_two() { recover --check && grep -Eq '^  members +[^ ]+ [^ ]+$' <<<"$out"; }
-until_ok 30 lists_two && ok "--check lists a member that has no name in the database" || bad "members" "$out"
-stop
-pid=$leader
+wait_for 30 lists_two && ok "--check lists a member that has no name in the database" || bad "members" "$out"
+stop host2
 is "etcd changes the tree that was written" "$(ctl del /registry/pods --prefix && ctl compact --physical "$(revision)")" 'compacted revision.*'
-stop
+stop host1
 
 # The log in a directory of its own.
 mv "$data/member/wal" "$data/log"
@@ -213,7 +204,7 @@ sed -i '/^    - etcd$/a\    - --wal-dir=/var/lib/etcd/log' "$manifests/etcd.yaml
 recovers --from "$dir/plain"
 start host1 "$data" 2379 --wal-dir "$data/log"
 is "with --wal-dir" "$(all) $(ls "$data"/log/*.wal.before-* | wc -l)" "$saved 1"
-stop
+stop host1
 
 # A machine that has nothing.
 mv "$root" "$dir/old"
@@ -224,17 +215,17 @@ recovers --from "$dir/plain"
 is "a bare machine gets the keys" "$(cmp {"$root","$dir/old"}/etc/kubernetes/pki/ca.key && stat -c %a "$root/etc/kubernetes/pki/ca.key")" 600
 start host1 "$data" 2379
 is "... and the data" "$(all)" "$saved"
+is_case full || exit 0
 
 # Memory does not grow with the database. Mapped pages would count as resident, too.
 head -c 1400000 /dev/urandom >"$dir/value"
 for i in {1..80}; do ctl put "/registry/pods/large$i" <"$dir/value"; done >/dev/null
-stop
+stop host1
 out=$(python3 -c 'import resource, subprocess, sys
 subprocess.run(sys.argv[1:])
 print("small" if resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss < 96 * 1024 else "large")' "$triarch" recover --root "$root" --check 2>&1)
 expect "107 MiB are restored" 'pods 2525,'
 expect "... in less than 96 MiB of memory" '^small$'
-[ -n "${TEST_LONG:-}" ] || exit $failed
 
 # A database of 1 GiB, in an address space of 512 MiB. Its keys are the size of pods, so there are over 100,000.
 in_512_mib() { # OPTION...
@@ -251,15 +242,14 @@ limit=(prlimit --as=$((512 << 20)))
 start host1 "$data" 2379 --max-txn-ops 5000 --heartbeat-interval 100 --election-timeout 1000
 pods=2525 value=$(head -c 5400 /dev/urandom | base64 -w0)
 while [ "$(stat -c %s "$data/member/snap/db")" -lt $(((1024 + 16) << 20)) ]; do # etcd allocates 16 MiB ahead
-	out=$({ echo; printf "put /registry/pods/many%s $value\n" $(seq $pods $((pods + 199))); echo; echo; } | ctl txn) || { bad "filling etcd" "$out"; exit 1; }
+	out=$({ echo; printf "put /registry/pods/many%s $value\n" $(seq $pods $((pods + 199))); echo; echo; } | ctl txn) || fatal "filling etcd" "$out"
 	pods=$((pods + 200))
 done
 saved=$(ctl get "/registry/pods/many$((pods - 1))")
-stop
+stop host1
 in_512_mib --check
 in_512_mib
 start host1 "$data" 2379
 is "etcd serves all keys of the large database" "$(ctl get /registry/pods/ --prefix --limit 1 -w fields | sed -n 's/^"Count" : //p')" $pods
 is "... with their values" "$(ctl get "/registry/pods/many$((pods - 1))" | cmp - <(echo "$saved") && echo same)" same
-stop
-exit $failed
+stop host1

@@ -2,11 +2,9 @@
 # `triarch certs renew` on the files that operators leave behind. Each certificate must be renewed or reported as a failure.
 # Every case works on its own copy of one master's tree, and openssl verifies the results.
 # Level: ci, untimed
-set -u
-# shellcheck source=tests/net/alone.sh
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs openssl
-alone "$@"
+isolate "$@"
 cd "$dir" && mkdir master || exit 1
 "$triarch" init --root master --vip 192.0.2.100/24 --interface eth0 --node-name node1 --apiserver-advertise-address 192.0.2.11 \
 	--apiserver-cert-extra-sans first.example >log 2>&1 || { cat log; exit 1; }
@@ -14,16 +12,12 @@ kube=root/etc/kubernetes pki=root/etc/kubernetes/pki kubelet=root/var/lib/kubele
 year=$((364 * 86400))
 
 begin() { # CASE
-	case=$1
+	section=$1
 	rm -rf root && cp -a master root
 }
-check() { # WHAT COMMAND...
-	if "${@:2}" >log 2>&1; then ok "$case: $1"; else bad "$case: $1" "$(cat log)"; fi
-}
 renew() { # STATUS PATTERN ARGUMENT...
-	local status=0
-	out=$("$triarch" certs renew --root "$dir/root" "${@:3}" 2>&1) || status=$?
-	if [ $status = "$1" ] && grep -Eq -- "$2" <<<"$out"; then ok "$case: $2"; else bad "$case" "expected $1 and $2, got $status: $out"; fi
+	run "$triarch" certs renew --root "$dir/root" "${@:3}"
+	check "$2" exited "$1" "$2"
 }
 field() { sed -n "s/.* $1: *//p" "$2" | tail -n 1 | base64 -d; } # NAME KUBECONFIG
 set_field() { sed -i "s|\( $1:\) .*|\1 $(base64 -w0 "$3")|" "$2"; } # NAME KUBECONFIG FILE
@@ -176,5 +170,3 @@ renew 1 'scheduler.conf: expired 35 days ago' --due
 begin "expired, external CA"
 issue_expired /CN=system:kube-scheduler && embed $kube/scheduler.conf && rm $pki/ca.key
 renew 1 '"overdue": ?true' --due -o json
-
-exit "$failed"

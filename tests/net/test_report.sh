@@ -2,10 +2,9 @@
 # The archive of `triarch report` has what support asks for and none of the secrets: a tree made by `init --root` with
 # secrets planted in every text that is collected; whatever stands in a key or token file is looked for in all of it.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs openssl
-alone "$@"
+isolate "$@"
 tree=$dir/tree
 
 mkdir -p "$tree/etc" "$tree/proc"
@@ -58,20 +57,7 @@ for unit in "$(dirname "$0")"/../../packaging/systemd/*.service.in; do
 done
 
 # --- etcd is asked where the configuration that was named has it; the network is one without anything
-cat >"$dir/elsewhere.yaml" <<-END
-	apiVersion: triarch.dev/v1alpha1
-	kind: AgentConfiguration
-	nodeName: n1
-	vip: { address: 10.9.0.9/24, interface: eth0 }
-	---
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: ClusterConfiguration
-	etcd: { external: { endpoints: [ "http://127.0.0.1:9" ] } }
-	---
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: InitConfiguration
-	localAPIEndpoint: { advertiseAddress: 10.9.0.1 }
-END
+master_config n1 10.9.0.1 'address: 10.9.0.9/24, interface: eth0' 'etcd: { external: { endpoints: [ "http://127.0.0.1:9" ] } }' >"$dir/elsewhere.yaml"
 "$triarch" report --config "$dir/elsewhere.yaml" --journal-lines 1 --socket "$dir/none" --output "$dir/e.tar.gz" >"$dir/log" 2>&1 ||
 	bad "report --config" "$(cat "$dir/log")"
 out=$(tar -xOzf "$dir/e.tar.gz" --wildcards '*/errors.txt' | grep ^etcd-members)
@@ -92,4 +78,3 @@ if mount -t tmpfs -o size=4k tmpfs "$dir/full"; then
 else
 	bad "full disk" "it cannot be mounted"
 fi
-exit $failed

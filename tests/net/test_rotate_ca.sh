@@ -3,51 +3,35 @@
 # syncs: the stages, joins between them, what blocks finish, undo, --same-key and snapshots. tests/lab/test_life_rotate.sh has
 # the rollouts.
 # Level: long, untimed
-# shellcheck disable=SC2317 # until_ok and start_master call functions by name
-set -u
-here=$(dirname "$0")
-# shellcheck source=tests/net/alone.sh
-. "$here/alone.sh"
-needs python3 curl containerd openssl
-programs=$("$here/../lab/programs" 1.33) || exit 1
+. "$(dirname "$0")/rotation.sh"
+needs containerd
 released=$("$here/../lab/released" oldest) || exit 1
-alone "$@"
-# shellcheck source=tests/net/rotation.sh
-. "$here/rotation.sh"
+isolate "$@"
 
 dpkg-deb -x "$released" "$dir/released"
 old_triarch=$dir/released/usr/bin/triarch
-create_master() { must env -i "$old_triarch" init --root "$tree" --config "$dir/config.yaml" --ignore-preflight-errors all; }
+create_master() { triarch=$old_triarch must init_tree; }
 
 cas_in() { kubectl -n "$1" get configmap "$2" -o "jsonpath={.data.$3}" | count; }
-pods_get() { [ "$(cas_in default kube-root-ca.crt 'ca\.crt')" = "$1" ] || { sleep 0.5 && false; }; }
+pods_get() { [ "$(cas_in default kube-root-ca.crt 'ca\.crt')" = "$1" ]; }
 conf_cas() { sed -n 's/.*certificate-authority-data: *//p' "$1" | base64 -d | count; }
 trusted_by() { openssl verify -CAfile "$1" -untrusted "$2" "$2" 2>&1; } # CA CHAIN
 legacy_token() { out=$(kubectl get secret legacy -o 'jsonpath={.data.token}' | base64 -d) && [ -n "$out" ]; }
 
-listens() { : </dev/tcp/10.9.0.1/7644; }
-join_words() { "$triarch" token create --root "$tree" --print-join-command "$@" 2>&1 | grep -Eo '[a-z0-9]{6}\.[a-z0-9]{16}|sha256:[0-9a-f]+' | head -n 2; }
-has_joined() { [ -f "$1" ] || ! kill -0 "${pid[join]}" 2>/dev/null; }
 join() { # hostN ROLE WORDS: up to the point at which the machine would need a kubelet
-	local address=10.9.0.${1#host} last=manifests/etcd.yaml words
+	local address=10.9.0.${1#host} last=manifests/etcd.yaml
 	[ "$2" = master ] || last=kubelet.conf
-	mapfile -t words <<<"$3"
-	mkdir "$dir/$1" && ip addr add "$address/24" dev eth0
-	"$client" enrol "$dir/$1" "$1" "$address" "$2" 10.9.0.1 "${words[@]}" >"$dir/$1.log" 2>&1 &
-	pid[join]=$!
-	until_ok 120 has_joined "$dir/$1/etc/kubernetes/$last"
-	stop join
-	out=$(<"$dir/$1.log")
+	must ip addr add "$address/24" dev eth0
+	join_tree "$1" "$address" "$2" "/etc/kubernetes/$last" "$3"
 }
 
 start_cluster
 create_worker
 
-in_etcd() { must "$client" https://127.0.0.1:2379 "$pki"/etcd/{ca.crt,healthcheck-client.crt,healthcheck-client.key} "$@"; }
-in_etcd put /triarch/declared/adoption 0 '{}'
+must etcd_call put /triarch/declared/adoption 0 '{}'
 rotate --yes --no-wait
-has "no change begins during adopt --finish" 'switching from VRRP to the lease'
-in_etcd delete /triarch/declared/adoption
+expect "no change begins during adopt --finish" 'switching from VRRP to the lease'
+must etcd_call delete /triarch/declared/adoption
 
 must kubectl create -f - <<-END
 	{"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
@@ -56,21 +40,21 @@ must kubectl create -f - <<-END
 	 "webhooks": [{"name": "a.b.example", "sideEffects": "None", "admissionReviewVersions": ["v1"],
 	               "clientConfig": {"url": "https://127.0.0.1:1", "caBundle": "$(base64 -w0 "$pki"/ca.crt)"}}]}
 END
-until_ok 120 legacy_token
+wait_for 120 legacy_token
 must "$triarch" snapshot save "$dir/before"
-must ctl snapshot save "$dir/before.db"
+must etcd_ctl snapshot save "$dir/before.db"
 
 rotate
-has "the preview names the stages" '^generation 2 -> 3: cluster CA, etcd CA, front proxy CA, service account key \(issue\)'
+expect "the preview names the stages" '^generation 2 -> 3: cluster CA, etcd CA, front proxy CA, service account key \(issue\)'
 is "and creates no key" "$(find "$pki" -name 'ring*')" ''
 rotate undo
-has "there is nothing to undo" 'no rotation to undo'
+expect "there is nothing to undo" 'no rotation to undo'
 
 start_watch "$old_triarch"
 run "$triarch" certs rotate-ca --yes --no-wait
-has "a master with an older release is named" "^error: $(hostname).* (cannot rotate CAs|update triarch on it)"
-has "and stops the command" 'nothing was changed'
-start_watch "$triarch"
+expect "a master with an older release is named" "^error: $(hostname).* (cannot rotate CAs|update triarch on it)"
+expect "and stops the command" 'nothing was changed'
+start_watch
 
 begin
 enter
@@ -82,80 +66,78 @@ old_join=$(join_words)
 # ---- accept and issue ----
 begin
 mkdir "$dir/other" && cp "$pki"/sa.key "$dir/other"
-until_ok 120 run rotatestage fetch "$dir/other"
+wait_for 120 run rotatestage fetch "$dir/other"
 is "another master fetches the keys" "$(find "$dir/other/ring" -name '*.key' -perm 600 | wc -l)" 8
 is "which are in none of etcd's files" "$(for f in "$pki"/ring/*.key; do grep -rlaF -e "$(sed -n 2p "$f")" /var/lib/etcd; done)" ''
 stage
 is "accept leaves etcd and the kubelet alone" "$restarted" 'kube-apiserver kube-controller-manager kube-scheduler'
-until_ok 300 pods_get 2
+wait_for 300 pods_get 2
 is "pods get both CAs" $? 0
 stage
 is "the API server has a certificate of the new CA" "$(issuer "$pki"/apiserver.crt)" 'kubernetes-[0-9]{8}-[0-9a-f]{4}'
-is "etcd accepts it without a restart" "${restarted/*etcd*/etcd}$(ctl get / -w json | grep -c revision)" 'kube-apiserver.*kubelet1'
+is "etcd accepts it without a restart" "${restarted/*etcd*/etcd}$(etcd_ctl get / -w json | grep -c revision)" 'kube-apiserver.*kubelet1'
 is "the old kubeconfig works" "$(old_admin)" namespace/default
 is "the old token works" "$(with_token "$old_token")" 200
 new_token=$(kubectl create token default)
 
 kubeadm certs renew apiserver --config "$dir/config.yaml" >/dev/null 2>&1
 rotate status
-has "status notices that kubeadm has removed the cross certificate" 'lacks its cross certificate'
-has "and does not advise finish while it lists dependents" '^note: the rotation cannot be finished yet'
+expect "status notices that kubeadm has removed the cross certificate" 'lacks its cross certificate'
+expect "and does not advise finish while it lists dependents" '^note: the rotation cannot be finished yet'
 run "$triarch" certs renew --due --root "$tree"
-has "the renewal adds it again" '^repaired apiserver'
+expect "the renewal adds it again" '^repaired apiserver'
 is "once" "$(count <"$pki"/apiserver.crt)" 2
 
 # ---- joins between the stages ----
-"$triarch" enroll --root "$tree" --listen 10.9.0.1:7644 --idle-timeout 3600 >"$dir/enroll.log" 2>&1 &
-pid[enroll]=$!
-must until_ok 60 listens
+start_enrollment 10.9.0.1
 join host2 master "$old_join"
-has "a join token from before the rotation is refused" 'has the hash|invalid token'
+expect "a join token from before the rotation is refused" 'has the hash|invalid token'
 join host3 worker "$(join_words --worker)"
 is "a worker that joins accepts both CAs" "$(conf_cas "$dir/host3/etc/kubernetes/kubelet.conf") $(count <"$dir/host3$pki/ca.crt")" '2 2'
 join host4 master "$(join_words)"
 is "a master that joins gets the key ring" "$(diff -r "$dir/other/ring" "$dir/host4$pki/ring" 2>&1)" ''
 is "and serves the cross certificate" "$(trusted_by "$old/pki/ca.crt" "$dir/host4$pki/apiserver.crt")" '.*: OK'
 stop enroll
-for id in $(ctl member list | awk -F', ' '$NF == "true" { print $1 }'); do must ctl member remove "$id"; done
+for id in $(etcd_ctl member list | awk -F', ' '$NF == "true" { print $1 }'); do must etcd_ctl member remove "$id"; done
 
 # ---- finish ----
 mkdir -p "$worker/etc/cni/net.d"
 echo "token: $(kubectl get secret legacy -o jsonpath='{.data.token}' | base64 -d)" >"$worker/etc/cni/net.d/kubeconfig"
 rotate finish --yes
-has "finish names the worker" '^    w1$'
-has "the legacy token" '^    default/legacy$'
-has "the webhook" '^    ValidatingWebhookConfiguration hook$'
-has "and the time at which the pods have new tokens" '^    20[0-9-]+T'
+expect "finish names the worker" '^    w1$'
+expect "the legacy token" '^    default/legacy$'
+expect "the webhook" '^    ValidatingWebhookConfiguration hook$'
+expect "and the time at which the pods have new tokens" '^    20[0-9-]+T'
 rotate finish --yes --force
-has "--force does not abandon a worker" 'name them with --without'
+expect "--force does not abandon a worker" 'name them with --without'
 sync_worker issue
 is "the worker has a certificate of the new CA" "$(issuer "$worker/var/lib/kubelet/pki/kubelet-client-current.pem")" 'kubernetes-.*'
 kubectl patch secret legacy --type json -p '[{"op": "remove", "path": "/data/token"}]' >/dev/null
 kubectl delete validatingwebhookconfiguration hook >/dev/null
-until_ok 120 legacy_token
+wait_for 120 legacy_token
 rotate finish --yes
-has "finish names a CNI plugin's token on the worker" '^    w1:/etc/cni/net.d/kubeconfig$'
+expect "finish names a CNI plugin's token on the worker" '^    w1:/etc/cni/net.d/kubeconfig$'
 echo "token: $(kubectl get secret legacy -o jsonpath='{.data.token}' | base64 -d)" >"$worker/etc/cni/net.d/kubeconfig"
 must on_worker "$triarch" node sync --root "$worker"
-rotate status -o json
+run "$triarch" certs rotate-ca status -o json
 is "only the wait for the tokens is left" "$(python3 -c 'import json, sys; print(*(d["type"] for d in json.load(sys.stdin)["dependents"]))' <<<"$out")" freshTokens
 begin finish --force
 run rotatestage enter
 run rotatestage verify
-has "a server that has not restarted is noticed" 'etcd on port 2379 still accepts'
+expect "a server that has not restarted is noticed" 'etcd on port 2379 still accepts'
 restart etcd apiserver controller
-until_ok 120 run rotatestage verify || bad "the servers drop the old keys" "$out"
+wait_for 120 run rotatestage verify || bad "the servers drop the old keys" "$out"
 run python3 -c 'import socket, subprocess, sys
 with socket.create_server(("", 10250)):
     subprocess.run(sys.argv[1:])' "$BUILD/tests/rotatestage" verify
-has "a kubelet that hangs does not count as verified" 'cannot verify the keys of the kubelet on port 10250: .*timed out'
+expect "a kubelet that hangs does not count as verified" 'cannot verify the keys of the kubelet on port 10250: .*timed out'
 run python3 -c 'import http.server, ssl, subprocess, sys, threading
 server, tls = http.server.HTTPServer(("", 10250), http.server.BaseHTTPRequestHandler), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 tls.load_cert_chain(sys.argv[1] + ".crt", sys.argv[1] + ".key")
 server.socket = tls.wrap_socket(server.socket, server_side=True)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 subprocess.run(sys.argv[2:])' "$pki/apiserver" "$BUILD/tests/rotatestage" verify
-has "nor does one that reports an error of its own" 'cannot verify the keys of the kubelet on port 10250: HTTP 501'
+expect "nor does one that reports an error of its own" 'cannot verify the keys of the kubelet on port 10250: HTTP 501'
 must rotatestage publish
 is "the old kubeconfig is rejected" "$(old_admin | tail -n 1)" '.*(Unauthorized|logged in).*'
 is "the old token is rejected" "$(with_token "$old_token")" 401
@@ -191,12 +173,11 @@ mkdir "$dir"/bare{1,2}
 must "$triarch" recover --root "$dir/bare1" --from "$dir/after"
 is "a new machine gets the key ring from a snapshot" "$(diff -r "$pki"/ring "$dir/bare1$pki/ring" 2>&1)" ''
 must "$triarch" recover --root "$dir/bare2" --from "$dir/before"
-has "or a warning that the old keys return" 'the old keys return, and every worker must join again'
-for process in kube-controller-manager kube-apiserver etcd watch; do stop $process; done
+expect "or a warning that the old keys return" 'the old keys return, and every worker must join again'
+stop kube-controller-manager kube-apiserver etcd watch
 cp "$pki"/ca.crt "$dir/ca.crt"
 must "$triarch" recover --root "$tree" --from "$dir/before.db"
 must "$triarch" recover --root "$tree" --from "$dir/before"
 is "recover accepts an older backup or snapshot, and keeps the new CA" "$(cmp "$pki"/ca.crt "$dir/ca.crt" 2>&1)" ''
 restart etcd apiserver
 is "the old keys stay rejected" "$(with_token "$old_token") $(old_member 2379)" '401 000'
-exit "$failed"

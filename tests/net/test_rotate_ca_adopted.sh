@@ -2,16 +2,9 @@
 # A master that kubeadm has created with RSA keys, and that triarch has adopted. Its CAs are about to expire, and then do.
 # The test extends them as the manual says, and rotates all keys. kubeadm must accept the result.
 # Level: long, untimed
-# shellcheck disable=SC2317 # until_ok and start_master call functions by name
-set -u
-here=$(dirname "$0")
-# shellcheck source=tests/net/alone.sh
-. "$here/alone.sh"
-needs python3 curl containerd openssl
-programs=$("$here/../lab/programs" 1.33) || exit 1
-alone "$@"
-# shellcheck source=tests/net/rotation.sh
-. "$here/rotation.sh"
+. "$(dirname "$0")/rotation.sh"
+needs containerd
+isolate "$@"
 
 cas=(ca etcd/ca front-proxy-ca)
 kubeadm() { "$programs/kubeadm" "$@" --rootfs "$tree" --config /kubeadm.yaml; }
@@ -34,7 +27,6 @@ create_master() {
 	done
 	must "$triarch" adopt --root "$tree" --kubeadm-config "$tree/kubeadm.yaml"
 }
-for name in $(compgen -e); do [[ ${name,,} != *_proxy ]] || unset "$name"; done
 renew() { run "$triarch" certs renew --due --root "$tree"; }
 key_type() { openssl x509 -noout -text -in "$1" | sed -n 's/.*Public Key Algorithm: //p'; }
 has_expired() { [ "$(date +%s)" -gt "$1" ]; } # TIME
@@ -49,11 +41,11 @@ is "then it warns about each" "$(grep -c 'expires in 36. days.*rotate-ca --same-
 
 # ---- too late ----
 sign_again 0
-must until_ok 60 has_expired "$(date +%s)"
+must wait_for 60 has_expired "$(date +%s)"
 rotate --same-key --yes
-has "the command names the remedy for an expired CA" 'the cluster CA expired on .* follow docs/operations/ca-rotation.md'
+expect "the command names the remedy for an expired CA" 'the cluster CA expired on .* follow docs/operations/ca-rotation.md'
 renew
-has "and so does the daily run" 'ca.crt: expired .* follow docs/operations/ca-rotation.md'
+expect "and so does the daily run" 'ca.crt: expired .* follow docs/operations/ca-rotation.md'
 sign_again 30
 must renew
 restart etcd apiserver controller
@@ -61,7 +53,7 @@ begin --same-key --skip-workers
 stage
 for ca in "${cas[@]}"; do
 	run openssl x509 -noout -checkend $((3649 * 86400)) -in "$pki/$ca.crt"
-	has "$ca has ten more years" 'will not expire'
+	expect "$ca has ten more years" 'will not expire'
 done
 is "no other certificate was replaced" "$(cmp {"$old/pki","$pki"}/apiserver.crt; cmp {"$old/pki","$pki"}/etcd/peer.crt)" ''
 is "the old kubeconfig and token work" "$(old_admin) $(with_token "$old_token")" 'namespace/default 200'
@@ -81,4 +73,3 @@ stage
 is "finish rejects them" "$(with_token "$old_token") $(old_member 2379) $(old_member 2380)" '401 000 000'
 run kubeadm init phase certs all
 is "kubeadm accepts the files" "$? $(grep -c Generating <<<"$out")" '0 0'
-exit "$failed"

@@ -2,16 +2,9 @@
 # The rotation of an external cluster CA, whose key is on no master, in a cluster with an external etcd. The test follows
 # the manual.
 # Level: long, untimed
-# shellcheck disable=SC2317 # until_ok and start_master call functions by name
-set -u
-here=$(dirname "$0")
-# shellcheck source=tests/net/alone.sh
-. "$here/alone.sh"
-needs python3 curl containerd openssl
-programs=$("$here/../lab/programs" 1.33) || exit 1
-alone "$@"
-# shellcheck source=tests/net/rotation.sh
-. "$here/rotation.sh"
+. "$(dirname "$0")/rotation.sh"
+needs containerd
+isolate "$@"
 
 requests() { find "$tree/etc" -name '*.csr'; }
 sign_requests() { # CA DAYS
@@ -24,8 +17,7 @@ sign_requests() { # CA DAYS
 etcd_pki=$dir/admin/pki/etcd
 create_master() {
 	must "$client" certs "$dir/admin" etcd1 127.0.0.1
-	etcd --data-dir "$dir/data" --listen-client-urls https://127.0.0.1:2379 --advertise-client-urls https://127.0.0.1:2379 --client-cert-auth \
-		--cert-file "$etcd_pki/server.crt" --key-file "$etcd_pki/server.key" --trusted-ca-file "$etcd_pki/ca.crt" >"$dir/etcd.log" 2>&1 &
+	start_etcd external 127.0.0.1
 	new_ca "$dir/first" first
 	new_ca "$dir/second" second
 	install -D -m 644 "$dir/first.crt" "$tree$pki/ca.crt"
@@ -36,18 +28,18 @@ create_master() {
 	  certFile: $pki/apiserver-etcd-client.crt, keyFile: $pki/apiserver-etcd-client.key}}" >>"$dir/config.yaml"
 	must "$triarch" certs generate-csr --root "$tree" --config "$dir/config.yaml"
 	sign_requests "$dir/first" 730
-	must env -i "$triarch" init --root "$tree" --config "$dir/config.yaml" --ignore-preflight-errors all
+	must init_tree
 }
 
 start_cluster
-must until_ok 120 "$client" reconcile "$tree" once # it adds this master to the list in etcd
+must wait_for 120 "$client" reconcile "$tree" once # it adds this master to the list in etcd
 
 rotate etcd --yes
-has "the CA of an external etcd is left to its administrator" 'etcd is external'
+expect "the CA of an external etcd is left to its administrator" 'etcd is external'
 rotate --yes
-has "an external CA needs --cert" 'the cluster CA is external.*--cert'
+expect "an external CA needs --cert" 'the cluster CA is external.*--cert'
 rotate cluster --cert "$dir/second.crt" --key "$dir/second.key" --yes
-has "and stays external" '[Oo]mit --key'
+expect "and stays external" '[Oo]mit --key'
 
 begin cluster --cert "$dir/second.crt"
 stage
@@ -55,17 +47,17 @@ begin
 stage
 stage
 rotate status
-has "the new CA issues" '^cluster +issue .*\(external\)$'
-has "and so do the other new keys" '^front-proxy +issue'
+expect "the new CA issues" '^cluster +issue .*\(external\)$'
+expect "and so do the other new keys" '^front-proxy +issue'
 is "but the old certificates still serve" "$(issuer "$pki"/apiserver.crt) $(old_admin)" 'first namespace/default'
 rotate finish --force --yes
-has "finish names a certificate that the operator must replace" 'the certificate apiserver is signed by the cluster CA that would be dropped'
+expect "finish names a certificate that the operator must replace" 'the certificate apiserver is signed by the cluster CA that would be dropped'
 
 run "$triarch" certs renew all --root "$tree" # it reports the client certificate for etcd as not its own
 is "the renewal writes a CSR for each certificate" "$(requests | wc -l)" 9
 sign_requests "$dir/second" 365
 run "$triarch" certs renew all --root "$tree"
-has "and installs a certificate that expires before the old one" '^renewed admin.conf'
+expect "and installs a certificate that expires before the old one" '^renewed admin.conf'
 restart apiserver controller
 
 begin finish --force
@@ -79,4 +71,3 @@ stage
 is "the CA is extended with a certificate from its owner" "$(cmp "$dir/extended.crt" "$pki"/ca.crt 2>&1)" ''
 is "no key of the CA is on the master" "$(grep -rlF -e "$(sed -n 2p "$dir/second.key")" /etc/kubernetes; find "$pki" -name ca.key)" ''
 is "the files for etcd are unchanged" "$(diff -r "$old/pki/etcd" "$pki"/etcd; cmp {"$old/pki","$pki"}/apiserver-etcd-client.crt)" ''
-exit "$failed"

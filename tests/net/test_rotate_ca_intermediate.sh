@@ -2,24 +2,16 @@
 # The rotation of an intermediate CA with pathlen:0, which cannot sign a cross certificate, in a cluster with the hardened
 # profile. The worker gets its serving certificate from the real approver.
 # Level: long, untimed
-# shellcheck disable=SC2317 # until_ok and start_master call functions by name
-set -u
-here=$(dirname "$0")
-# shellcheck source=tests/net/alone.sh
-. "$here/alone.sh"
-needs python3 curl containerd openssl
-programs=$("$here/../lab/programs" 1.33) || exit 1
-alone "$@"
-# shellcheck source=tests/net/rotation.sh
-. "$here/rotation.sh"
+. "$(dirname "$0")/rotation.sh"
+needs containerd
+isolate "$@"
 
 create_master() {
 	mkdir -p "$tree$pki"
 	new_ca "$dir/root" root
 	pathlen=0 new_ca "$tree$pki/ca" first -CA "$dir/root.crt" -CAkey "$dir/root.key"
 	pathlen=0 new_ca "$dir/next" second -CA "$dir/root.crt" -CAkey "$dir/root.key"
-	mount -t tmpfs log /var/log && mkdir -p /var/log/kubernetes/audit || exit 1
-	must env -i "$triarch" init --root "$tree" --config "$dir/config.yaml" --profile hardened --ignore-preflight-errors all
+	must init_tree --profile hardened
 }
 serving=$worker_certs/kubelet-server-current.pem
 
@@ -31,18 +23,18 @@ chmod 600 "$worker$pki/ca.crt"
 must "$triarch" node approve w1 --yes
 
 rotate --yes
-has "triarch does not replace it with a root CA" 'another CA has signed the cluster CA.*--cert and --key'
+expect "triarch does not replace it with a root CA" 'another CA has signed the cluster CA.*--cert and --key'
 rotate cluster --cert "$dir/next.crt" --key "$dir/root.key" --yes
-has "a wrong key is named" "$dir/root.key"
+expect "a wrong key is named" "$dir/root.key"
 
 begin cluster --cert "$dir/next.crt" --key "$dir/next.key"
 stage
 is "the trust stage also restarts the kubelet and the agent" "$restarted" 'kube-apiserver kube-controller-manager kube-scheduler kubelet triarch-agent'
 is "and the old CA still issues" "$(issuer "$pki"/apiserver.crt) $(count <"$pki"/ca.crt)" 'first 2'
 rotate status
-has "status names the next step" 'has no cross certificate. Restart all pods'
+expect "status names the next step" 'has no cross certificate. Restart all pods'
 rotate cluster --yes
-has "the issue stage waits for the worker" '^    w1$'
+expect "the issue stage waits for the worker" '^    w1$'
 sync_worker trust
 is "which accepts both CAs, and keeps its certificate" "$(count <"$worker$pki/ca.crt") $(issuer "$serving")" '2 first'
 
@@ -52,9 +44,9 @@ is "the new CA issues, without a cross certificate" "$(issuer "$pki"/apiserver.c
 is "the old certificate works for a client that has both CAs" "$(old_admin --certificate-authority "$pki"/ca.crt)" namespace/default
 sync_worker issue
 out=$(<"$dir/approver.log")
-has "the approver accepts the worker's request" '^approved the serving certificate of w1 \(w1-serving-'
+expect "the approver accepts the worker's request" '^approved the serving certificate of w1 \(w1-serving-'
 run openssl verify -partial_chain -CAfile "$dir/next.crt" -purpose sslserver -verify_ip 10.9.0.21 -verify_hostname w1 "$serving"
-has "the new serving certificate has the old names" ': OK$'
+expect "the new serving certificate has the old names" ': OK$'
 
 begin finish cluster
 stage
@@ -63,4 +55,3 @@ sync_worker finished
 is "the worker has only the new CA" "$(cmp "$dir/next.crt" "$worker$pki/ca.crt" 2>&1)" ''
 is "no file has become readable for others" \
 	"$(find "$pki"/ring "$pki"/*.key /etc/kubernetes/*.conf "$worker$pki/ca.crt" "$serving" -follow -perm /077 2>&1)" ''
-exit "$failed"

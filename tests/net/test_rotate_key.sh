@@ -3,15 +3,10 @@
 # step that would leave a member unheard is refused, and while the key changes the address neither moves nor is
 # missing. Then the same with one agent that is down, and with key files that are not whole.
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+. "$(dirname "$0")/agents.sh"
 needs python3
-. "$here/agents.sh"
-own_namespaces "$@"
-trap remove_hosts EXIT
+isolate "$@"
 build_hosts 3
-failed=0
 
 rotate() { # I STEP: its words in $said, its status
 	said=$(in_ns $1 "$triarch" vip rotate-key "$2" --config "$dir/a$1/config.yaml" 2>&1)
@@ -106,4 +101,3 @@ kill -TERM ${agent[$active]}
 wait_for 10 grep -q " del $active" "$dir/observer" || bad "the observer" "does not see the address leave"
 observed
 [ -n "$two" ] && below "$two" 1 || bad "two owners" "${two:-?} ms"
-exit $failed

@@ -2,16 +2,10 @@
 # Settings whose effect depends on the machine or on the rendered files: the shell's proxy, a read-only /usr, the installed
 # kubelet, a configuration that only root can read, and patches.
 # Level: ci, untimed
-# shellcheck disable=SC2154 # alone.sh sets dir, triarch and failed
-set -u
-# shellcheck source=tests/net/alone.sh
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs setpriv
-[ -n "${ALONE:-}" ] || KUBELETS=$(tests/lab/programs 1.32):$(tests/lab/programs 1.33) || exit 1
-export KUBELETS
-alone "$@"
-for variable in $(compgen -e | grep -i '_proxy$'); do unset "$variable"; done
-chmod 755 "$dir"
+old_kubelet=$(tests/lab/programs 1.32) && new_kubelet=$(tests/lab/programs 1.33) || exit 1
+isolate "$@"
 manifests=etc/kubernetes/manifests
 
 init() { # TREE [OPTION...]: sets out
@@ -66,10 +60,10 @@ umount "$dir/immutable/usr"
 
 images() { out=$("$@" 2>&1 | grep -E 'kube-apiserver|^triarch'; echo "status ${PIPESTATUS[0]}"); }
 [ ! -d /etc/triarch ] || mount -t tmpfs none /etc/triarch || exit 1
-PATH=${KUBELETS%:*}:$PATH images "$triarch" config images list
+PATH=$old_kubelet:$PATH images "$triarch" config images list
 expect "a kubelet that is too old for the default decides" "kube-apiserver:v1\.32\.[0-9]+$"
 expect "and the operator is told" "using Kubernetes v1\.32\.[0-9]+, the version of the installed kubelet"
-PATH=${KUBELETS#*:}:$PATH images "$triarch" config images list
+PATH=$new_kubelet:$PATH images "$triarch" config images list
 expect "a compatible kubelet does not" "kube-apiserver:v1.36.4$"
 init vendor --kubernetes-version v1.33.4+acme.1
 out=$(grep -h 'image: .*kube-' "$dir/vendor/$manifests"/*.yaml | sed 's/.*://' | xargs)
@@ -115,4 +109,3 @@ refuses_patch kubeletconfiguration.yaml 'featureGates: {NodeSwap: false}' 'NodeS
 refuses_patch kube-scheduler+json.yaml '[{op: add, path: /spec/containers/0/command/-, value: --port=0}]' 'kube-scheduler: --port was removed'
 out=$(ls -A "$dir/refused")
 expect "no refused run has written anything" '^$'
-exit "$failed"

@@ -1,27 +1,18 @@
 #!/bin/bash
 # `cluster shutdown` with a real API server and StatefulSet controller: pods that depend on each other, and admission webhooks
-# that are down. TEST_LONG=1 adds webhooks that hang, the waits of `check`, and workers that start long after the master.
+# that are down. The full case adds webhooks that hang, the waits of `check`, and workers that start long after the master.
 # No kubelet runs, so a pod has no grace period unless it is meant to hang.
 # Level: ci, untimed
-# shellcheck source=tests/net/alone.sh disable=SC2154,SC2317 # the variables of alone.sh; functions that are called by name
-source "$(dirname "$0")/alone.sh"
-needs python3
-programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1
-alone "$@"
-PATH=$programs:$PATH
-# shellcheck source=tests/net/workers.sh
-source "$(dirname "$0")/workers.sh"
+# Case full: long, untimed
+. "$(dirname "$0")/workers.sh"
+isolate "$@"
 
 spec='terminationGracePeriodSeconds: 0, containers: [{name: c, image: c}]'
 claim='volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]'
 closed_port=9001 silent_port=9002
 
-k() { kubectl "$@" >"$dir/kubectl.log" 2>&1 || { sleep 0.3 && false; }; }
-must() { "$@" || { bad "$*" "$(<"$dir/kubectl.log")"; exit 1; }; }
-create() { must k create --validate=false -f - < <(printf -- '---\n%s\n' "$@"); }
-run() { out=$("$triarch" "$@" 2>&1; echo "exit $?"); }
 get() { out=$(kubectl get "${@:2}" -o "jsonpath=$1" 2>&1); } # TEMPLATE ARGUMENT...
-becomes() { get "${@:2}"; [[ $out =~ $1 ]] || { sleep 0.5 && false; }; } # REGEX TEMPLATE ARGUMENT...
+becomes() { get "${@:2}"; [[ $out =~ $1 ]]; } # REGEX TEMPLATE ARGUMENT...
 
 pod() { # NAMESPACE/NAME OWNER FIELDS [METADATA]
 	local owner="{apiVersion: apps/v1, kind: $2, name: x, uid: x, controller: true}"
@@ -29,17 +20,17 @@ pod() { # NAMESPACE/NAME OWNER FIELDS [METADATA]
 }
 
 report() { # NODE READY BOOT_ID
-	must k patch node "$1" --subresource status -p '{"status": {"nodeInfo": {"bootID": "'"$3"'"}, "conditions": [{"type": "Ready", "status": "'"$2"'"}]}}'
+	must kubectl patch node "$1" --subresource status -p '{"status": {"nodeInfo": {"bootID": "'"$3"'"}, "conditions": [{"type": "Ready", "status": "'"$2"'"}]}}'
 }
 
 add_node() { # NAME [TAINT]
 	create "{apiVersion: v1, kind: Node, metadata: {name: $1}, status: {nodeInfo: {bootID: first}, conditions: [{type: Ready, status: 'True'}]}}"
-	must k taint node "$@" node.kubernetes.io/not-ready-
+	must kubectl taint node "$@" node.kubernetes.io/not-ready-
 }
 
 # The webhook also guards the ServiceAccount `default`, which shows when the API server has loaded it.
-is_admitted() { k --request-timeout 3s annotate serviceaccount default a=b --dry-run=server; }
-is_guarded() { ! is_admitted && grep -Eq "$1" "$dir/kubectl.log"; }
+is_admitted() { kubectl --request-timeout 3s annotate serviceaccount default a=b --dry-run=server; }
+is_guarded() { ! run is_admitted && [[ $out =~ $1 ]]; }
 webhook_down() { # OPERATION RESOURCES [PORT [POLICY]]
 	create "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: policy},
   webhooks: [{name: policy.example.com, sideEffects: None, admissionReviewVersions: [v1], failurePolicy: ${4:-Fail},
@@ -47,11 +38,11 @@ webhook_down() { # OPERATION RESOURCES [PORT [POLICY]]
     namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: NotIn, values: [other]}]},
     rules: [{apiGroups: [''], apiVersions: [v1], operations: [$1], resources: [$2]},
             {apiGroups: [''], apiVersions: [v1], operations: [UPDATE], resources: [serviceaccounts]}]}]}"
-	must until_ok 120 is_guarded "webhook${3:+|imeout|deadline}"
+	must wait_for 120 is_guarded "webhook${3:+|imeout|deadline}"
 }
 webhook_gone() {
-	must k delete validatingwebhookconfiguration policy
-	must until_ok 120 is_admitted
+	must kubectl delete validatingwebhookconfiguration policy
+	must wait_for 120 is_admitted
 }
 
 start_stateful_set() {
@@ -59,9 +50,9 @@ start_stateful_set() {
 	create "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: mq}, spec: {replicas: 3, serviceName: mq,
   selector: {matchLabels: {app: mq}}, template: {metadata: {labels: {app: mq}}, spec: {$spec}}}}"
 	for i in 0 1 2; do
-		must until_ok 120 k get pod "mq-$i"
+		must wait_for 120 kubectl get pod "mq-$i"
 		create "{apiVersion: v1, kind: Binding, metadata: {name: mq-$i}, target: {name: w1}}"
-		must k patch pod "mq-$i" --subresource status -p '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
+		must kubectl patch pod "mq-$i" --subresource status -p '{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}'
 	done
 }
 
@@ -94,16 +85,16 @@ dependencies() {
 	open_rollout
 	"$triarch" cluster shutdown --yes >"$dir/shutdown.log" 2>&1 &
 	running=$!
-	until_ok 120 becomes '^2' '{.metadata.deletionTimestamp} {.status.conditions[*].type}' pod import
+	wait_for 120 becomes '^2' '{.metadata.deletionTimestamp} {.status.conditions[*].type}' pod import
 	expect "a Job's pod is marked as in a drain" DisruptionTarget
-	must k patch pod import --type merge -p '{"metadata": {"finalizers": null}}'
+	must kubectl patch pod import --type merge -p '{"metadata": {"finalizers": null}}'
 	wait "$running" || bad "the shutdown succeeds" "$(<"$dir/shutdown.log")"
 	out=$(grep rollout "$dir/shutdown.log")
 	expect "an open rollout is mentioned" 'blocks .triarch cluster readdress'
 	out=$(grep webhook "$dir/shutdown.log")
 	expect "so is a webhook without pods" 'broken.example.com has no ready pod'
 	generation 2 ''
-	until_ok 60 becomes mq-0 '{.items[*].metadata.name},{.items[*].spec.nodeName}' pods -l app=mq
+	wait_for 60 becomes mq-0 '{.items[*].metadata.name},{.items[*].spec.nodeName}' pods -l app=mq
 	expect "each pod of an ordered StatefulSet has a replacement" '^mq-0 mq-1 mq-2,$'
 	get '{.items[*].metadata.name}' pods -A --field-selector spec.nodeName=w1
 	expect "storage keeps running under a mounted volume" '^bare nfs unknown disks driver$'
@@ -115,36 +106,36 @@ resume_with_webhooks() {
 	webhook_down UPDATE 'nodes, pods'
 	"$triarch" cluster shutdown --cancel >"$dir/cancel.log" 2>&1 &
 	running=$!
-	until_ok 60 becomes first '{.spec.tolerations[?(@.key=="triarch.dev/shutdown")].value}' pod -n other engine
+	wait_for 60 becomes first '{.spec.tolerations[?(@.key=="triarch.dev/shutdown")].value}' pod -n other engine
 	expect "a webhook that guards the taint can start despite it" '^first$'
 	kill "$running"
 	webhook_gone
 
 	webhook_down UPDATE pods
-	run cluster shutdown --cancel
-	expect "a webhook for pods does not fail the cancellation" '^exit 0'
+	invoke cluster shutdown --cancel
+	expect "a webhook for pods does not fail the cancellation" '^status 0'
 	get '{.spec.taints}' node w1
 	expect "nor keep the taint" '^$'
 	webhook_gone
-	"$triarch" upkeep watch 2>"$dir/watch.log" &
-	until_ok 120 becomes 300 '{.spec.tolerations[*].tolerationSeconds}' pod bare
+	start_watch
+	wait_for 120 becomes 300 '{.spec.tolerations[*].tolerationSeconds}' pod bare
 	expect "the master restores the tolerations later" '^300 300$'
 }
 
 stop_with_webhooks() {
 	create "$(pod default/import Job 'nodeName: w1')"
 	webhook_down UPDATE nodes
-	run cluster shutdown --yes --timeout 20s
+	invoke cluster shutdown --yes --timeout 20s
 	expect "a webhook that rejects the taint is named" 'incomplete.*policy.example.com'
 	webhook_gone
 	webhook_down UPDATE 'pods, pods/status' "$silent_port"
-	run cluster shutdown --yes
-	expect "the pods stop although their updates hang" '^exit 0'
+	invoke cluster shutdown --yes
+	expect "the pods stop although their updates hang" '^status 0'
 	expect "with a warning about the Job" 'default/import lacks the condition'
 	webhook_gone
 	webhook_down UPDATE nodes "$silent_port" Ignore
-	run cluster shutdown --cancel
-	expect "a webhook that hangs and then fails open is outlasted" '^exit 0'
+	invoke cluster shutdown --cancel
+	expect "a webhook that hangs and then fails open is outlasted" '^status 0'
 	webhook_gone
 }
 
@@ -154,20 +145,20 @@ check_waits() {
   spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {$spec}}}}"
 	"$triarch" check --timeout 5m >"$dir/check.log" 2>&1 &
 	running=$!
-	must until_ok 120 test -s "$dir/check.log"
+	must wait_for 120 test -s "$dir/check.log"
 	out=$(tail -n 1 "$dir/check.log")
 	expect "check waits for an add-on" '^Waiting for CoreDNS'
-	must k -n kube-system patch deployment coredns --subresource status -p '{"status": {"replicas": 1, "readyReplicas": 1}}'
+	must kubectl -n kube-system patch deployment coredns --subresource status -p '{"status": {"replicas": 1, "readyReplicas": 1}}'
 	wait "$running"
 	out=$(grep -E 'still not ready|^Running' "$dir/check.log" | head -n 1)
 	expect "and continues when it is ready" '^Running the tests'
 
 	webhook_down CREATE services "$silent_port"
-	run check --timeout 1s
+	invoke check --timeout 1s
 	expect "check names a webhook that hangs" 'an admission webhook is down.*policy.example.com'
 	webhook_gone
 	webhook_down DELETE services
-	run check
+	invoke check
 	get '{.items[*].metadata.name}' jobs -A
 	expect "one rejected deletion does not keep its Job" '^$'
 	webhook_gone
@@ -176,32 +167,30 @@ check_waits() {
 late_workers() {
 	add_node w2
 	add_node n1 node-role.kubernetes.io/control-plane:NoSchedule
-	run cluster shutdown --yes
+	invoke cluster shutdown --yes
 	report w1 Unknown first
 	report w2 Unknown first
 	report n1 True second
-	must until_ok 300 grep -q 'resuming after.* 1 of 3' "$dir/watch.log"
+	must wait_for 300 grep -q 'resuming after.* 1 of 3' "$dir/watch.log"
 	report w1 True second
 	sleep 25 # the master polls every 20 s
 	get '{.items[*].spec.taints[*].value}' nodes
 	expect "the first worker waits although the master has resumed" '^first first$'
 	report w2 True second
-	until_ok 60 becomes '^$' '{.items[*].spec.taints[*].value}' nodes
+	wait_for 60 becomes '^$' '{.items[*].spec.taints[*].value}' nodes
 	expect "both workers resume together" '^$'
 }
 
-mkdir /run/triarch{,-watch}
 start_master
-kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 --controllers statefulset >"$dir/controllers.log" 2>&1 &
-must until_ok 120 k create serviceaccount default
+start_controllers statefulset
+must wait_for 120 kubectl create serviceaccount default
 create '{apiVersion: v1, kind: Namespace, metadata: {name: other}}' '{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: other}}'
 add_node w1
 dependencies
 resume_with_webhooks
-if [ "${TEST_LONG:-0}" = 1 ]; then
+if is_case full; then
 	python3 -c "import signal, socket; s = socket.create_server(('127.0.0.1', $silent_port)); signal.pause()" &
 	stop_with_webhooks
 	check_waits
 	late_workers
 fi
-exit "$failed"

@@ -2,29 +2,12 @@
 # triarch snapshot with a real etcd: saved, checked, restored by etcdctl and read back; sealed; every day; what a full disk,
 # a killed run, a cut or altered file and a wrong key do.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs etcd etcdctl zstd
-alone "$@"
-root=$dir/m pki=$dir/m/etc/kubernetes/pki/etcd state=$dir/m/var/lib/triarch/snapshots
-snapshot() { out=$("$triarch" snapshot "$@" 2>&1); status=$?; }
-exits() { # WHAT STATUS
-	if [ $status = "$2" ]; then ok "$1" "status $status"; else bad "$1" "status $status, not $2: $out"; fi
-}
-start_etcd() { # NAME DATA PORT [OPTION...]
-	etcd --name "$1" --data-dir "$2" --listen-client-urls "https://127.0.0.1:$3" \
-		--advertise-client-urls "https://127.0.0.1:$3" --listen-peer-urls "https://127.0.0.1:$(($3 + 1))" \
-		--initial-advertise-peer-urls "https://127.0.0.1:$(($3 + 1))" --cert-file "$pki/server.crt" \
-		--key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --client-cert-auth --peer-cert-file "$pki/peer.crt" \
-		--peer-key-file "$pki/peer.key" --peer-trusted-ca-file "$pki/ca.crt" --peer-client-cert-auth \
-		"${@:4}" >>"$dir/$1.log" 2>&1 &
-	disown
-}
-ctl() { # PORT ...
-	ETCDCTL_API=3 etcdctl --endpoints "https://127.0.0.1:$1" --cacert "$pki/ca.crt" --cert "$pki/healthcheck-client.crt" \
-		--key "$pki/healthcheck-client.key" "${@:2}" 2>&1
-}
-serves() { ctl "$1" endpoint health | grep -q 'is healthy'; }
+isolate "$@"
+root=$dir/m etcd_pki=$dir/m/etc/kubernetes/pki/etcd state=$dir/m/var/lib/triarch/snapshots
+snapshot() { run "$triarch" snapshot "$@"; }
+exits() { check "$1" exited "$2"; } # WHAT STATUS
 
 mkdir -p "$root"
 out=$("$triarch" init --root "$root" --vip 172.18.0.192/22 --interface eth0 --node-name host1 \
@@ -32,11 +15,11 @@ out=$("$triarch" init --root "$root" --vip 172.18.0.192/22 --interface eth0 --no
 snapshot save "$dir/a" --root "$root"
 exits "etcd does not answer" 1
 expect "... and says so" 'etcd .*127.0.0.1:2379'
-start_etcd host1 "$root/var/lib/etcd" 2379 --initial-cluster host1=https://127.0.0.1:2380
-until_ok 60 serves 2379 || { tail -5 "$dir/host1.log"; exit 1; }
-ctl 2379 put /registry/a one >/dev/null
+start_etcd host1 127.0.0.1 --data-dir "$root/var/lib/etcd"
+await_etcd
+etcd_ctl put /registry/a one >/dev/null
 head -c 1000000 /dev/urandom >"$dir/large"
-for i in {1..24}; do ctl 2379 put /registry/large$i <"$dir/large" >/dev/null; done
+for i in {1..24}; do etcd_ctl put /registry/large$i <"$dir/large" >/dev/null; done
 
 snapshot save "$dir/a" --root "$root"
 exits "saved" 0
@@ -69,11 +52,11 @@ out=$(tar --zstd -xf "$dir/a" -C "$dir/x" && cd "$dir/x" && sha256sum -c SHA256S
 expect "tar and sha256sum read it" '^same$'
 out=$(ETCDCTL_API=3 etcdctl snapshot restore "$dir/x/etcd.db" --name new --data-dir "$dir/new" \
 	--initial-cluster new=https://127.0.0.1:2480 --initial-advertise-peer-urls https://127.0.0.1:2480 2>&1) || bad "restored" "$out"
-start_etcd new "$dir/new" 2479 --initial-cluster new=https://127.0.0.1:2480
-until_ok 60 serves 2479 || { tail -5 "$dir/new.log"; exit 1; }
-out=$(ctl 2479 get /registry/a --print-value-only)
+etcd_port=2479 start_etcd new 127.0.0.1 --data-dir "$dir/new"
+etcd_port=2479 await_etcd
+out=$(etcd_port=2479 etcd_ctl get /registry/a --print-value-only)
 expect "etcd serves what was restored" '^one$'
-out=$(ctl 2479 get /registry/large24 --print-value-only | head -c 1000000 | cmp - "$dir/large" && echo same)
+out=$(etcd_port=2479 etcd_ctl get /registry/large24 --print-value-only | head -c 1000000 | cmp - "$dir/large" && echo same)
 expect "... to the last byte" '^same$'
 
 # Sealed.
@@ -137,18 +120,9 @@ mv "$dir/etcd.yaml" "$root/etc/kubernetes/manifests/"
 # An etcd that is somebody else's: by command alone.
 ext=$dir/ext
 mkdir -p "$ext/ext"
-cp "$pki/ca.crt" "$pki"/healthcheck-client.* "$ext/ext/"
-cat >"$dir/ext.yaml" <<-END
-	apiVersion: triarch.dev/v1alpha1
-	kind: AgentConfiguration
-	nodeName: host9
-	vip: { address: 172.18.0.192/22, interface: eth0 }
-	---
-	apiVersion: kubeadm.k8s.io/v1beta4
-	kind: ClusterConfiguration
-	etcd:
-	  external: { endpoints: ["https://127.0.0.1:2379"], caFile: /ext/ca.crt, certFile: /ext/healthcheck-client.crt, keyFile: /ext/healthcheck-client.key }
-END
+cp "$etcd_pki/ca.crt" "$etcd_pki"/healthcheck-client.* "$ext/ext/"
+master_config host9 172.18.0.154 'address: 172.18.0.192/22, interface: eth0' >"$dir/ext.yaml" \
+	'etcd: { external: { endpoints: ["https://127.0.0.1:2379"], caFile: /ext/ca.crt, certFile: /ext/healthcheck-client.crt, keyFile: /ext/healthcheck-client.key } }'
 out=$("$triarch" init --root "$ext" --config "$dir/ext.yaml" --apiserver-advertise-address 172.18.0.154 2>&1) || bad "init with an external etcd" "$out"
 snapshot save "$dir/e" --root "$ext"
 exits "an external etcd" 0
@@ -169,10 +143,9 @@ out=$(ls -A "$dir/small" | wc -l)
 expect "... nothing is left" '^0$'
 for signal in KILL TERM; do
 	"$triarch" snapshot save "$dir/k" --root "$root" >/dev/null 2>&1 &
-	pid=$!
-	while kill -0 $pid 2>/dev/null && [ ! -s "$dir/.k.triarch" ]; do :; done
-	kill -$signal $pid 2>/dev/null
-	wait $pid 2>/dev/null
+	while kill -0 $! 2>/dev/null && [ ! -s "$dir/.k.triarch" ]; do :; done
+	kill -$signal $! 2>/dev/null
+	wait $! 2>/dev/null
 	if [ ! -e "$dir/k" ]; then ok "killed by SIG$signal: it has no name"; else ok "it was faster than SIG$signal"; fi
 	[ $signal = KILL ] || [ ! -e "$dir/.k.triarch" ] || bad "SIG$signal" "it has left a part"
 	snapshot save "$dir/k" --root "$root" --force
@@ -185,11 +158,10 @@ for signal in KILL TERM; do
 done
 
 # One of two members: no quorum.
-ctl 2379 member add host2 --peer-urls=https://127.0.0.1:2580 >/dev/null
-out=$(ctl 2379 --command-timeout 1s put /registry/b two)
+etcd_ctl member add host2 --peer-urls=https://127.0.0.1:2580 >/dev/null
+out=$(etcd_ctl --command-timeout 1s put /registry/b two 2>&1)
 expect "no quorum" 'Error|deadline|timed out'
 snapshot save "$dir/q" --root "$root"
 exits "saved without a quorum" 0
 snapshot check "$dir/q"
 exits "... it is whole" 0
-exit $failed

@@ -1,22 +1,16 @@
 #!/bin/bash
 # The status page of host1 in Chromium, while three masters go through the states that matter. The agents, their etcd members
 # and triarch-watch.service are real; the API servers are stand-ins. Also: the metrics for other machines, and `triarch status`
-# with a disabled etcd check. Screenshots go to build/log/status-page; TEST_LONG=1 adds those in dark mode and at narrow widths.
+# with a disabled etcd check. Screenshots go to build/log/status-page; the case adds those in dark mode and at narrow widths.
 # Level: ci, timed
-# shellcheck disable=SC2154 # the variables of hosts.sh, agents.sh and services.sh
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
-needs ip etcd openssl python3 curl promtool "${CHROMIUM:-chromium}"
-own_namespaces "$@"
-trap 'remove_hosts 2>/dev/null' EXIT
-build_hosts 3 || exit 1
-. "$here/agents.sh"
+# Case screenshots: long, timed
+. "$(dirname "$0")/agents.sh"
 . "$here/services.sh"
-triarch=$(realpath "$triarch")
-client=$BUILD/tests/etcdclient
-failed=0 out=
-declare -A etcd=() watch=()
+needs ip etcd openssl python3 curl promtool "${CHROMIUM:-chromium}"
+isolate "$@"
+build_hosts 3
+etcd_pki=$dir/a1/pki/etcd
+declare -A watch=()
 
 # Sets `master` to the command that runs triarch with the files of a host.
 as_master() { # I
@@ -24,10 +18,8 @@ as_master() { # I
 	master=(ip netns exec "h$1" sh -c 'for d in etc run var/lib; do mount --bind "$0/$d" "/$d" || exit; done; exec "$@"' "$dir/a$1" "$triarch")
 }
 on() { as_master "$1" && "${master[@]}" "${@:2}"; } # I ARGUMENT...
-kv() { in_ns 1 "$client" https://127.0.0.1:2379 "$dir"/a1/pki/etcd/{ca.crt,healthcheck-client.{crt,key}} "$@" >/dev/null; }
-says() { out=$("${@:2}" 2>&1); [[ $out =~ $1 ]]; } # PATTERN COMMAND...
-must() { if wait_for 60 says "${@:2}"; then ok "$1"; else bad "$1" "$out"; fi; } # WHAT PATTERN COMMAND...
-get() { in_ns "$1" curl -sg --noproxy '*' -m 10 -w '%{http_code}' "${@:2}"; } # I ARGUMENT...
+kv() { on_host=1 etcd_call "$@" >/dev/null; }
+get() { in_ns "$1" curl -sg -m 10 -w '%{http_code}' "${@:2}"; } # I ARGUMENT...
 see() { # STATE [SELECTOR PATTERN]...: see browser.py
 	local IFS=$'\t' answer
 	printf '%s\n' "$*" >&"${browser[1]}"
@@ -37,18 +29,14 @@ see() { # STATE [SELECTOR PATTERN]...: see browser.py
 
 install_host() { # I
 	local root=$dir/a$1
-	mkdir -p "$root"/{etc/{triarch,kubernetes},pki/etcd,run/triarch-{watch,dns},var/lib/triarch/snapshots}
-	[ "$1" = 1 ] || cp "$dir/a1/pki/etcd/"ca.* "$root/pki/etcd/"
-	"$client" certs "$root" "host$1" "10.77.0.$1" || exit 1
+	etcd_tree "$root" "host$1" "10.77.0.$1"
+	mkdir -p "$root"/{run/triarch-{watch,dns},var/lib/triarch/snapshots}
 	make_certificate "$1"
-	ln -s "$root/pki" "$root/etc/kubernetes/pki"
-	cp -p "$dir/vip.key" "$dir/members.json" "$root/etc/triarch/"
+	cp -p "$dir/vip.key" "$root/etc/triarch/"
+	members_json 1 host 10.77.0. 3 >"$root/etc/triarch/members.json"
 	touch "$root/var/lib/triarch/snapshots/host$1-0123abcd-$(date -u -d '-5 hours' +%Y%m%dT%H%M%SZ).tar.zst"
 	cat >"$root/etc/triarch/config.yaml" <<-END
-		apiVersion: triarch.dev/v1alpha1
-		kind: AgentConfiguration
-		nodeName: host$1
-		vip: { address: 10.77.0.100/24, interface: eth0, advertisementInterval: 300ms }
+		$(master_config "host$1" "10.77.0.$1" 'address: 10.77.0.100/24, interface: eth0, advertisementInterval: 300ms')
 		metrics: "[::]:7645"
 		socket: $root/agent.sock
 		health:
@@ -56,30 +44,16 @@ install_host() { # I
 		  etcd: { enabled: true }
 		  kubelet: { enabled: false }
 		  clock: { enabled: false }
-		---
-		apiVersion: kubeadm.k8s.io/v1beta4
-		kind: ClusterConfiguration
-		---
-		apiVersion: kubeadm.k8s.io/v1beta4
-		kind: InitConfiguration
-		localAPIEndpoint: { advertiseAddress: 10.77.0.$1 }
 	END
 }
-start_etcd() { # I
-	local pki=$dir/a$1/pki/etcd url=https://10.77.0.$1
-	ip netns exec "h$1" etcd --name "host$1" --data-dir "$dir/a$1/data" --unsafe-no-fsync \
-		--initial-cluster host1=https://10.77.0.1:2380,host2=https://10.77.0.2:2380,host3=https://10.77.0.3:2380 \
-		--listen-client-urls "$url:2379,https://127.0.0.1:2379" --advertise-client-urls "$url:2379" \
-		--listen-peer-urls "$url:2380" --initial-advertise-peer-urls "$url:2380" --listen-metrics-urls http://127.0.0.1:2381 \
-		--cert-file "$pki/server.crt" --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" --client-cert-auth \
-		--peer-cert-file "$pki/peer.crt" --peer-key-file "$pki/peer.key" --peer-trusted-ca-file "$pki/ca.crt" \
-		--heartbeat-interval 50 --election-timeout 500 >"$dir/a$1/etcd" 2>&1 &
-	etcd[$1]=$!
+start_member() { # I
+	on_host=$1 etcd_pki=$dir/a$1/pki/etcd start_etcd "host$1" "10.77.0.$1" "$(initial_cluster host https://10.77.0. 1 2 3)" \
+		--listen-metrics-urls http://127.0.0.1:2381 --heartbeat-interval 50 --election-timeout 500
 	disown
 }
 start_agent() { as_master "$1"; "${master[@]}" agent 2>>"$dir/a$1/log" & agent[$1]=$!; disown; }
 start_watch() { as_master "$1"; "${master[@]}" upkeep watch 2>>"$dir/a$1/log" & watch[$1]=$!; disown; }
-power_off() { kill -KILL "${agent[$1]}" "${etcd[$1]}" "${watch[$1]}"; ip -n h0 link set "port$1" down; }
+power_off() { kill -KILL "${agent[$1]}" "${pid[host$1]}" "${watch[$1]}"; ip -n h0 link set "port$1" down; }
 moves_to() { owner_is "$1" || { on 1 vip move "host$1" --socket "$dir/a1/agent.sock" >/dev/null 2>&1 && owner_is "$1"; }; }
 # Waits until every timeline has the move. The next owner names the previous one from its own timeline, which can miss an owner
 # of less than a second.
@@ -105,10 +79,8 @@ publish_nodes() { # NUMBER ITEMS: of the failed nodes
 coproc browser { ip netns exec h1 python3 "$here/browser.py" http://127.0.0.1:7645/ "${TRIARCH_LOG:-build/log}/status-page" 2>"$dir/browser"; }
 make_key "$dir/vip.key"
 make_ca
-members=$(for i in $hosts; do printf '{"id": "%016d", "name": "host%d", "address": "10.77.0.%d", "witness": false},' "$i" "$i" "$i"; done)
-echo "{\"gen\": 1, \"members\": [${members%,}]}" >"$dir/members.json"
-for i in $hosts; do install_host "$i"; start_etcd "$i"; start_service "$i"; done
-wait_for 60 kv get none || bad "etcd starts" "$(tail -n 3 "$dir/a1/etcd")"
+for i in $hosts; do install_host "$i"; start_member "$i"; start_service "$i"; done
+on_host=1 await_etcd
 publish_nodes 0 ''
 for i in $hosts; do start_watch "$i"; start_agent "$i"; done
 wait_for 60 all_healthy || bad "three healthy masters" "$(classes)"
@@ -124,12 +96,12 @@ see worker-down '#verdict' 'Node host4 is unreachable' '#nodes' 'host4 unreachab
 publish_nodes 0 ''
 
 for address in 10.77.0.1 '[fd77::1]'; do
-	must "another machine reads the metrics at $address" 'triarch_failure_tolerance 1.*triarch_snapshot_age_seconds 18[0-9]{3}.*200$' \
+	eventually "another machine reads the metrics at $address" says 'triarch_failure_tolerance 1.*triarch_snapshot_age_seconds 18[0-9]{3}.*200$' \
 		get 2 "http://$address:7645/metrics"
 done
-must "it cannot read the page" 'not found.*404$' get 2 -H 'Host: localhost' http://10.77.0.1:7645/
+eventually "it cannot read the page" says 'not found.*404$' get 2 -H 'Host: localhost' http://10.77.0.1:7645/
 # shellcheck disable=SC2016
-must "promtool accepts the metrics" '^$' in_ns 2 sh -c 'curl -s --noproxy "*" "$0" | promtool check metrics' http://10.77.0.1:7645/metrics
+eventually "promtool accepts the metrics" says '^$' in_ns 2 sh -c 'curl -s "$0" | promtool check metrics' http://10.77.0.1:7645/metrics
 
 # --- host2 gets a certificate that expires soon. The halted rollout is more urgent, so the verdict names it first.
 certificate -days 12 -keyout "$dir/a2/pki/apiserver.key" -out "$dir/a2/pki/apiserver.crt" -subj /CN=kube-apiserver
@@ -142,7 +114,7 @@ kv put /triarch/declared/state 0 '{"last": 2, "id": 1, "round": 0, "settleUs": 0
 	"witnesses": [], "late": [], "done": ["host1"], "touched": ["host1", "host2"], "notes": [], "refuter": "host2", "why": "'"$hostile"'"}'
 see rollout-halted '#verdict' 'rollout is halted' '#rollout' 'halted Configuration change from generation 1 to 2' \
 	'#rollout' "failed on host2: </p><script>window.injected=1</script><img src=x onerror='window.injected=1'> &lt; \"名字\" W{200} Fix the cause"
-must "the metrics show the halted rollout" 'triarch_rollout_state.state="halted". 1' get 2 http://10.77.0.1:7645/metrics
+eventually "the metrics show the halted rollout" says 'triarch_rollout_state.state="halted". 1' get 2 http://10.77.0.1:7645/metrics
 kv delete /triarch/declared/state
 see certificate-expires '#verdict' 'certificate expires soon' h1 'needs attention and can tolerate the failure of 1 master' \
 	'.master:nth-child(2) .warning' 'apiserver expires in 11 days'
@@ -150,10 +122,10 @@ see certificate-expires '#verdict' 'certificate expires soon' h1 'needs attentio
 # --- a dead etcd member on a master that does not check it
 sed -i 's/etcd: { enabled: true/etcd: { enabled: false/' "$dir/a2/etc/triarch/config.yaml"
 stop_agent 2 && start_agent 2
-must "status asks an unchecked etcd member" '^Control plane [a-z ]* can tolerate the failure of 1 master[.:].*host2 +10.77.0.2 +healthy' status
-kill -STOP "${etcd[2]}"
-must "and does not count it if it hangs" 'cannot tolerate the failure of another master: host2 is without a working etcd member' status
-kill -CONT "${etcd[2]}"
+eventually "status asks an unchecked etcd member" says '^Control plane [a-z ]* can tolerate the failure of 1 master[.:].*host2 +10.77.0.2 +healthy' status
+kill -STOP "${pid[host2]}"
+eventually "and does not count it if it hangs" says 'cannot tolerate the failure of another master: host2 is without a working etcd member' status
+kill -CONT "${pid[host2]}"
 
 # --- the events of host1 survive its restart, and then two masters lose power
 stop_agent 1 && start_agent 1
@@ -168,5 +140,3 @@ see master-down '#verdict' 'host3 is unreachable' h1 'degraded and cannot tolera
 power_off 2
 see quorum-lost '#verdict' 'Quorum is lost \(1 of 3 masters reachable, 2 needed\)' '#verdict' 'on them first.*triarch recover --help' \
 	'#vips' 'no known owner Reason no majority: 1 of 3 members reachable'
-[ $failed = 0 ] || tail -n 15 "$dir"/a?/log
-exit $failed

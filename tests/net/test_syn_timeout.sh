@@ -2,19 +2,12 @@
 # A connection whose first SYN went to a dead endpoint reaches a live one after the withdrawal. Host 1 is a node with rules like
 # kube-proxy's, host 2 a client, host 3 the live endpoint, and host 4 the dead one. lab/node_loss covers the real kube-proxy, and workers.
 # Level: ci, timed
-# shellcheck disable=SC2154,SC2034,SC2317 # the sourced files set dir; wait_for calls functions
-set -u
-here=$(dirname "$0")
-# shellcheck source=/dev/null
-for library in hosts agents node_loss; do . "$here/$library.sh"; done
-needs nft python3
-own_namespaces "$@"
-trap 'remove_hosts 2>/dev/null; umount -l /etc; rm -rf "$dir"' EXIT
-export KEEP=1 # until /etc is unmounted
+. "$(dirname "$0")/node_loss.sh"
+needs nft
+isolate "$@"
 build_hosts 4
-failed=0
 
-check() { if wait_for 30 "${@:2}"; then ok "$1"; else bad "$1" "$(in_ns 1 cat /proc/net/nf_conntrack "$dir/member1.log")"; exit 1; fi; } # WHAT COMMAND...
+show_state() { in_ns 1 cat /proc/net/nf_conntrack; }
 forward_to() { # I
 	must in_ns 1 nft "flush chain inet proxy service; add rule inet proxy service tcp dport 80 dnat ip to 10.77.0.$1:8080
 		add rule inet proxy service tcp dport 80 dnat ip6 to [fd77::$1]:8080"
@@ -37,7 +30,8 @@ must in_ns 1 nft 'table inet proxy {
 must in_ns 4 nft 'table inet dead { chain in { type filter hook input priority 0; meta l4proto tcp drop; }; }'
 ip netns exec h3 python3 -c 'import signal, socket
 s = socket.create_server(("", 8080), family=socket.AF_INET6, dualstack_ipv6=True); print(flush=True); signal.pause()' >"$dir/listening" &
-create_credentials
+configure_member 1 report
+create_credentials "$dir/member1/config.yaml"
 start_member 1 enabled
 must wait_for 60 test -s "$dir/listening"
 wait_for 30 has_policies 2 'ct timeout set'
@@ -47,17 +41,16 @@ for i in 1 2; do
 	for address in 10.77.0.1 fd77::1; do connect $i $address 80; done
 done
 connect 1 10.77.0.4 443
-check "forwarded and local connections of both families hang" has_entries 4 SYN_SENT 80 0
+check_within 30 "forwarded and local connections of both families hang" has_entries 4 SYN_SENT 80 0
 forward_to 3
-check "after the withdrawal, they reach the live endpoint" has_entries 4 ESTABLISHED 80 3600
-check "other connections keep the host's timeout" has_entries 1 SYN_SENT 443 30
+check_within 30 "after the withdrawal, they reach the live endpoint" has_entries 4 ESTABLISHED 80 3600
+check_within 30 "other connections keep the host's timeout" has_entries 1 SYN_SENT 443 30
 
 must in_ns 1 sysctl net.netfilter.nf_conntrack_tcp_timeout_close_wait=47
 configure_member 1 enabled # saves the wait for the next check
-check "the policy follows the sysctls that kube-proxy sets" has_policies 2 'close_wait *: 47'
+check_within 30 "the policy follows the sysctls that kube-proxy sets" has_policies 2 'close_wait *: 47'
 in_ns 1 nft list table ip triarch_failover >"$dir/saved"
-check "nft can load a saved copy of the table" in_ns 2 nft -f "$dir/saved"
+check_within 30 "nft can load a saved copy of the table" in_ns 2 nft -f "$dir/saved"
 configure_member 1 report
-check "another mode removes the tables" has_policies 0 triarch_failover
-check "established connections are untouched" has_entries 4 ESTABLISHED 80 3600
-exit "$failed"
+check_within 30 "another mode removes the tables" has_policies 0 triarch_failover
+check_within 30 "established connections are untouched" has_entries 4 ESTABLISHED 80 3600

@@ -3,27 +3,17 @@
 # work for IPv4 and IPv6, for a list of several pages, for a client on a master, and through firewalls that drop
 # packets which conntrack calls invalid.
 # Level: ci, timed
-# shellcheck disable=SC2154,SC2317 # the sourced files set dir, owner and agent; wait_for calls functions
-set -u
-here=$(dirname "$0")
-# shellcheck source=/dev/null
-for library in hosts agents; do . "$here/$library.sh"; done
+. "$(dirname "$0")/agents.sh"
 needs openssl python3 nft
-own_namespaces "$@"
-trap 'remove_hosts 2>/dev/null; umount /etc "$dir/over"; rm -rf "$dir"' EXIT
-export KEEP=1 # until nothing is mounted below $dir
+isolate "$@"
 build_hosts 4 # the fourth is a worker
 hosts="1 2 3"
-failed=0
 
 make_key "$dir/vip.key"
 # The agents of a cluster read their members from /etc/triarch. The overlay exists in this mount namespace only.
-mkdir "$dir/over" && mount -t tmpfs over "$dir/over" && mkdir "$dir/over/up" "$dir/over/work" &&
-	mount -t overlay -o "lowerdir=/etc,upperdir=$dir/over/up,workdir=$dir/over/work" over /etc || exit 1
+overlay_etc
 mkdir -p /etc/triarch
-printf '{"gen": 1, "members": [%s]}\n' "$(for i in $hosts; do
-	printf '{"id": "%016x", "name": "n%s", "address": "10.77.0.%s", "witness": false}\n' "$i" "$i" "$i"
-done | paste -sd,)" >/etc/triarch/members.json
+members_json 1 n 10.77.0. 3 >/etc/triarch/members.json
 
 for i in $hosts 4; do
 	in_ns "$i" nft -f - <<-END || exit 1
@@ -37,12 +27,7 @@ for i in $hosts; do
 		health: { apiServer: { enabled: false }, etcd: { enabled: false }, kubelet: { enabled: false }, clock: { enabled: false } }
 		stateDir: $dir/a$i
 	END
-	cat >>"$dir/a$i/config.yaml" <<-END
-		---
-		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, kubernetesVersion: v1.34.3 }
-		---
-		{ apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, localAPIEndpoint: { advertiseAddress: 10.77.0.$i } }
-	END
+	{ echo ---; kubeadm_config "n$i" "10.77.0.$i" 'kubernetesVersion: v1.34.3'; } >>"$dir/a$i/config.yaml"
 	ip netns exec "h$i" python3 "$here/idle_clients.py" serve 6443 >"$dir/server$i" &
 	start_agent "$i"
 done
@@ -66,13 +51,7 @@ has_list() { in_ns "$1" nft list table inet firewall | grep -Eq 'counter packets
 for i in $backups; do wait_for 30 has_list "$i" || bad "list on n$i" "$(in_ns "$i" nft list table inet firewall)"; done
 if grep -q reset "$dir"/client?; then bad "before the failure" "$(cat "$dir"/client?)"; else ok "the connections stay while the holder lives"; fi
 
-begun=$(now)
 ip -n h0 link set "port$owner" down
 for i in $clients; do
-	if wait_for 20 grep -qx 'reset 100' "$dir/client$i"; then
-		ok "all 100 idle connections of host $i are reset" "within $(since "$begun") ms"
-	else
-		bad "clients on host $i" "$(cat "$dir/client$i" "$dir"/a?/log)"
-	fi
+	check_within 20 "all 100 idle connections of host $i are reset" prints_line '^reset 100$' cat "$dir/client$i"
 done
-exit $failed

@@ -8,26 +8,16 @@
 #
 # usage: test_timeliness.sh [PART...]    (checks requests; default: both, beside one another)
 #
-# TEST_LONG=1: each check hangs alone, too
+# In the full case each check hangs alone, too
 # Level: ci, exclusive
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+# Case full: long, exclusive
+. "$(dirname "$0")/agents.sh"
 needs openssl python3 tcpdump mkfs.ext4 fsfreeze
-. "$here/agents.sh"
 losetup -f >/dev/null 2>&1 || { echo "skipped: no loop device"; exit 77; }
-own_namespaces "$@"
+isolate "$@"
 [ $# = 1 ] || { side_by_side ${@:-checks requests}; exit; }
-finish() {
-	mountpoint -q "$dir/disk" && { fsfreeze -u "$dir/disk" 2>/dev/null; }
-	remove_hosts
-	umount "$dir/disk" 2>/dev/null
-	rm -rf "$dir"
-}
-trap finish EXIT
-export KEEP=1 # until the disk is no longer mounted below it
+trap '! mountpoint -q "$dir/disk" || fsfreeze -u "$dir/disk" 2>/dev/null' EXIT # a process that waits for a frozen disk cannot be killed
 build_hosts 3
-failed=0
 interval=50 seconds=2 claim='udp[12] = 0x11' # type CLAIM of vrrp/protocol/seal.h
 limit=$((interval * 3 / 2)) wanted=$((seconds * 1000 / interval))
 
@@ -70,12 +60,13 @@ settle() { # sets owner, watcher, and what brings the address back where a machi
 	owner=${owner%% *}
 	watcher=$([ "$owner" = 2 ] && echo 3 || echo 2)
 }
+active_since() { field $owner 's["vip"]["since"]'; }
 in_time() {
-	local changes
+	local was
 	owner_is $owner || $back
-	changes=$(grep -c 'active ->' "$dir/a$owner/log")
+	was=$(active_since)
 	gap
-	[ "$count" = $wanted ] && below "$gap" $limit && owner_is $owner && [ "$(grep -c 'active ->' "$dir/a$owner/log")" = "$changes" ]
+	[ "$count" = $wanted ] && below "$gap" $limit && owner_is $owner && [ "$(active_since)" = "$was" ]
 }
 measure() { # WHAT: while something hangs
 	judged in_time && ok "$1" "n$owner: longest gap $gap ms of $count advertisements" || bad "$1" "longest gap $gap ms of $count, owners: $(owners)"
@@ -107,7 +98,7 @@ part_checks() {
 		measure "apiServer, etcd, kubelet, chronyd: $how"
 		release
 	done
-	[ -n "${TEST_LONG:-}" ] || return 0
+	is_case full || return 0
 	for check in 6443:apiServer 2381:etcd 10248:kubelet 323:chronyd; do
 		hang_everywhere silent ${check%:*}
 		settle
@@ -177,7 +168,6 @@ part_requests() {
 	ip netns exec h$owner "$triarch" agent --config "$dir/a$owner/config.yaml" 2>&9 &
 	agent[$owner]=$!
 	disown
-	: >"$dir/a$owner/log"
 	stuck=$owner
 	wait_for 15 ctl $stuck status >/dev/null 2>&1
 	move_to $stuck
@@ -195,4 +185,3 @@ part_requests() {
 }
 
 part_$1
-exit $failed

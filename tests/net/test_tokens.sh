@@ -2,24 +2,22 @@
 # Tokens of two masters' trees in a real etcd, by its gateway and by gRPC: joiners that race for the uses, tokens that end
 # with nobody's help, and files beside them. ETCD=PROGRAM takes another etcd.
 # Level: ci, untimed
-set -u
-. "$(dirname "$0")/alone.sh"
-. "$(dirname "$0")/etcd.sh"
+# Case full: long, untimed
+. "$(dirname "$0")/fixture.sh"
 needs etcd python3
-alone "$@"
+isolate "$@"
 "$client" certs "$dir" etcd1 127.0.0.1 || exit 1
-pki=$dir/pki/etcd
+etcd_pki=$dir/pki/etcd
 files=$dir/0/var/lib/triarch/tokens
-many=$((${TEST_LONG:-0} ? 3000 : 140)) # more than a page
+many=140 # more than a page
+! is_case full || many=3000
 
 at() { "$BUILD/tests/tokenclient" "$dir/pki" "$dir/$1" "${@:2}"; } # MASTER WORD...
 ask() { out=$(at "$@"); }
 none() { sleep 1; [ "$(at 1 any)" = none ]; }
 serve() { # OPTION...
-	"${ETCD:-etcd}" --data-dir /run/etcd --listen-client-urls https://127.0.0.1:2379 --advertise-client-urls https://127.0.0.1:2379 \
-		--cert-file "$pki/server.crt" --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt" "$@" >>"$dir/etcd.log" 2>&1 &
-	etcd=$!
-	until_etcd list
+	start_etcd etcd 127.0.0.1 "$@"
+	await_etcd
 }
 race() {
 	local id winners
@@ -59,11 +57,11 @@ expect "six joiners at two masters: a position each" '^0 1 2 3 4 5$'
 ask 0 place n1 10.78.0.9
 expect "a name that joins through the other master" 'a machine at 10.78.0.1 is currently joining as n1'
 
-kill "$etcd"; wait "$etcd" 2>/dev/null
+signal=TERM stop etcd
 serve --enable-grpc-gateway=false
 race
 at 0 create $many 1 1 >"$dir/made"
 out=$(at 1 list | grep -cFf <(tail -n 140 "$dir/made"))
 expect "the other master lists them, page by page" '^140$'
-until_ok 180 none && ok "$(wc -l <"$dir/made") expired tokens have left etcd by themselves" || bad "expired tokens stay" "$(at 1 list | wc -l)"
-exit $failed
+is_case full || exit 0 # etcd keeps an expired token for a minute
+wait_for 180 none && ok "$(wc -l <"$dir/made") expired tokens have left etcd by themselves" || bad "expired tokens stay" "$(at 1 list | wc -l)"

@@ -1,11 +1,9 @@
 #!/bin/bash
 # `config validate` and `init` agree on the files of validate_init.py, on a machine with the address 192.0.2.11/24.
 # Level: ci, untimed
-set -u
-# shellcheck source=tests/net/alone.sh
-. "$(dirname "$0")/alone.sh"
+. "$(dirname "$0")/fixture.sh"
 needs ip python3
-alone "$@"
+isolate "$@"
 
 ip link add eth0 type veth peer name other && ip link set eth0 up && ip address add 192.0.2.11/24 dev eth0 || exit 1
 python3 "$(dirname "$0")/validate_init.py" "$triarch" "$dir" "$@"

@@ -4,13 +4,9 @@
 #
 # usage: test_vrrp_ip.sh     KEEP=1: keep the logs
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
+. "$(dirname "$0")/groups.sh"
 needs python3 curl setpriv
-own_namespaces "$@"
-. "$here/groups.sh"
-trap finish EXIT
+isolate "$@"
 
 interval=100ms
 ranks="250 230 210"
@@ -24,7 +20,6 @@ group 46 4 3 "210 230 250" "preempt: always"
 lazy=(40 41 42 43 44 45) # who has these keeps them
 ipv4=(40 42 43 44 45)
 
-fail() { bad "$case" "$1"; exit 1; }
 ones() { now_has 1 "${lazy[@]}"; }
 moved() { # FROM VRID...: each has one owner, and that is another; who is first of two is chance where they are 8 ms apart
 	local v i
@@ -76,7 +71,7 @@ to_first() {
 }
 
 case=start
-build_hosts 4 || fail "the network cannot be built"
+build_hosts 4
 cp "$triarch" "$dir/triarch" && triarch=$dir/triarch # where anybody may read it
 lines[45]="  checksum: rfc9568"; configure 1
 lines[45]=; configure 2; configure 3
@@ -98,14 +93,7 @@ rejected=$(in_ns 2 curl -s http://127.0.0.1:7645/metrics | grep '^triarch_vrrp_r
 ok "unicast, both checksums: nothing is rejected"
 
 case="the client"
-in_ns 4 python3 - 10.77.0.40 10.88.0.42 10.77.0.43 fd77::77:41 <<-'END' || fail "nobody answers"
-	import socket, sys
-	for a in sys.argv[1:]:
-	    try:
-	        socket.create_connection((a, 1), 5)
-	    except ConnectionRefusedError:  # it answers, though nothing listens there
-	        pass
-END
+for a in 10.77.0.40 10.88.0.42 10.77.0.43 fd77::77:41; do reaches 4 $a || fail "$a does not answer"; done
 ip -n h4 neigh show 10.77.0.43 dev eth0 | grep -q 00:00:5e:00:01:2b || fail "$(ip -n h4 neigh show 10.77.0.43)"
 ip -n h1 -6 -o addr show dev eth0 | grep fd77::77:41 | grep -q deprecated || fail "an IPv6 address may be chosen as a source"
 ok "a client is answered" "by the virtual MAC, where there is one"
@@ -296,4 +284,3 @@ on 1 || fail "some moved"
 end_agent 1
 wait_for 10 on 2 3 || fail "not all were taken over"
 ok "$case" "in one process: all move"
-exit $failed

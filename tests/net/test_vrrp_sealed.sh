@@ -5,33 +5,29 @@
 #
 # usage: test_vrrp_sealed.sh [CASE...]    (default: all, in three groups of hosts at once)    KEEP=1: keep the logs
 # Level: ci, timed
-set -u
-here=$(dirname "$0")
-. "$here/hosts.sh"
-needs curl openssl python3
-. "$here/agents.sh"
+. "$(dirname "$0")/agents.sh"
 . "$here/sealed.sh"
-own_namespaces "$@"
+needs curl openssl python3
+isolate "$@"
 [ $# -gt 0 ] || {
 	side_by_side "start terminated power_loss killed guard" "cut minority frozen thawed_early connections" "repair dad link suspended"
 	exit
 }
 vips=(10.77.0.100 fd77::100)
-failed=0 lasted=
+lasted=
 
 # Its clock that counts a suspend is ahead by what is in $dir/aI/shift.
 begin_agent() { # I
 	head -c 8 /dev/zero >"$dir/a$1/shift"
 	LD_PRELOAD=$(realpath "$BUILD/tests/clockshift.so") TRIARCH_CLOCK=boottime TRIARCH_CLOCK_SHIFT=$dir/a$1/shift start_agent $1
 }
-answers() { in_ns 4 timeout 5 bash -c "exec 3<>/dev/tcp/$1/1" 2>&1 | grep -q refused; } # ADDRESS: nothing listens there, it says
 logs() { grep -Eq -- "$2" "$dir/a$1/log"; }                                              # I PATTERN
 became() { field_is $1 '[(e["to"], e["reason"]) for e in s["history"] if e["what"] == "state"][-1]' "$2"; } # I ('STATE', 'REASON'), last
 dies() { kill -KILL ${agent[$1]}; wait_for 5 gone ${agent[$1]}; } # I
 
 case_start() {
 	local i v lease locked policy role
-	for v in ${vips[@]}; do owner_is $owner $v && wait_for 3 answers $v || bad "$v" "owners: $(owners $v); it does not answer"; done
+	for v in ${vips[@]}; do owner_is $owner $v && wait_for 3 reaches 4 $v || bad "$v" "owners: $(owners $v); it does not answer"; done
 	ok "three agents, one owner of both addresses, which answer" "n$owner"
 	for i in $hosts; do
 		role="'active' if m['name'] == 'n$owner' else 'backup'"
@@ -61,7 +57,8 @@ ends() { # sets lasted, from losing the address to the next one's having it
 case_terminated() { judged ends && ok "SIGTERM: the successor that it names has the address" "$lasted ms after it left" || bad SIGTERM "n$old -> $(owners): ${lasted:-?} ms"; }
 
 loses_power() {
-	local from
+	local from i
+	for i in $hosts; do ip -n h0 link show port$i &>/dev/null || plug $i; done # if the measurement is repeated
 	settle
 	old=$owner from=$(now)
 	ip -n h0 link del port$old # no frame of it any more, and no address, at one moment: as good as no power
@@ -216,7 +213,7 @@ duplicated() {
 	[ $1 = 0 ]
 }
 case_dad() {
-	judged busy duplicated && wait_for 3 owner_is $owner ${vips[1]} && usable && wait_for 5 answers ${vips[1]} &&
+	judged busy duplicated && wait_for 3 owner_is $owner ${vips[1]} && usable && wait_for 5 reaches 4 ${vips[1]} &&
 		ok "added with duplicate address detection: put back without" || bad "duplicate address detection" "$(ip -n h$owner -6 addr show dev eth0); $(tail -n 3 "$dir/a$owner/log")"
 }
 
@@ -259,9 +256,7 @@ case_connections() {
 		"$(sort -u "$dir/connections" | grep ended)" || bad connections "$(cat "$dir/connections")"
 }
 
-finish() { hosts="1 2 3 4"; remove_hosts; }
-trap finish EXIT
-build_hosts 4 || { echo "FAILED  cannot build the test network"; exit 1; }
+build_hosts 4
 hosts="1 2 3"
 make_key "$dir/vip.key"
 for i in $hosts; do configure_default $i </dev/null; done
@@ -271,4 +266,3 @@ for case; do
 	"case_$case"
 done
 never_two
-exit $failed

@@ -2,29 +2,21 @@
 # The rollout over four simulated workers, with the real `node` commands, etcd and API server. The test plays the masters' rollout,
 # the timers and the kubelets.
 # Level: ci, untimed
-# shellcheck source=tests/net/alone.sh
-source "$(dirname "$0")/alone.sh"
-needs python3
-programs=$("$(dirname "$0")/../lab/programs" 1.33) || exit 1
-alone "$@"
-PATH=$programs:$PATH
-# shellcheck source=tests/net/workers.sh
-source "$(dirname "$0")/workers.sh"
+. "$(dirname "$0")/workers.sh"
+isolate "$@"
 
-run() { out=$("$triarch" "$@" 2>&1; echo "status $?"); }
-list_has() { run node list && grep -Eq -- "$1" <<<"$out"; }
-await() { until_ok 120 list_has "$2"; expect "$1" "$2"; } # WHAT PATTERN
+simworkers=$BUILD/tests/simworkers
+await() { eventually "$1" prints_line "$2" "$triarch" node list; } # WHAT PATTERN
 sync_now() { "$triarch" node sync --root "$dir/$1" "${@:2}" >>"$dir/$1.log" 2>&1; } # WORKER [OPTION]
 config_of() { cat "$dir/$1/var/lib/kubelet/config.yaml"; }
 set_ready() { kubectl patch node "$1" --subresource status -p '{"status": {"conditions": [{"type": "Ready", "status": "'"$2"'"}]}}' >/dev/null; }
-check() { if "${@:2}"; then ok "$1"; else bad "$1"; fi; }
 coordinate() { "$triarch" node coordinate >>"$dir/coordinator.log" 2>&1 & coordinator=$!; }
 is_published() { kubectl -n kube-system get configmap triarch-workers -o yaml 2>&1 | grep -q "\"generation\": $1,"; }
 begin() { # GENERATION SED_SCRIPT [KUBELET_SETTING]
 	wait "$coordinator"
 	generation "$@"
 	coordinate
-	until_ok 60 is_published "$1" || bad "generation $1 is published" "$(tail -n 3 "$dir/coordinator.log")"
+	wait_for 60 is_published "$1" || bad "generation $1 is published" "$(tail -n 3 "$dir/coordinator.log")"
 }
 
 start_master
@@ -35,7 +27,7 @@ echo 'podPidsLimit: 500' >>"$dir/w2/var/lib/kubelet/config.yaml"
 # --- the first contact; w4 never syncs
 for name in w1 w2 w3; do sync_now $name; done
 coordinate
-until_ok 60 is_published 1
+wait_for 60 is_published 1
 for name in w1 w2 w3; do sync_now $name; done
 await "workers that have the configuration are not changed" '^w3 +worker +Ready +v1.33.4 +[0-9][^ ]+ +1 +synced$'
 expect "a worker without the timer is manual" '^w4 +worker +Ready +v1.33.4 +- +- +manual$'
@@ -47,11 +39,11 @@ lock=$dir/w1/run/triarch-node-images/none.lock
 sees_no_list() { [ -e "$lock" ] && ! flock -ns "$lock" true; }
 "$simworkers" watches "$dir" 1 &
 watcher=$!
-check "a worker may watch the list before it exists" until_ok 60 sees_no_list
+check "a worker may watch the list before it exists" wait_for 60 sees_no_list
 kubectl -n kube-system create configmap triarch-images >/dev/null
-check "it sees the new list" until_ok 60 flock -ns "$lock" true
+check "it sees the new list" wait_for 60 flock -ns "$lock" true
 kubectl -n kube-system delete configmap triarch-images >/dev/null
-check "and its deletion" until_ok 60 sees_no_list
+check "and its deletion" wait_for 60 sees_no_list
 kill $watcher
 
 # --- w1's kubelet does not come back; w3 is off
@@ -64,7 +56,7 @@ first=$!
 await "no worker changes before all have prepared" '1 of 3 prepared; w2 has not reported yet'
 sync_now w2
 wait $first
-run node rollout
+invoke node rollout
 expect "the rollout halts with the reason" 'rollout failed on worker w1: not healthy after 1 s: the kubelet does not renew its Lease.*rollout retry'
 check "w1 has restored its file" [ "$(config_of w1)" = "$before" ]
 await "and is uncordoned" '^w1 +worker +Ready +.* 1 +failed$'
@@ -77,7 +69,7 @@ begin 3 "/^kind: AgentConfiguration/a bundleKeys: [$(openssl genpkey -algorithm 
 sync_now w2
 "$triarch" node sync --root "$dir/w1" --wait >>"$dir/w1.log" 2>&1 &
 first=$!
-until_ok 60 grep -q 'maxPods: 60' "$dir/w1/var/lib/kubelet/config.yaml"
+wait_for 60 grep -q 'maxPods: 60' "$dir/w1/var/lib/kubelet/config.yaml"
 kill -KILL $first $coordinator
 wait $first $coordinator 2>/dev/null
 report_of() { kubectl get node "$1" -o jsonpath='{.metadata.annotations.triarch\.dev/sync}'; }
@@ -94,14 +86,14 @@ sync_now w2 --wait &
 sync_now w1 --wait
 out=$(<"$dir/w1.log")
 expect "an interrupted change is rolled back and repeated" 'previous change was interrupted'
-run node rollout
+invoke node rollout
 expect "the rollout completes" '^workers: 2 of 3 updated$'
 expect "a worker that is off is named" '^workers: w3 is not Ready, and is updated when it returns$'
 expect "and is not a failure" '^status 0$'
 out=$(config_of w2 | grep -E 'maxPods|podPids' | xargs)
 expect "a worker keeps its own value" '^maxPods: 60 podPidsLimit: 500$'
 await "and says so" '^w2: keeps its own podPidsLimit$'
-run init phase install --root "$dir/w2" --download --dry-run
+invoke init phase install --root "$dir/w2" --download --dry-run
 expect "a worker has received bundleKeys" 'requires a signed bundle'
 
 # --- w3 returns
@@ -122,13 +114,11 @@ sync_now w3
 await "a worker that cannot start its run says why" '^w3: .*sync.json: the file is corrupt'
 kubectl create serviceaccount default >/dev/null
 kubectl run bare --image web --overrides '{"spec": {"nodeName": "w4"}}' >/dev/null
-run node remove w4 --timeout 1s
+invoke node remove w4 --timeout 1s
 expect "a drain that times out names the pod" 'failed to drain w4 .*default/bare has no controller.*The node was not removed$'
 await "and is undone" '^w4 +worker +Ready +v'
 set_ready w4 Unknown
-run node remove w4
+invoke node remove w4
 expect "a worker that is off is removed" '^w4 was removed'
-run node remove w4
+invoke node remove w4
 expect "an unknown name is refused" 'there is no node w4'
-[ "$failed" = 0 ] || tail -n 20 "$dir"/{coordinator,w?}.log
-exit "$failed"

@@ -8,7 +8,7 @@ from frames import (BROADCAST, GROUP, GROUP_MAC, HEADER, PORT, TAG, VRRP, arp, e
 from world import CLIENT, HOSTILE, NODES, VIP, VRID, address, wait
 
 ETHERTYPE_IPV4, ETHERTYPE_ARP = 0x0800, 0x0806
-FLOOD_S = 3 if os.environ.get("TEST_LONG") else 1
+FLOOD_S = 3 if os.environ.get("TEST_CASE") == "full" else 1
 CLUSTER, GROUP_AT, SOURCE, DESTINATION, BOOT, SEQUENCE = 8, 24, 28, 36, 44, 52
 
 

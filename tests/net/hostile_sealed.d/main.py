@@ -6,15 +6,15 @@ import time
 
 from attacks import Attacker
 from frames import Overheard, Sender
-from world import INTERVAL_S, NODES, Stalls, World, now_ns, wait
+from world import INTERVAL_S, NODES, World, now_ns, stalled_ms, wait
 
 SLACK_MS = 50           # scheduling, on a machine that also makes the flood
 LINES_MAX = 6           # that one attack may add to one agent's journal
 MEMORY_KIB = 512        # that one attack may add to one agent's memory
 SENDS_MAX = 500         # datagrams per second of one agent, whatever it hears: they are 30 in peace
-TRIES = 4
+TRIES = 3
 QUIET_S = 0.4           # after an attack, to be sure that nothing follows
-STARTS = 5 if os.environ.get("TEST_LONG") else 3
+STARTS = 5
 
 # What is tried, and as what it is printed. Each from a state with one owner.
 ATTACKS = (
@@ -45,8 +45,8 @@ ATTACKS = (
 
 
 class Test:
-    def __init__(self, world, attacker, stalls):
-        self.w, self.a, self.stalls, self.failed = world, attacker, stalls, False
+    def __init__(self, world, attacker):
+        self.w, self.a, self.failed = world, attacker, False
 
     def snapshot(self):
         running = list(self.w.agent)
@@ -82,13 +82,13 @@ class Test:
 
     def attack(self, name, act, stay=lambda: NODES):
         """One attack. What happens while the machine itself stands still proves nothing: then once more."""
-        for _ in range(TRIES):
+        for left in reversed(range(TRIES)):
             begin = now_ns()
             cost, problems = self.one_attack(act, stay)
-            stall = self.stalls.longest_ms(begin)
-            if not problems or not stall:
+            stall = stalled_ms(begin)
+            if not problems or not stall or not left:
                 break
-            print(f"        {name}: {'; '.join(problems)}, but the machine stood still for {stall:.0f} ms: again")
+            print(f"        {name}: {'; '.join(problems)}, but the machine stood still for {stall:.0f} ms: measured again")
         self.verdict(name, cost, problems)
 
     def one_attack(self, act, stay):
@@ -160,7 +160,7 @@ class Test:
             heard, started = len(self.a.overheard.all), now_ns()
             claims = lambda: [d for d in self.a.overheard.all[heard:] if d.is_active_claim()]
             return (claims()[0].at - started) / 1e6 if wait(5, claims) else 5000
-        for _ in range(TRIES):
+        for left in reversed(range(TRIES)):
             quiet, noisy, since = [], [], now_ns()
             for _ in range(STARTS):
                 quiet.append(begin())
@@ -169,10 +169,10 @@ class Test:
                 self.w.settled()
             middle = [sorted(v)[len(v) // 2] for v in (quiet, noisy)]
             late = middle[1] >= middle[0] + 2 * INTERVAL_S * 1000 + SLACK_MS
-            stall = self.stalls.longest_ms(since, busy=True)
-            if not late or not stall:
+            stall = stalled_ms(since, busy=True)
+            if not late or not stall or not left:
                 break
-            print(f"        the first owner after {middle[1]:.0f} ms, but processes had to wait for {stall:.0f} ms: again")
+            print(f"        the first owner after {middle[1]:.0f} ms, but the machine stood still for {stall:.0f} ms: measured again")
         self.verdict("replay of all lives while all three start",
                      "first owner, median of {2}, after {1:.0f} ms; without {0:.0f} ms".format(*middle, STARTS),
                      [f"the sessions are late: {noisy}"] if late else [])
@@ -216,15 +216,13 @@ def main():
     build = os.path.realpath(os.environ.get("BUILD", "build/release"))
     os.sched_setscheduler(0, os.SCHED_RR | os.SCHED_RESET_ON_FORK, os.sched_param(20))
     world = World(build, directory)
-    stalls = Stalls(directory + "/stalls")
     overheard = Overheard([n + "-br" for n in NODES])
     try:
         attacker = Attacker(world, Sender("h0", directory, build + "/tests/flood"), overheard, seed)
-        return Test(world, attacker, stalls).run(sys.argv[1:])
+        return Test(world, attacker).run(sys.argv[1:])
     finally:
         overheard.end()
         world.end()
-        stalls.end()
 
 
 sys.exit(main())

@@ -16,7 +16,7 @@ import time
 
 NODES = ("n1", "n2", "n3")
 VIP, VRID, ECHO_PORT, INTERVAL_S = "10.78.0.100", 51, 7, 0.1
-PARENT, STALL_NS = os.getpid(), 30_000_000
+STALL_MS = 25
 HOSTILE, CLIENT, STRANGER = "10.78.0.66", "10.78.0.50", "h0"
 
 
@@ -36,43 +36,13 @@ def now_ns():
     return time.clock_gettime_ns(time.CLOCK_MONOTONIC)
 
 
-class Stalls:
-    """How long the machine itself stood still: what even a process of the highest priority had to wait on one of its
-    processors. "busy" is what a process like any other had to wait, as an agent is one while it starts."""
-
-    def __init__(self, path):
-        self.path, self.children = path, []
-        open(path, "w").close()
-        for processor in (*os.sched_getaffinity(0), None):
-            child = os.fork()
-            if not child:
-                os._exit(self.watch(processor))
-            self.children.append(child)
-
-    def watch(self, processor):
-        kind = "busy" if processor is None else "machine"
-        if processor is not None:
-            os.sched_setaffinity(0, {processor})
-            os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(90))
-        with open(self.path, "a", buffering=1) as out:
-            last = now_ns()
-            while os.getppid() == PARENT:
-                time.sleep(0.005)
-                now = now_ns()
-                if now - last > STALL_NS:
-                    out.write(f"{now} {now - last} {kind}\n")
-                last = now
-        return 0
-
-    def longest_ms(self, since_ns, busy=False):
-        with open(self.path) as file:
-            return max((int(length) / 1e6 for at, length, kind in map(str.split, file)
-                        if int(at) > since_ns and (busy or kind == "machine")), default=0)
-
-    def end(self):
-        for child in self.children:
-            os.kill(child, signal.SIGKILL)
-            os.waitpid(child, 0)
+def stalled_ms(since_ns, busy=False):
+    """Returns the longest stall in the log of tests/stall.c, or 0 if it is too short to explain a miss."""
+    with open(os.environ["STALLS"]) as file:
+        stalls = [line.split() for line in file if line != "ready\n"]
+    longest = max((float(end) - float(begin) for begin, end, kind in stalls
+                   if float(end) * 1e6 > since_ns and (busy or kind == "machine")), default=0)
+    return longest if longest >= STALL_MS else 0
 
 
 def wait(seconds, condition):

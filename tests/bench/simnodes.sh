@@ -1,8 +1,9 @@
-# Sourced after node_loss.sh: three members, and $workers simulated workers with ten Services each (simnodes.py).
+# Three members, and $workers simulated workers with ten Services each (simnodes.py).
 #
 # The kernel of host 4 answers for all workers. No controller manager runs, so only the members change the objects. No agent
 # runs and no Lease is renewed, so nothing but the probes keeps a node from a verdict.
-# shellcheck shell=bash disable=SC2154,SC2034 # the variables of hosts.sh and node_loss.sh
+# shellcheck disable=SC2154,SC2034 # the caller sets workers, and uses endpoints_per_worker
+. "$(dirname "${BASH_SOURCE[0]}")/../net/node_loss.sh"
 
 simulator=$(realpath "$(dirname "${BASH_SOURCE[0]}")/simnodes.py")
 endpoints_per_worker=30
@@ -12,8 +13,6 @@ members_watch() { [ "$(grep -ls 'watching the nodes' "$dir"/member?.log | wc -l)
 
 start_simulation() {
 	local i
-	trap 'remove_hosts 2>/dev/null; umount -l /etc; rm -rf "$dir"' EXIT
-	KEEP=1 # until /etc is unmounted
 	build_hosts 4
 	start_api_with_etcd
 	must ip -n h4 route add local 10.78.0.0/16 dev lo

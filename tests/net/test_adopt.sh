@@ -176,6 +176,10 @@ go_back() {
 	measure "undo on the active machine" 3000
 }
 
+reports_difference() { # I
+	wait_for 30 grep -qs '10.77.0.1 dropped: authentication type or password differs' "$dir/a$1/log" || fail "agent $1 does not report the difference"
+}
+
 # keepalived on host 1 has a password. The agent on host 2 has another one, and the agent on host 3 has none.
 wrong_passwords() {
 	local i password passwords=([1]=hunter21 hunter22 '') key
@@ -188,12 +192,14 @@ wrong_passwords() {
 	key=$dir/r2/etc/triarch/vrrp.key
 	[ "$(stat -c %a "$key")" = 640 ] || fail "the password file has mode $(stat -c %a "$key")"
 	mv "$key" "$dir/key"
-	for i in 2 3; do run_agent $i; done
+	# One agent at a time: the log names only one sender of each kind of dropped packet.
+	run_agent 3
+	reports_difference 3
+	stop_agent 3
+	run_agent 2
 	wait_for 30 grep -qs 'failed to read the VRRP password' "$dir/a2/log" && wait_for 30 state_is 2 initialize || fail "the router starts without its password"
 	mv "$dir/key" "$key"
-	for i in 2 3; do
-		wait_for 30 grep -qs '10.77.0.1 dropped: authentication type or password differs' "$dir/a$i/log" || fail "agent $i does not report the difference"
-	done
+	reports_difference 2
 	wait_for 30 grep -q 'invalid passwd' "$dir/1" || fail "keepalived does not reject the wrong password"
 	ctl 2 status -o json >"$dir/status" || fail "status fails"
 	! grep -rE 'hunter2|68756e74657232' "$dir/status" "$dir"/a[23] "$dir/adopt2" || fail "a password is revealed"

@@ -174,6 +174,23 @@ int dns_perform(struct kube *k, const struct dns_pods *pods, const struct dns_pl
         return r;
 }
 
+static void withdraw(struct kube *k, const struct dns_pod *pod) {
+        const struct kube_ref ref = pod_ref(pod->name);
+        CLEANUP(jread_decref) json_t *patch = NULL;
+        struct error unused;
+
+        patch = json_pack("{s:{s:s}, s:{s:[{s:s, s:s, s:s}]}}", "metadata", "uid", pod->uid, "status",
+                          "conditions", "type", "Ready", "status", "False", "reason", "Terminating");
+        if (patch)
+                (void)kube_patch_status(k, &ref, patch, &unused);
+}
+
+void dns_withdraw_drained(struct kube *k, const struct dns_pods *pods) {
+        for (size_t i = 0; i < pods->n; i++)
+                if (dns_is_drained(pods, &pods->v[i], time(NULL)))
+                        withdraw(k, &pods->v[i]);
+}
+
 /* ---- evacuation ---- */
 
 int dns_evacuate_step(struct kube *k, const char *node, struct error *e) {
@@ -185,6 +202,7 @@ int dns_evacuate_step(struct kube *k, const char *node, struct error *e) {
 
         if ((r = dns_pods_load(k, &pods, e)) < 0 || (pods.n && (r = kube_list(k, &all_nodes, &nodes, e)) < 0))
                 return r;
+        dns_withdraw_drained(k, &pods);
         plan = dns_plan_evacuate(&pods, nodes, node, time(NULL));
         return (r = dns_perform(k, &pods, &plan, e)) < 0 ? r : (int)plan.action;
 }
@@ -231,19 +249,22 @@ void dns_evacuate_removed(const char *node, const char *prefix) {
                 clean_line(stdout, "%s CoreDNS is still on %s: %s", prefix, node, e.message);
 }
 
-static bool is_rolling(struct kube *k) {
+/* Returns true while the rolling update continues. */
+static bool follow_rollout(struct kube *k) {
         const struct kube_ref ref = { "apps/v1", "Deployment", DNS_NAMESPACE, "coredns" };
         CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
         CLEANUP(jread_decref) json_t *deployment = NULL;
         struct error e;
 
-        return kube_get(k, &ref, &deployment, &e) == 0 && dns_pods_load(k, &pods, &e) == 0 &&
-               dns_is_rolling(&pods, deployment);
+        if (kube_get(k, &ref, &deployment, &e) < 0 || dns_pods_load(k, &pods, &e) < 0)
+                return false;
+        dns_withdraw_drained(k, &pods);
+        return dns_is_rolling(&pods, deployment);
 }
 
 void dns_await_rollout(struct kube *k) {
         struct waiting w = wait_begin(DNS_START_S * UINT64_C(1000000), PAUSE_MS);
 
-        while (is_rolling(k) && wait_more(&w))
+        while (follow_rollout(k) && wait_more(&w))
                 ;
 }

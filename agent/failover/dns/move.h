@@ -21,6 +21,11 @@ json_t *dns_surge_pod(const struct dns_pods *pods, const struct dns_plan *plan, 
  * describes the step for the operator. */
 int dns_perform(struct kube *k, const struct dns_pods *pods, const struct dns_plan *plan, struct error *e);
 
+/* Marks drained pods as not ready while they still answer. kube-proxy keeps the UDP conntrack entries of a
+ * terminating pod for as long as it is ready, and the kubelet changes that only after the pod has exited. A
+ * query that reuses a source port in between would be lost. Failures are ignored. */
+void dns_withdraw_drained(struct kube *k, const struct dns_pods *pods);
+
 /* Performs the next step that moves CoreDNS off a node, and returns its enum dns_action. The evacuation is
  * finished when that is DNS_DONE or DNS_STAYS. e->message describes every action except DNS_DONE. */
 int dns_evacuate_step(struct kube *k, const char *node, struct error *e);

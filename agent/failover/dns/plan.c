@@ -150,6 +150,11 @@ struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nod
         return step(self.cordoned ? DNS_EVICT : DNS_CORDON, p);
 }
 
+bool dns_is_drained(const struct dns_pods *pods, const struct dns_pod *pod, time_t now) {
+        /* Without a ready pod, kube-proxy uses the terminating ones. */
+        return pod->terminating && pod->serving && now - pod->deleted >= DNS_DRAIN_S && ready_pod(pods, "");
+}
+
 bool dns_is_rolling(const struct dns_pods *pods, const json_t *deployment) {
         const json_t *status = json_object_get(deployment, "status");
         bool rolling = json_int(status, "observedGeneration") <

@@ -10,6 +10,7 @@ enum {
         DNS_START_S = 120,         /* how long a pod may need to become ready, including the image pull */
         DNS_SPREAD_RETRY_S = 600,  /* pause after a failed move */
         DNS_EVACUATE_RETRY_S = 60, /* the same for an evacuation, which uses its fallback meanwhile */
+        DNS_DRAIN_S = 2,           /* for the queries in flight to a deleted pod, which exits after 5 s */
 };
 
 enum dns_action {
@@ -41,6 +42,9 @@ struct dns_plan dns_plan_spread(const struct dns_pods *pods, const json_t *nodes
  * pod, because no lookup depends on the node then. */
 struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nodes, const char *node,
                                   time_t now);
+
+/* Checks whether a terminating pod gets no new clients any more, but still counts as serving. */
+bool dns_is_drained(const struct dns_pods *pods, const struct dns_pod *pod, time_t now);
 
 /* Checks whether a rolling update of the Deployment still has to stop pods that may answer queries. */
 bool dns_is_rolling(const struct dns_pods *pods, const json_t *deployment);

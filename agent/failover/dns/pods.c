@@ -34,9 +34,11 @@ bool dns_pod_parse(const json_t *object, struct dns_pod *ret) {
                         !strcmp(json_text(kube_condition(object, "PodScheduled"), "status"), "False"),
                 .created = time_text_seconds(json_text(meta, "creationTimestamp")),
                 .move_failed = time_text_seconds(json_text(notes, DNS_FAILED)),
+                .deleted = time_text_seconds(json_text(meta, "deletionTimestamp")) -
+                           (int32_t)json_int(meta, "deletionGracePeriodSeconds"),
+                .serving = !strcmp(json_text(kube_condition(object, "Ready"), "status"), "True"),
         };
-        ret->ready =
-                !ret->terminating && !strcmp(json_text(kube_condition(object, "Ready"), "status"), "True");
+        ret->ready = ret->serving && !ret->terminating;
         return !strcmp(json_text(meta, "namespace"), DNS_NAMESPACE) &&
                !strcmp(json_text(labels, APP_LABEL), APP) && strcmp(phase, "Succeeded") != 0 &&
                strcmp(phase, "Failed") != 0;

@@ -18,9 +18,11 @@ struct dns_pod {
         const char *replica_set, *replica_set_uid; /* the owner; "" if triarch cannot move the pod */
         const char *replaces, *surge_hash;         /* set only until the ReplicaSet adopts a surge pod */
         const json_t *spec;
-        bool ready; /* false for a terminating pod */
+        bool ready;   /* false for a terminating pod */
+        bool serving; /* the Ready condition, which a terminating pod keeps */
         bool terminating, unschedulable;
         time_t created, move_failed; /* move_failed 0: never */
+        time_t deleted;              /* when a terminating pod began to terminate */
 };
 struct dns_pods {
         json_t *objects;

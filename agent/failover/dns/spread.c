@@ -45,7 +45,10 @@ bool dns_spread(struct dns_spreader *s, struct kube *k, const struct config *c, 
         kube_limits(k, READ_MS, 0);
         r = dns_pods_load(k, &s->pods, e); /* `triarch status` reports the API server's health */
         s->list_us = monotonic_us() + (r == 0 && is_settled(&s->pods) ? CALM_US : LIST_US);
-        if (r < 0 || monotonic_us() < s->move_us || !dns_needs_spreading(&s->pods))
+        if (r < 0)
+                return false;
+        dns_withdraw_drained(k, &s->pods);
+        if (monotonic_us() < s->move_us || !dns_needs_spreading(&s->pods))
                 return false;
         if ((r = spread(s, k, c, e)) < 0)
                 s->move_us = monotonic_us() + CALM_US;

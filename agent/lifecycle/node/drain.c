@@ -113,7 +113,7 @@ static bool waits_for_dns(struct kube *k, const struct drain *d, const char *sin
         if (!d->moves_dns || time(NULL) - time_text_seconds(since) > DNS_EVACUATE_S)
                 return false;
         r = dns_evacuate_step(k, d->node, e);
-        return r != DNS_DONE && r != DNS_STAYS && !(r == DNS_TERMINATING && d->stays_up);
+        return r != DNS_DONE && r != DNS_STAYS;
 }
 
 int drain_node(struct kube *k, const struct drain *d, struct error *e) {

@@ -13,7 +13,6 @@ struct drain {
         const char *reason; /* value of DRAIN_MARK: "upgrade" or "maintenance" */
         bool no_eviction;   /* delete the pods, including those without a controller */
         bool moves_dns;     /* move CoreDNS by agent/failover/dns/move.h instead of evicting it */
-        bool stays_up;      /* containers keep running, so a replaced CoreDNS pod may terminate later */
 };
 
 /* Cordons the node without evicting anything. */

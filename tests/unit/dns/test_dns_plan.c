@@ -239,11 +239,43 @@ static void test_masters_agree_on_the_surge_pods_name(void **state) {
         assert_string_not_equal(names[0], names[2]);
 }
 
+static void test_a_deleted_pod_is_withdrawn_before_it_exits(void **state) {
+        static const struct {
+                struct cluster cluster;
+                int deleted_ago;
+                bool drained;
+        } rows[] = {
+                { { { POD("p1", "a", .terminating = true), POD("p2", "b") }, { A_B } }, 2, true },
+                { { { POD("p1", "a", .terminating = true), POD("p2", "b") }, { A_B } }, 1, false },
+                { { { POD("p1", "a", .terminating = true) }, { A_B } }, 2, false },
+                { { { POD("p1", "a", .terminating = true, .unready = true), POD("p2", "b") }, { A_B } },
+                  2,
+                  false },
+                { { { POD("p1", "a"), POD("p2", "b") }, { A_B } }, 2, false },
+        };
+        enum { GRACE_S = 30 }; /* ends at NOW */
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
+                json_t *object;
+
+                json_decref(load(&rows[i].cluster, &pods));
+                object = json_array_get(pods.objects, 0);
+                json_object_set_new(json_object_get(object, "metadata"), "deletionGracePeriodSeconds",
+                                    json_integer(GRACE_S));
+                assert_true(dns_pod_parse(object, pods.v));
+                assert_int_equal(dns_is_drained(&pods, pods.v, NOW - GRACE_S + rows[i].deleted_ago),
+                                 rows[i].drained);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_spread),
                 cmocka_unit_test(test_evacuate),
                 cmocka_unit_test(test_rollout),
+                cmocka_unit_test(test_a_deleted_pod_is_withdrawn_before_it_exits),
                 cmocka_unit_test(test_surge_pod_keeps_the_operators_affinity),
                 cmocka_unit_test(test_masters_agree_on_the_surge_pods_name),
         };

@@ -194,8 +194,7 @@ static bool is_drained(struct stage *x) {
         const struct drain drain = { .node = x->config->node_name,
                                      .reason = "upgrade",
                                      .no_eviction = x->record->options.no_eviction,
-                                     .moves_dns = !x->config->dns_disabled,
-                                     .stays_up = true };
+                                     .moves_dns = !x->config->dns_disabled };
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error why;
         int r;

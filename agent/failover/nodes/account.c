@@ -7,9 +7,12 @@
 
 const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOSS_OBJECT };
 
-/* An empty ConfigMap that exists only with LOSS_ACCESS_ACT. The workers' own ConfigMap would not do: it
- * changes only in a rollout, and an upgrade of the package starts none. */
+/* An empty ConfigMap that exists only with LOSS_ACCESS_ACT. It serves the first workers of a cluster, whose
+ * own ConfigMap does not exist yet. */
 #define ENABLED LOSS_OBJECT "-enabled"
+/* An annotation of the workers' ConfigMap: "true" or "false". Its data would not do: that changes only in a
+ * rollout, and an upgrade of the package starts none. */
+#define ENABLED_NOTE "triarch.dev/node-failover-enabled"
 
 // clang-format off
 #define WRITER LOSS_OBJECT "-endpoints"
@@ -62,9 +65,32 @@ static int reconcile_object(struct kube *k, const json_t *object, bool wanted, s
         return r == -ENOENT ? 0 : r;
 }
 
-int loss_read_enabled(struct kube *k, bool *ret, struct error *e) {
-        int r = kube_get(k, &(struct kube_ref){ "v1", "ConfigMap", "kube-system", ENABLED }, NULL, e);
+static const char *note_of(const json_t *workers_map) {
+        return json_text(json_at(workers_map, "metadata", "annotations"), ENABLED_NOTE);
+}
 
+int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e) {
+        const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", "triarch-workers" };
+        CLEANUP(jread_decref) json_t *map = NULL, *patch = NULL;
+        const char *note = enabled ? "true" : "false";
+        int r = kube_get(admin, &ref, &map, e);
+
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        if (!strcmp(note_of(map), note))
+                return 0;
+        patch = json_pack("{s:{s:{s:s}}}", "metadata", "annotations", ENABLED_NOTE, note);
+        return patch ? kube_patch(admin, &ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
+}
+
+int loss_read_enabled(struct kube *k, const json_t *workers_map, bool *ret, struct error *e) {
+        int r;
+
+        if (*note_of(workers_map)) {
+                *ret = !strcmp(note_of(workers_map), "true");
+                return 0;
+        }
+        r = kube_get(k, &(struct kube_ref){ "v1", "ConfigMap", "kube-system", ENABLED }, NULL, e);
         *ret = r == 0;
         return r == -ENOENT ? 0 : r;
 }

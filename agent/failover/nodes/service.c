@@ -32,10 +32,11 @@ struct service {
         struct kube_watch *watch;
         struct kube_identity who; /* borrows the next three */
         char server[CONFIG_URL_SIZE], *ca, *token;
-        bool remote;          /* uses the control plane endpoint, because there is no local API server */
-        bool unreachable;     /* the last attempt got no response */
-        bool has_quorum;      /* at the last check; a watch stays open without one */
-        int64_t connected_us; /* the end of the last attempt */
+        bool remote;           /* uses the control plane endpoint, because there is no local API server */
+        bool unreachable;      /* the last attempt got no response */
+        bool has_quorum;       /* at the last check; a watch stays open without one */
+        int64_t connected_us;  /* the end of the last attempt */
+        bool workers_informed; /* of the mode, since the configuration was last read */
         unsigned round;
         struct loss_state published;
 };
@@ -186,6 +187,20 @@ static void spread_dns(struct service *s) {
                         n->runs_dns = true;
 }
 
+static void inform_workers(struct service *s) {
+        struct monitor *m = &s->monitor;
+        struct error e;
+        int r;
+
+        if (s->workers_informed || !s->watch || m->config->witness)
+                return;
+        s->workers_informed = true; /* a failure is retried after a minute */
+        kube_limits(m->admin, CHECK_MS, 0);
+        r = loss_publish_enabled(m->admin, m->access == LOSS_ACCESS_ACT, &e);
+        if (r < 0 && !admission_api_is_down(r, &e))
+                monitor_log(m, "failed to publish nodeFailover for the workers: %s", e.message);
+}
+
 static void publish(struct service *s) {
         const time_t now = time(NULL), age = now - s->published.updated;
         struct loss_state state;
@@ -224,6 +239,7 @@ static void run_round(struct service *s) {
         if (urgent)
                 return;
         spread_dns(s);
+        inform_workers(s);
         if (s->round % (s->has_quorum && !is_detour(s) ? RELOAD_ROUNDS : RECHECK_ROUNDS) == 0)
                 check_connection(s);
 }
@@ -254,6 +270,7 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &m->admin, e) < 0)
                 return RETRY_MS; /* admin.conf may not exist yet */
         m->config = c;
+        s->workers_informed = false;
         m->grace = node_grace_read("", c);
         if (syn_timeout_set(c->node_failover == NODE_FAILOVER_ENABLED, e) < 0)
                 monitor_log(m, "%s", e->message);

@@ -15,6 +15,7 @@
 enum { CALL_MS = 5000, ROOT_MAX = PATH_MAX / 2 };
 
 void sync_done(struct sync *s) {
+        json_decref(s->config_map);
         kube_free(s->kube);
         json_decref(s->node_object);
         config_free(s->joined);
@@ -177,6 +178,8 @@ int sync_read_desired(struct sync *s, struct error *e) {
 
         node_desired_done(&s->desired);
         s->desired = (struct node_desired){ 0 };
+        json_decref(s->config_map);
+        s->config_map = json_incref(map);
         if (r < 0)
                 return r == -ENOENT || r == -EPERM ? 0 : r;
         return node_desired_parse(text, strlen(text), &s->desired, e);

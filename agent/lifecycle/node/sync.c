@@ -104,7 +104,7 @@ static void follow_node_failover(struct sync *s, enum sync_mode mode) {
         bool enabled;
         int r;
 
-        if (*s->root || mode == SYNC_REPORT || loss_read_enabled(s->kube, &enabled, &e) < 0)
+        if (*s->root || mode == SYNC_REPORT || loss_read_enabled(s->kube, s->config_map, &enabled, &e) < 0)
                 return;
         r = syn_timeout_set(enabled, &e);
         if (r < 0 && (r != -EOPNOTSUPP || mode != SYNC_WAIT))
@@ -118,9 +118,11 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
                 return r;
         if (s->node.role != NODE_WORKER)
                 return error_set(e, EXIT_FAILED, "node %s is a master. Run the command on a worker", s->name);
+        if ((r = sync_read_desired(s, e)) == -EAGAIN)
+                return r;
         follow_node_failover(s, mode);
-        if ((r = sync_read_desired(s, e)) < 0)
-                return r == -EAGAIN ? r : report_blocked(s, r, e);
+        if (r < 0)
+                return report_blocked(s, r, e);
         if (!s->desired.spec.config)
                 return sync_report(s, SYNC_IDLE, NULL, e);
         if (sync_has_failed(s) && s->node.report.state == SYNC_APPLYING &&

@@ -15,6 +15,7 @@ struct sync {
         struct kube *kube;
         struct node_view node;
         json_t *node_object;   /* as sync_read_node() has read it */
+        json_t *config_map;    /* as sync_read_desired() has read it; may be NULL */
         struct config *joined; /* from the join journal; NULL if kubeadm joined this worker */
         struct sync_journal journal;
         struct node_desired desired; /* its spec's config is NULL if nothing is published */

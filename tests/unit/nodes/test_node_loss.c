@@ -1,6 +1,7 @@
 /* Tests the cases of a node's loss that tests/sim/loss_sim.c and tests/net/test_dns.sh leave out. */
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
+#include "agent/failover/nodes/account.h"
 #include "agent/failover/nodes/ballot.h"
 #include "agent/failover/nodes/grace.h"
 #include "agent/failover/nodes/selection.h"
@@ -172,6 +173,19 @@ static void test_a_longer_grace_period_leaves_the_node_ready(void **state) {
         }
 }
 
+static void test_workers_learn_the_mode_without_a_request(void **state) {
+        CLEANUP(jread_decref) json_t *on = NULL, *off = NULL;
+        bool enabled = false;
+
+        (void)state;
+        on = parse("{'metadata': {'annotations': {'triarch.dev/node-failover-enabled': 'true'}}}");
+        off = parse("{'metadata': {'annotations': {'triarch.dev/node-failover-enabled': 'false'}}}");
+        assert_int_equal(loss_read_enabled(NULL, on, &enabled, NULL), 0);
+        assert_true(enabled);
+        assert_int_equal(loss_read_enabled(NULL, off, &enabled, NULL), 0);
+        assert_false(enabled);
+}
+
 static void test_each_member_has_one_vote(void **state) {
         CLEANUP(jread_decref)
         json_t *ballots = parse("{'data': {'b': '5 a', 'c': '7 a a  x', 'removed': '9 a'}}");
@@ -317,6 +331,7 @@ int main(void) {
                                                 tmp_teardown),
                 cmocka_unit_test(test_a_name_stays_until_the_loss_is_confirmed),
                 cmocka_unit_test(test_each_member_has_one_vote),
+                cmocka_unit_test(test_workers_learn_the_mode_without_a_request),
                 cmocka_unit_test(test_a_withdrawal_leaves_a_ready_endpoint),
                 cmocka_unit_test(test_above_the_limit_only_kube_system_is_cached),
                 cmocka_unit_test(test_the_agents_can_veto),

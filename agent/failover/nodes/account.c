@@ -5,6 +5,9 @@
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
+#define FALLBACK LOSS_OBJECT "-votes"
+
+const struct kube_ref loss_fallback_ref = { "coordination.k8s.io/v1", "Lease", "kube-system", FALLBACK };
 const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOSS_OBJECT };
 
 /* An empty ConfigMap that exists only with LOSS_ACCESS_ACT. It serves the first workers of a cluster, whose
@@ -39,6 +42,10 @@ static const char *const objects[] = {
                 OBJECT("v1", "ConfigMap", LOSS_OBJECT, IN("kube-system"))
                 GRANT("Role", IN("kube-system"),
                       "apiGroups: [''], resources: [configmaps], resourceNames: [" LOSS_OBJECT "], verbs: [get, patch]")
+                OBJECT("coordination.k8s.io/v1", "Lease", FALLBACK, IN("kube-system"))
+                RBAC("Role", FALLBACK, IN("kube-system")) /* older releases overwrite the Role above */
+                "rules: [{apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [" FALLBACK "], verbs: [patch]}]\n"
+                BINDING("RoleBinding", "Role", FALLBACK, IN("kube-system"))
                 GRANT("Role", IN("kube-node-lease"), "apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]")
                 GRANT("Role", IN("default"), "apiGroups: [''], resources: [events], verbs: [create]")
                 RBAC("ClusterRole", WRITER, "")

@@ -10,7 +10,7 @@
 enum loss_access { LOSS_ACCESS_WATCH, LOSS_ACCESS_REPORT, LOSS_ACCESS_ACT }; /* each includes those before */
 enum { LOSS_TOKEN_S = 7200 };                                                /* longer than a watch lasts */
 
-extern const struct kube_ref loss_ballots_ref;
+extern const struct kube_ref loss_ballots_ref, loss_fallback_ref; /* see ballot.h */
 
 /* Grants this access, revokes any wider one, and requests a token. *ret_token is malloc'ed and secret. Errors
  * are as in agent/base/clients/kube.h. */

@@ -5,6 +5,7 @@
 
 enum {
         BALLOT_SIZE = 32768,
+        KEY_SIZE = NODE_NAME_SIZE + sizeof "/ballot",
         REACHABLE_MS = 1100, /* agents report to each other every second */
 };
 
@@ -20,6 +21,27 @@ json_t *ballot_patch(const struct cache *c, const char *own_node, int64_t now_ms
                         text_append(text, sizeof text, " %s", n->name);
         }
         return json_pack("{s:{s:s}}", "data", own_node, text);
+}
+
+static const char *annotation_of(const char *node, char out[KEY_SIZE]) {
+        snprintf(out, KEY_SIZE, "%s/ballot", node); /* only a key's prefix may be as long as a node name */
+        return out;
+}
+
+static const char *ballot_of(const json_t *ballots, const char *node) {
+        const json_t *data = json_object_get(ballots, "data");
+        char key[KEY_SIZE];
+
+        if (data)
+                return json_text(data, node);
+        return json_text(json_at(ballots, "metadata", "annotations"), annotation_of(node, key));
+}
+
+json_t *ballot_fallback_patch(const json_t *patch, const char *own_node) {
+        char key[KEY_SIZE];
+
+        return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", annotation_of(own_node, key),
+                         ballot_of(patch, own_node));
 }
 
 /* Requires the names in ascending order, so that a ballot cannot count twice for one node. */
@@ -42,16 +64,14 @@ static bool is_peer(const struct cached_node *n, const char *own_node) {
         return n->member && strcmp(n->name, own_node) != 0;
 }
 
-void ballot_count(struct cache *c, const char *own_node, const json_t *config_map, int64_t previous_ms,
+void ballot_count(struct cache *c, const char *own_node, const json_t *ballots, int64_t previous_ms,
                   int64_t now_ms) {
-        const json_t *ballots = json_object_get(config_map, "data");
-
         for (size_t i = 0; i < c->nodes.n; i++)
                 ((struct cached_node *)c->nodes.v[i])->votes = 0;
-        add_votes(c, json_text(ballots, own_node));
+        add_votes(c, ballot_of(ballots, own_node));
         for (size_t i = 0; ballots && i < c->nodes.n; i++) {
                 struct cached_node *n = c->nodes.v[i];
-                const char *ballot = json_text(ballots, n->name);
+                const char *ballot = ballot_of(ballots, n->name);
 
                 if (is_peer(n, own_node) &&
                     ballot_observe(&n->ballot, strtoull(ballot, NULL, 10), previous_ms, now_ms))

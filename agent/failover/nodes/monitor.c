@@ -22,6 +22,7 @@ enum {
         WORK_MS = 1000,    /* until no further node is begun in a round, because the ballots would expire */
         GRACE_USED_S = 15, /* of Kubernetes' grace period, when the Node is marked */
         RENEWALS_PER_LEASE = 4, /* as the kubelet does */
+        FALLBACK_FAILURES = 4,  /* a webhook that hangs looks like an election in etcd, but lasts longer */
 };
 
 static int64_t now_ms(void) {
@@ -164,19 +165,57 @@ bool monitor_assess(struct monitor *m) {
         return urgent;
 }
 
-static bool exchange_ballots(struct monitor *m) {
+static bool write_fallback(struct monitor *m, const json_t *ballot, json_t **ret_all) {
+        CLEANUP(jread_decref) json_t *patch = ballot_fallback_patch(ballot, m->config->node_name);
+        struct error e;
+        int r;
+
+        if (!patch)
+                return false;
+        /* A member whose API server is only slow must stay with the ConfigMap, where the others vote. */
+        kube_limits(m->kube, URGENT_CALL_MS, 0);
+        r = kube_patch(m->kube, &loss_fallback_ref, KUBE_PATCH_MERGE, patch, ret_all, &e);
+        m->rejected |= r == -ENOENT || r == -EPERM;
+        return r == 0;
+}
+
+/* Always tries the ConfigMap first, so that all members return to it together. Changes the client's limits.
+ */
+static int write_ballot(struct monitor *m, const json_t *patch, json_t **ret_all, struct error *e) {
+        int r;
+
+        if (m->fallback_works) /* the ballots would expire during a long wait for the webhook */
+                kube_limits(m->kube, URGENT_CALL_MS, 0);
+        r = kube_patch(m->kube, &loss_ballots_ref, KUBE_PATCH_MERGE, patch, ret_all, e);
+        m->failures = r == -EAGAIN ? m->failures + 1 : 0;
+        m->fallback_works = false;
+        if (r != -EAGAIN || (m->failures < FALLBACK_FAILURES && !admission_webhook_is_down(e)))
+                return r;
+        m->fallback_works = write_fallback(m, patch, ret_all);
+        if (!m->fallback_works)
+                return r;
+        if (!m->used_fallback || admission_webhook_is_down(e))
+                monitor_log(m, "failed to vote in the ConfigMap, and used the Lease %s instead: %s",
+                            loss_fallback_ref.name, e->message);
+        return 0;
+}
+
+static bool exchange_ballots(struct monitor *m, unsigned timeout_ms) {
         const int64_t begun_ms = now_ms();
         CLEANUP(jread_decref)
         json_t *patch = ballot_patch(&m->cache, m->config->node_name, begun_ms), *all = NULL;
         struct error e;
-        int r = patch ? kube_patch(m->kube, &loss_ballots_ref, KUBE_PATCH_MERGE, patch, &all, &e)
-                      : error_memory(&e);
+        int r = patch ? write_ballot(m, patch, &all, &e) : error_memory(&e);
+        /* A ballot that differs from the one in the other object may still be old. */
+        const int64_t previous_ms = m->fallback_works == m->used_fallback ? m->exchanged_ms : 0;
 
-        ballot_count(&m->cache, m->config->node_name, all, m->exchanged_ms, now_ms());
+        kube_limits(m->kube, timeout_ms, 0);
+        ballot_count(&m->cache, m->config->node_name, all, previous_ms, now_ms());
         m->rejected |= r == -ENOENT;
-        if (r == 0)
+        if (r == 0) {
                 m->exchanged_ms = begun_ms;
-        else if (admission_api_is_down(r, &e))
+                m->used_fallback = m->fallback_works;
+        } else if (admission_api_is_down(r, &e))
                 monitor_log(m, "cannot vote on silent nodes yet: the API server or etcd does not respond");
         else
                 check(m, r, "vote on silent nodes", &e);
@@ -324,9 +363,9 @@ void monitor_act(struct monitor *m, bool urgent) {
         kube_limits(m->kube, timeout_ms, 0);
         kube_limits(m->admin, timeout_ms, 0);
         if (has_suspect && (urgent || now_ms() - m->exchanged_ms >= POLL_MS))
-                judge(m, exchange_ballots(m), timeout_ms);
+                judge(m, exchange_ballots(m, timeout_ms), timeout_ms);
         else if (!has_suspect && m->voted)
-                exchange_ballots(m); /* if this fails, the old ballot expires */
+                exchange_ballots(m, timeout_ms); /* if this fails, the old ballot expires */
         m->voted = has_suspect;
         end_ms = now_ms() + LOSS_ROUND_MS;
         for (size_t i = 0; i < m->cache.nodes.n && now_ms() < end_ms; i++)

@@ -102,19 +102,61 @@ struct shutdown_mounts shutdown_mounts_of(const struct shutdown_providers *p, co
         return mounts;
 }
 
-/* Adds the NFS server of a volume to a set: an IP address, or NAME.NAMESPACE for the DNS name of a Service.
- */
-static int add_server(json_t *servers, const json_t *volume, struct error *e) {
-        const char *server = kube_string(volume, "nfs", "server", NULL)
-                                     ?: kube_string(volume, "csi", "volumeAttributes", "server", NULL);
-        char key[KUBE_SUBJECT_SIZE], *suffix;
+/* Removes what surrounds the host in //HOST/SHARE, HOST:PORT and [ADDRESS]:PORT. */
+static char *cut_host(char *text) {
+        text += strspn(text, "/[");
+        text[strcspn(text, "/]")] = '\0';
+        if (strchr(text, ':') == strrchr(text, ':'))
+                text[strcspn(text, ":")] = '\0';
+        return text;
+}
 
-        if (!server)
-                return 0;
-        snprintf(key, sizeof key, "%s", server);
-        if ((suffix = strstr(key, ".svc")))
-                *suffix = '\0';
-        return add_key(servers, key, e);
+int shutdown_servers_add(json_t *servers, const json_t *volume, struct error *e) {
+        const char *const places[] = {
+                kube_string(volume, "nfs", "server", NULL),
+                kube_string(volume, "iscsi", "targetPortal", NULL),
+                kube_string(volume, "csi", "volumeAttributes", "server", NULL), /* NFS */
+                kube_string(volume, "csi", "volumeAttributes", "source", NULL), /* SMB */
+        };
+        char text[KUBE_SUBJECT_SIZE];
+
+        for (size_t i = 0; i < ARRAY_SIZE(places); i++)
+                if (places[i] && *places[i]) {
+                        snprintf(text, sizeof text, "%s", places[i]);
+                        return add_key(servers, cut_host(text), e);
+                }
+        return 0;
+}
+
+/* Matches [POD.]NAME.NAMESPACE[.svc[.DOMAIN]]. */
+static bool is_dns_name_of(const char *host, const json_t *meta) {
+        char labels[KUBE_SUBJECT_SIZE + sizeof "..svc."], wanted[KUBE_SUBJECT_SIZE];
+
+        snprintf(labels, sizeof labels, ".%s.svc.", host);
+        snprintf(wanted, sizeof wanted, ".%s.%s.svc.", json_text(meta, "name"), json_text(meta, "namespace"));
+        return strstr(labels, wanted) != NULL;
+}
+
+static bool has_text(const json_t *list, const char *text) {
+        for (size_t i = 0; i < json_array_size(list); i++)
+                if (!strcmp(json_string_value(json_array_get(list, i)) ?: "", text))
+                        return true;
+        return false;
+}
+
+bool shutdown_servers_have(json_t *servers, const json_t *service) {
+        const json_t *ingress = json_object_get(json_at(service, "status", "loadBalancer"), "ingress");
+        const char *host;
+        json_t *unused;
+
+        json_object_foreach(servers, host, unused) {
+                if (has_text(json_at(service, "spec", "clusterIPs"), host) ||
+                    has_text(json_at(service, "spec", "externalIPs"), host) ||
+                    json_find(ingress, "ip", host) ||
+                    is_dns_name_of(host, json_object_get(service, "metadata")))
+                        return true;
+        }
+        return false;
 }
 
 static int read_persistent_volumes(struct shutdown_providers *p, struct kube *k, json_t *servers,
@@ -136,7 +178,7 @@ static int read_persistent_volumes(struct shutdown_providers *p, struct kube *k,
                         r = add_key(p->local_claims,
                                     claim_key(json_text(claim, "namespace"), json_text(claim, "name")).v, e);
                 else
-                        r = add_server(servers, spec, e);
+                        r = shutdown_servers_add(servers, spec, e);
                 if (r < 0)
                         return r;
         }
@@ -150,7 +192,7 @@ static int read_inline_volumes(const json_t *pods, json_t *servers, struct error
 
         json_array_foreach(pods, i, pod) {
                 json_array_foreach(json_at(pod, "spec", "volumes"), j, volume) {
-                        if ((r = add_server(servers, volume, e)) < 0)
+                        if ((r = shutdown_servers_add(servers, volume, e)) < 0)
                                 return r;
                 }
         }
@@ -159,8 +201,7 @@ static int read_inline_volumes(const json_t *pods, json_t *servers, struct error
 
 /* ---- storage systems ---- */
 
-static int add_server_pods(struct shutdown_providers *p, struct kube *k, const json_t *servers,
-                           struct error *e) {
+static int add_server_pods(struct shutdown_providers *p, struct kube *k, json_t *servers, struct error *e) {
         CLEANUP(jread_decref) json_t *services = NULL;
         const json_t *service;
         size_t i;
@@ -170,14 +211,9 @@ static int add_server_pods(struct shutdown_providers *p, struct kube *k, const j
                 return 0;
         r = kube_list(k, &(struct kube_ref){ "v1", "Service", NULL, NULL }, &services, e);
         json_array_foreach(services, i, service) {
-                const json_t *meta = json_object_get(service, "metadata");
-                const char *ip = json_text(json_object_get(service, "spec"), "clusterIP");
-                char name[KUBE_SUBJECT_SIZE];
-
-                snprintf(name, sizeof name, "%s.%s", json_text(meta, "name"), json_text(meta, "namespace"));
-                if (!json_object_get(servers, name) && !json_object_get(servers, ip))
+                if (!shutdown_servers_have(servers, service))
                         continue;
-                if ((r = add_endpoints(k, meta, p->storage, e)) < 0)
+                if ((r = add_endpoints(k, json_object_get(service, "metadata"), p->storage, e)) < 0)
                         return r;
         }
         return r < 0 ? r : 0;

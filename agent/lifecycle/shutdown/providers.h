@@ -15,6 +15,11 @@ void shutdown_providers_done(struct shutdown_providers *p);
 int shutdown_providers_find(struct shutdown_providers *p, struct kube *k, const json_t *pods,
                             struct error *e);
 
+/* Adds the host of a volume's NFS, SMB or iSCSI server, if it has one, to the keys of `servers`. Pure. */
+int shutdown_servers_add(json_t *servers, const json_t *volume, struct error *e);
+/* Checks whether one of those hosts is an address or a DNS name of the Service. Pure. */
+bool shutdown_servers_have(json_t *servers, const json_t *service);
+
 struct shutdown_mounts {
         bool claim, host_path;
         bool served; /* a volume that another pod may serve */

@@ -140,6 +140,44 @@ static void test_possible_storage_outlives_its_clients(void **state) {
         assert_int_equal(beside_client(local, "stays", NULL, 1), 'x');
 }
 
+static void test_a_file_server_is_found_under_each_name_of_its_service(void **state) {
+        static const struct {
+                const char *type, *field, *value;
+                bool found;
+        } cases[] = {
+                { "nfs", "server", "10.96.0.5", true },
+                { "nfs", "server", "[fd00::5]", true },
+                { "nfs", "server", "192.0.2.1", true },
+                { "nfs", "server", "192.0.2.2", true },
+                { "csi", "server", "fd00::5", true },
+                { "csi", "server", "files.svc-a", true },
+                { "csi", "server", "files-0.files.svc-a.svc.cluster.local", true },
+                { "csi", "source", "//files.svc-a.svc/share", true },
+                { "iscsi", "targetPortal", "10.96.0.5:3260", true },
+                { "nfs", "server", "10.96.0.50", false },
+                { "nfs", "server", "myfiles.svc-a.svc", false },
+                { "nfs", "server", "files.svc-a.example", false },
+        };
+        CLEANUP(jread_decref) json_t *service = NULL;
+
+        (void)state;
+        service =
+                json_pack("{s:{s:s, s:s}, s:{s:[s, s], s:[s]}, s:{s:{s:[{s:s}]}}}", "metadata", "name",
+                          "files", "namespace", "svc-a", "spec", "clusterIPs", "10.96.0.5", "fd00::5",
+                          "externalIPs", "192.0.2.1", "status", "loadBalancer", "ingress", "ip", "192.0.2.2");
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(jread_decref) json_t *servers = json_object(), *volume = NULL;
+                json_t *source = json_pack("{s:s}", cases[i].field, cases[i].value);
+
+                if (!strcmp(cases[i].type, "csi"))
+                        source = json_pack("{s:o}", "volumeAttributes", source);
+                volume = json_pack("{s:o}", cases[i].type, source);
+                assert_int_equal(shutdown_servers_add(servers, volume, NULL), 0);
+                if (shutdown_servers_have(servers, service) != cases[i].found)
+                        fail_msg("wrong result for %s", cases[i].value);
+        }
+}
+
 static json_t *make_node(const char *key, const char *value, const char *ready) {
         return json_pack("{s:{s:[{s:s, s:s*}]}, s:{s:{s:s}, s:[{s:s, s:s}]}}", "spec", "taints", "key", key,
                          "value", value, "status", "nodeInfo", "bootID", "now", "conditions", "type", "Ready",
@@ -246,6 +284,7 @@ int main(void) {
                 cmocka_unit_test(test_pods_stop_by_priority_and_daemon_sets_last),
                 cmocka_unit_test(test_an_ordered_set_loses_only_a_pod_that_will_be_replaced),
                 cmocka_unit_test(test_possible_storage_outlives_its_clients),
+                cmocka_unit_test(test_a_file_server_is_found_under_each_name_of_its_service),
                 cmocka_unit_test(test_the_workers_have_a_wait_of_their_own),
                 cmocka_unit_test(test_a_node_has_returned_when_it_is_ready_with_a_new_boot_id),
                 cmocka_unit_test(test_the_cluster_resumes_only_after_a_restart),

@@ -15,7 +15,8 @@ enum { DEPTH_MAX = 200, WARNINGS_MAX = 100 };
 
 void documents_warn(struct documents_input *in, const char *file, unsigned line, const char *fmt, ...) {
         char text[1024];
-        const int n = snprintf(text, sizeof text, "%.400s:%u: ", file, line);
+        const int n = line ? snprintf(text, sizeof text, "%.400s:%u: ", file, line)
+                           : snprintf(text, sizeof text, "%.400s: ", file);
         va_list ap;
 
         va_start(ap, fmt);

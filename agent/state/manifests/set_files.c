@@ -6,6 +6,8 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#define MISSING "If it had manifests, their objects will be pruned. Restore or delete it"
+
 enum { DEPTH_MAX = 16 }; /* also ends a loop of symbolic links */
 
 static bool has_extension(const char *name) {
@@ -53,18 +55,27 @@ static int by_name(const struct dirent **a, const struct dirent **b) {
 }
 
 static int read_path(struct manifest_set *s, const char *path, unsigned depth, struct error *e) {
+        const bool is_manifest = depth == 0 || has_extension(path); /* unless it is a directory */
         struct dirent **entries;
         char below[PATH_MAX];
         struct stat st;
         int n, r = 0;
 
-        if (stat(path, &st) < 0 || !S_ISDIR(st.st_mode))
-                return depth == 0 || has_extension(path) ? read_file(s, path, e) : 0;
+        if (stat(path, &st) < 0) {
+                if (!is_manifest)
+                        documents_warn(&s->input, path, 0, "failed to read it: %s. " MISSING,
+                                       strerror(errno));
+                st.st_mode = 0;
+        }
+        if (!S_ISDIR(st.st_mode))
+                return is_manifest ? read_file(s, path, e) : 0;
         if (depth == DEPTH_MAX)
                 return error_at(e, path, 0, 0,
                                 "the directories are nested too deeply. Check for a loop of symbolic links");
         if ((n = scandir(path, &entries, is_visible, by_name)) < 0)
                 return error_at(e, path, 0, 0, "failed to read the directory: %s", strerror(errno));
+        if (n == 0)
+                documents_warn(&s->input, path, 0, "the directory is empty. " MISSING);
         for (int i = 0; i < n; i++) {
                 if (r == 0 &&
                     snprintf(below, sizeof below, "%s%s%s", path, path[strlen(path) - 1] == '/' ? "" : "/",

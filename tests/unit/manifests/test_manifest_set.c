@@ -155,6 +155,22 @@ static void test_import_and_pack(void **state) {
         str_list_done(&c.manifests);
 }
 
+static void test_a_missing_subdirectory_gets_a_warning(void **state) {
+        CLEANUP(str_list_done) struct str_list paths = { 0 };
+        char path[PATH_MAX];
+        SET s = { 0 };
+        struct error e;
+
+        put(*state, "a.yaml", MAP("a"));
+        assert_int_equal(mkdir(tmp_path(*state, "empty", path), 0700), 0);
+        assert_int_equal(symlink("unmounted", tmp_path(*state, "link", path)), 0);
+        assert_int_equal(str_list_add(&paths, *state), 0);
+        assert_int_equal(manifest_set_read(&paths, NULL, &s, &e), 0);
+        assert_int_equal(s.input.warnings.n, 2);
+        assert_non_null(strstr(s.input.warnings.items[0], "/empty: the directory is empty"));
+        assert_non_null(strstr(s.input.warnings.items[1], "/link: failed to read"));
+}
+
 static struct config *config_of(const char *fields) {
         const struct config_flags flags = { .node_name = "a", .cluster = true, .any_address = true };
         struct config *c = NULL;
@@ -297,6 +313,7 @@ int main(void) {
                 cmocka_unit_test(test_errors_have_a_line),
                 cmocka_unit_test(test_limits),
                 tmp_test(test_import_and_pack),
+                tmp_test(test_a_missing_subdirectory_gets_a_warning),
                 cmocka_unit_test(test_omitted_fields_prune_nothing),
                 tmp_test(test_blank_files_are_refused),
                 cmocka_unit_test(test_a_file_without_objects_prunes_nothing),

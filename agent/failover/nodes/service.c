@@ -21,6 +21,7 @@ enum {
         REJECTED_RETRY_MS = 10000, /* an admission webhook may keep rejecting one write */
         RELOAD_ROUNDS = 200,       /* until admin.conf is read again, and the token is checked */
         RECHECK_ROUNDS = 10,
+        INFORM_ATTEMPTS = 5,
         QUIET_MS = 10, /* without a change, until the cache counts as current */
         CA_MAX = 1 << 20,
 };
@@ -32,11 +33,11 @@ struct service {
         struct kube_watch *watch;
         struct kube_identity who; /* borrows the next three */
         char server[CONFIG_URL_SIZE], *ca, *token;
-        bool remote;           /* uses the control plane endpoint, because there is no local API server */
-        bool unreachable;      /* the last attempt got no response */
-        bool has_quorum;       /* at the last check; a watch stays open without one */
-        int64_t connected_us;  /* the end of the last attempt */
-        bool workers_informed; /* of the mode, since the configuration was last read */
+        bool remote;              /* uses the control plane endpoint, because there is no local API server */
+        bool unreachable;         /* the last attempt got no response */
+        bool has_quorum;          /* at the last check; a watch stays open without one */
+        int64_t connected_us;     /* the end of the last attempt */
+        unsigned inform_attempts; /* left until the configuration is read again */
         unsigned round;
         struct loss_state published;
 };
@@ -192,11 +193,11 @@ static void inform_workers(struct service *s) {
         struct error e;
         int r;
 
-        if (s->workers_informed || !s->watch || m->config->witness)
+        if (s->inform_attempts == 0 || !s->watch || m->config->witness)
                 return;
-        s->workers_informed = true; /* a failure is retried after a minute */
         kube_limits(m->admin, CHECK_MS, 0);
         r = loss_publish_enabled(m->admin, m->access == LOSS_ACCESS_ACT, &e);
+        s->inform_attempts = r == -EAGAIN ? s->inform_attempts - 1 : 0;
         if (r < 0 && !admission_api_is_down(r, &e))
                 monitor_log(m, "failed to publish nodeFailover for the workers: %s", e.message);
 }
@@ -270,7 +271,7 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &m->admin, e) < 0)
                 return RETRY_MS; /* admin.conf may not exist yet */
         m->config = c;
-        s->workers_informed = false;
+        s->inform_attempts = INFORM_ATTEMPTS;
         m->grace = node_grace_read("", c);
         if (syn_timeout_set(c->node_failover == NODE_FAILOVER_ENABLED, e) < 0)
                 monitor_log(m, "%s", e->message);

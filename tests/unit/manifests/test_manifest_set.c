@@ -136,6 +136,7 @@ static void test_import_and_pack(void **state) {
         put(*state, ".hidden.yaml", "not a manifest");
         assert_int_equal(manifest_set_import(&c, &none, &e), -EINVAL);
         assert_non_null(strstr(e.message, "found no manifests"));
+        manifest_set_done(&none);
 
         put(*state, "b.YML", MAP("b"));
         put(*state, "a.yaml", "\n" MAP("a"));

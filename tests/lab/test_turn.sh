@@ -1,6 +1,6 @@
 #!/bin/bash
 # What people say to the turn: `maintenance pause` and `resume`, `maintenance begin`, `status` and `end`. Whole turns take minutes:
-# test_restarts.sh and test_maintenance.sh have those.
+# test_refused.sh and test_maintenance.sh have those.
 # Step of lab/offline
 source "$(dirname "$0")/upkeep.sh"
 lab_enter "$@"

@@ -57,6 +57,8 @@ action() { # I: what member 1 has done about that node
 	json "*(f['action'] for f in s['failures'] if f['name'] == 'n$1' and f['action'] != 'none')" <"$dir/run1/triarch-dns/nodes.json"
 }
 is_restored() { prints "$all" serving web && prints "" recorded; }
+published_mode() { k get configmap triarch-workers -o 'jsonpath={.metadata.annotations.triarch\.dev/node-failover-enabled}'; }
+rejects_config_maps() { k create configmap x --dry-run=server 2>&1 | grep -q 'failed calling webhook'; }
 may() { k auth can-i --as system:serviceaccount:kube-system:triarch-node-loss "$@" 2>/dev/null; }
 add_pod() { # SERVICE I
 	local pods=api/v1/namespaces/default/pods
@@ -84,6 +86,8 @@ eventually "no pod terminates before it is ready" is_terminating ""
 make_ready 3
 eventually "then one old pod terminates" is_terminating n2
 eventually "both nodes serve" prints "n2 n3" serving kube-dns
+eventually "the old pod stops serving before it exits, so that kube-proxy deletes its UDP flows" prints false \
+	k get endpointslices -l kubernetes.io/service-name=kube-dns -o 'jsonpath={.items[*].endpoints[?(@.conditions.terminating==true)].conditions.serving}'
 eventually "the ReplicaSet controls the new pod, and the Deployment is unchanged" \
 	test "$(k get "$(pods_on 3)" -o 'jsonpath={.metadata.ownerReferences[*].controller}') $(k get deployment coredns -o 'jsonpath={.metadata.generation}')" = "true 1"
 
@@ -125,9 +129,11 @@ must k label node n1 n2 node-role.kubernetes.io/control-plane=
 must k label node n3 node-role.kubernetes.io/witness=
 all="n2 n3 n4 n5 n6 n7"
 eventually "the application runs on six nodes" prints "$all" serving web
+must k create configmap triarch-workers
 configure_member 1 enabled
 eventually "the running service widens the account's permissions" prints yes may patch endpointslices -n default
 eventually "but not to Secrets, or to the spec of pods and nodes" test "$(may get secrets) $(may patch pods) $(may patch nodes)" = "no no no"
+eventually "the workers' ConfigMap has the mode" prints true published_mode
 start_member 2 enabled
 start_member 3 enabled "witness: true"
 
@@ -199,9 +205,15 @@ eventually "it has withdrawn no other node" eval "! recorded | grep -q 'n[^2]' &
 
 for i in 1 2 3; do await_rounds 6 $i 2; done
 must api PATCH api/v1/nodes/n2/status '{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}]}}'
+must api POST apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations "{metadata: {name: policy}, webhooks: [{name: policy.example.com,
+	clientConfig: {url: 'https://10.77.0.6:1'}, sideEffects: None, admissionReviewVersions: [v1],
+	rules: [{apiGroups: [''], apiVersions: [v1], operations: ['*'], resources: [configmaps]}]}]}"
+eventually "a webhook on n6 blocks ConfigMaps" rejects_config_maps
 rm "$dir/kubelets/n6"
 block 6 10.77.0.0/24
 eventually "a new firewall makes a node look lost" says 'withdrawn|marked-not-ready' action 6
+eventually "the members have voted although that webhook hangs" logged "used the Lease"
+must k delete validatingwebhookconfiguration policy
 power_on 6
 eventually "its renewed Lease undoes the verdict" prints '' action 6
 
@@ -210,4 +222,5 @@ eventually "its renewed Lease undoes the verdict" prints '' action 6
 kill "${member[2]}" "${member[3]}"
 configure_member 1 disabled
 eventually "the account loses its permission to write" prints no may patch endpointslices
+eventually "the workers learn that mode too" prints false published_mode
 eventually "the endpoints still return" is_restored

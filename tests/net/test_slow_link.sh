@@ -42,4 +42,4 @@ eventually "control: a worker that is off loses its endpoint" prints false k -n 
 eventually "its pod is marked, although a webhook blocks another application" is_marked web
 eventually "the journal names the webhook" logged 'failed to withdraw.*application.example.com'
 add_dead_webhook votes configmaps ''
-eventually "and one that blocks the votes" logged 'failed to vote.*votes.example.com'
+eventually "the member votes in the Lease if one blocks ConfigMaps" logged 'used the Lease.*votes.example.com'

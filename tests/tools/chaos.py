@@ -1,5 +1,4 @@
 """Tests of the pure modules in tests/lab/chaos.d; run by test_chaos.sh."""
-import re
 import unittest
 
 import checker
@@ -112,12 +111,6 @@ def violated(events):
     return [violation.invariant for violation in checker.check(sorted(events, key=lambda event: event["t"]))]
 
 
-def schedules_of(pattern):
-    """Returns the schedules that the lab tests with such a name run."""
-    calls = [re.search(r'/chaos"(?: --existing --steps (\d+))? ([\d ]+)', path.read_text()) for path in HERE.parent.glob(pattern)]
-    return [schedule.generate(int(seed), int(call[1] or schedule.LENGTH)) for call in calls for seed in call[2].split()]
-
-
 class Checker(unittest.TestCase):
     def test_cases(self):
         for name, invariant, *events in CASES:
@@ -146,19 +139,13 @@ class Schedules(unittest.TestCase):
         self.assertEqual(schedule.parse(schedule.dump(schedule.generate(1, 20))), schedule.generate(1, 20))
         self.assertNotEqual(schedule.generate(1, 20), schedule.generate(2, 20))
 
-    # A change of the tables changes every schedule. If one of the next two tests then fails, choose other seeds.
-
-    def test_the_long_tests_have_every_operation_and_fault(self):
-        steps = sum(schedules_of("test_chaos_seeds*.sh"), [])
-        steps += [step for path in HERE.glob("*.schedule") for step in schedule.parse(path.read_text())]
-        self.assertGreaterEqual(len(steps), 60)
-        self.assertEqual({step["operation"] for step in steps}, set(OPERATIONS))
-        self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, set(FAULTS))
-
-    def test_the_short_test_suits_the_shared_cluster(self):
-        steps, = schedules_of("test_chaos.sh")
-        self.assertEqual([(step["operation"], step["variant"]) for step in steps], [("config", "kube-scheduler"), ("snapshot", None)])
-        self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, {"partition", "kill", "freeze"})
+    def test_the_long_tests_have_every_operation_and_fault_each_day(self):
+        fixed = [step for path in HERE.glob("*.schedule") for step in schedule.parse(path.read_text())]
+        for seed in range(20270101, 20270132):
+            steps = schedule.complete(seed) + fixed
+            self.assertEqual({step["operation"] for step in steps}, set(OPERATIONS))
+            self.assertEqual({fault["kind"] for step in steps for fault in step["faults"]}, set(FAULTS))
+            self.assertNotEqual(schedule.complete(seed), schedule.complete(seed + 1))
 
 
 class Plants(unittest.TestCase):

@@ -55,13 +55,12 @@ files() {
 	find tests -name 'test_*.sh' -not -path 'tests/unit/*' -o -name 'fuzz_*.c'
 	find tests/sim -name '*_sim.c' -o -name '*_mutants.c'
 }
-is "every test file is in a shard" "" "$(files | sed -E 's|^tests/||; s#/(test|fuzz)_#/#; s/(_sim)?\.(c|sh)$//' |
-	grep -vxFf <(cut -d- -f1 "$dir/shards"))"
+steps() { sed -n 's|.*/steps" ||p' tests/lab/test_*.sh | xargs printf 'lab/%s\n'; }
+is "every test file is in a shard, or is a step of a scenario" "" "$(files | sed -E 's|^tests/||; s#/(test|fuzz)_#/#; s/(_sim)?\.(c|sh)$//' |
+	grep -vxFf <(steps | cut -d- -f1 - "$dir/shards"))"
 is "the unit tests that \"fast\" leaves out are listed by name" \
 	"$(ctest --test-dir "$BUILD" -N -L slow | sed -n 's|.*: test_|asan/|p' | sort)" "$(grep -E '^asan/\w+$' "$dir/all" | grep -v /fast | sort)"
-is "every step belongs to a scenario" "" "$(basename -s .sh -a tests/lab/step_*.sh | sed 's/^step_//' |
-	grep -vxFf <(sed -n 's|.*/steps" ||p' tests/lab/test_*.sh | xargs -n 1 | cut -d- -f1))"
-is "only timed tests repeat a measurement" "" "$(grep -lE '^[^#]*(\bjudged [a-z]| within [0-9]+ [a-z_]+$)' tests/{net,lab}/{test,step}_*.sh -s |
+is "only timed tests repeat a measurement" "" "$(grep -lE '^[^#]*(\bjudged [a-z]| within [0-9]+ [a-z_]+$)' tests/{net,lab}/test_*.sh |
 	xargs grep -LE '^# Level: .* (timed|exclusive)$')"
 is "the table has no deleted test" "" "$(grep -Eo '^[^#* ]+ ' tests/durations | tr -d ' ' | grep -Ev '^(setup|build)/' | grep -vxFf "$dir/all")"
 exit "$failed"

@@ -29,6 +29,7 @@ add_executable(turn_sim ${CMAKE_CURRENT_SOURCE_DIR}/sim/turn_sim.c ${turn_world}
 target_link_libraries(turn_sim PRIVATE triarch-agent-maintenance)
 add_test(NAME turn_sim COMMAND turn_sim --no-orders --seeds 1-200)
 set_tests_properties(turn_sim PROPERTIES LABELS unit TIMEOUT 300)
+add_dependencies(unit-programs lease_sim test_lease_stories turn_sim)
 
 set(turn_sources lock lock_budget lock_hold lock_journal lock_reason lock_record lock_rescue lock_verify)
 list(TRANSFORM turn_sources PREPEND ${CMAKE_SOURCE_DIR}/agent/lifecycle/maintenance/)

@@ -104,8 +104,8 @@ on "$name" rm -f /etc/chrony/conf.d/triarch.conf
 on "$name" systemctl restart chrony
 wait_clocks "$name"
 
-# A network file for every Ethernet interface: the virtual MAC's gets no address of the machine's, another macvlan does.
-on "$name" tee /etc/systemd/network/20-all.network >/dev/null <<<$'[Match]\nType=ether\n\n[Network]\nAddress=10.99.0.1/24'
+# A network file for every Ethernet interface but the pods': the virtual MAC's gets no address of the machine's, another macvlan does.
+on "$name" tee /etc/systemd/network/20-all.network >/dev/null <<<$'[Match]\nType=ether\nName=!veth*\n\n[Network]\nAddress=10.99.0.1/24'
 on "$name" networkctl reload
 for macvlan in vmac4-51-2 other; do
         on "$name" ip link add $macvlan link host0 type macvlan

@@ -60,7 +60,7 @@ clock_is() { [[ $(field "$1" "$clock") =~ $2 ]]; } # I REGEX
 leads() { # LEADER FOLLOWER...
 	local i
 	for i in "${@:2}"; do clock_is "$i" "^healthy ok .* 10.77.0.$1," || return; done
-	clock_is "$1" '^healthy ok .* follows this clock'
+	clock_is "$1" '^healthy ok '
 }
 serves_other_subnet() { in_ns 4 chronyd -x -Q -t 5 -u root "pidfile $dir/client.pid" 'server 10.77.0.1 iburst maxsamples 1' 2>&1 | grep -q 'clock wrong by'; }
 never_degraded() { ! grep 'healthy -> degraded.*clock' "$dir"/a?/log; }
@@ -89,8 +89,15 @@ eventually "a node in another subnet gets the time" serves_other_subnet
 
 stop_master 1
 eventually "n1 fails: n3 follows n2" leads 2 3
+eventually "n2 counts as synchronized" clock_is 2 'follows this clock'
+
+# To prevent loops, chronyd takes no sample from a server that follows it. A leader that is followed before its first query, as after a
+# reboot, therefore never sees its followers. It must stay healthy all the same.
+ip -n h1 rule add ipproto udp dport 123 blackhole
 start_master 1
 eventually "n1 returns and leads again" leads 1 2 3
+eventually "n1 passes without a sample of its followers" clock_is 1 '^healthy ok .*local mode'
+ip -n h1 rule delete ipproto udp dport 123 blackhole
 
 block_ntp 1 || exit 1
 eventually "n1 loses NTP: n3 follows n2" leads 2 3

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The phases host and runtime on a bare machine with containerd, twice; reset gives the bytes back.
-# Level: ci, untimed
+# Level: long, untimed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

@@ -1,6 +1,7 @@
 #!/bin/bash
 # init is refused for what it would run into, by kubeadm's names where kubeadm has them; nothing is left on disk.
-# Level: ci, untimed
+# Level: long, untimed
+# Frugal
 source "$(dirname "$0")/cluster.sh"
 lab_enter "$@"
 use_podrunner

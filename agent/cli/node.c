@@ -14,7 +14,6 @@
 #include "agent/failover/nodes/out_of_service.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/workers/run.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 
 struct input {
         struct common common;
@@ -65,7 +64,7 @@ static int out_of_service(const struct input *in, struct error *e) {
         const char *name = in->common.args[1];
         int r;
 
-        if ((r = maintenance_config(&own, e)) < 0 || (r = rendered_kube(own, &k, e)) < 0 ||
+        if ((r = maintenance_config(&own, e)) < 0 || (r = kube_open_local(own, &k, e)) < 0 ||
             (r = out_of_service_check(k, name, e)) < 0)
                 return r;
         if (r > 0) {

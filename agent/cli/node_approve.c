@@ -2,7 +2,6 @@
 #include "agent/cli/change.h"
 #include "agent/cli/maintenance_common.h"
 #include "agent/cli/table.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/setup/approver/claims.h"
 
 static void print_claims(const struct node_claims *claims) {
@@ -39,7 +38,7 @@ int node_approve(char *const *names, size_t n_names, bool all, bool yes, struct 
 
         if (all && n_names > 0)
                 return error_set(e, EXIT_INPUT, "node approve takes either node names or --all");
-        if ((r = maintenance_config(&c, e)) < 0 || (r = rendered_kube(c, &k, e)) < 0 ||
+        if ((r = maintenance_config(&c, e)) < 0 || (r = kube_open_local(c, &k, e)) < 0 ||
             (r = node_claims_load(k, c, names, n_names, &claims, e)) < 0)
                 return r;
         if (claims.n == 0) {

@@ -1,7 +1,6 @@
 #include "agent/cli/status_shutdown.h"
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/maintenance/facts.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/lifecycle/shutdown/resume.h"
 
 #define TO_RESUME "To resume now, run `triarch cluster shutdown --cancel`.\n"
@@ -17,7 +16,7 @@ json_t *status_shutdown_json(const struct config *c) {
         if (facts_etcd_init(&etcd, c, &e) < 0 || shutdown_record_load(&etcd.client, &record, &e) < 0 ||
             record.state == SHUTDOWN_NONE)
                 return json_null();
-        if (rendered_kube(c, &k, &e) == 0 && shutdown_nodes_list(k, &nodes, &e) == 0)
+        if (kube_open_local(c, &k, &e) == 0 && shutdown_nodes_list(k, &nodes, &e) == 0)
                 census = shutdown_census_of(nodes);
         return json_pack("{s:s, s:i, s:i}", "state", shutdown_state_word(record.state), "nodes",
                          (int)census.expected, "restarted", (int)census.returned);

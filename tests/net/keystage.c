@@ -68,7 +68,7 @@ static int purge(struct session *s, struct error *e) {
 
 static int publish(const struct session *s, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
-        int r = rendered_kube(s->own, &k, e);
+        int r = kube_open_local(s->own, &k, e);
 
         return r < 0 ? r : recover_ring_publish(&(struct recover){ .config = s->own, .root = "" }, k, e);
 }

@@ -9,7 +9,6 @@
 #include "agent/lifecycle/node/drain.h"
 #include "agent/lifecycle/rollout/apply/publish.h"
 #include "agent/lifecycle/rollout/apply/readiness.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include <errno.h>
 
 static int ready(const struct config *c, const char *pod, unsigned baseline, struct error *e) {
@@ -27,7 +26,7 @@ static int ready(const struct config *c, const char *pod, unsigned baseline, str
 
 static int drain(const struct config *c, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
-        int r = rendered_kube(c, &k, e);
+        int r = kube_open_local(c, &k, e);
 
         if (r < 0 || (r = drain_node(k, &(struct drain){ .node = c->node_name }, e)) < 0)
                 return r;

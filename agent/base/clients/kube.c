@@ -1,9 +1,11 @@
 #include "agent/base/clients/kube_priv.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
 #include "pki/kubeconfig.h"
 #include <errno.h>
 
-enum { KUBECONFIG_MAX = 1 << 20 };
+enum { KUBECONFIG_MAX = 1 << 20, LOCAL_TIMEOUT_MS = 5000 };
 
 void kube_free(struct kube *k) {
         if (!k)
@@ -116,4 +118,13 @@ int kube_open(const char *kubeconfig, const char *server, struct kube **ret, str
 void kube_limits(struct kube *k, unsigned timeout_ms, unsigned max_wait_ms) {
         k->timeout_ms = timeout_ms ? timeout_ms : KUBE_TIMEOUT_MS;
         k->max_wait_ms = max_wait_ms;
+}
+
+int kube_open_local(const struct config *c, struct kube **ret, struct error *e) {
+        char server[CONFIG_URL_SIZE];
+        int r = kube_open(KUBE_ADMIN_CONF, c->witness ? NULL : config_api_url(c, server), ret, e);
+
+        if (r == 0)
+                kube_limits(*ret, LOCAL_TIMEOUT_MS, 0);
+        return r;
 }

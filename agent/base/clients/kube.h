@@ -38,6 +38,10 @@ int kube_new(const struct kube_identity *who, struct kube **ret, struct error *e
  * file's server URL unless it is NULL. Returns -ENOENT if the file does not exist, or -EINVAL if it is not
  * a valid kubeconfig. `e` may be NULL. */
 int kube_open(const char *kubeconfig, const char *server, struct kube **ret, struct error *e);
+/* Creates an admin client for this master's own API server, or on a witness for the server in admin.conf.
+ * Calls are not retried. */
+struct config;
+int kube_open_local(const struct config *c, struct kube **ret, struct error *e);
 void kube_free(struct kube *k);
 DEFINE_CLEANUP(struct kube *, kube_free)
 

@@ -2,7 +2,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/lifecycle/shutdown/release.h"
 #include <errno.h>
 
@@ -140,7 +139,7 @@ unsigned shutdown_watch_step(struct shutdown_watch *w, const struct config *c,
                 return POLL_MS;
         if (record.state == SHUTDOWN_NONE && w->swept)
                 return UINT_MAX;
-        if ((r = rendered_kube(c, &k, &e)) == 0)
+        if ((r = kube_open_local(c, &k, &e)) == 0)
                 r = record.state == SHUTDOWN_RESUMING ? release(w, k, etcd, &e)
                                                       : decide(w, k, etcd, &record, &e);
         if (record.state == SHUTDOWN_NONE)

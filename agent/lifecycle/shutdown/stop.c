@@ -2,7 +2,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/maintenance/facts.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/lifecycle/shutdown/applications.h"
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/lifecycle/snapshot/daily.h"
@@ -30,7 +29,7 @@ static void job_done(struct job *j) {
 static int job_open(struct job *j, const struct config *c, struct error *e) {
         int r = facts_etcd_init(&j->etcd, c, e);
 
-        return r < 0 ? r : rendered_kube(c, &j->kube, e);
+        return r < 0 ? r : kube_open_local(c, &j->kube, e);
 }
 
 /* Repeats a step until it returns 0. A positive result means that it is waiting for what *e says. */

@@ -30,7 +30,7 @@ static int set_temporary(const struct feature_context *c, bool present, struct e
 
         if (c->own->witness || (r = plan_config(c->plan, PLAN_OLD, &old, e)) < 0 ||
             (r = plan_config(c->plan, PLAN_NEW, &new, e)) < 0 ||
-            old->api_service_on_vip == new->api_service_on_vip || (r = rendered_kube(c->own, &k, e)) < 0)
+            old->api_service_on_vip == new->api_service_on_vip || (r = kube_open_local(c->own, &k, e)) < 0)
                 return r;
         ctx.config = old->api_service_on_vip ? old : new;
         return present ? api_service_put_slice(&ctx, k, temporary.name, e) : remove_temporary(k, e);
@@ -55,7 +55,7 @@ static void watch(const struct session *s) {
         struct error e;
 
         if (s->own->witness || record_desired(&s->record) || (!s->own->api_service_on_vip && !rolled_back) ||
-            rendered_kube(s->own, &k, &e) < 0)
+            kube_open_local(s->own, &k, &e) < 0)
                 return;
         kube_limits(k, REPAIR_MS, 0);
         if (!s->own->api_service_on_vip || api_service_put(&ctx, k, &e) == 0)

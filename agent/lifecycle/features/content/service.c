@@ -2,7 +2,6 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/clean.h"
 #include "agent/lifecycle/node/report.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/machine/images/sync.h"
 #include "agent/state/manifests/admission.h"
 #include "agent/state/manifests/stored.h"
@@ -11,7 +10,7 @@
 enum { CALL_MS = 40000 }; /* a webhook may take 30 s to time out, and only the response names it */
 
 int content_kube(const struct config *own, struct kube **ret, struct error *e) {
-        int r = rendered_kube(own, ret, e);
+        int r = kube_open_local(own, ret, e);
 
         if (r == 0)
                 kube_limits(*ret, CALL_MS, 0);

@@ -71,7 +71,7 @@ void encryption_dry_run(const struct preview_check *c) {
                 return;
         client.timeout_ms = SCAN_MS;
         if ((r = generation_keys(last, own, &d.goal, &e)) == 0 &&
-            (r = rendered_kube(own, &d.kube, &e)) == 0) {
+            (r = kube_open_local(own, &d.kube, &e)) == 0) {
                 kube_limits(d.kube, CALL_MS, 0);
                 r = purge_scan(own, &client, try_secret, &d, &e);
                 kube_free(d.kube);

@@ -3,7 +3,6 @@
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/maintenance/defrag.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/generation/progress.h"
 #include "agent/state/keys/rules.h"
@@ -32,7 +31,7 @@ int purge_scan(const struct config *own, const struct etcd_client *etcd, secrets
         purge_prefix(own, prefix);
         if ((r = etcd_any(etcd, prefix, e)) != 0)
                 return r < 0 ? r : secrets_each(&store, fn, userdata, e);
-        if (own->witness || rendered_kube(own, &k, e) < 0)
+        if (own->witness || kube_open_local(own, &k, e) < 0)
                 return 0;
         kube_limits(k, COUNT_MS, 0);
         return secrets_check_empty(&store, k, e) == -ENODATA ? -ENODATA : 0;
@@ -48,7 +47,7 @@ static enum purge_result rewrite(const struct config *own, struct etcd_client et
 
         etcd.timeout_ms = SCAN_MS;
         purge_prefix(own, prefix);
-        if (generation_keys(record_desired(rec), own, &keys, e) < 0 || rendered_kube(own, &k, e) < 0)
+        if (generation_keys(record_desired(rec), own, &keys, e) < 0 || kube_open_local(own, &k, e) < 0)
                 return PURGE_WAITING;
         while (!w->clean && !wait_is_over(&slice))
                 if (secrets_rewrite_page(&(struct secrets_store){ &etcd, prefix }, k, keys.v[0], w, e) < 0)

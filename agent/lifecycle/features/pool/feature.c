@@ -17,7 +17,7 @@ static void check_services(const struct config *own, const struct config *to, js
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error e;
 
-        if (to->pool.n > 0 && (rendered_kube(own, &k, &e) < 0 || pool_preview(k, to, findings, &e) < 0))
+        if (to->pool.n > 0 && (kube_open_local(own, &k, &e) < 0 || pool_preview(k, to, findings, &e) < 0))
                 finding_add(findings, FINDING_WARNING,
                             "failed to check which addresses the Services will get: %s", e.message);
 }
@@ -39,7 +39,8 @@ static void check_config(const struct preview_check *c) {
         pool_check_vips(from, to, &report);
         if (vip && vip->interface)
                 pool_check_network(vip, &from->pool, &to->pool, &report);
-        if (rendered_kube(own, &k, &e) < 0 || pool_check_cluster(k, &from->pool, &to->pool, &report, &e) < 0)
+        if (kube_open_local(own, &k, &e) < 0 ||
+            pool_check_cluster(k, &from->pool, &to->pool, &report, &e) < 0)
                 finding_add(findings, FINDING_ERROR,
                             "serviceAddresses cannot be changed without checking the Nodes and Services: %s",
                             e.message);

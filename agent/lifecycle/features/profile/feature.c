@@ -88,7 +88,7 @@ static void check_config(const struct preview_check *c) {
         stale_tokens_check(own, from, to, findings);
         if (!baseline && !signs)
                 return;
-        if (rendered_kube(own, &k, &e) < 0 ||
+        if (kube_open_local(own, &k, &e) < 0 ||
             (baseline && pod_security_check(k, rendered_minor(to->kubernetes_version), findings, &e) < 0) ||
             (signs && check_addresses(k, to, findings, &e) < 0))
                 finding_add(findings, FINDING_ERROR,
@@ -152,7 +152,7 @@ static int check_kubelets(const struct config *own, struct error *e) {
         char ca_file[PATH_MAX];
         int r;
 
-        if ((r = rendered_kube(own, &k, e)) < 0 ||
+        if ((r = kube_open_local(own, &k, e)) < 0 ||
             (r = kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, &nodes, e)) < 0)
                 return r;
         snprintf(ca_file, sizeof ca_file, "%s/ca.crt", own->cert_dir);

@@ -3,7 +3,6 @@
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/node/report.h"
 #include "agent/lifecycle/rollout/core/finding.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "templates/command.h"
 
 #define STALE_METRIC "\nserviceaccount_stale_tokens_total "
@@ -54,7 +53,7 @@ void stale_tokens_check(const struct config *own, const struct config *from, con
         if (!extends_tokens(from) || extends_tokens(to) ||
             report(own, own->node_name, own->advertise_address, findings))
                 return;
-        if (rendered_kube(own, &k, &e) < 0 ||
+        if (kube_open_local(own, &k, &e) < 0 ||
             kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, &nodes, &e) < 0)
                 finding_add(findings, FINDING_WARNING,
                             "failed to check for pods that do not reload their tokens: %s", e.message);

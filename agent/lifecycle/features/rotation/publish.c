@@ -74,7 +74,7 @@ static int put_authentication(const struct config *c, const char *field, const c
         int r;
 
         snprintf(path, sizeof path, "%s/%s", c->cert_dir, file);
-        if ((r = text_file_read(path, &pem, e)) < 0 || (r = rendered_kube(c, &k, e)) < 0)
+        if ((r = text_file_read(path, &pem, e)) < 0 || (r = kube_open_local(c, &k, e)) < 0)
                 return r;
         if (!(patch = json_pack("{s:{s:s}}", "data", field, pem)))
                 return error_errno(e, -ENOENT, path, "failed to read");

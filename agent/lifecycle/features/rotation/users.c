@@ -278,7 +278,7 @@ int rotation_users_of(const struct session *s, const struct rotations *next, str
 
         if ((r = generation_rotations(s->record.current_gen, s->own, &q.now, e)) < 0 ||
             (r = rotation_times_load(&s->etcd.client, &q.times, e)) < 0 ||
-            (r = rendered_kube(s->own, &k, e)) < 0)
+            (r = kube_open_local(s->own, &k, e)) < 0)
                 return r;
         kube_limits(k, 0, KUBE_PATIENCE_MS);
         q.kube = k;

@@ -108,7 +108,7 @@ static bool has_token_keys(const struct config *c, const struct pki_view *v, str
         size_t i;
         int r;
 
-        if ((r = rendered_kube(c, &k, e)) < 0 || (r = kube_get_raw(k, "/openid/v1/jwks", &text, e)) < 0)
+        if ((r = kube_open_local(c, &k, e)) < 0 || (r = kube_get_raw(k, "/openid/v1/jwks", &text, e)) < 0)
                 return r == -ENOENT;
         set = jread_parse(text, strlen(text));
         json_array_foreach(json_object_get(set, "keys"), i, key) {

@@ -100,7 +100,7 @@ static bool workers_call(const struct config *own, const struct workers_record *
         struct error unused;
 
         if (r->phase == WORKERS_HALTED || r->phase == WORKERS_SKIPPED || r->phase == WORKERS_PREPARED ||
-            rendered_kube(own, &k, &unused) < 0)
+            kube_open_local(own, &k, &unused) < 0)
                 return false;
         kube_limits(k, CHECK_MS, 0);
         return has_ready_worker(k, NODE_LABEL_PENDING) ||
@@ -113,7 +113,7 @@ static void allow_watch_once(const struct config *own) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error unused;
 
-        if (allowed || rendered_kube(own, &k, &unused) < 0)
+        if (allowed || kube_open_local(own, &k, &unused) < 0)
                 return;
         kube_limits(k, CHECK_MS, 0);
         allowed = image_list_allow(k, &unused) == 0;

@@ -1,7 +1,6 @@
 #include "agent/lifecycle/node/workers/nodes.h"
 #include "agent/base/common/progress.h"
 #include "agent/lifecycle/node/drain.h"
-#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/setup/approver/addresses.h"
 #include "version.h"
 #include <errno.h>
@@ -23,7 +22,7 @@ int node_list_load(const struct session *s, struct node_list *ret, struct error 
         ret->session = s;
         if ((r = workers_spec_of(s->record.current_gen, s->own, &spec, e)) < 0 ||
             (r = workers_state_load(&s->etcd.client, &s->record, &ret->workers, e)) < 0 ||
-            (r = rendered_kube(s->own, &k, e)) < 0)
+            (r = kube_open_local(s->own, &k, e)) < 0)
                 return r;
         memcpy(ret->current, spec.id, sizeof ret->current);
         return kube_each(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, node_views_update, &ret->nodes,
@@ -123,7 +122,7 @@ int node_remove(const struct config *own, const struct node_removal *q, struct e
         struct node_view node;
         int r;
 
-        if ((r = rendered_kube(own, &k, e)) < 0 || (r = read_worker(k, &ref, &node, e)) < 0)
+        if ((r = kube_open_local(own, &k, e)) < 0 || (r = read_worker(k, &ref, &node, e)) < 0)
                 return r;
         if (!node.ready)
                 progress_print("[drain] %s is not Ready, so it is not drained", q->name);

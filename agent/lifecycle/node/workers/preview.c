@@ -194,7 +194,8 @@ bool workers_preview_due(const struct session *s, struct preview_workers *ret) {
         struct error e;
 
         if (generation_config(rec->previous, s->own, &from, &e) == 0 &&
-            generation_config(rec->current_gen, s->own, &to, &e) == 0 && rendered_kube(s->own, &k, &e) == 0 &&
+            generation_config(rec->current_gen, s->own, &to, &e) == 0 &&
+            kube_open_local(s->own, &k, &e) == 0 &&
             kube_list(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, &nodes, &e) == 0) {
                 *ret = workers_preview_list(nodes, from, to, NULL);
                 return true;

@@ -103,7 +103,7 @@ bool publish_step(const struct plan *plan, struct record *rec, int64_t stall_s, 
                                        .steady_s = settle_s > 0 && settle_s < STEADY_S ? settle_s : STEADY_S,
                                        .progress_s = now_seconds() };
         if (plan_rendered(plan, rec->back ? PLAN_OLD : PLAN_NEW, &goal, e) < 0 ||
-            rendered_kube(goal.config, &k, e) < 0)
+            kube_open_local(goal.config, &k, e) < 0)
                 return false;
         if (!load(rec, now_seconds(), &p)) {
                 if (begin(k, plan, rec, goal.config, &p, e) < 0)

@@ -203,7 +203,7 @@ static bool is_drained(struct stage *x) {
                 return true;
         if (json_array_size(x->listed) > 1)
                 standby_move_vips_from(x->config, x->config->node_name);
-        if ((r = rendered_kube(x->config, &k, &why)) == 0)
+        if ((r = kube_open_local(x->config, &k, &why)) == 0)
                 r = drain_node(k, &drain, &why);
         if (r <= 0)
                 error_set(&x->why, EXIT_FAILED, "draining: %s", why.message);
@@ -238,7 +238,7 @@ static enum stage_result finish(struct stage *x) {
         if (FEATURE_TRY(put, *x->plan, direction_of(x), &x->why) < 0 || FEATURE_TRY(finish, &c, &x->why) < 0)
                 return STAGE_WAIT;
         if ((*x->plan)->drains &&
-            (rendered_kube(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
+            (kube_open_local(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
                 return STAGE_WAIT;
         if (x->record->back && x->record->passed)
                 progress_note(x->record, "etcd keeps its new version. Run `triarch config accept` to record "

@@ -1,5 +1,4 @@
 #include "agent/lifecycle/rollout/core/rendered.h"
-#include "agent/base/clients/kube.h"
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include "agent/state/generation/merge.h"
@@ -9,7 +8,7 @@
 
 #define OWN_PATCHES "own-patches.json"
 
-enum { PROXIES = 16, API_MS = 5000 };
+enum { PROXIES = 16 };
 
 static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at) {
         (void)st, (void)type, (void)at;
@@ -202,13 +201,4 @@ unsigned rendered_minor(const char *version) {
         const char *dot = strchr(version, '.');
 
         return dot ? (unsigned)strtoul(dot + 1, NULL, 10) : 0;
-}
-
-int rendered_kube(const struct config *c, struct kube **ret, struct error *e) {
-        char server[CONFIG_URL_SIZE];
-        int r = kube_open(KUBE_ADMIN_CONF, c->witness ? NULL : config_api_url(c, server), ret, e);
-
-        if (r == 0)
-                kube_limits(*ret, API_MS, 0);
-        return r;
 }

@@ -48,8 +48,4 @@ const char *rendered_etcd_tag(const struct config *c, char out[RENDERED_TAG]);
 /* Returns the minor version: 34 for "v1.34.2", 6 for "3.6.5-0", and 0 for an invalid version. */
 unsigned rendered_minor(const char *version);
 
-/* Opens an admin client for this master's own API server. Calls are not retried. */
-struct kube;
-int rendered_kube(const struct config *c, struct kube **ret, struct error *e);
-
 #endif

@@ -208,7 +208,7 @@ static int ask_cluster(struct preview_check *c, struct error *e) {
         FILE *f;
         int r;
 
-        if ((r = rendered_kube(c->session->own, &c->kube, e)) < 0 ||
+        if ((r = kube_open_local(c->session->own, &c->kube, e)) < 0 ||
             (r = kube_list(c->kube, &(struct kube_ref){ "v1", "Node", NULL, NULL }, &c->nodes, e)) < 0)
                 return r;
         FEATURE_CALL(check_nodes, c);

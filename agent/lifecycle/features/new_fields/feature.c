@@ -1,5 +1,5 @@
-/* The check that every master's release knows the failover settings of a new generation, and the other fields
- * that the same release introduced. */
+/* The check that every master's release knows the fields below, before a generation sets one of them. One
+ * release introduced them all, so they share a mark. */
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/state/generation/document.h"
 #include "agent/state/generation/fields.h"
@@ -18,7 +18,7 @@ static bool needs_mark(const struct preview *p) {
         return goal && fields_differ_in("", generation_text(goal), fields);
 }
 
-const struct feature failover_feature = {
+const struct feature new_fields_feature = {
         .mark = "nodeFailover",
         .too_old = "runs a triarch release that does not support nodeFailover, etcdAutoRepair, "
                    "kubernetesServiceOnVIP, serviceFailback, bundleKeys, manifests or runtime updates. "

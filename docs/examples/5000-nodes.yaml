@@ -4,7 +4,7 @@ apiVersion: triarch.dev/v1alpha1
 kind: AgentConfiguration
 vip:
   address: 172.18.0.192/22
-apiServerLoadBalancing: true # otherwise the VIP's owner serves all clients
+apiServerLoadBalancing: true # otherwise the VIP's holder serves all clients
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration

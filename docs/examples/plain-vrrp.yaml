@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=/usr/share/triarch/triarch.schema.json
 # A standalone agent without Kubernetes that speaks standard VRRP, for example next to keepalived or a router.
-# VRRP has no authentication, and a network partition gives the VIP two owners (split brain).
+# VRRP has no authentication, and a network partition gives the VIP two holders (split brain).
 # Save this as /etc/triarch/config.yaml and run `systemctl enable --now triarch-agent`.
 apiVersion: triarch.dev/v1alpha1
 kind: AgentConfiguration

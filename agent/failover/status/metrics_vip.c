@@ -82,7 +82,7 @@ static const struct count router_counts[] = {
         { "vrrp_refreshes_total", "Renewals of the VIP's lifetime in the kernel.", OF_COUNTERS(refreshes) },
         { "vrrp_address_repaired_total", "Number of times a missing VIP was restored.",
           OF_COUNTERS(address_repaired) },
-        { "vrrp_conflicts_total", "Number of times another owner of the VIP was detected.",
+        { "vrrp_conflicts_total", "Number of times another holder of the VIP was detected.",
           OF_COUNTERS(conflicts) },
         { "vrrp_late_total", "Number of times the agent ran more than one advertisement interval late.",
           OF_COUNTERS(late) },
@@ -91,7 +91,7 @@ static const struct count lease_counts[] = {
         { "lease_elections_total", "Elections that this node started as a candidate.", OF_LEASE(elections) },
         { "lease_acks_total", "Valid lease acknowledgments received.", OF_LEASE(acks) },
         { "lease_expired_total", "Leases that expired.", OF_LEASE(expired) },
-        { "lease_preempts_total", "Preemption requests sent to the VIP owner.", OF_LEASE(preempts) },
+        { "lease_preempts_total", "Preemption requests sent to the VIP holder.", OF_LEASE(preempts) },
         { "lease_list_changes_total", "Newer member lists adopted.", OF_LEASE(list_changes) },
 };
 static const struct {

@@ -66,7 +66,7 @@ void report_services_metrics(FILE *f, const struct report_services *s) {
                 return;
         report_metric_head(
                 f, "service_address_info", "gauge",
-                "Always 1; the labels give the Service, the owner and the reason for each address.");
+                "Always 1; the labels give the Service, the holder and the reason for each address.");
         for (size_t i = 0; i < s->n; i++)
                 info_metric(f, &s->v[i]);
         report_metric_head(f, "service_address_active", "gauge", "1 if this node holds the Service address.");
@@ -74,7 +74,7 @@ void report_services_metrics(FILE *f, const struct report_services *s) {
                 fprintf(f, "triarch_service_address_active{address=\"%s\"} %d\n", vrrp_ip_text(&s->v[i].ip).v,
                         s->v[i].active);
         report_metric_head(f, "service_address_available", "gauge",
-                           "1 if the Service address has an owner that does not lack a required local pod.");
+                           "1 if the Service address has a holder that does not lack a required local pod.");
         for (size_t i = 0; i < s->n; i++)
                 fprintf(f, "triarch_service_address_available{address=\"%s\"} %d\n",
                         vrrp_ip_text(&s->v[i].ip).v, !placement_drops_traffic(s->v[i].reason));

@@ -29,7 +29,7 @@ struct pace_step {
         enum plan_part lead; /* the part that stops the most; it is the step's type for the lock */
         unsigned parts;
         enum lock_settle settle;
-        bool observed; /* after the step, the master watches for a late failure (observe.h) */
+        bool observed; /* after the step, the master watches for a late failure (driver.c) */
 };
 /* Describes the work in the record's current stage, without `etcd_minor`. */
 struct pace_work pace_work_of(const struct record *rec, unsigned parts, unsigned all);

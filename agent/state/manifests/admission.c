@@ -170,8 +170,13 @@ void admission_unblock_rollout(struct kube *k, const struct config *c, bool with
         unsigned tries = 0;
         struct error why;
 
-        for (size_t i = 0; i < ARRAY_SIZE(objects); i++)
-                for (bool again = objects[i].written; again;)
-                        again = kube_any_patch(&api, &objects[i].ref, nothing, true, &why) < 0 &&
-                                admission_retry(k, ADMISSION_RECORDS, &why, &tries);
+        for (size_t i = 0; i < ARRAY_SIZE(objects); i++) {
+                int r;
+
+                if (!objects[i].written)
+                        continue;
+                do
+                        r = kube_any_patch(&api, &objects[i].ref, nothing, true, &why);
+                while (r < 0 && admission_retry(k, ADMISSION_RECORDS, &why, &tries));
+        }
 }

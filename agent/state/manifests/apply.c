@@ -8,6 +8,7 @@
 #include "agent/state/manifests/prune.h"
 #include "agent/state/manifests/stored.h"
 #include "agent/state/manifests/write.h"
+#include <assert.h>
 #include <errno.h>
 #include <openssl/evp.h>
 #include <time.h>
@@ -53,6 +54,7 @@ static void set_state(struct inventory_item *item, enum inventory_state state, c
         free(TAKE_PTR(item->why));
         free(TAKE_PTR(item->note));
         item->state = state;
+        item->collides = false;
         if (!why)
                 return;
         if (why->line)
@@ -95,8 +97,9 @@ static bool should_retry(struct run *x, const struct manifest *m, int r, const s
                 return false;
         if ((r == -EPERM || admission_has_blocked(why)) && wait_more(&x->reloaded))
                 return true;
-        return x->mode == MANIFESTS_UNDO && admission_webhook_is_down(why) && may_restore_webhook(&m->ref) &&
-               admission_retry(x->api.kube, ADMISSION_UNDO, why, tries);
+        if (x->mode != MANIFESTS_UNDO || !admission_webhook_is_down(why) || !may_restore_webhook(&m->ref))
+                return false;
+        return admission_retry(x->api.kube, ADMISSION_UNDO, why, tries);
 }
 
 static void report_write(struct run *x, const struct kube_ref *ref, const struct write_result *result) {
@@ -119,6 +122,7 @@ static int apply_one(struct run *x, const struct manifest *m, struct error *e) {
         struct error why;
         int r;
 
+        assert(item); /* list_objects() has added it */
         if (item->state == INVENTORY_APPLIED)
                 return 0;
         do
@@ -126,6 +130,7 @@ static int apply_one(struct run *x, const struct manifest *m, struct error *e) {
         while (r < 0 && should_retry(x, m, r, &why, &tries));
         if (r < 0) {
                 set_state(item, INVENTORY_FAILED, &why);
+                item->collides = result.collides;
                 x->unknown |= !result.existed && r != -EINVAL;
         } else {
                 set_state(item, INVENTORY_APPLIED, NULL);
@@ -207,7 +212,7 @@ static bool is_in_the_way(struct run *x, const struct kube_ref *ref) {
                         return false;
                 if (!live && kube_any_get(&x->api, ref, &live, &unused) < 0)
                         return false;
-                if (prune_makes_room(live, failed->object, i->why))
+                if (i->collides && prune_makes_room(live, failed->object))
                         return true;
         }
         return admission_is_gate(ref);
@@ -223,8 +228,9 @@ static int prune_all(struct run *x, bool (*filter)(struct run *x, const struct k
                 for (size_t i = all->n; r == 0 && i-- > 0;) {
                         const struct kube_ref *ref = &all->v[i].ref;
 
-                        if (manifest_rank(ref) != rank || manifest_set_find(&x->set, ref) ||
-                            (filter && !filter(x, ref)))
+                        if (manifest_rank(ref) != rank || manifest_set_find(&x->set, ref))
+                                continue;
+                        if (filter && !filter(x, ref))
                                 continue;
                         prune_one(x, i);
                         r = renew(x, e);
@@ -237,8 +243,9 @@ static int prune_all(struct run *x, bool (*filter)(struct run *x, const struct k
 static int digest_of(const struct manifest *m, uint8_t ret[INVENTORY_DIGEST], struct error *e) {
         CLEANUP(secret_freep) char *text = json_dumps(m->object, JSON_COMPACT | JSON_SORT_KEYS);
 
-        return text && EVP_Digest(text, strlen(text), ret, NULL, EVP_sha256(), NULL) == 1 ? 0
-                                                                                          : error_memory(e);
+        if (!text || EVP_Digest(text, strlen(text), ret, NULL, EVP_sha256(), NULL) != 1)
+                return error_memory(e);
+        return 0;
 }
 
 /* Notes what the applied objects were applied from. If those sets are lost, all objects count as changed. */
@@ -262,15 +269,19 @@ static bool has_new_sets(const struct inventory *x) {
 }
 
 static int list_object(struct run *x, const struct manifest *m, struct error *e) {
+        const bool applies_all = x->mode == MANIFESTS_ALL || x->mode == MANIFESTS_PRUNE;
         struct inventory_item *item = inventory_put(x->inventory, &m->ref);
         uint8_t digest[INVENTORY_DIGEST] = { 0 };
         int r;
 
         if (!item)
                 return error_memory(e);
-        if (has_new_sets(x->inventory) && (r = digest_of(m, digest, e)) < 0)
-                return r;
-        if (x->mode == MANIFESTS_ALL || x->mode == MANIFESTS_PRUNE || item->state != INVENTORY_APPLIED ||
+        /* With the same sets, both digests stay zero. */
+        if (has_new_sets(x->inventory)) {
+                if ((r = digest_of(m, digest, e)) < 0)
+                        return r;
+        }
+        if (applies_all || item->state != INVENTORY_APPLIED ||
             memcmp(digest, item->digest, sizeof digest) != 0)
                 set_state(item, INVENTORY_PENDING, NULL);
         return 0;
@@ -294,19 +305,37 @@ static int list_objects(struct run *x, struct error *e) {
 
 /* ---- the run ---- */
 
-/* The second pass applies objects that depend on later ones, or that a pruned one has blocked. */
+/* A failed object may be the successor of one that has left the files. */
+static bool may_prune(const struct run *x) {
+        if (inventory_count(x->inventory, INVENTORY_FAILED) == 0)
+                return true;
+        return x->mode == MANIFESTS_PRUNE && !x->unknown;
+}
+
 static int converge(struct run *x, struct error *e) {
         int r;
 
-        if ((r = list_objects(x, e)) < 0 || (r = hold(x, e)) < 0 || (r = apply_all(x, e)) < 0 ||
-            (r = prune_all(x, is_in_the_way, e)) < 0)
+        assert(!x->second_pass);
+        if ((r = list_objects(x, e)) < 0)
                 return r;
+        /* The list is stored before any object exists, so that a later run finds all that this one creates.
+         */
+        if ((r = hold(x, e)) < 0)
+                return r;
+        if ((r = apply_all(x, e)) < 0)
+                return r;
+        /* Only the failures of that pass show which old objects are in the way. */
+        if ((r = prune_all(x, is_in_the_way, e)) < 0)
+                return r;
+
+        /* The second pass applies objects that depend on later ones, or that a pruned one has blocked. */
         x->second_pass = true;
-        if ((r = apply_all(x, e)) < 0 || (r = admission_end_undo(x->api.kube, e)) < 0)
+        if ((r = apply_all(x, e)) < 0)
                 return r;
-        if (inventory_count(x->inventory, INVENTORY_FAILED) && (x->mode != MANIFESTS_PRUNE || x->unknown))
-                return 0;
-        return prune_all(x, NULL, e);
+        /* In every mode, because an interrupted rollback may have left an exemption. */
+        if ((r = admission_end_undo(x->api.kube, e)) < 0)
+                return r;
+        return may_prune(x) ? prune_all(x, NULL, e) : 0;
 }
 
 /* Reads one version of the manifests at a time, because the service has a memory limit. */
@@ -314,7 +343,9 @@ static int load_sets(struct run *x, struct error *e) {
         struct inventory *all = x->inventory;
         int r = has_new_sets(all) ? digest_basis(x, e) : 0;
 
-        if (r < 0 || (r = manifests_load(x->api.kube, all->sets, NULL, &x->set, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = manifests_load(x->api.kube, all->sets, NULL, &x->set, e)) < 0)
                 return r;
         all->large = r == MANIFESTS_LARGE;
         return 0;

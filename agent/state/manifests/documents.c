@@ -124,17 +124,17 @@ static int read_value(struct reader *r, unsigned depth, json_t **ret) {
 }
 
 static int read_list(struct reader *r, unsigned depth, json_t *list) {
-        int k;
-
-        while ((k = advance(r)) == 0 && r->event.type != YAML_SEQUENCE_END_EVENT) {
+        for (;;) {
                 CLEANUP(jread_decref) json_t *item = NULL;
+                int k = advance(r);
 
+                if (k < 0 || r->event.type == YAML_SEQUENCE_END_EVENT)
+                        return k;
                 if ((k = read_value(r, depth + 1, &item)) < 0)
                         return k;
                 if (json_array_append(list, item) < 0)
                         return error_memory(r->e);
         }
-        return k;
 }
 
 /* Unlike the YAML specification, kubectl lets merged keys replace those that come before the merge key. */
@@ -177,7 +177,8 @@ static int read_key(struct reader *r, unsigned depth, char **ret) {
                         "the key %.100s becomes \"%s\", as with kubectl. Quote it to keep its spelling",
                         written, key);
         r->input->weight -= NODE_WEIGHT; /* a key is not a node of the tree */
-        return (*ret = strdup(key)) ? 0 : error_memory(r->e);
+        *ret = strdup(key);
+        return *ret ? 0 : error_memory(r->e);
 }
 
 static bool is_merge_key(const yaml_event_t *event) {
@@ -185,25 +186,29 @@ static bool is_merge_key(const yaml_event_t *event) {
                !strcmp((const char *)event->data.scalar.value, "<<");
 }
 
-static int read_map(struct reader *r, unsigned depth, json_t *map) {
+static int read_entry(struct reader *r, unsigned depth, json_t *map) {
+        CLEANUP(jread_decref) json_t *value = NULL;
+        const bool merges = is_merge_key(&r->event);
+        CLEANUP(freep) char *key = NULL;
         int k;
 
-        while ((k = advance(r)) == 0 && r->event.type != YAML_MAPPING_END_EVENT) {
-                CLEANUP(jread_decref) json_t *value = NULL;
-                const bool merges = is_merge_key(&r->event);
-                CLEANUP(freep) char *key = NULL;
+        if ((k = read_key(r, depth, &key)) < 0 || (k = advance(r)) < 0 ||
+            (k = read_value(r, depth, &value)) < 0)
+                return k;
+        if (merges)
+                return merge(r, map, value);
+        return json_object_set(map, key, value) < 0 ? error_memory(r->e) : 0;
+}
 
-                if ((k = read_key(r, depth + 1, &key)) < 0 || (k = advance(r)) < 0 ||
-                    (k = read_value(r, depth + 1, &value)) < 0)
+static int read_map(struct reader *r, unsigned depth, json_t *map) {
+        for (;;) {
+                int k = advance(r);
+
+                if (k < 0 || r->event.type == YAML_MAPPING_END_EVENT)
                         return k;
-                if (merges)
-                        k = merge(r, map, value);
-                else if (json_object_set(map, key, value) < 0)
-                        k = error_memory(r->e);
-                if (k < 0)
+                if ((k = read_entry(r, depth + 1, map)) < 0)
                         return k;
         }
-        return k;
 }
 
 static int read_alias(struct reader *r, json_t **ret) {
@@ -214,7 +219,8 @@ static int read_alias(struct reader *r, json_t **ret) {
                 return refuse(r, "this alias has no anchor before it. If the value begins with *, quote it");
         if ((k = weigh(r, (size_t)json_integer_value(json_array_get(entry, 1)))) < 0)
                 return k;
-        return (*ret = json_deep_copy(json_array_get(entry, 0))) ? 0 : error_memory(r->e);
+        *ret = json_deep_copy(json_array_get(entry, 0));
+        return *ret ? 0 : error_memory(r->e);
 }
 
 static const char *anchor_of(const yaml_event_t *event) {
@@ -224,28 +230,40 @@ static const char *anchor_of(const yaml_event_t *event) {
                                                                       : event->data.sequence_start.anchor);
 }
 
+static int read_content(struct reader *r, unsigned depth, json_t **ret) {
+        if (r->event.type == YAML_SCALAR_EVENT)
+                return read_scalar(r, ret);
+        if (r->event.type == YAML_MAPPING_START_EVENT) {
+                *ret = json_object();
+                return read_map(r, depth, *ret);
+        }
+        *ret = json_array();
+        return read_list(r, depth, *ret);
+}
+
 /* Reads the node that begins with the current event. The caller frees *ret in every case. */
 static int read_node(struct reader *r, unsigned depth, json_t **ret) {
-        const yaml_event_type_t type = r->event.type;
         CLEANUP(freep) char *anchor = NULL;
         const size_t before = r->input->weight;
-        int k = depth > DEPTH_MAX ? refuse(r, TOO_DEEP) : weigh(r, NODE_WEIGHT);
+        json_t *entry;
+        int k;
 
-        if (k < 0 || type == YAML_ALIAS_EVENT)
-                return k < 0 ? k : read_alias(r, ret);
-        if (anchor_of(&r->event) && !(anchor = strdup(anchor_of(&r->event))))
+        if (depth > DEPTH_MAX)
+                return refuse(r, TOO_DEEP);
+        if ((k = weigh(r, NODE_WEIGHT)) < 0)
+                return k;
+        if (r->event.type == YAML_ALIAS_EVENT)
+                return read_alias(r, ret);
+        if (!anchor_of(&r->event))
+                return read_content(r, depth, ret);
+
+        /* Reading a map or a list frees the event that has the anchor's name. */
+        if (!(anchor = strdup(anchor_of(&r->event))))
                 return error_memory(r->e);
-        if (type == YAML_SCALAR_EVENT)
-                k = read_scalar(r, ret);
-        else if (type == YAML_MAPPING_START_EVENT)
-                k = read_map(r, depth, *ret = json_object());
-        else
-                k = read_list(r, depth, *ret = json_array());
-        if (k == 0 && anchor &&
-            json_object_set_new(r->anchors, anchor,
-                                json_pack("[O, I]", *ret, (json_int_t)(r->input->weight - before))) < 0)
-                return error_memory(r->e);
-        return k;
+        if ((k = read_content(r, depth, ret)) < 0)
+                return k;
+        entry = json_pack("[O, I]", *ret, (json_int_t)(r->input->weight - before));
+        return json_object_set_new(r->anchors, anchor, entry) < 0 ? error_memory(r->e) : 0;
 }
 
 static int read_yaml(struct reader *r) {
@@ -254,10 +272,12 @@ static int read_yaml(struct reader *r) {
         if (!yaml_parser_initialize(&r->parser))
                 return error_memory(r->e);
         yaml_parser_set_input_string(&r->parser, (const unsigned char *)r->text, r->size);
-        while ((k = advance(r)) == 0 && r->event.type != YAML_STREAM_END_EVENT) {
+        while ((k = advance(r)) == 0) {
                 CLEANUP(jread_decref) json_t *document = NULL;
                 unsigned line;
 
+                if (r->event.type == YAML_STREAM_END_EVENT)
+                        return 0;
                 if (r->event.type != YAML_DOCUMENT_START_EVENT)
                         continue;
                 json_object_clear(r->anchors);

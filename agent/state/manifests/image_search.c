@@ -74,7 +74,7 @@ static int search_text(const struct search *q, const char *text, struct place at
 
         if (at.hint == HINT_IS_IMAGE && is_bare_name(text))
                 return found(q, text, true, at.pull_policy);
-        while (r >= 0 && (text = strpbrk(text, WORD_CHARS))) {
+        for (text = strpbrk(text, WORD_CHARS); r >= 0 && text; text = strpbrk(text, WORD_CHARS)) {
                 const size_t n = strspn(text, WORD_CHARS);
 
                 snprintf(word, sizeof word, "%.*s", n < sizeof word ? (int)n : 0, text);

@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/state/manifests/admission.h"
+#include "agent/state/manifests/object.h"
 #include "agent/state/manifests/stored.h"
 #include <errno.h>
 
@@ -107,8 +108,7 @@ static int read_item(struct inventory *x, const json_t *o) {
 }
 
 static void note_version(struct inventory *x, const json_t *map) {
-        snprintf(x->version, sizeof x->version, "%s",
-                 json_text(json_object_get(map, "metadata"), "resourceVersion"));
+        snprintf(x->version, sizeof x->version, "%s", manifest_metadata(map, "resourceVersion"));
 }
 
 /* A record that was edited into nonsense counts as empty, which prunes nothing. */
@@ -163,11 +163,12 @@ int inventory_store(struct kube *k, struct inventory *x, struct error *e) {
         o = json_pack("{s:i, s:s*, s:s, s:s, s:I, s:s, s:o}", "format", x->large ? FORMAT_LARGE : 1, "basis",
                       x->basis, "sets", x->sets ? x->sets : "", "holder", x->holder, "heldAt",
                       (json_int_t)x->held_s, "problem", x->problem, "objects", inventory_json(x));
-        if (!(text = json_dumps(o, JSON_COMPACT)) ||
-            !(map = json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s}}", "apiVersion", where.api_version,
-                              "kind", where.kind, "metadata", "namespace", where.namespace, "name",
-                              where.name, "resourceVersion", *x->version ? x->version : NULL, "data", KEY,
-                              text)))
+        if (!(text = json_dumps(o, JSON_COMPACT)))
+                return error_memory(e);
+        map = json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s}}", "apiVersion", where.api_version, "kind",
+                        where.kind, "metadata", "namespace", where.namespace, "name", where.name,
+                        "resourceVersion", *x->version ? x->version : NULL, "data", KEY, text);
+        if (!map)
                 return error_memory(e);
         do
                 r = *x->version ? kube_patch(k, &where, KUBE_PATCH_MERGE, map, &stored, e)

@@ -32,6 +32,7 @@ struct inventory_item { /* all strings are owned */
         char *note; /* the API server's warnings, or what needs a kept object; or NULL */
         /* Only during a run. A stored digest would let the ConfigMap's readers guess a Secret's values. */
         uint8_t digest[INVENTORY_DIGEST];
+        bool collides; /* only during a run: as in struct write_result */
 };
 struct inventory {
         struct inventory_item *v;

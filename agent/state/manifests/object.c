@@ -25,6 +25,14 @@ static const struct kind {
         { "apiregistration.k8s.io", "APIService", 4, false },
 };
 
+const char *manifest_metadata(const json_t *object, const char *key) {
+        return json_text(json_object_get(object, "metadata"), key);
+}
+
+const char *manifest_annotation(const json_t *object, const char *key) {
+        return json_text(json_at(object, "metadata", "annotations"), key);
+}
+
 static const struct kind *kind_of(const struct kube_ref *ref) {
         for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
                 if (manifest_ref_is(ref, kinds[i].group, kinds[i].kind))
@@ -42,8 +50,7 @@ bool manifest_is_protected(const struct kube_ref *ref, const json_t *object) {
         const struct kind *k = kind_of(ref);
 
         return (k && k->holds_data) ||
-               !strcmp(json_text(json_at(object, "metadata", "annotations"), "helm.sh/resource-policy"),
-                       "keep");
+               !strcmp(manifest_annotation(object, "helm.sh/resource-policy"), "keep");
 }
 
 /* A copy that the operator creates from `kubectl get` has the annotation, but not our field manager. */

@@ -8,6 +8,10 @@
 #define MANIFESTS_MANAGER "triarch-manifests"   /* the field manager */
 #define MANIFESTS_CREATED "triarch.dev/created" /* annotation */
 
+/* Return a string of the object's metadata and of its annotations, or "" if there is none. Borrowed. */
+const char *manifest_metadata(const json_t *object, const char *key);
+const char *manifest_annotation(const json_t *object, const char *key);
+
 enum { MANIFEST_RANKS = 5 };
 /* Returns the position of the kind in the order of applying. Pruning uses the opposite order. Pure. */
 unsigned manifest_rank(const struct kube_ref *ref);

@@ -2,10 +2,6 @@
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
-static const char *metadata_text(const json_t *object, const char *key) {
-        return json_text(json_object_get(object, "metadata"), key);
-}
-
 /* Tests whether a field with that name and value occurs at any depth. */
 static bool mentions(json_t *node, const char *field, const json_t *value) {
         const char *key;
@@ -36,11 +32,10 @@ static bool shares_item(const json_t *old, const json_t *new, const char *list, 
         return false;
 }
 
-bool prune_makes_room(const json_t *old, const json_t *new, const char *why) {
+bool prune_makes_room(const json_t *old, const json_t *new) {
         const char *kind = json_text(old, "kind"), *ip = json_text(json_object_get(old, "spec"), "clusterIP");
 
-        /* "is already allocated", "is already defined in ingress", "is already marked as default" */
-        if (strcmp(kind, json_text(new, "kind")) != 0 || !strstr(why, "is already "))
+        if (strcmp(kind, json_text(new, "kind")) != 0)
                 return false;
         if (!strcmp(kind, "Service"))
                 return shares_item(old, new, "ports", "nodePort") ||
@@ -65,7 +60,7 @@ static bool generates_claim(const struct manifest *m, const char *claim) {
         size_t i;
 
         json_array_foreach(json_at(m->object, "spec", "volumeClaimTemplates"), i, template) {
-                snprintf(prefix, sizeof prefix, "%s-%s-", metadata_text(template, "name"), m->ref.name);
+                snprintf(prefix, sizeof prefix, "%s-%s-", manifest_metadata(template, "name"), m->ref.name);
                 if (!strncmp(claim, prefix, strlen(prefix)))
                         return true;
         }
@@ -88,7 +83,7 @@ static bool is_cluster_scoped(struct kube_any *api, const struct manifest *m) {
         CLEANUP(jread_decref) json_t *live = NULL;
         struct error unused;
 
-        return kube_any_get(api, &m->ref, &live, &unused) == 0 && !*metadata_text(live, "namespace");
+        return kube_any_get(api, &m->ref, &live, &unused) == 0 && !*manifest_metadata(live, "namespace");
 }
 
 static bool needs(struct kube_any *api, const struct manifest *m, const struct kube_ref *ref,
@@ -115,17 +110,20 @@ static int get_live(struct kube_any *api, struct kube_ref *ref, char version[KUB
                     struct error *e) {
         int r = kube_any_get(api, ref, ret, e);
 
-        if (r == -EOPNOTSUPP && (r = kube_any_preferred(api, ref->api_version, version, e)) == 0) {
-                ref->api_version = version;
-                r = kube_any_get(api, ref, ret, e);
+        if (r == -EOPNOTSUPP) {
+                r = kube_any_preferred(api, ref->api_version, version, e);
+                if (r == 0) {
+                        ref->api_version = version;
+                        r = kube_any_get(api, ref, ret, e);
+                }
         }
         return r == -EOPNOTSUPP || r == -EINVAL ? -ENOENT : r;
 }
 
-/* Finds the object in the set under another spelling, such as a cluster-scoped object with a namespace.
- * Returns -ENOENT if it is not there. */
+/* Finds the object in the set under another spelling, such as a cluster-scoped object with a namespace. */
 static int find_alias(struct kube_any *api, const struct manifest_set *set, const json_t *live,
-                      struct error *e) {
+                      bool *ret_found, struct error *e) {
+        *ret_found = false;
         for (const struct manifest *m = set->v; m && m < set->v + set->n; m++) {
                 CLEANUP(jread_decref) json_t *other = NULL;
                 char version[KUBE_SUBJECT_SIZE];
@@ -133,15 +131,17 @@ static int find_alias(struct kube_any *api, const struct manifest_set *set, cons
                 int r;
 
                 if (strcmp(ref.kind, json_text(live, "kind")) != 0 ||
-                    strcmp(ref.name, metadata_text(live, "name")) != 0)
+                    strcmp(ref.name, manifest_metadata(live, "name")) != 0)
                         continue;
                 r = get_live(api, &ref, version, &other, e);
                 if (r < 0 && r != -ENOENT)
                         return r;
-                if (r == 0 && !strcmp(metadata_text(other, "uid"), metadata_text(live, "uid")))
-                        return 0;
+                *ret_found =
+                        r == 0 && !strcmp(manifest_metadata(other, "uid"), manifest_metadata(live, "uid"));
+                if (*ret_found)
+                        break;
         }
-        return -ENOENT;
+        return 0;
 }
 
 static struct prune_result decide(struct kube_any *api, const struct manifest_set *set,
@@ -151,9 +151,9 @@ static struct prune_result decide(struct kube_any *api, const struct manifest_se
         for (const struct manifest *m = set->v; m && m < set->v + set->n; m++)
                 if (needs(api, m, ref, live))
                         return (struct prune_result){ PRUNE_IN_USE, m };
-        return (struct prune_result){ manifest_is_protected(ref, live) && !with_data ? PRUNE_PROTECTED
-                                                                                     : PRUNE_DELETED,
-                                      NULL };
+        if (manifest_is_protected(ref, live) && !with_data)
+                return (struct prune_result){ PRUNE_PROTECTED, NULL };
+        return (struct prune_result){ PRUNE_DELETED, NULL };
 }
 
 int prune_object(struct kube_any *api, const struct manifest_set *set, const struct kube_ref *ref,
@@ -161,16 +161,20 @@ int prune_object(struct kube_any *api, const struct manifest_set *set, const str
         CLEANUP(jread_decref) json_t *live = NULL;
         char version[KUBE_SUBJECT_SIZE];
         struct kube_ref served = *ref;
+        bool in_set;
         int r = get_live(api, &served, version, &live, e);
 
         *ret = (struct prune_result){ PRUNE_NOTHING, NULL };
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        if ((r = find_alias(api, set, live, e)) != -ENOENT)
+        if ((r = find_alias(api, set, live, &in_set, e)) < 0)
                 return r;
+        if (in_set)
+                return 0;
         *ret = decide(api, set, ref, live, with_data);
         if (ret->outcome != PRUNE_DELETED)
                 return 0;
-        r = kube_any_delete(api, &served, metadata_text(live, "uid"), e);
+        /* The UID protects an object of that name that was created after the checks. */
+        r = kube_any_delete(api, &served, manifest_metadata(live, "uid"), e);
         return r == -ENOENT ? 0 : r;
 }

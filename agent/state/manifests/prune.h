@@ -19,8 +19,8 @@ struct prune_result {
 int prune_object(struct kube_any *api, const struct manifest_set *set, const struct kube_ref *ref,
                  bool with_data, struct prune_result *ret, struct error *e);
 
-/* Tests whether `old` holds something that only one object can have, and whether `new` has failed for it with
- * `why`: a node port, a cluster IP, an Ingress host, or the place of the default PriorityClass. Pure. */
-bool prune_makes_room(const json_t *old, const json_t *new, const char *why);
+/* Tests whether `old` holds something that `new` asks for, and that only one object can have: a node port, a
+ * cluster IP, an Ingress host, or the place of the default PriorityClass. Pure. */
+bool prune_makes_room(const json_t *old, const json_t *new);
 
 #endif

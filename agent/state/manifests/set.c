@@ -69,7 +69,9 @@ static int put(struct manifest_set *s, const char *file, unsigned line, json_t *
         if (!known && s->n == MANIFESTS_OBJECTS)
                 return error_at(e, file, line, 0, "the manifests exceed the limit of %d objects",
                                 MANIFESTS_OBJECTS);
-        if ((!known && !ARRAY_RESIZE(s->v, s->n + 1)) || !(m.file = strdup(file)))
+        if (!known && !ARRAY_RESIZE(s->v, s->n + 1))
+                return error_memory(e);
+        if (!(m.file = strdup(file)))
                 return error_memory(e);
         m.object = json_incref(object);
         if (known) {
@@ -179,8 +181,9 @@ int manifest_set_pack(struct manifest_set *s, struct error *e) {
                                                           (int)m->line, "object", m->object)) < 0)
                         return error_at(e, m->file, 0, 0,
                                         "the file's name is not valid UTF-8. Rename the file");
-        if (!(text = json_dumps(list, JSON_COMPACT | JSON_SORT_KEYS)) ||
-            !(s->packed = malloc(MANIFESTS_PACKED)))
+        if (!(text = json_dumps(list, JSON_COMPACT | JSON_SORT_KEYS)))
+                return error_memory(e);
+        if (!(s->packed = malloc(MANIFESTS_PACKED)))
                 return error_memory(e);
         s->packed_size = MANIFESTS_PACKED;
         r = strlen(text) > MANIFESTS_TEXT
@@ -229,6 +232,7 @@ int manifest_set_unpack(const void *data, size_t size, const char *what, struct 
                 return error_file(e, -EBADMSG, what, "the packed manifests are invalid");
         if (!(ret->packed = malloc(size)))
                 return error_memory(e);
-        memcpy(ret->packed, data, ret->packed_size = size);
+        memcpy(ret->packed, data, size);
+        ret->packed_size = size;
         return 0;
 }

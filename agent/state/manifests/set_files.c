@@ -107,8 +107,10 @@ int manifest_set_read(const struct str_list *paths, const char *namespace, struc
                                         "found no manifests. Add .yaml, .yml or .json files, or do not name "
                                         "this path");
         }
-        if (namespace && (r = manifest_set_fill_namespace(ret, namespace, e)) < 0)
-                return r;
+        if (namespace) {
+                if ((r = manifest_set_fill_namespace(ret, namespace, e)) < 0)
+                        return r;
+        }
         manifest_set_warn_default(ret);
         return ret->n ? manifest_set_pack(ret, e) : 0;
 }
@@ -129,7 +131,9 @@ int manifest_set_import(struct config *c, struct manifest_set *ret, struct error
                         free(item);
         }
         list->n = kept;
-        return *ret->ref && str_list_add(list, ret->ref) < 0 ? error_memory(e) : 0;
+        if (!*ret->ref)
+                return 0;
+        return str_list_add(list, ret->ref) < 0 ? error_memory(e) : 0;
 }
 
 /* The directory is not compared, because each version may have its own. */

@@ -4,6 +4,7 @@
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/state/manifests/admission.h"
+#include "agent/state/manifests/object.h"
 #include <errno.h>
 #include <openssl/evp.h>
 #include <time.h>
@@ -99,7 +100,7 @@ static int load_part(struct kube *k, const char *ref, size_t part, struct packed
                 return -ENOENT;
         p->size += (size_t)size - (base64[n - 1] == '=') - (base64[n - 2] == '=');
         if (part == 0)
-                p->parts = strtoul(json_text(json_at(secret, "metadata", "annotations"), PARTS), NULL, 10);
+                p->parts = strtoul(manifest_annotation(secret, PARTS), NULL, 10);
         return 0;
 }
 
@@ -113,7 +114,9 @@ static int load(struct kube *k, const char *ref, struct manifest_set *ret, struc
                 r = load_part(k, ref, part, &p, e);
         if (r < 0 && r != -ENOENT)
                 return r;
-        if (r == 0 && manifest_set_unpack(p.data, p.size, p.name, ret, e) == 0 && !strcmp(ret->ref, ref))
+        if (r == 0)
+                r = manifest_set_unpack(p.data, p.size, p.name, ret, e);
+        if (r == 0 && !strcmp(ret->ref, ref))
                 return 0;
         return error_file(e, -ENOENT, NULL,
                           "the Secret kube-system/%s with the manifests is missing or was edited. Apply the "
@@ -151,14 +154,20 @@ int manifests_load(struct kube *k, const char *refs, const struct manifests_give
 
                 snprintf(ref, sizeof ref, "%.*s", MANIFESTS_REF - 1, at);
                 set = given_set(given, ref);
-                if (!set && (r = load(k, ref, &stored, e)) < 0)
-                        return r;
-                set = set ? set : &stored;
+                if (!set) {
+                        if ((r = load(k, ref, &stored, e)) < 0)
+                                return r;
+                        set = &stored;
+                }
                 if ((r = manifest_set_merge(ret, set, e)) < 0)
                         return r;
                 large |= manifests_are_large(set);
         }
         return large ? MANIFESTS_LARGE : 0;
+}
+
+static bool is_recent(const json_t *secret) {
+        return time(NULL) - strtoll(manifest_annotation(secret, STORED_AT), NULL, 10) <= RECENT_S;
 }
 
 int manifests_collect(struct kube *k, const struct str_list *used, struct error *e) {
@@ -168,17 +177,14 @@ int manifests_collect(struct kube *k, const struct str_list *used, struct error 
                                        &secrets, e);
 
         for (size_t i = 0; (r == 0 || r == -ENOENT) && i < json_array_size(secrets); i++) {
-                const json_t *metadata = json_object_get(json_array_get(secrets, i), "metadata");
-                const char *name = json_text(metadata, "name");
+                const json_t *secret = json_array_get(secrets, i);
+                const char *name = manifest_metadata(secret, "name");
                 char ref[MANIFESTS_REF];
 
                 if (strncmp(name, PREFIX, strlen(PREFIX)) != 0)
                         continue;
                 snprintf(ref, sizeof ref, CONFIG_MANIFESTS_STORED "%.32s", name + strlen(PREFIX));
-                if (!str_list_has(used, ref) &&
-                    time(NULL) - strtoll(json_text(json_object_get(metadata, "annotations"), STORED_AT), NULL,
-                                         10) >
-                            RECENT_S)
+                if (!str_list_has(used, ref) && !is_recent(secret))
                         r = kube_delete(k, &(struct kube_ref){ "v1", "Secret", "kube-system", name }, e);
         }
         return r == -ENOENT ? 0 : r;

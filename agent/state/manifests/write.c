@@ -23,14 +23,6 @@ struct write {
         struct write_result *result;
 };
 
-static const char *metadata_text(const json_t *object, const char *key) {
-        return json_text(json_object_get(object, "metadata"), key);
-}
-
-static const char *annotation(const json_t *object, const char *key) {
-        return json_text(json_at(object, "metadata", "annotations"), key);
-}
-
 /* ---- field ownership ----
  *
  * The edits of metadata.managedFields that make a field leave an object when it leaves the files. Server-side
@@ -203,7 +195,7 @@ static int create(const struct write *w, struct error *e) {
 static int write_owners(const struct write *w, const json_t *live, struct error *e) {
         CLEANUP(jread_decref)
         json_t *patch = json_pack("{s:{s:s, s:O}}", "metadata", "resourceVersion",
-                                  metadata_text(live, "resourceVersion"), "managedFields",
+                                  manifest_metadata(live, "resourceVersion"), "managedFields",
                                   json_at(live, "metadata", "managedFields"));
 
         w->result->inexact = w->dry_run;
@@ -232,11 +224,15 @@ static int update(const struct write *w, json_t *live, struct error *e) {
 
         if (!object)
                 return error_memory(e);
-        if (prepare_owners(live, object) && (r = write_owners(w, live, e)) < 0)
-                return r;
+        /* First, because the apply removes a field only if no other manager owns it. */
+        if (prepare_owners(live, object)) {
+                if ((r = write_owners(w, live, e)) < 0)
+                        return r;
+        }
         if ((r = kube_any_apply(w->api, object, w->dry_run, &after, &w->result->remarks, e)) < 0)
                 return r;
-        if (strcmp(metadata_text(live, "resourceVersion"), metadata_text(after, "resourceVersion")) != 0)
+        if (strcmp(manifest_metadata(live, "resourceVersion"), manifest_metadata(after, "resourceVersion")) !=
+            0)
                 w->result->outcome = WRITE_UPDATED;
         note_restart(live, after, &w->result->remarks);
         return 0;
@@ -245,14 +241,18 @@ static int update(const struct write *w, json_t *live, struct error *e) {
 /* ---- Helm's hooks ---- */
 
 static bool is_hook(const struct manifest *m) {
-        return *annotation(m->object, "helm.sh/hook") &&
+        return *manifest_annotation(m->object, "helm.sh/hook") &&
                (manifest_ref_is(&m->ref, "batch", "Job") || manifest_ref_is(&m->ref, "", "Pod"));
 }
 
 /* A hook for the installation may fill a database, so it runs again only if its author expects that. */
 static bool may_run_again(const json_t *hook) {
-        return strstr(annotation(hook, "helm.sh/hook"), "upgrade") ||
-               strstr(annotation(hook, "helm.sh/hook-delete-policy"), "before-hook-creation");
+        return strstr(manifest_annotation(hook, "helm.sh/hook"), "upgrade") ||
+               strstr(manifest_annotation(hook, "helm.sh/hook-delete-policy"), "before-hook-creation");
+}
+
+static bool may_replace(const struct manifest *m, const json_t *live) {
+        return is_hook(m) && (manifest_is_ours(live) || *manifest_annotation(live, "helm.sh/hook"));
 }
 
 /* Checks the object under an unused name, so that an invalid one does not cost its predecessor. */
@@ -283,7 +283,7 @@ static int replace(const struct write *w, const json_t *live, struct error *e) {
         w->result->outcome = may_run_again(w->m->object) ? WRITE_REPLACED : WRITE_SKIPPED;
         if (w->dry_run || w->result->outcome == WRITE_SKIPPED)
                 return 0;
-        r = kube_any_delete(w->api, &w->m->ref, metadata_text(live, "uid"), e);
+        r = kube_any_delete(w->api, &w->m->ref, manifest_metadata(live, "uid"), e);
         while (r == 0 && wait_more(&deleted))
                 r = kube_any_get(w->api, &w->m->ref, NULL, e);
         if (r == -ENOENT)
@@ -345,13 +345,20 @@ static int attempt(const struct write *w, struct error *e) {
                                             .existed = live != NULL };
         if (r < 0)
                 return r == -ENOENT ? create(w, e) : r;
-        if (*metadata_text(live, "deletionTimestamp")) /* the apply would succeed, and then vanish */
+        if (*manifest_metadata(live, "deletionTimestamp")) /* the apply would succeed, and then vanish */
                 return still_deleting(w->m, e);
         r = update(w, live, e);
-        if (r == -EINVAL && !admission_has_blocked(e) && is_hook(w->m) &&
-            (manifest_is_ours(live) || *annotation(live, "helm.sh/hook")))
+        if (r == -EINVAL && !admission_has_blocked(e) && may_replace(w->m, live))
                 return replace(w, live, e);
         return r;
+}
+
+/* Notes the causes that the API server and its webhooks give only as text. */
+static void classify_failure(const struct error *e, struct write_result *result) {
+        /* "is already allocated", "is already defined in ingress", "is already marked as default" */
+        result->collides = strstr(e->message, "is already ") != NULL;
+        if (strstr(e->message, "immutable") || strstr(e->message, "typed patch object"))
+                result->inexact = false;
 }
 
 int manifest_write(struct kube_any *api, const struct manifest *m, bool dry_run, struct write_result *ret,
@@ -365,6 +372,7 @@ int manifest_write(struct kube_any *api, const struct manifest *m, bool dry_run,
                 hide_values(&w, r, e);
         if (r == 0)
                 return 0;
+        classify_failure(e, ret);
         if (strstr(e->message, "field is immutable"))
                 text_append(e->message, sizeof e->message,
                             ". Give the object a new name, or delete it first");

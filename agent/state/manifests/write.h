@@ -14,7 +14,8 @@ enum write_outcome {
 struct write_result {
         enum write_outcome outcome; /* only after a success */
         bool existed;
-        bool inexact; /* the dry run kept fields that the real write removes */
+        bool collides; /* it has failed because another object holds something that only one can have */
+        bool inexact;  /* the dry run kept fields that the real write removes, which may explain a failure */
         struct kube_remarks remarks;
 };
 

@@ -121,15 +121,16 @@ static const json_t *rules_of(const struct manifest *gate) {
 }
 
 /* Tests whether the same change removes or edits an object that may be the cause of the failure. */
-static bool cause_changes(const struct dry_run *x, const struct manifest *m, const struct error *why) {
+static bool cause_changes(const struct dry_run *x, const struct manifest *m,
+                          const struct write_result *result, const struct error *why) {
         for (const struct manifest *old = x->from->v; old && old < x->from->v + x->from->n; old++) {
                 const struct manifest *next = manifest_set_find(x->to, &old->ref);
 
                 if (admission_is_gate(&old->ref) && admission_has_blocked(why) &&
                     (!next || !json_equal(rules_of(old), rules_of(next))))
                         return true;
-                if (prune_makes_room(old->object, m->object, why->message) &&
-                    (!next || !prune_makes_room(next->object, m->object, why->message)))
+                if (result->collides && prune_makes_room(old->object, m->object) &&
+                    (!next || !prune_makes_room(next->object, m->object)))
                         return true;
         }
         return false;
@@ -145,9 +146,7 @@ static void try_object(struct dry_run *x, const struct manifest *m) {
         int r = manifest_write(&x->api, m, true, &result, &e);
 
         if (r < 0) {
-                const bool inexact = result.inexact && !strstr(e.message, "immutable") &&
-                                     !strstr(e.message, "typed patch object");
-                const bool may_pass = inexact || cause_changes(x, m, &e);
+                const bool may_pass = result.inexact || cause_changes(x, m, &result, &e);
 
                 if (may_pass)
                         text_append(e.message, sizeof e.message, ". This change may remove the cause");

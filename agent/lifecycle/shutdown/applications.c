@@ -5,6 +5,7 @@
 #include "agent/lifecycle/shutdown/nodes.h"
 #include "agent/lifecycle/shutdown/order.h"
 #include "agent/lifecycle/shutdown/writer.h"
+#include <assert.h>
 #include <errno.h>
 
 enum { REPLACEMENT_US = 30000000 }; /* covers the election of another controller manager */
@@ -106,6 +107,7 @@ static int plan(struct round *x, struct error *e) {
         json_t *object;
         size_t i;
 
+        assert(a->original);
         if (!(x->pods.v = calloc(json_array_size(x->objects) + 1, sizeof *x->pods.v)))
                 return error_memory(e);
         json_array_foreach(x->objects, i, object) {
@@ -170,9 +172,10 @@ static size_t count_remaining(const struct round *x, struct shutdown_pod *ret_fi
 
                 if (pod->exemption)
                         continue;
-                if (n++ == 0 || pod->rank < ret_first->rank ||
+                if (n == 0 || pod->rank < ret_first->rank ||
                     (pod->rank == ret_first->rank && ret_first->waits))
                         *ret_first = *pod;
+                n++;
         }
         return n;
 }
@@ -201,24 +204,27 @@ int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, 
         CLEANUP(round_done)
         struct round x = { .applications = a, .incomplete = json_array(), .ready = json_object() };
         struct shutdown_pod first = { 0 };
+        int64_t rank;
         size_t n;
         int r;
 
         if ((r = read_cluster(&x, k, nodes, e)) < 0)
                 return r;
-        if (!a->original && (r = begin(a, k, x.objects, deadline, e)) < 0)
-                return r;
+        if (!a->original) {
+                if ((r = begin(a, k, x.objects, deadline, e)) < 0)
+                        return r;
+        }
         if ((r = plan(&x, e)) < 0)
                 return r;
         if ((n = count_remaining(&x, &first)) == 0) {
                 print_exemptions(&x);
-                return 0;
+                return SHUTDOWN_STEP_DONE;
         }
         error_set(e, EXIT_FAILED, "%zu %s %s/%s on %s", n,
                   n == 1 ? "pod is still running:" : "pods are still running, including", first.ref.namespace,
                   first.ref.name, first.node);
         /* The ranks end at half time, so that a slow pod cannot use up the time of more important ones. */
-        stop_pods(k, &x, wait_seconds(deadline) < wait_left_s(deadline) ? first.rank : INT64_MAX, deadline,
-                  e);
-        return 1;
+        rank = wait_seconds(deadline) < wait_left_s(deadline) ? first.rank : INT64_MAX;
+        stop_pods(k, &x, rank, deadline, e);
+        return SHUTDOWN_STEP_WAITING;
 }

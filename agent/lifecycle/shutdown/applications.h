@@ -15,8 +15,12 @@ struct shutdown_applications { /* initially zero */
 };
 void shutdown_applications_done(struct shutdown_applications *a);
 
-/* Deletes the pods that are next. Returns 1 with a remaining pod in *e, or a negative errno with *e. When
- * none remains, it prints the pods that it has not stopped, and returns 0. */
+enum shutdown_progress {
+        SHUTDOWN_STEP_DONE,
+        SHUTDOWN_STEP_WAITING, /* *e says for what */
+};
+/* Deletes the pods that are next. Returns an enum shutdown_progress, or a negative errno with *e. When no pod
+ * remains, it prints those that it has not stopped. */
 int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
                                const struct waiting *deadline, struct error *e);
 

@@ -264,9 +264,13 @@ int shutdown_providers_find(struct shutdown_providers *p, struct kube *k, const 
         shutdown_providers_done(p);
         *p = (struct shutdown_providers){ json_object(), json_object(), json_object() };
         if ((r = add_webhooks(k, "ValidatingWebhookConfiguration", p->webhooks, e)) < 0 ||
-            (r = add_webhooks(k, "MutatingWebhookConfiguration", p->webhooks, e)) < 0 ||
-            (r = read_persistent_volumes(p, k, servers, e)) < 0 ||
-            (r = read_inline_volumes(pods, servers, e)) < 0 || (r = add_server_pods(p, k, servers, e)) < 0)
+            (r = add_webhooks(k, "MutatingWebhookConfiguration", p->webhooks, e)) < 0)
+                return r;
+        if ((r = read_persistent_volumes(p, k, servers, e)) < 0 ||
+            (r = read_inline_volumes(pods, servers, e)) < 0)
+                return r;
+        /* The volumes have named the servers and the local claims, which these two need. */
+        if ((r = add_server_pods(p, k, servers, e)) < 0)
                 return r;
         return add_driver_pods(p, pods, e);
 }

@@ -6,6 +6,7 @@
 #include "agent/base/common/monotonic.h"
 #include "agent/lifecycle/shutdown/nodes.h"
 #include "agent/lifecycle/shutdown/writer.h"
+#include <assert.h>
 #include <errno.h>
 
 enum { POLL_MS = 2000, LATE_POLL_MS = 20000 };
@@ -168,10 +169,7 @@ static int release_pods(struct shutdown_watch *w, struct kube *k, const json_t *
         return r;
 }
 
-/* Returns the number of nodes that keep the taint.
- *
- * The record is read after the nodes. So the taints of a new shutdown are either missing from the list, which
- * makes the patch fail, or the record shows that shutdown. */
+/* Returns the number of nodes that keep the taint. */
 static int release(struct shutdown_watch *w, struct kube *k, const struct etcd_client *etcd,
                    struct error *e) {
         CLEANUP(jread_decref) json_t *nodes = NULL, *late = json_object();
@@ -179,7 +177,11 @@ static int release(struct shutdown_watch *w, struct kube *k, const struct etcd_c
         bool general_wait;
         int r;
 
-        if ((r = shutdown_nodes_list(k, &nodes, e)) < 0 || (r = shutdown_record_load(etcd, &record, e)) < 0)
+        if ((r = shutdown_nodes_list(k, &nodes, e)) < 0)
+                return r;
+        /* The record is read after the nodes. So the taints of a new shutdown are either missing from the
+         * list, which makes the patch fail, or the record shows that shutdown. */
+        if ((r = shutdown_record_load(etcd, &record, e)) < 0)
                 return r;
         if (record.state != SHUTDOWN_RESUMING)
                 return 0;
@@ -195,6 +197,7 @@ static int release(struct shutdown_watch *w, struct kube *k, const struct etcd_c
                            e->message);
         if (r < 0 || json_object_size(late) > 0)
                 return (int)json_object_size(late);
+        /* Last, because the masters repeat the steps above only while the state is SHUTDOWN_RESUMING. */
         r = shutdown_record_change(etcd, &record, SHUTDOWN_NONE, e);
         return r == -EBUSY ? 0 : r;
 }
@@ -210,16 +213,21 @@ static int decide(struct shutdown_watch *w, struct kube *k, const struct etcd_cl
                   const struct shutdown_record *record, struct error *e) {
         CLEANUP(jread_decref) json_t *nodes = NULL;
         struct shutdown_census census;
-        int r = shutdown_nodes_list(k, &nodes, e);
+        bool due;
+        int r;
 
-        if (r < 0)
+        assert(record->state != SHUTDOWN_RESUMING);
+        if ((r = shutdown_nodes_list(k, &nodes, e)) < 0)
                 return r;
         census = shutdown_census_of(nodes);
         shutdown_general_nodes_wait(w, census, monotonic_us()); /* their wait may begin now */
         w->restored_late = 0;
         w->swept = record->state == SHUTDOWN_NONE && census.tainted == 0;
-        if (record->state == SHUTDOWN_NONE ? w->swept
-                                           : !shutdown_resume_is_due(w, record, census, monotonic_us()))
+        if (record->state == SHUTDOWN_NONE)
+                due = census.tainted > 0; /* a recovery has dropped their record */
+        else
+                due = shutdown_resume_is_due(w, record, census, monotonic_us());
+        if (!due)
                 return 0;
         if ((r = shutdown_record_change(etcd, record, SHUTDOWN_RESUMING, e)) == 0)
                 clean_line(stderr, "resuming after the cluster shutdown: %zu of %zu nodes have restarted",
@@ -245,7 +253,9 @@ unsigned shutdown_watch_step(struct shutdown_watch *w, const struct config *c,
                                                       : decide(w, k, etcd, &record, &e);
         if (record.state == SHUTDOWN_NONE)
                 return w->swept ? UINT_MAX : LATE_POLL_MS;
-        if (r < 0 && r != -EBUSY && record.state == SHUTDOWN_RESUMING)
+        if (record.state != SHUTDOWN_RESUMING)
+                return POLL_MS;
+        if (r < 0 && r != -EBUSY)
                 clean_line(stderr, "failed to resume after the cluster shutdown: %s", e.message);
-        return r >= 0 && record.state == SHUTDOWN_RESUMING && w->general_us == 0 ? LATE_POLL_MS : POLL_MS;
+        return r >= 0 && w->general_us == 0 ? LATE_POLL_MS : POLL_MS;
 }

@@ -32,20 +32,23 @@ static int job_open(struct job *j, const struct config *c, struct error *e) {
         return r < 0 ? r : kube_open_local(c, &j->kube, e);
 }
 
-/* Repeats a step until it returns 0. A positive result means that it is waiting for what *e says. */
+/* Repeats a step, which returns an enum shutdown_progress or a negative errno, until it is done. */
 static int repeat(struct job *j, int (*step)(struct job *, struct error *), struct error *e) {
         struct waiting errors = wait_begin(PATIENCE_US, 0);
-        int r;
 
-        while ((r = step(j, e)) != 0 && r != -ECANCELED) {
-                if (r > 0)
+        for (;;) {
+                const int r = step(j, e);
+                const bool waiting = r == SHUTDOWN_STEP_WAITING;
+
+                if (r == SHUTDOWN_STEP_DONE || r == -ECANCELED)
+                        return r;
+                if (waiting)
                         errors = wait_begin(PATIENCE_US, 0);
                 if (r != -EBUSY && wait_should_report(&j->deadline))
-                        clean_line(stdout, "%s: %s", r > 0 ? "Waiting" : "Retrying", e->message);
+                        clean_line(stdout, "%s: %s", waiting ? "Waiting" : "Retrying", e->message);
                 if (wait_is_over(&errors) || !wait_more(&j->deadline))
-                        return r > 0 ? -ETIMEDOUT : r;
+                        return waiting ? -ETIMEDOUT : r;
         }
-        return r;
 }
 
 /* ---- the snapshot ---- */
@@ -113,7 +116,9 @@ static int begin(struct job *j, struct error *e) {
 static int load_unless_canceled(struct job *j, struct shutdown_record *ret, struct error *e) {
         int r = shutdown_record_load(&j->etcd.client, ret, e);
 
-        return r < 0 || ret->state == SHUTDOWN_STOPPING || ret->state == SHUTDOWN_STOPPED ? r : -ECANCELED;
+        if (r < 0)
+                return r;
+        return ret->state == SHUTDOWN_STOPPING || ret->state == SHUTDOWN_STOPPED ? 0 : -ECANCELED;
 }
 
 /* Renews the taints in each round, because a node may fail, restart or join meanwhile. */
@@ -125,8 +130,10 @@ static int stop_applications(struct job *j, struct error *e) {
         size_t i;
         int r;
 
-        if ((r = shutdown_nodes_list(j->kube, &nodes, e)) < 0 ||
-            (r = load_unless_canceled(j, &record, e)) < 0)
+        if ((r = shutdown_nodes_list(j->kube, &nodes, e)) < 0)
+                return r;
+        /* After the list: a later cancellation changes the Nodes that it releases, so their patches fail. */
+        if ((r = load_unless_canceled(j, &record, e)) < 0)
                 return r;
         json_array_foreach(nodes, i, object) {
                 const struct shutdown_node node = shutdown_node_of(object);
@@ -138,8 +145,8 @@ static int stop_applications(struct job *j, struct error *e) {
                         return error_set(e, EXIT_FAILED,
                                          "the timeout expired while the nodes were being tainted");
         }
-        if (new_taint) { /* the scheduler places pods until it has seen the taint, so list them a round later
-                          */
+        /* The scheduler places pods until it has seen the taint, so they are listed a round later. */
+        if (new_taint) {
                 shutdown_applications_done(&j->applications);
                 return error_file(e, -EBUSY, NULL, "the nodes are tainted, but pods are still running");
         }

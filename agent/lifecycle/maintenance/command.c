@@ -64,7 +64,8 @@ enum lock_result command_begin(void *userdata, const struct lock_journal *j, uin
                 error_set(e, EXIT_FAILED, "the health probe expired before the maintenance could start");
                 return give_up();
         }
-        if (c->argv && (r = spawn(c))) {
+        r = c->argv ? spawn(c) : 0;
+        if (r != 0) {
                 error_errno(e, -r, c->argv[0], "failed to execute");
                 c->refused = true;
                 return give_up();

@@ -25,10 +25,11 @@ int maintenance_pause(const struct config *c, struct error *e) {
                 return r;
         if (!text)
                 return error_memory(e);
-        if ((!v.data || !strcmp(v.data, FACTS_PAUSED_BY_SHUTDOWN)) &&
-            (r = etcd_put_if(&x.client, FACTS_PAUSED_KEY, v.revision, text, strlen(text), e)) < 0)
-                return r;
-        return 0;
+        /* A shutdown's pause is replaced, because it would end when the cluster resumes. */
+        if (v.data && strcmp(v.data, FACTS_PAUSED_BY_SHUTDOWN) != 0)
+                return 0;
+        r = etcd_put_if(&x.client, FACTS_PAUSED_KEY, v.revision, text, strlen(text), e);
+        return r < 0 ? r : 0;
 }
 
 int maintenance_resume(const struct config *c, struct error *e) {
@@ -70,16 +71,20 @@ int maintenance_end_own(const struct config *config, const struct lock_step_type
 
         if ((k = runner_init(&r, e)) < 0)
                 return k;
-        while ((k = runner_lock(&r, e)) == -EBUSY && wait_more(&w))
-                ;
-        if (k < 0 || (k = state_note_load(&note, e)) < 0)
+        do
+                k = runner_lock(&r, e);
+        while (k == -EBUSY && wait_more(&w));
+        if (k < 0)
                 return k;
-        if (r.lock_state.journal.phase == LOCK_IDLE || r.lock_state.journal.phase == LOCK_LATER)
-                return 0;
+        /* Only now: the holder of the file lock may have written the note while we waited. */
+        if ((k = state_note_load(&note, e)) < 0)
+                return k;
+        if (!lock_in_step(&r.lock_state.journal))
+                return MAINTENANCE_NOT_BEGUN;
         if (note.id != r.lock_state.journal.id)
                 note = (struct state_note){ .id = r.lock_state.journal.id };
         note.ended = true;
         if ((k = state_note_store(&note, e)) < 0)
                 return k;
-        return 1;
+        return MAINTENANCE_ENDED;
 }

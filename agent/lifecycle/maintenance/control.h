@@ -19,8 +19,11 @@ int maintenance_resume(const struct config *c, struct error *e);
  * lock_journal_parse(). */
 int maintenance_end_other(const struct config *config, const struct lock_step_type *rollout, const char *node,
                           struct error *e);
-/* Records that the maintenance of this machine is over. Returns 0 if it is not in maintenance. Otherwise
- * returns 1; the caller then starts the service, which verifies the machine and releases the lock. */
+enum maintenance_end {
+        MAINTENANCE_NOT_BEGUN,
+        MAINTENANCE_ENDED, /* the caller starts the service, which verifies and releases the lock */
+};
+/* Records that the maintenance of this machine is over. Returns an enum maintenance_end. */
 int maintenance_end_own(const struct config *config, const struct lock_step_type *rollout, struct error *e);
 
 #endif

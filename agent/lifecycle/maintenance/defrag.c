@@ -180,9 +180,12 @@ enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x, 
         patient.timeout_ms = WORK_MS;
         /* The API servers normally compact etcd, but they coordinate that with a write, which the alarm
          * blocks. */
-        if ((lock_id == 0 && etcd_compact(&patient, x->at, e) < 0) ||
-            (needs_transfer(p, lock_id) && transfer_leadership(&x->client, p, e) < 0) ||
-            refuse_snapshot(lock, x, e) < 0 || begin(&a, until_us, e) < 0)
+        if (lock_id == 0 && etcd_compact(&patient, x->at, e) < 0)
+                return LOCK_ERROR;
+        if (needs_transfer(p, lock_id) && transfer_leadership(&x->client, p, e) < 0)
+                return LOCK_ERROR;
+        /* Those two can take long, so the checks for a snapshot and for the deadline come after them. */
+        if (refuse_snapshot(lock, x, e) < 0 || begin(&a, until_us, e) < 0)
                 return LOCK_ERROR;
         began_us = facts_now_us();
         if ((r = etcd_defragment(&patient, e)) < 0)
@@ -190,7 +193,8 @@ enum lock_result defrag_run(const struct config *c, const struct facts_etcd *x, 
         a.took_s = (int64_t)((facts_now_us() - began_us) / 1000000);
         a.at_s = time(NULL);
         a.revision = x->at;
-        a.room = r == 0 && etcd_space_ask(&x->client, &after, e) == 0 && etcd_space_has_room(&after);
+        if (r == 0 && etcd_space_ask(&x->client, &after, e) == 0)
+                a.room = etcd_space_has_room(&after);
         (void)store(&a);
         return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
 }

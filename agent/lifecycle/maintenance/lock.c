@@ -86,6 +86,7 @@ static void begin(const struct lock_state *s, const struct lock_facts *f, struct
         bool without = lock_due_stops(&f->due) == LOCK_STOPS_NOTHING;
         struct lock_journal *j = &a->journal;
 
+        assert(f->due.step != LOCK_STEP_NONE);
         lock_write_journal(s, f, a, without ? LOCK_BEGUN : LOCK_ASKING, LOCK_OPEN);
         if (!is_same_step(&old->due, &f->due))
                 j->tries = 0;
@@ -117,16 +118,21 @@ static bool end_standby(const struct lock_state *s, const struct lock_facts *f, 
 }
 
 static void idle(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
-        bool nothing = lock_due_stops(&f->due) == LOCK_STOPS_NOTHING;
         enum lock_why why = LOCK_WHY_NOTHING;
         const char *whom = "";
 
+        assert(!lock_in_step(&s->journal) || !LOCK_RULE(STRANGE));
         if (end_standby(s, f, a) || store_number(s, f, a) || handle_orphan(s, f, a))
-                ;
-        else if (f->due.step == LOCK_STEP_NONE)
+                return;
+        if (f->due.step == LOCK_STEP_NONE) {
                 lock_wait(f, a, LOCK_WHY_NOTHING, "");
-        else if ((nothing || (why = lock_why_unavailable(s, f, &whom)) == LOCK_WHY_NOTHING) &&
-                 (why = blocking_reason(s, f, &f->due, &whom)) == LOCK_WHY_NOTHING)
+                return;
+        }
+        if (lock_due_stops(&f->due) != LOCK_STOPS_NOTHING)
+                why = lock_why_unavailable(s, f, &whom);
+        if (why == LOCK_WHY_NOTHING)
+                why = blocking_reason(s, f, &f->due, &whom);
+        if (why == LOCK_WHY_NOTHING)
                 begin(s, f, a);
         else
                 lock_wait(f, a, why, whom);
@@ -136,8 +142,10 @@ static void later(struct lock_state *s, const struct lock_facts *f, struct lock_
         const struct lock_due *old = &s->journal.due;
         bool same = is_same_step(old, &f->due) && !f->due.again;
 
+        if (store_number(s, f, a))
+                return;
         /* Publish the failure again if a reverted etcd has lost it. */
-        if (store_number(s, f, a) || (f->record.number < s->seen && lock_publish_failure(s, f, a)))
+        if (f->record.number < s->seen && lock_publish_failure(s, f, a))
                 return;
         if (s->journal.outcome == LOCK_FAILED_HERE)
                 idle(s, f, a);
@@ -187,19 +195,29 @@ bool lock_ensure_standby(const struct lock_state *s, const struct lock_facts *f,
         return false;
 }
 
+static bool is_still_allowed(const struct lock_state *s, const struct lock_facts *f) {
+        bool needs_lock = lock_due_stops(&s->journal.due) != LOCK_STOPS_NOTHING;
+        const char *whom = "";
+
+        if (needs_lock && !lock_mine(s, f) && LOCK_RULE(TURN))
+                return false;
+        if (!planned(s, f))
+                return false;
+        return !LOCK_RULE(AGAIN) || blocking_reason(s, f, &s->journal.due, &whom) == LOCK_WHY_NOTHING;
+}
+
 /* Checks that the step may still begin. Nothing is stopped yet, so the lock is released at the first
  * doubt, because other masters may be waiting for it. */
 static bool may_still_begin(const struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
         bool needs = lock_due_stops(&s->journal.due) != LOCK_STOPS_NOTHING;
         bool booted = !lock_same(f->boot, s->journal.boot);
-        const char *whom = "";
 
+        assert(s->journal.phase == LOCK_READY || s->journal.phase == LOCK_BEGUN);
         if (f->read == LOCK_RECORD_UNREAD && needs) {
                 lock_wait(f, a, LOCK_WHY_ETCD, "");
                 return false;
         }
-        if (!booted && (!needs || lock_mine(s, f) || !LOCK_RULE(TURN)) && planned(s, f) &&
-            (!LOCK_RULE(AGAIN) || blocking_reason(s, f, &s->journal.due, &whom) == LOCK_WHY_NOTHING))
+        if (!booted && is_still_allowed(s, f))
                 return true;
         /* Under a different boot ID this journal is from an earlier boot, and the step may have been
          * performed. The lock is then treated as unknown to the journal, and released once the master is

@@ -90,6 +90,10 @@ void lock_journal_parse(const char *text, size_t size, const struct lock_step_ty
 /* Writes the journal to `out`, NUL-terminated. Returns its length, or -ENOMEM. LOCK_JOURNAL_MAX is enough
  * for any journal. */
 int lock_journal_render(const struct lock_journal *j, char *out, size_t size);
+/* Returns true from the request for the lock until its release, and for an unrecognized journal. */
+static inline bool lock_in_step(const struct lock_journal *j) {
+        return j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
+}
 /* Returns true if something on this machine is stopped or unverified. The other masters are told this
  * value. */
 bool lock_busy(const struct lock_journal *j);

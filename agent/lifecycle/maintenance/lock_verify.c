@@ -61,6 +61,7 @@ void lock_verifying(struct lock_state *s, const struct lock_facts *f, struct loc
         bool over = !lock_within_timeout(s, f), failed = f->step.check == LOCK_CHECK_FAILED;
         enum lock_outcome outcome = failed || !LOCK_RULE(UNKNOWN) ? LOCK_FAILED_HERE : LOCK_UNKNOWN;
 
+        assert(s->journal.phase == LOCK_VERIFYING);
         if (lock_hold(s, f, a, false) || !lock_ensure_standby(s, f, a))
                 return;
         if (!rebooted)
@@ -98,25 +99,37 @@ static void roll_back(const struct lock_state *s, const struct lock_facts *f, st
         enum lock_why why;
         const char *whom = "";
 
-        if (f->step.drift && LOCK_RULE(FOREIGN))
+        if (f->step.drift && LOCK_RULE(FOREIGN)) {
                 lock_wait(f, a, LOCK_WHY_DRIFT, "");
-        else if (stops == LOCK_STOPS_NOTHING || (is_down(s, f) && LOCK_RULE(DOWN)))
+                return;
+        }
+        if (stops == LOCK_STOPS_NOTHING || (is_down(s, f) && LOCK_RULE(DOWN))) {
                 lock_act(f, a, LOCK_ROLL_BACK);
-        else if ((why = lock_why_unavailable(s, f, &whom)) != LOCK_WHY_NOTHING ||
-                 (why = lock_budget(f, &s->journal.due, &whom)) != LOCK_WHY_NOTHING)
+                return;
+        }
+        why = lock_why_unavailable(s, f, &whom);
+        if (why == LOCK_WHY_NOTHING)
+                why = lock_budget(f, &s->journal.due, &whom);
+        if (why != LOCK_WHY_NOTHING)
                 lock_wait(f, a, why, whom);
         else if (lock_confirmed(s, f, a))
                 lock_act(f, a, LOCK_ROLL_BACK);
+}
+
+static bool is_rolled_back(const struct lock_state *s, const struct lock_facts *f) {
+        if (f->step.effect == LOCK_DONE)
+                return !LOCK_RULE(BACK_PROVEN) || lock_is_settled(s, f);
+        return is_fixed_manually(f) && lock_is_settled(s, f);
 }
 
 void lock_rolling_back(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
         enum lock_outcome outcome = s->journal.outcome;
         bool ineffective = s->tried_us >= s->phase_us && !lock_within_timeout(s, f);
 
+        assert(s->journal.phase == LOCK_ROLLING_BACK);
         if (lock_publish_failure(s, f, a) || lock_hold(s, f, a, false) || !lock_ensure_standby(s, f, a))
                 return;
-        if ((f->step.effect == LOCK_DONE && !LOCK_RULE(BACK_PROVEN)) ||
-            ((f->step.effect == LOCK_DONE || is_fixed_manually(f)) && lock_is_settled(s, f)))
+        if (is_rolled_back(s, f))
                 lock_write_journal(s, f, a, LOCK_ENDING, outcome);
         else if (f->step.effect == LOCK_NOT_DONE && !ineffective)
                 roll_back(s, f, a);
@@ -131,6 +144,7 @@ void lock_halted(struct lock_state *s, const struct lock_facts *f, struct lock_a
         bool old_files =
                 s->journal.due.can_roll_back && f->step.effect != LOCK_DONE && f->step.effect != LOCK_RUNNING;
 
+        assert(s->journal.phase == LOCK_HALTED);
         if (lock_publish_failure(s, f, a) || lock_hold(s, f, a, true) || !lock_ensure_standby(s, f, a))
                 return;
         if (lock_cleared(s, f) || (f->ended && lock_is_settled(s, f)))
@@ -146,6 +160,7 @@ void lock_ending(struct lock_state *s, const struct lock_facts *f, struct lock_a
         bool needs = lock_due_stops(&j->due) != LOCK_STOPS_NOTHING;
         const char *whom = "";
 
+        assert(j->phase == LOCK_ENDING);
         /* Leave standby first, so that the VIP can return before another master enters standby. */
         if (f->standby && (j->standby || !LOCK_RULE(OWN_STANDBY)))
                 *a = (struct lock_action){ .what = LOCK_STANDBY_OFF };

@@ -68,7 +68,7 @@ static int lock_for_service(struct runner *r, struct error *e) {
 static void log_phase(struct loop *l, const struct lock_journal *j) {
         char text[LINE];
 
-        if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
+        if (!lock_in_step(j))
                 return;
         snprintf(text, sizeof text, "%s: %s%s", j->due.change, lock_phase_word(j->phase),
                  j->outcome == LOCK_VERIFIED ? ", healthy" : "");
@@ -85,8 +85,7 @@ static bool may_exit(const struct runner *r, const struct lock_action *a) {
                 return true;
         if (r->facts.full || j->rescue || r->ops->active)
                 return false;
-        return (j->phase == LOCK_IDLE || j->phase == LOCK_LATER) &&
-               (a->why == LOCK_WHY_NOTHING || lock_why_needs_operator(a->why));
+        return !lock_in_step(j) && (a->why == LOCK_WHY_NOTHING || lock_why_needs_operator(a->why));
 }
 
 /* Exchanges peer status through etcd. Whatever etcd does not accept now is sent on the next call. */
@@ -105,12 +104,13 @@ static void exchange_peer_status(const struct runner *r) {
  * it for as long as that command waits. */
 static int lock_for_request(struct loop *l, struct error *e) {
         struct waiting w = wait_begin(UINT64_C(3000000), LOCK_PAUSE_MS);
-        int k;
+        int k = runner_lock(l->runner, e);
 
-        while ((k = runner_lock(l->runner, e)) == -EBUSY && !stop) {
+        while (k == -EBUSY && !stop) {
                 if (wait_is_over(&w))
                         report(l, "waiting for another triarch process on this machine");
                 wait_pause(LOCK_PAUSE_MS);
+                k = runner_lock(l->runner, e);
         }
         return stop ? -EINTR : k;
 }
@@ -163,8 +163,8 @@ static void after_failure(struct loop *l, const struct lock_action *a, const str
         runner_wait(r, facts_now_us() + pause_ms * 1000, &stop);
 }
 
-/* Reports the reason for waiting, and waits. Returns false if the service exits instead. */
-static bool wait_for(struct loop *l, const struct lock_action *a) {
+/* Reports the reason for waiting, and waits unless the service may exit. */
+static enum loop_result wait_for(struct loop *l, const struct lock_action *a) {
         struct runner *r = l->runner;
         bool service = !l->over;
         char text[LINE];
@@ -181,9 +181,9 @@ static bool wait_for(struct loop *l, const struct lock_action *a) {
                 l->exchange = wait_begin(EXCHANGE_MS * UINT64_C(1000), 0);
         }
         if (service && may_exit(r, a))
-                return false;
+                return LOOP_DONE;
         runner_wait(r, a->until_us, &stop);
-        return true;
+        return LOOP_CONTINUE;
 }
 
 static void after_action(struct loop *l, const struct lock_action *a) {
@@ -203,28 +203,36 @@ static void after_action(struct loop *l, const struct lock_action *a) {
         }
 }
 
-/* Returns 1 if the requested step has started or the service may exit. After a signal, returns 0, or -EINTR
- * if a request was waiting for the file lock. */
+/* Runs one round. Returns an enum loop_result, or a negative errno. */
+static int run_round(struct loop *l, struct error *e) {
+        struct lock_action a;
+        enum lock_result result = runner_round(l->runner, &a, e);
+        int k = l->over ? l->over(l->runner, &a, result, e) : LOOP_CONTINUE;
+
+        if (k != LOOP_CONTINUE)
+                return k;
+        if (result != LOCK_OK)
+                after_failure(l, &a, e);
+        else if (a.what != LOCK_WAIT)
+                after_action(l, &a);
+        else
+                return wait_for(l, &a);
+        return LOOP_CONTINUE;
+}
+
+/* Returns 0 after LOOP_DONE, -EINTR without *e after a signal, or another negative errno. */
 static int run_rounds(struct loop *l, struct error *e) {
-        struct runner *r = l->runner;
-        int k = lock_file(l, e);
+        int k = LOOP_CONTINUE;
 
-        while (k == 0 && !stop) {
-                struct lock_action a;
-                enum lock_result result = runner_round(r, &a, e);
-
-                if (l->over && (k = l->over(r, &a, result, e)) != 0)
-                        break;
-                if (result != LOCK_OK)
-                        after_failure(l, &a, e);
-                else if (a.what != LOCK_WAIT)
-                        after_action(l, &a);
-                else if (!wait_for(l, &a))
-                        return 1;
-                if (r->lock < 0)
-                        k = lock_file(l, e);
+        while (k == LOOP_CONTINUE) {
+                /* The last round may have released the file lock for its wait. */
+                if ((k = lock_file(l, e)) < 0)
+                        return k;
+                if (stop)
+                        return -EINTR;
+                k = run_round(l, e);
         }
-        return k;
+        return k < 0 ? k : 0;
 }
 
 int loop_service(struct runner *r, struct error *e) {
@@ -234,7 +242,7 @@ int loop_service(struct runner *r, struct error *e) {
         signal(SIGTERM, on_signal);
         exchange_peer_status(r); /* a renewal may be waiting for it */
         k = run_rounds(&l, e);
-        return k < 0 ? k : 0;
+        return k == -EINTR ? 0 : k;
 }
 
 int loop_request(struct runner *r, request_done_fn over, struct error *e) {
@@ -243,11 +251,11 @@ int loop_request(struct runner *r, request_done_fn over, struct error *e) {
 
         catch_signals();
         k = run_rounds(&l, e);
-        if (k <= 0) {
+        if (k < 0) {
                 cancel_request(r);
-                return k == 0 || k == -EINTR ? error_set(e, EXIT_FAILED, "interrupted%s",
-                                                         r->tried ? "" : "; nothing was started")
-                                             : k;
+                if (k != -EINTR)
+                        return k;
+                return error_set(e, EXIT_FAILED, "interrupted%s", r->tried ? "" : "; nothing was started");
         }
         runner_publish_state(r, "");
         runner_unlock(r);

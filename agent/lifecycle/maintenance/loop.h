@@ -10,12 +10,16 @@
  * Requires r->ops. */
 int loop_service(struct runner *r, struct error *e);
 
-/* Called after each round. Returns 0 to continue, 1 if the requested step has started, or a negative errno
- * with *e set if it will not start. */
+enum loop_result {
+        LOOP_CONTINUE,
+        LOOP_DONE, /* the requested step has started, or the service may exit */
+};
+/* Called after each round. Returns an enum loop_result, or a negative errno with *e set if the step will not
+ * start. */
 typedef int (*request_done_fn)(struct runner *r, const struct lock_action *a, enum lock_result result,
                                struct error *e);
 
-/* Runs rounds until `over` returns nonzero or a signal arrives. Returns 0 if the step has started; the
+/* Runs rounds until `over` ends them or a signal arrives. Returns 0 if the step has started; the
  * caller then starts the service, which releases the maintenance lock. On failure, releases the
  * maintenance lock and returns a negative value with *e set. The file lock is released in both cases. */
 int loop_request(struct runner *r, request_done_fn over, struct error *e);

@@ -49,7 +49,9 @@ int node_state_parse(const char *text, size_t size, struct node_state *ret) {
         json_int_t request = json_int(o, "request");
         int r = jread_object(o, fields, NULL);
 
-        if (r < 0 || (r = read_due(due, &s)) < 0 || (r = read_done(done, &s)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = read_due(due, &s)) < 0 || (r = read_done(done, &s)) < 0)
                 return r;
         s.request = request > 0 && request <= REQUEST_STEPS ? (enum request_step)request : REQUEST_NONE;
         s.verified_s = json_int(o, "verifiedAt");
@@ -101,7 +103,7 @@ static void end(struct node_state *s, const struct lock_journal *j, int64_t now_
 
 void node_state_step(struct node_state *s, const struct lock_journal *from, const struct lock_journal *to,
                      int64_t now_s) {
-        bool over = to->phase == LOCK_IDLE || to->phase == LOCK_LATER;
+        bool over = !lock_in_step(to);
 
         if (to->phase == LOCK_BEGUN && from->phase != LOCK_BEGUN)
                 s->began_s = now_s;
@@ -141,8 +143,10 @@ int node_state_load(const struct etcd_client *c, const char *node, struct node_s
 
         *ret = (struct node_state){ .gap_us = -1 };
         key_of(node, key);
-        if ((r = etcd_get(c, key, &v, e)) < 0 || v.revision == 0)
+        if ((r = etcd_get(c, key, &v, e)) < 0)
                 return r;
+        if (v.revision == 0)
+                return 0;
         if ((r = node_state_parse(v.data, v.size, ret)) < 0)
                 error_set(e, EXIT_FAILED,
                           "etcd key %s has a format that this triarch release does not recognize", key);

@@ -209,6 +209,12 @@ static const struct etcd_status *find_reference(const struct round *r) {
         return best;
 }
 
+/* etcd's status gives its alarms only as text. A learner or a member without a leader has that as its reason.
+ */
+static bool reports_corruption(const struct etcd_status *s) {
+        return !s->learner && s->leader && strstr(s->problem, "CORRUPT");
+}
+
 static void evaluate_etcd(const struct round *r, struct cluster_probe *p) {
         const struct etcd_status *most = find_reference(r);
 
@@ -227,6 +233,7 @@ static void evaluate_etcd(const struct round *r, struct cluster_probe *p) {
                                                          most ? most->committed : 0, m->etcd_why);
                 else
                         memcpy(m->etcd_why, q->why, sizeof m->etcd_why);
+                m->corrupt = q->good && reports_corruption(&q->status);
         }
 }
 

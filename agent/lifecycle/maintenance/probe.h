@@ -23,6 +23,7 @@ struct master_probe {
         bool in_sync;     /* its etcd counts toward the quorum now (etcd_status_in_sync()) */
         bool serves;      /* its API server passes /readyz */
         bool runs, leads; /* its etcd responds at all; it is the leader */
+        bool corrupt;     /* etcd_why is the CORRUPT alarm */
         char etcd_why[PROBE_REASON_SIZE]; /* the reason for a failure, or "" */
         char api_why[PROBE_REASON_SIZE];
         struct etcd_space space;

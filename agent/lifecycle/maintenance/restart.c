@@ -57,8 +57,10 @@ static void check_port(const struct config *c, const char *name, struct restart 
         struct verification verification;
         int64_t due_s;
 
-        if (pki_leaf_named(&p, name, &leaf) <= 0 || !served_port_of(c, name, &port) ||
-            (due_s = written_since(leaf.path, x->started_s)) == INT64_MAX)
+        if (pki_leaf_named(&p, name, &leaf) <= 0 || !served_port_of(c, name, &port))
+                return;
+        due_s = written_since(leaf.path, x->started_s);
+        if (due_s == INT64_MAX)
                 return;
         served_fetch(&port, 1, SERVED_TIMEOUT_MS, &served);
         verification = verify_file_load("", name);
@@ -83,6 +85,9 @@ static void find_due(const struct config *c, const struct restart_row *row, stru
                 check_port(c, row->serves[i], x);
 }
 
+enum component_state { COMPONENT_STOPPED, COMPONENT_RUNNING };
+
+/* Returns an enum component_state, or a negative errno. */
 static int find(const struct config *c, struct cri *cri, const struct restart_row *row, struct restart *ret,
                 struct cri_container *container, struct error *e) {
         int r = cri_container_find(cri, row->component, c->node_name, container, e);
@@ -91,10 +96,10 @@ static int find(const struct config *c, struct cri *cri, const struct restart_ro
                 .step = row->step, .component = row->component, .due_s = INT64_MAX, .ends_s = INT64_MAX
         };
         if (r <= 0)
-                return r;
+                return r < 0 ? r : COMPONENT_STOPPED;
         ret->started_s = container->started_us / 1000000;
         find_due(c, row, ret);
-        return 1;
+        return COMPONENT_RUNNING;
 }
 
 int restart_list(const struct config *c, struct restart ret[RESTARTS], struct error *e) {
@@ -132,7 +137,7 @@ void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct loc
         }
 }
 
-/* Returns 1 if the component in *ret is running, 0 if it is not, or a negative errno. */
+/* Calls find() for the component that a step restarts. */
 static int find_step(const struct config *c, struct cri *cri, enum lock_step step, struct restart *ret,
                      struct cri_container *container, struct error *e) {
         for (size_t i = 0; i < RESTARTS; i++)
@@ -151,9 +156,11 @@ enum lock_effect restart_effect(const struct config *c, enum lock_step step) {
         if (step == LOCK_STEP_NONE)
                 return LOCK_DONE;
         r = cri_new(c->cri_socket, &cri, &e);
-        if (r < 0 || (r = find_step(c, cri, step, &now, &container, &e)) < 0)
+        if (r >= 0)
+                r = find_step(c, cri, step, &now, &container, &e);
+        if (r < 0)
                 return LOCK_RUNNING; /* unknown: something may be stopped, so keep the lock */
-        if (r == 0)
+        if (r == COMPONENT_STOPPED)
                 return LOCK_DONE;
         return now.due_s <= time(NULL) ? LOCK_NOT_DONE : LOCK_DONE;
 }
@@ -178,20 +185,21 @@ enum lock_result restart_act(const struct config *c, enum lock_step step, uint64
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct cri_container container;
         struct restart now = { 0 };
-        int r = cri_new(c->cri_socket, &cri, e);
+        bool quick;
+        int r;
 
-        if (r < 0 || (r = find_step(c, cri, step, &now, &container, e)) < 0)
+        if (cri_new(c->cri_socket, &cri, e) < 0)
                 return LOCK_ERROR;
-        if (r == 0 || now.due_s > time(NULL))
+        if ((r = find_step(c, cri, step, &now, &container, e)) < 0)
+                return LOCK_ERROR;
+        if (r == COMPONENT_STOPPED || now.due_s > time(NULL))
                 return LOCK_OK;
         if (facts_now_us() >= until_us) {
                 error_set(e, EXIT_FAILED, "the health probe expired before the restart could begin");
                 return LOCK_ERROR;
         }
-        r = cri_container_stop(
-                cri, container.id,
-                step == LOCK_STEP_APISERVER && restart_api_stops_quickly() ? RESTART_API_DRAIN_S : GRACE_S,
-                e);
+        quick = step == LOCK_STEP_APISERVER && restart_api_stops_quickly();
+        r = cri_container_stop(cri, container.id, quick ? RESTART_API_DRAIN_S : GRACE_S, e);
         if (lock_step_stops(step) >= LOCK_STOPS_APISERVER)
                 start_cert_verification();
         return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;

@@ -8,6 +8,7 @@
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/maintenance/state.h"
+#include <assert.h>
 #include <errno.h>
 #include <time.h>
 
@@ -85,8 +86,9 @@ static void start_gap_meter(struct runner *r) {
 
         /* A command may reboot the machine, and then this process would not see the end of the gap. */
         if (r->gap_meter || r->facts.full || step == LOCK_STEP_COMMAND || step == LOCK_STEP_MAINTENANCE ||
-            lock_due_type(&r->lock_state.journal.due)->may_remove_vip || !c->vips.n ||
-            snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
+            lock_due_type(&r->lock_state.journal.due)->may_remove_vip || !c->vips.n)
+                return;
+        if (snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
                 return;
         snprintf(r->url, sizeof r->url, "https://%s/livez",
                  config_host_port(vrrp_ip_text(&c->vips.items[0].addresses[0].ip).v, c->bind_port, host));
@@ -118,7 +120,9 @@ static void update_gap_meter(struct runner *r) {
 static enum lock_result write_journal(const struct lock_journal *j, struct error *e) {
         int k = state_journal_store(j, e);
 
-        return k == 0 ? LOCK_OK : k == -ENOSPC || k == -EROFS || k == -EDQUOT ? LOCK_ERROR : LOCK_IN_DOUBT;
+        if (k == 0)
+                return LOCK_OK;
+        return k == -ENOSPC || k == -EROFS || k == -EDQUOT ? LOCK_ERROR : LOCK_IN_DOUBT;
 }
 
 static enum lock_result put(const struct runner *r, const struct lock_action *a, struct error *e) {
@@ -130,9 +134,13 @@ static enum lock_result put(const struct runner *r, const struct lock_action *a,
                 return LOCK_ERROR;
         }
         k = etcd_put_if(&r->etcd.client, LOCK_KEY, a->revision, text, (size_t)n, e);
-        if (k == 0)
+        if (k < 0)
+                return LOCK_IN_DOUBT;
+        if (k == 0) {
                 error_set(e, EXIT_FAILED, "another master updated the maintenance lock first");
-        return k > 0 ? LOCK_OK : k == 0 ? LOCK_ERROR : LOCK_IN_DOUBT;
+                return LOCK_ERROR;
+        }
+        return LOCK_OK;
 }
 
 /* A standby that the agent keeps after the request to end it belongs to the operator or to `adopt --finish`.
@@ -151,14 +159,18 @@ static enum lock_result disown_standby(struct runner *r, struct error *e) {
         return result;
 }
 
-static enum lock_result standby(struct runner *r, bool on, struct error *e) {
-        int k = on ? standby_enter(r->config, r->facts.full, e) : standby_leave(r->config, e);
+static enum lock_result enter_standby(const struct runner *r, struct error *e) {
+        enum standby_result result = standby_enter(r->config, r->facts.full, e);
 
-        if (!on && k >= 0)
-                return disown_standby(r, e);
-        if (on && k == 0 && r->facts.full)
+        if (result == STANDBY_NO_SUCCESSOR && r->facts.full)
                 error_set(e, EXIT_FAILED, "no other master can take over the VIP; freeing space anyway");
-        return k < 0 || (on && k == 0) ? LOCK_ERROR : LOCK_OK;
+        return result == STANDBY_ENTERED ? LOCK_OK : LOCK_ERROR;
+}
+
+static enum lock_result leave_standby(struct runner *r, struct error *e) {
+        if (standby_leave(r->config, e) < 0)
+                return LOCK_ERROR;
+        return disown_standby(r, e);
 }
 
 static enum lock_result call_ops(const struct runner *r, bool roll_back, uint64_t until_us, struct error *e) {
@@ -172,6 +184,7 @@ static enum lock_result call_ops(const struct runner *r, bool roll_back, uint64_
 static enum lock_result act(const struct runner *r, uint64_t until_us, struct error *e) {
         enum lock_step step = r->lock_state.journal.due.step;
 
+        assert(r->lock_state.journal.phase == LOCK_BEGUN);
         if (step == LOCK_STEP_ROLLOUT)
                 return call_ops(r, false, until_us, e);
         if (step == LOCK_STEP_DEFRAGMENT)
@@ -209,9 +222,9 @@ static enum lock_result perform(struct runner *r, const struct lock_action *a, s
                 return put(r, a, e);
         case LOCK_STANDBY_ON:
                 start_gap_meter(r);
-                __attribute__((fallthrough));
+                return enter_standby(r, e);
         case LOCK_STANDBY_OFF:
-                return standby(r, a->what == LOCK_STANDBY_ON, e);
+                return leave_standby(r, e);
         case LOCK_ACT:
                 return act(r, a->until_us, e);
         case LOCK_FREE_SPACE:
@@ -252,8 +265,7 @@ static void plan(struct runner *r, struct lock_facts *f) {
                 f->due = due;
                 f->now_us = facts_now_us();
         }
-        if (ret->step != LOCK_STEP_NONE ||
-            (j->due.step == LOCK_STEP_ROLLOUT && j->phase != LOCK_IDLE && j->phase != LOCK_LATER))
+        if (ret->step != LOCK_STEP_NONE || (j->due.step == LOCK_STEP_ROLLOUT && lock_in_step(j)))
                 return;
         if (restart_list(r->config, list, &e) < 0) {
                 snprintf(r->plan_error, sizeof r->plan_error, "failed to plan restarts: %.200s", e.message);
@@ -308,6 +320,7 @@ static void pace_wait(struct runner *r, struct lock_action *a) {
 enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct error *e) {
         enum lock_result result;
 
+        assert(r->lock >= 0);
         *e = (struct error){ .status = EXIT_FAILED };
         facts_gather(r->config, &r->etcd, &r->connections, &r->lock_state.journal, &r->probe, &r->facts);
         plan(r, &r->facts);
@@ -345,26 +358,33 @@ void runner_publish_state(struct runner *r, const char *why) {
         r->state_published = node_state_store(&r->etcd.client, r->config->node_name, &r->state, &e) == 0;
 }
 
+/* Returns the time until until_us, but at most max_ms, or 0 if it has passed. */
+static unsigned left_ms(uint64_t until_us, unsigned max_ms) {
+        uint64_t now_us = facts_now_us();
+        uint64_t ms = now_us < until_us ? (until_us - now_us) / 1000 + 1 : 0;
+
+        return ms < max_ms ? (unsigned)ms : max_ms;
+}
+
 void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_atomic_t *stop) {
         bool for_lock = r->waiting_for != LOCK_WHY_NOTHING && r->waiting_for != LOCK_WHY_VERIFYING;
         const char *key = r->ops && r->ops->active && !for_lock ? r->ops->key : LOCK_KEY;
         /* A watch costs a TLS handshake, and a rollout's healthy step can wait for its next probe. */
         bool watches = r->etcd.at && !(r->ops && r->ops->active && is_settling(r, r->waiting_for));
         struct etcd_client client = r->etcd.client;
-        uint64_t now_us;
 
         client.cancel = stop;
-        while (!*stop && (now_us = facts_now_us()) < until_us) {
-                uint64_t left_ms = (until_us - now_us) / 1000 + 1;
-                unsigned ms = left_ms < WATCH_MS ? (unsigned)left_ms : WATCH_MS;
+        while (!*stop) {
+                unsigned ms = left_ms(until_us, WATCH_MS);
                 struct error e;
-                int k = watches ? etcd_watch(&client, key, r->etcd.at, ms, &e) : -EAGAIN;
+                int changed;
 
-                if (k > 0)
+                if (ms == 0)
                         return;
-                if (k < 0 && (now_us = facts_now_us()) < until_us) {
-                        left_ms = (until_us - now_us) / 1000 + 1;
-                        wait_pause(left_ms < REST_MS ? (unsigned)left_ms : REST_MS);
-                }
+                changed = watches ? etcd_watch(&client, key, r->etcd.at, ms, &e) : 0;
+                if (changed > 0)
+                        return;
+                if (!watches || changed < 0)
+                        wait_pause(left_ms(until_us, REST_MS));
         }
 }

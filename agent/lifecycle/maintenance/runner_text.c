@@ -53,7 +53,7 @@ static bool space_text(const struct runner *r, const struct lock_action *a, char
                       (a->why == LOCK_WHY_LATER || a->why == LOCK_WHY_UNVERIFIED);
         struct defrag_attempt last = defrag_last();
 
-        if (r->facts.full && self && strstr(self->etcd_why, "CORRUPT"))
+        if (r->facts.full && self && self->corrupt)
                 snprintf(out, size,
                          "etcd also has a CORRUPT alarm, so triarch does not free space. Repair the affected "
                          "member, or recover from a snapshot (%s)",

@@ -94,18 +94,20 @@ static bool other_is_degraded(const struct standby_state *a) {
         return false;
 }
 
-int standby_enter(const struct config *c, bool shared, struct error *e) {
+enum standby_result standby_enter(const struct config *c, bool shared, struct error *e) {
         struct waiting w = wait_begin(FOLLOW_MS * UINT64_C(1000), PAUSE_MS);
         CLEANUP(standby_done) struct standby_state before;
         bool followed;
         int r;
 
         standby_read(c, &before);
-        r = c->vips.n ? post(c, true, shared && other_is_degraded(&before), e) : -ENOENT;
+        if (!c->vips.n)
+                return STANDBY_ENTERED;
+        r = post(c, true, shared && other_is_degraded(&before), e);
         if (r == -ENOENT)
-                return 1;
+                return STANDBY_ENTERED;
         if (r < 0)
-                return r == -EBUSY ? 0 : r;
+                return r == -EBUSY ? STANDBY_NO_SUCCESSOR : STANDBY_FAILED;
         do {
                 CLEANUP(standby_done) struct standby_state now;
 
@@ -114,11 +116,11 @@ int standby_enter(const struct config *c, bool shared, struct error *e) {
         } while (!followed && wait_more(&w));
         if (followed) {
                 wait_pause(SETTLE_MS);
-                return 1;
+                return STANDBY_ENTERED;
         }
         post(c, false, false, NULL);
         error_set(e, EXIT_FAILED, "no other node took over the VIP");
-        return 0;
+        return STANDBY_NO_SUCCESSOR;
 }
 
 int standby_leave(const struct config *c, struct error *e) {

@@ -21,12 +21,15 @@ const json_t *standby_member(const struct standby_state *a, const char *name);
  * if the agent has lost the value. If the step `stops_machine`, the Service addresses move away. */
 void standby_set_busy(const struct config *c, const struct standby_state *now, bool busy, bool stops_machine);
 
-/* Enters standby and waits until other nodes hold the VIPs. Returns 1 on success, and also if no agent is
- * running. Returns 0 with the reason in *e if no other node is eligible; nothing has changed then. Returns
- * a negative errno with *e on other errors.
+enum standby_result {
+        STANDBY_ENTERED,      /* also if no agent is running */
+        STANDBY_NO_SUCCESSOR, /* no other node is eligible, and nothing has changed */
+        STANDBY_FAILED,
+};
+/* Enters standby and waits until other nodes hold the VIPs. If that fails, *e has the reason.
  * `shared` means that all nodes have the same fault, which only the VIP owner does not report. A degraded
  * node is then acceptable. */
-int standby_enter(const struct config *c, bool shared, struct error *e);
+enum standby_result standby_enter(const struct config *c, bool shared, struct error *e);
 /* Leaves standby, so that this machine may hold VIPs again. Succeeds if no agent is running. */
 int standby_leave(const struct config *c, struct error *e);
 

@@ -119,7 +119,8 @@ static uint64_t start_of(pid_t pid) {
         n = read(fd, text, sizeof text - 1);
         close(fd);
         text[n > 0 ? n : 0] = '\0';
-        if (!(at = strrchr(text, ')')) || at[1] != ' ' || at[2] == 'Z' || at[2] == 'X')
+        at = strrchr(text, ')');
+        if (!at || at[1] != ' ' || at[2] == 'Z' || at[2] == 'X')
                 return 0;
         at += 2;
         for (int field = 3; field < 22 && at; field++)

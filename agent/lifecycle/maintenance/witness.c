@@ -38,9 +38,15 @@ void witness_yield(const struct config *c) {
         struct cluster_probe probe;
         struct error e;
 
-        if (!c->witness || c->etcd_external.endpoints.n || facts_etcd_init(&x, c, &e) < 0 || !leads(&x))
+        if (!c->witness || c->etcd_external.endpoints.n)
                 return;
-        if (probe_masters(c, NULL, &probe, &e) < 0 || !(to = witness_successor(&probe)) || !is_lock_free(&x))
+        if (facts_etcd_init(&x, c, &e) < 0 || !leads(&x))
+                return;
+        if (probe_masters(c, NULL, &probe, &e) < 0)
+                return;
+        to = witness_successor(&probe);
+        /* The lock is read last, because a master may acquire it during the probe. */
+        if (!to || !is_lock_free(&x))
                 return;
         if (etcd_move_leader(&x.client, to->id, &e) < 0)
                 clean_line(stderr,

@@ -130,10 +130,8 @@ static int stop_applications(struct job *j, struct error *e) {
         size_t i;
         int r;
 
-        if ((r = shutdown_nodes_list(j->kube, &nodes, e)) < 0)
-                return r;
-        /* After the list: a later cancellation changes the Nodes that it releases, so their patches fail. */
-        if ((r = load_unless_canceled(j, &record, e)) < 0)
+        if ((r = shutdown_nodes_list(j->kube, &nodes, e)) < 0 ||
+            (r = load_unless_canceled(j, &record, e)) < 0)
                 return r;
         json_array_foreach(nodes, i, object) {
                 const struct shutdown_node node = shutdown_node_of(object);

@@ -59,15 +59,19 @@ static int merge_key(const json_t *old, const json_t *new, json_t *live, const c
 static int merge_objects(const json_t *old, const json_t *new, json_t *live, char path[ADDON_PATH]) {
         const char *key;
         json_t *unused;
-        int r = 0;
+        int r;
 
         json_object_foreach((json_t *)new, key, unused) {
-                r = r < 0 ? r : merge_key(old, new, live, key, path);
+                if ((r = merge_key(old, new, live, key, path)) < 0)
+                        return r;
         }
         json_object_foreach((json_t *)old, key, unused) {
-                r = r < 0 || json_object_get(new, key) ? r : merge_key(old, new, live, key, path);
+                if (json_object_get(new, key))
+                        continue;
+                if ((r = merge_key(old, new, live, key, path)) < 0)
+                        return r;
         }
-        return r;
+        return 0;
 }
 
 /* Finds containers and environment variables by name, because a sidecar may have been inserted among them. */
@@ -119,6 +123,7 @@ struct run {
         json_t *findings;
         const char *addon;
         json_t *writes; /* [{"object", "patch"}], written once the whole add-on is planned */
+        bool differs;   /* between the two generations */
         bool conflict;  /* a value that would change was modified externally */
         bool own_files; /* a ConfigMap's data was customized */
         bool new_files; /* a ConfigMap's data changes, and the pods read it at startup */
@@ -172,7 +177,9 @@ static int plan_object(struct run *x, const json_t *old, json_t *new, struct err
         struct kube_ref ref;
         int r = kube_ref_of(new, &ref, e);
 
-        if (r < 0 || (r = kube_get(x->kube, &ref, &live, e)) < 0) /* a missing object stays missing */
+        if (r < 0)
+                return r;
+        if ((r = kube_get(x->kube, &ref, &live, e)) < 0) /* a missing object stays missing */
                 return r == -ENOENT ? 0 : r;
         x->own_files |= files && !covers(json_object_get(live, "data"), files) &&
                         !covers(json_object_get(live, "data"), json_object_get(old, "data"));
@@ -196,31 +203,61 @@ static int plan_object(struct run *x, const json_t *old, json_t *new, struct err
         return 0;
 }
 
-static int plan_texts(struct run *x, const struct addon_part *part, bool *changes, struct error *e) {
-        CLEANUP(jread_decref) json_t *old = NULL, *new = NULL;
-        CLEANUP(freep) char *a = NULL, *b = NULL;
-        int r;
+/* One template of an add-on, rendered for both generations. */
+struct versions {
+        const char *name;
+        char *old_text, *new_text;
+        json_t *old, *new; /* arrays of objects */
+};
 
-        if ((r = objects_of(&x->from, part, &a, &old, e)) < 0 ||
-            (r = objects_of(&x->to, part, &b, &new, e)) < 0)
-                return r;
-        if (changes) {
-                *changes |= !same(old, new);
-                if (x->shown && !same(old, new)) {
-                        fprintf(x->shown, "%s\n", part->name);
-                        diff_print(x->shown, "    ", a, b);
-                }
-                return 0;
+static void versions_done(struct versions *v) {
+        free(v->old_text);
+        free(v->new_text);
+        json_decref(v->old);
+        json_decref(v->new);
+}
+
+static int each_part(struct run *x, int (*fn)(struct run *, const struct versions *, struct error *),
+                     struct error *e) {
+        const struct addon_part *part;
+
+        for (size_t i = 0; (part = addon_part(x->addon, i)); i++) {
+                CLEANUP(versions_done) struct versions v = { .name = part->name };
+                int r;
+
+                if ((r = objects_of(&x->from, part, &v.old_text, &v.old, e)) < 0 ||
+                    (r = objects_of(&x->to, part, &v.new_text, &v.new, e)) < 0)
+                        return r;
+                if ((r = fn(x, &v, e)) < 0)
+                        return r;
         }
-        for (size_t i = 0; i < json_array_size(new) && r == 0; i++)
-                r = plan_object(x, json_array_get(old, i), json_array_get(new, i), e);
+        return 0;
+}
+
+static int compare_part(struct run *x, const struct versions *v, struct error *e) {
+        (void)e;
+        if (same(v->old, v->new))
+                return 0;
+        x->differs = true;
+        if (x->shown) {
+                fprintf(x->shown, "%s\n", v->name);
+                diff_print(x->shown, "    ", v->old_text, v->new_text);
+        }
+        return 0;
+}
+
+static int plan_writes(struct run *x, const struct versions *v, struct error *e) {
+        int r = 0;
+
+        for (size_t i = 0; i < json_array_size(v->new) && r == 0; i++)
+                r = plan_object(x, json_array_get(v->old, i), json_array_get(v->new, i), e);
         return r;
 }
 
 static int write_all(const struct run *x, struct error *e) {
         int r = 0;
 
-        for (size_t i = 0; i < json_array_size(x->writes) && r == 0 && !x->shown; i++) {
+        for (size_t i = 0; i < json_array_size(x->writes) && r == 0; i++) {
                 const json_t *one = json_array_get(x->writes, i);
                 struct kube_ref ref;
 
@@ -251,41 +288,51 @@ static bool coredns_stays(const struct run *x) {
         return x->conflict;
 }
 
-/* Returns 1 if the add-on is updated, or 0 if it stays. */
-static int change(struct run *x, struct error *e) {
-        const struct addon_part *part;
-        bool changes = false;
-        int r = 0;
+enum change_result { CHANGE_NONE, CHANGE_UPDATED };
 
-        for (size_t i = 0; r == 0 && (part = addon_part(x->addon, i)); i++)
-                r = plan_texts(x, part, &changes, e);
-        for (size_t i = 0; r == 0 && changes && (part = addon_part(x->addon, i)); i++)
-                r = plan_texts(x, part, NULL, e);
-        if (r < 0 || !changes || coredns_stays(x) || (r = write_all(x, e)) < 0)
+/* Returns an enum change_result, or a negative errno. */
+static int change(struct run *x, struct error *e) {
+        int r;
+
+        if ((r = each_part(x, compare_part, e)) < 0)
+                return r;
+        if (!x->differs)
+                return CHANGE_NONE;
+        /* All writes are planned before the first, because any object can keep all of CoreDNS unchanged. */
+        if ((r = each_part(x, plan_writes, e)) < 0)
+                return r;
+        if (coredns_stays(x))
+                return CHANGE_NONE;
+        if (x->shown)
+                return CHANGE_UPDATED;
+        if ((r = write_all(x, e)) < 0)
                 return r;
         /* A kube-proxy that restarted now would keep sending queries to pods that have stopped. */
-        if (!x->shown && !strcmp(x->addon, "coredns"))
+        if (!strcmp(x->addon, "coredns"))
                 dns_await_rollout(x->kube);
-        return 1;
+        return CHANGE_UPDATED;
 }
 
 static int make(const struct run *x, struct error *e) {
         const struct addon_part *part;
-        int r = 0;
+        int r;
 
         if (x->shown) {
                 fprintf(x->shown, "%s will be installed, except for objects that already exist\n", x->addon);
                 return 0;
         }
-        for (size_t i = 0; r == 0 && (part = addon_part(x->addon, i)); i++) {
+        for (size_t i = 0; (part = addon_part(x->addon, i)); i++) {
                 CLEANUP(freep) char *text = NULL;
                 size_t size;
 
-                if ((r = addon_render(&x->to, part, &text, &size, e)) == 0)
-                        r = kube_apply(x->kube, &(struct kube_text){ part->name, text, size, KUBE_ONCE },
-                                       NULL, NULL, e);
+                if ((r = addon_render(&x->to, part, &text, &size, e)) < 0)
+                        return r;
+                r = kube_apply(x->kube, &(struct kube_text){ part->name, text, size, KUBE_ONCE }, NULL, NULL,
+                               e);
+                if (r < 0)
+                        return r;
         }
-        return r;
+        return 0;
 }
 
 int addons_change(struct kube *k, const struct config *from, const struct config *to, FILE *shown,
@@ -319,7 +366,8 @@ int addons_change(struct kube *k, const struct config *from, const struct config
                                     "%s is not deleted although %s, because pods may still need it. Delete "
                                     "it once its replacement is running",
                                     addons[i], unwanted);
-                changed |= r > 0 ? (int)ADDON_BIT(i) : 0;
+                if (r == CHANGE_UPDATED)
+                        changed |= (int)ADDON_BIT(i);
         }
         return r < 0 ? r : changed;
 }

@@ -89,16 +89,15 @@ static bool describe(const json_t *pod, char out[PROBLEM]) {
         const char *name = json_text(json_object_get(pod, "metadata"), "name");
         const char *node = json_text(json_object_get(pod, "spec"), "nodeName");
         const json_t *cause = cause_of(pod);
-        const char *state =
-                json_is_string(json_at(pod, "metadata", "deletionTimestamp")) ? "does not terminate"
-                : strcmp(json_text(kube_condition(pod, "Ready"), "status"), "True") != 0 ? "is not ready"
-                                                                                         : NULL;
+        const bool terminating = json_is_string(json_at(pod, "metadata", "deletionTimestamp"));
 
-        if (state)
-                snprintf(out, PROBLEM, " Pod %.63s%s%.63s %s%s%.40s%s%.160s.", name, *node ? " on " : "",
-                         node, state, cause ? ": " : "", json_text(cause, "reason"),
-                         *json_text(cause, "message") ? ": " : "", json_text(cause, "message"));
-        return state != NULL;
+        if (!terminating && !strcmp(json_text(kube_condition(pod, "Ready"), "status"), "True"))
+                return false;
+        snprintf(out, PROBLEM, " Pod %.63s%s%.63s %s%s%.40s%s%.160s.", name, *node ? " on " : "", node,
+                 terminating ? "does not terminate" : "is not ready", cause ? ": " : "",
+                 json_text(cause, "reason"), *json_text(cause, "message") ? ": " : "",
+                 json_text(cause, "message"));
+        return true;
 }
 
 /* ---- workloads ---- */
@@ -171,8 +170,11 @@ static enum addons_verdict report(struct kube *k, const struct workload *x, json
         const char *node;
         struct count c;
         struct error e;
+        int r = count_pods(k, x, &c, &e);
 
-        if (count_pods(k, x, &c, &e) < 0 || (!c.complete && list_pods(k, x, &pods, &e) < 0)) {
+        if (r == 0 && !c.complete)
+                r = list_pods(k, x, &pods, &e);
+        if (r < 0) {
                 finding_add(findings, FINDING_ERROR, "failed to check %s: %s", x->title, e.message);
                 return ADDONS_STALLED;
         }
@@ -225,12 +227,16 @@ enum addons_verdict addons_check(struct kube *k, struct addons_wait *w, int64_t 
                 w->pods = pods;
                 w->progress_s = now_s;
         }
-        w->ready_s = !ready ? 0 : w->ready_s ? w->ready_s : now_s;
         if (ready) {
+                if (w->ready_s == 0)
+                        w->ready_s = now_s;
                 error_set(e, EXIT_FAILED, "the add-ons are ready; verifying that they stay ready");
                 return !w->addons || now_s >= w->ready_s + w->steady_s ? ADDONS_READY : ADDONS_WAITING;
         }
-        for (enum addon a = 0; a < ADDONS && now_s >= w->progress_s + w->stall_s; a++) {
+        w->ready_s = 0;
+        if (now_s < w->progress_s + w->stall_s)
+                return ADDONS_WAITING;
+        for (enum addon a = 0; a < ADDONS; a++) {
                 enum addons_verdict v =
                         w->addons & ADDON_BIT(a) ? report(k, &workloads[a], findings) : ADDONS_WAITING;
 

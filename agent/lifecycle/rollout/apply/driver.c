@@ -119,17 +119,16 @@ static bool uncordon(struct driver *dr, const struct lock_journal *j, bool healt
 }
 
 static bool is_ours(const struct lock_journal *j) {
-        return j->due.step == LOCK_STEP_ROLLOUT && j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
+        return j->due.step == LOCK_STEP_ROLLOUT && lock_in_step(j);
 }
 
 static bool is_our_defragmentation(const struct lock_journal *j) {
-        return j->due.step == LOCK_STEP_DEFRAGMENT && stage_owns_change(j->due.change) &&
-               j->phase != LOCK_IDLE && j->phase != LOCK_LATER;
+        return j->due.step == LOCK_STEP_DEFRAGMENT && stage_owns_change(j->due.change) && lock_in_step(j);
 }
 
 /* Returns true if no step has changed anything yet, so that the plan may still be replaced. */
 static bool is_open(const struct lock_journal *j, const struct lock_step_state *state) {
-        if (j->phase == LOCK_IDLE || j->phase == LOCK_LATER)
+        if (!lock_in_step(j))
                 return true;
         return (is_ours(j) || is_our_defragmentation(j)) && j->phase <= LOCK_BEGUN &&
                state->effect == LOCK_NOT_DONE;
@@ -204,6 +203,35 @@ static bool store(struct driver *dr, const struct facts_etcd *etcd, struct stage
         return r >= 0;
 }
 
+/* Makes one change to the record, or finds the next step. `requested` says that an operator's request comes
+ * first. */
+static enum stage_result advance(struct driver *dr, struct stage *x, const struct lock_journal *j,
+                                 const struct lock_facts *f, const struct lock_step_state *state,
+                                 bool requested) {
+        if (state->drift && f->ended && x->record->options.overwrite) {
+                x->record->options.overwrite = false; /* it applied only to earlier edits */
+                return STAGE_RECORD;
+        }
+        /* Failures come before the next step, because they reverse or halt the rollout. */
+        if (report_failure(x, j))
+                return STAGE_RECORD;
+        if (observe(dr, x, j, f))
+                return STAGE_RECORD;
+        if (!dr->base.active || requested || !is_open(j, state))
+                return STAGE_NOTHING;
+        return stage_next(x);
+}
+
+static void schedule_probe(struct driver *dr, const struct stage *x) {
+        const bool observes = dr->observed_until_us != 0;
+
+        if (x->works)
+                dr->base.rests_until_us = facts_now_us();
+        if (x->rests || (observes && !dr->base.active))
+                dr->base.rests_until_us = observes ? dr->observed_until_us : UINT64_MAX;
+        dr->base.active |= observes;
+}
+
 static void follow(struct driver *dr, const struct facts_etcd *etcd, const struct lock_journal *j,
                    const struct lock_facts *f, struct lock_step_state *state, struct lock_due *due) {
         CLEANUP(record_done) struct record rec = { 0 };
@@ -222,13 +250,7 @@ static void follow(struct driver *dr, const struct facts_etcd *etcd, const struc
                 dr->base.active = progress_concerns(&rec, listed, dr->config->node_name);
                 if (is_unwanted(&rec, j, state))
                         state->check = LOCK_CHECK_FAILED;
-                if (state->drift && f->ended &&
-                    rec.options.overwrite) /* --overwrite applied only to earlier edits */
-                        rec.options.overwrite = false;
-                else if (!report_failure(&x, j) && !observe(dr, &x, j, f))
-                        result = dr->base.active && due->step == LOCK_STEP_NONE && is_open(j, state)
-                                         ? stage_next(&x)
-                                         : STAGE_NOTHING;
+                result = advance(dr, &x, j, f, state, due->step != LOCK_STEP_NONE);
                 if (result == STAGE_RECORD && !store(dr, etcd, &x))
                         result = STAGE_WAIT;
         }
@@ -238,11 +260,7 @@ static void follow(struct driver *dr, const struct facts_etcd *etcd, const struc
                 state->settle = LOCK_SETTLE_BRIEF;
                 state->settle_us = (uint64_t)rec.options.settle_us;
         }
-        if (x.works)
-                dr->base.rests_until_us = facts_now_us();
-        if (x.rests || (dr->observed_until_us != 0 && !dr->base.active))
-                dr->base.rests_until_us = dr->observed_until_us ? dr->observed_until_us : UINT64_MAX;
-        dr->base.active |= dr->observed_until_us != 0;
+        schedule_probe(dr, &x);
         if (result == STAGE_WAIT)
                 snprintf(dr->base.why, sizeof dr->base.why, "%.150s%s%.350s", x.why.file,
                          *x.why.file ? ": " : "", x.why.message);
@@ -279,7 +297,8 @@ static struct lock_step_state probe(struct step_ops *base, const struct facts_et
         if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)
                 follow(dr, etcd, j, f, &state, due);
         base->active |= is_ours(j);
-        base->active |= !uncordon(dr, j, f->healthy);
+        if (!uncordon(dr, j, f->healthy))
+                base->active = true;
         return state;
 }
 

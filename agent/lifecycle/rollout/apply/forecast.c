@@ -153,8 +153,10 @@ int forecast_make(const struct record *rec, const json_t *listed, const struct f
                         ret->current = ret->n;
                         found = true;
                 }
-                if (describe(&x, listed, in, node, &step) && (r = append(ret, &step)) < 0)
-                        return r;
+                if (describe(&x, listed, in, node, &step)) {
+                        if ((r = append(ret, &step)) < 0)
+                                return r;
+                }
                 progress_done(&x, listed, node);
         }
         if (ret->current == ret->n && ret->n > 0) /* only masters without work are left */
@@ -199,6 +201,7 @@ static int64_t spent_seconds(const struct record *rec, const char *node, const s
         return spent;
 }
 
+/* A master publishes its reason only as text. The result only avoids a repetition in the display. */
 static bool names_a_part(const char *why) {
         for (enum plan_part p = PLAN_ETCD; p < PLAN_PARTS; p++)
                 if (strstr(why, plan_part_name(p)))

@@ -86,8 +86,10 @@ void forecast_input_load(const struct etcd_client *c, int64_t id, struct forecas
         struct error unused;
 
         *ret = (struct forecast_input){ 0 };
-        if (etcd_get(c, INPUT_KEY, &v, &unused) == 0 && v.revision > 0 &&
-            jread_object(o = jread_parse(v.data, v.size), fields, NULL) == 0 && its_id == id)
+        if (etcd_get(c, INPUT_KEY, &v, &unused) < 0 || v.revision == 0)
+                return;
+        o = jread_parse(v.data, v.size);
+        if (jread_object(o, fields, NULL) == 0 && its_id == id)
                 *ret = (struct forecast_input){ (unsigned)steps, addons, json_incref(work) };
 }
 

@@ -31,11 +31,14 @@ void leader_lease_release(const char *node, time_t exited) {
         struct utsname u;
 
         /* Only node names are certain to be unique. */
-        if (uname(&u) < 0 || strcasecmp(u.nodename, node) != 0 ||
-            kube_open(KUBE_ADMIN_CONF, NULL, &k, &unused) < 0)
+        if (uname(&u) < 0 || strcasecmp(u.nodename, node) != 0)
+                return;
+        if (kube_open(KUBE_ADMIN_CONF, NULL, &k, &unused) < 0)
                 return;
         kube_limits(k, CALL_MS, 0);
-        if (kube_get(k, &ref, &lease, &unused) == 0 &&
-            (patch = leader_lease_patch(lease, u.nodename, exited)))
+        if (kube_get(k, &ref, &lease, &unused) < 0)
+                return;
+        patch = leader_lease_patch(lease, u.nodename, exited);
+        if (patch)
                 (void)kube_patch(k, &ref, KUBE_PATCH_MERGE, patch, NULL, &unused);
 }

@@ -72,11 +72,13 @@ static int begin(struct kube *k, const struct plan *plan, const struct record *r
                  struct published *ret, struct error *e) {
         CLEANUP(rendered_done) struct rendered other = { 0 };
         CLEANUP(jread_decref) json_t *unchecked = json_array();
-        int in_service = 0, changed;
+        int in_service, changed, r;
 
-        if ((changed = plan_rendered(plan, rec->back ? PLAN_NEW : PLAN_OLD, &other, e)) < 0)
-                return changed;
-        if (!rec->back && (in_service = addons_in_service(k, unchecked, e)) < 0)
+        if ((r = plan_rendered(plan, rec->back ? PLAN_NEW : PLAN_OLD, &other, e)) < 0)
+                return r;
+        /* Before the update replaces the pods. A rollback waits for none. */
+        in_service = rec->back ? 0 : addons_in_service(k, unchecked, e);
+        if (in_service < 0)
                 return in_service;
         if ((changed = put_objects(k, other.config, goal, ret->findings, e)) < 0)
                 return changed;

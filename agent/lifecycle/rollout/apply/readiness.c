@@ -64,15 +64,14 @@ static void run_exec(const struct checking *x, const struct pod_probe *p) {
         r = cri_container_exec(x->cri, container.id, argv, EXEC_S, &status, &why);
         if (r == 0 && status == 0)
                 return;
-        result->outcome = r == -ENOEXEC ? KUBELET_PROBE_REJECTED
-                          : r < 0       ? KUBELET_PROBE_NOT_READY
-                                        : KUBELET_PROBE_UNREACHABLE;
-        if (r == 0)
+        if (r == 0) {
+                result->outcome = KUBELET_PROBE_UNREACHABLE;
                 snprintf(result->why, sizeof result->why, "the kubelet's %s exits with status %d", p->field,
                          status);
-        else
-                snprintf(result->why, sizeof result->why, "the kubelet's %s fails: %.210s", p->field,
-                         why.message);
+                return;
+        }
+        result->outcome = r == -ENOEXEC ? KUBELET_PROBE_REJECTED : KUBELET_PROBE_NOT_READY;
+        snprintf(result->why, sizeof result->why, "the kubelet's %s fails: %.210s", p->field, why.message);
 }
 
 static void check_probe(const struct checking *x, const struct pod_probe *p, unsigned baseline) {

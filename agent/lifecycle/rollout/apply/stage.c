@@ -13,6 +13,7 @@
 #include "agent/lifecycle/rollout/core/no_return.h"
 #include "agent/lifecycle/rollout/core/rollout_bundle.h"
 #include "agent/lifecycle/snapshot/daily.h"
+#include <assert.h>
 
 /* Both prefixes are stored in etcd, and masters with other releases write them too. */
 #define STAGE_CHANGE "generation "
@@ -52,7 +53,7 @@ static bool has_plan(const struct stage *x) {
         return plan_is_of(*x->plan, x->record);
 }
 
-/* Returns true if the plan must be made again. Before `--again` the operator has fixed something, possibly
+/* Returns true if the plan must be made again. Before a retry the operator has fixed something, possibly
  * a file that the plan is based on. */
 static bool is_stale(const struct stage *x) {
         const struct record *rec = x->record;
@@ -62,29 +63,47 @@ static bool is_stale(const struct stage *x) {
         return !rec->back && rec->stage == RECORD_PREPARE && open && (*x->plan)->round != rec->round;
 }
 
-/* Prepares this master. The plan is stored last, so its presence on disk means that everything is ready.
- * Blocking problems go to t->findings. */
+/* Provides what the steps and their rollback need, which may have to run without etcd. */
+static int provide_for_steps(struct stage *x, const struct transition *t, struct plan *plan) {
+        const struct feature_context c = { t->own, x->etcd, x->record, plan };
+        int r;
+
+        if ((r = rendered_remember_patches(t->own, &x->why)) < 0)
+                return r;
+        if ((r = change_files_prepare("", t, &x->why)) < 0)
+                return r;
+        if ((r = FEATURE_TRY(prepare, &c, &x->why)) < 0)
+                return r;
+        if ((r = no_return_prepare(plan, x->etcd, &x->why)) < 0)
+                return r;
+        return disk_reserve_make("", &x->why);
+}
+
+/* Prepares this master. Blocking problems go to t->findings. */
 static int get_ready(struct stage *x, const struct transition *t, const struct plan *stale) {
         CLEANUP(plan_freep) struct plan *plan = NULL;
         const struct record *rec = x->record;
         int r;
 
+        assert(!rec->back);
         if (plan_make(t, &plan, &x->why) < 0)
                 finding_add_error(t->findings, &x->why);
         else
                 FEATURE_CALL(check_plan, t, t->to, plan);
         if (finding_first_error(t->findings))
                 return 0;
-        if ((r = change_images(t, rec->route, rec->options.archive, true, &x->why)) < 0 ||
-            finding_first_error(t->findings) || (r = rendered_remember_patches(t->own, &x->why)) < 0 ||
-            (r = change_files_prepare("", t, &x->why)) < 0 ||
-            (r = FEATURE_TRY(prepare, &(struct feature_context){ t->own, x->etcd, x->record, plan },
-                             &x->why)) < 0 ||
-            (r = no_return_prepare(plan, x->etcd, &x->why)) < 0 || (r = disk_reserve_make("", &x->why)) < 0)
+        if ((r = change_images(t, rec->route, rec->options.archive, true, &x->why)) < 0)
+                return r;
+        if (finding_first_error(t->findings))
+                return 0;
+        if ((r = provide_for_steps(x, t, plan)) < 0)
                 return r;
         plan->id = rec->id;
         plan->round = rec->round;
-        return plan_keep_begun(plan, stale) < 0 ? error_memory(&x->why) : plan_store(plan, &x->why);
+        if (plan_keep_begun(plan, stale) < 0)
+                return error_memory(&x->why);
+        /* Last, because a plan on disk means that everything is ready. */
+        return plan_store(plan, &x->why);
 }
 
 /* Returns STAGE_NOTHING once the plan exists. */
@@ -93,17 +112,19 @@ static enum stage_result prepare(struct stage *x) {
         CLEANUP(config_freep) struct config *own = NULL;
         const struct record *rec = x->record;
         bool had = has_plan(x);
+        struct transition t;
 
         if (had && !is_stale(x))
                 return STAGE_NOTHING;
         if (rec->back) /* its disk was reverted to a state before the change began */
                 return done(x);
-        if (session_check_adoption(x->etcd, &x->why) < 0 ||
-            config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0 ||
-            get_ready(x,
-                      &(struct transition){ own, rec->current_gen, record_desired(rec), rec->kind,
-                                            rec->options.overwrite, findings },
-                      had ? *x->plan : NULL) < 0)
+        if (session_check_adoption(x->etcd, &x->why) < 0)
+                return STAGE_WAIT;
+        if (config_load(TRIARCH_CONFIG_FILE, NULL, &own, &x->why) < 0 || config_resolve(own, &x->why) < 0)
+                return STAGE_WAIT;
+        t = (struct transition){ own,       rec->current_gen,       record_desired(rec),
+                                 rec->kind, rec->options.overwrite, findings };
+        if (get_ready(x, &t, had ? *x->plan : NULL) < 0)
                 return STAGE_WAIT;
         if (finding_first_error(findings))
                 return fail(x, finding_first_error(findings));
@@ -136,7 +157,7 @@ static enum stage_result rewrite(struct stage *x) {
         const struct feature_context c = context_of(x);
         int r = FEATURE_TRY(rewrite, &c, &x->why);
 
-        x->works = r > 0;
+        x->works = r == FEATURE_WORK_LEFT;
         return r == 0 ? done(x) : STAGE_WAIT;
 }
 
@@ -237,9 +258,11 @@ static enum stage_result finish(struct stage *x) {
         /* A process that was killed may have written a feature's files, although no part needs a rollback. */
         if (FEATURE_TRY(put, *x->plan, direction_of(x), &x->why) < 0 || FEATURE_TRY(finish, &c, &x->why) < 0)
                 return STAGE_WAIT;
-        if ((*x->plan)->drains &&
-            (kube_open_local(x->config, &k, &x->why) < 0 || drain_end(k, x->config->node_name, &x->why) < 0))
-                return STAGE_WAIT;
+        if ((*x->plan)->drains) {
+                if (kube_open_local(x->config, &k, &x->why) < 0 ||
+                    drain_end(k, x->config->node_name, &x->why) < 0)
+                        return STAGE_WAIT;
+        }
         if (x->record->back && x->record->passed)
                 progress_note(x->record, "etcd keeps its new version. Run `triarch config accept` to record "
                                          "that version in the configuration");
@@ -294,40 +317,62 @@ static const char *drift_in(const struct plan *plan, unsigned parts) {
         return file;
 }
 
+/* Returns STAGE_NOTHING if the part needed no step, and is applied now. */
+static enum stage_result move_part(struct stage *x, enum plan_part p) {
+        struct record *rec = x->record;
+        const char *drifted;
+
+        x->pace = pace_of(x, p);
+        if (is_point_of_no_return(x) && rec->options.hold && json_array_size(rec->route) == 1)
+                return wait_for(x, NULL,
+                                STAGE_HOLDS
+                                "this master has the last etcd member to upgrade, and no rollback is "
+                                "possible after that. Run the same command without --hold to "
+                                "continue, or `triarch upgrade undo` to roll back");
+        drifted = rec->options.overwrite ? NULL : drift_in(*x->plan, x->pace.parts);
+        if (drifted)
+                return wait_for(x, drifted,
+                                "the file was changed externally after the rollout began. Restore "
+                                "it, run `triarch rollout retry --overwrite`, or undo the change");
+        /* Before anything changes here, because a rollback includes only the masters that the record names.
+         */
+        if (!rec->back && progress_touch(rec, x->config->node_name))
+                return STAGE_RECORD;
+        if (!is_drained(x))
+                return STAGE_WAIT;
+        if (!has_package(x, x->pace.parts))
+                return STAGE_WAIT;
+        if (p == PLAN_ETCD && is_point_of_no_return(x)) {
+                /* The first snapshot may be days old by now. */
+                if (!snapshot(x, "before the point of no return"))
+                        return STAGE_WAIT;
+                rec->passed = true;
+                return STAGE_RECORD;
+        }
+        if (p != PLAN_AGENT || (*x->plan)->parts[p].restarts)
+                return step(x, &step_types[x->pace.lead], pace_name(&x->pace));
+        return step_put(*x->plan, p, direction_of(x), &x->why) < 0 ? STAGE_WAIT : STAGE_NOTHING;
+}
+
 static enum stage_result move(struct stage *x) {
         struct record *rec = x->record;
-        int passed = rec->passed ? 0 : no_return_is_passed(*x->plan, x->etcd, &x->why);
-        enum plan_part p;
 
-        if (passed != 0) {
-                rec->passed = passed > 0;
-                return rec->passed ? STAGE_RECORD : STAGE_WAIT;
-        }
-        while ((p = next_part(x)) != PLAN_PARTS) {
-                x->pace = pace_of(x, p);
-                if (is_point_of_no_return(x) && rec->options.hold && json_array_size(rec->route) == 1)
-                        return wait_for(x, NULL,
-                                        STAGE_HOLDS
-                                        "this master has the last etcd member to upgrade, and no rollback is "
-                                        "possible after that. Run the same command without --hold to "
-                                        "continue, or `triarch upgrade undo` to roll back");
-                if (!rec->options.overwrite && drift_in(*x->plan, x->pace.parts))
-                        return wait_for(x, drift_in(*x->plan, x->pace.parts),
-                                        "the file was changed externally after the rollout began. Restore "
-                                        "it, run `triarch rollout retry --overwrite`, or undo the change");
-                if (!rec->back && progress_touch(rec, x->config->node_name))
+        assert(rec->stage == RECORD_MASTERS || rec->stage == RECORD_KUBELETS);
+        /* First, because a rollback must leave etcd alone after that point. */
+        if (!rec->passed) {
+                enum no_return point = no_return_check(*x->plan, x->etcd, &x->why);
+
+                if (point == NO_RETURN_UNKNOWN)
+                        return STAGE_WAIT;
+                rec->passed = point == NO_RETURN_PASSED;
+                if (rec->passed)
                         return STAGE_RECORD;
-                if (!is_drained(x) || !has_package(x, x->pace.parts))
-                        return STAGE_WAIT;
-                if (p == PLAN_ETCD && is_point_of_no_return(x)) {
-                        /* The first snapshot may be days old by now. */
-                        rec->passed = snapshot(x, "before the point of no return");
-                        return rec->passed ? STAGE_RECORD : STAGE_WAIT;
-                }
-                if (p != PLAN_AGENT || (*x->plan)->parts[p].restarts)
-                        return step(x, &step_types[x->pace.lead], pace_name(&x->pace));
-                if (step_put(*x->plan, p, direction_of(x), &x->why) < 0)
-                        return STAGE_WAIT;
+        }
+        for (enum plan_part p = next_part(x); p != PLAN_PARTS; p = next_part(x)) {
+                enum stage_result result = move_part(x, p);
+
+                if (result != STAGE_NOTHING)
+                        return result;
         }
         return finish(x);
 }
@@ -364,6 +409,7 @@ static enum stage_result publish(struct stage *x) {
         const struct feature_context c = context_of(x);
         const struct stage_memory attempt = { rec->id, rec->round, generation_number(record_desired(rec)) };
 
+        assert(rec->stage == RECORD_PUBLISH);
         if (!rec->published && FEATURE_TRY(before_publish, &c, &x->why) < 0)
                 return STAGE_WAIT;
         if (!rec->back && progress_touch(rec, x->config->node_name))
@@ -381,6 +427,7 @@ static enum stage_result publish(struct stage *x) {
 enum stage_result stage_next(struct stage *x) {
         enum stage_result r;
 
+        assert(record_desired(x->record) && x->record->stage != RECORD_HALTED);
         if (!progress_next_master(x->record, x->listed)) { /* the master it was waiting for was removed */
                 progress_advance(x->record, x->listed);
                 return STAGE_RECORD;

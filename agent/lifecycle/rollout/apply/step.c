@@ -110,12 +110,6 @@ int step_store(const struct step *s, struct error *e) {
 
 /* ---- performing the step ---- */
 
-static const char *unit_of(const struct plan *plan, enum plan_part p) {
-        if (p == PLAN_AGENT)
-                return plan->parts[p].restarts ? UNIT_AGENT : NULL;
-        return p == PLAN_KUBELET ? UNIT_KUBELET : NULL;
-}
-
 int step_read_unit(struct unit_bus *b, const char *unit, struct step *s, struct error *e) {
         uint64_t since_us;
         unsigned failures;
@@ -129,23 +123,37 @@ int step_read_unit(struct unit_bus *b, const char *unit, struct step *s, struct 
         return 0;
 }
 
-static int restart(const char *unit, bool hide_pods, struct step *s, struct error *e) {
+static int restart_kubelet(bool hide_pods, struct step *s, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r;
+
+        if ((r = unit_bus_open(&b, e)) < 0)
+                return r;
+        /* The kubelet package may have installed a new unit file. */
+        if ((r = unit_daemon_reload(b, e)) < 0)
+                return r;
+        /* The old kubelet must not see the manifests disappear, because it would stop the pods. */
+        if (hide_pods && unit_stop(b, UNIT_KUBELET, RESTART_S, NULL) == 0)
+                pod_restart_hide_all();
+        if ((r = unit_restart(b, UNIT_KUBELET, RESTART_S, e)) < 0)
+                return r;
+        return step_read_unit(b, UNIT_KUBELET, s, e);
+}
+
+static int restart_agent(struct step *s, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char state[32] = "";
         int r;
 
-        /* The kubelet package may have installed a new unit file. */
-        if ((r = unit_bus_open(&b, e)) < 0 ||
-            (!strcmp(unit, UNIT_KUBELET) && (r = unit_daemon_reload(b, e)) < 0))
+        if ((r = unit_bus_open(&b, e)) < 0)
                 return r;
-        if (hide_pods && unit_stop(b, unit, RESTART_S, NULL) == 0)
-                pod_restart_hide_all();
-        if ((r = unit_restart(b, unit, RESTART_S, e)) < 0 || (r = step_read_unit(b, unit, s, e)) < 0)
+        if ((r = unit_restart(b, UNIT_AGENT, RESTART_S, e)) < 0)
                 return r;
-        if (!strcmp(unit, UNIT_AGENT) && unit_state(b, UNIT_RECONCILE, state, NULL) == 0 &&
-            !strcmp(state, "active"))
-                r = unit_restart(b, UNIT_RECONCILE, RESTART_S, e);
-        return r;
+        if ((r = step_read_unit(b, UNIT_AGENT, s, e)) < 0)
+                return r;
+        if (unit_state(b, UNIT_RECONCILE, state, NULL) != 0 || strcmp(state, "active") != 0)
+                return 0;
+        return unit_restart(b, UNIT_RECONCILE, RESTART_S, e);
 }
 
 /* Stops the enrollment service. Its socket starts it again, with the new configuration file. */
@@ -159,9 +167,14 @@ static void stop_enrollment(void) {
 static int put_settings(const struct plan *plan, enum plan_direction w, struct error *e) {
         const json_t *patches = plan->patches[w];
         char dir[PATH_MAX];
-        int r = generation_patches_dir(patches, dir) ? generation_patches_write(patches, dir, e) : 0;
+        int r;
 
-        if (r < 0 || (r = plan_put_files(plan, PLAN_AGENT, w, e)) < 0)
+        /* The patches come before the configuration file that names their directory. */
+        if (generation_patches_dir(patches, dir)) {
+                if ((r = generation_patches_write(patches, dir, e)) < 0)
+                        return r;
+        }
+        if ((r = plan_put_files(plan, PLAN_AGENT, w, e)) < 0)
                 return r;
         stop_enrollment();
         if ((r = host_put_firewall(plan->config[plan_other_direction(w)], plan->config[w], e)) < 0) {
@@ -172,16 +185,28 @@ static int put_settings(const struct plan *plan, enum plan_direction w, struct e
         return 0;
 }
 
-static int put_contents(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
-        int r = FEATURE_TRY(put, plan, w, e);
+static int put_files(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
+        int r;
 
-        if (r < 0 || (p == PLAN_KUBELET && (r = rollout_bundle_put(plan, w, e)) < 0))
-                return r;
         if (p == PLAN_HOST)
-                r = host_put(plan, w, e);
-        else
-                r = p == PLAN_AGENT ? put_settings(plan, w, e) : plan_put_files(plan, p, w, e);
-        if (r < 0 || (r = FEATURE_TRY(activate, plan, p, w, e)) < 0)
+                return host_put(plan, w, e);
+        if (p == PLAN_AGENT)
+                return put_settings(plan, w, e);
+        if (p == PLAN_KUBELET) {
+                if ((r = rollout_bundle_put(plan, w, e)) < 0)
+                        return r;
+        }
+        return plan_put_files(plan, p, w, e);
+}
+
+static int put_contents(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
+        int r;
+
+        if ((r = FEATURE_TRY(put, plan, w, e)) < 0)
+                return r;
+        if ((r = put_files(plan, p, w, e)) < 0)
+                return r;
+        if ((r = FEATURE_TRY(activate, plan, p, w, e)) < 0)
                 return r;
         return p == PLAN_HOST || p == PLAN_AGENT ? 0 : credentials_put(plan, p, w, e);
 }
@@ -195,16 +220,25 @@ static int begin_checkpoints(const struct plan *plan, enum plan_part p, struct e
         return p == PLAN_KUBELET ? checkpoint_begin("", CHECKPOINT_KUBELET, e) : 0;
 }
 
-/* Applies a part other than a pod. A process that is killed midway leaves it marked as neither old nor new,
- * so that both directions apply it again. */
 static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool hide_pods, struct step *s,
                struct error *e) {
-        const char *unit = unit_of(plan, p);
         int r;
 
+        assert(!plan_part_is_pod(p));
         disk_reserve_draw("");
-        if ((r = begin_checkpoints(plan, p, e)) < 0 || (r = plan_mark(plan, p, PLAN_AT_BETWEEN, e)) < 0 ||
-            (r = put_contents(plan, p, w, e)) < 0 || (unit && (r = restart(unit, hide_pods, s, e)) < 0))
+        /* Before the mark, because a part that has begun gets no new checkpoint. */
+        if ((r = begin_checkpoints(plan, p, e)) < 0)
+                return r;
+        /* If this process is killed from here on, both directions apply the part again. */
+        if ((r = plan_mark(plan, p, PLAN_AT_BETWEEN, e)) < 0)
+                return r;
+        if ((r = put_contents(plan, p, w, e)) < 0)
+                return r;
+        if (p == PLAN_KUBELET)
+                r = restart_kubelet(hide_pods, s, e);
+        else if (p == PLAN_AGENT && plan->parts[p].restarts)
+                r = restart_agent(s, e);
+        if (r < 0)
                 return r;
         return plan_mark(plan, p, (enum plan_at)w, e);
 }
@@ -212,7 +246,6 @@ static int put(struct plan *plan, enum plan_part p, enum plan_direction w, bool 
 int step_put(struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e) {
         struct step unused;
 
-        assert(!plan_part_is_pod(p));
         return put(plan, p, w, false, &unused, e);
 }
 
@@ -244,13 +277,15 @@ static bool in_time(enum plan_part p, uint64_t until_us, struct error *e) {
 /* New RSA keys can take longer than the probe is valid. The next attempt then finds them in place. */
 static int restart_pods(const struct config *c, struct plan *plan, unsigned parts, enum plan_direction w,
                         uint64_t until_us, struct error *e) {
+        enum plan_part lead = parts & PACE_PART(PLAN_ETCD) ? PLAN_ETCD : PLAN_APISERVER;
         int r;
 
         disk_reserve_draw("");
-        r = FEATURE_TRY(put_for_pods, plan, w, e);
-        if (r > 0 && !in_time(parts & PACE_PART(PLAN_ETCD) ? PLAN_ETCD : PLAN_APISERVER, until_us, e))
+        if ((r = FEATURE_TRY(put_for_pods, plan, w, e)) < 0)
+                return r;
+        if (r == FEATURE_TOOK_TIME && !in_time(lead, until_us, e))
                 return -EAGAIN;
-        return r < 0 ? r : pod_restart(c, plan, parts, w, until_us, e);
+        return pod_restart(c, plan, parts, w, until_us, e);
 }
 
 static unsigned baseline_of(const struct config *c, enum plan_part lead, unsigned parts) {
@@ -271,12 +306,18 @@ enum lock_result step_act(const struct config *c, struct plan *plan, struct step
         s->lock_id = j->id;
         s->baseline = baseline_of(c, p, s->parts);
         s->began_us = step_wall_us();
-        if (step_store(s, e) < 0 || !in_time(p, until_us, e))
+        if (step_store(s, e) < 0)
                 return LOCK_ERROR;
-        r = plan_part_is_pod(p) ? restart_pods(c, plan, s->parts, s->way, until_us, e)
-                                : apply(c, plan, p, s, e);
-        if (plan_part_is_pod(p) || is_transient(r))
-                return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;
+        /* Only now, because the baseline and the disk may have been slow. */
+        if (!in_time(p, until_us, e))
+                return LOCK_ERROR;
+        /* For pods, the manifests show whether the step was done. */
+        if (plan_part_is_pod(p))
+                return restart_pods(c, plan, s->parts, s->way, until_us, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;
+        r = apply(c, plan, p, s, e);
+        if (is_transient(r))
+                return LOCK_IN_DOUBT;
+        /* After any other error the step counts as done, so that its verification fails and rolls it back. */
         if (r < 0)
                 snprintf(s->why, sizeof s->why, "%.200s%s%.800s", e->file, *e->file ? ": " : "", e->message);
         s->done = true;
@@ -288,6 +329,7 @@ enum lock_result step_roll_back(const struct config *c, struct plan *plan, const
         enum plan_part p = step_part(j);
         enum plan_direction w;
         struct step s;
+        int r;
 
         assert(j->phase == LOCK_ROLLING_BACK || j->phase == LOCK_HALTED);
         step_load(&s);
@@ -297,8 +339,11 @@ enum lock_result step_roll_back(const struct config *c, struct plan *plan, const
                         log_keep_failed("", plan_part_name(pod), s.began_us);
         if (!in_time(p, until_us, e))
                 return LOCK_ERROR;
-        if ((plan_part_is_pod(p) ? restart_pods(c, plan, s.parts | PACE_PART(p), w, until_us, e)
-                                 : put(plan, p, w, false, &s, e)) < 0)
+        if (plan_part_is_pod(p))
+                r = restart_pods(c, plan, s.parts | PACE_PART(p), w, until_us, e);
+        else
+                r = put(plan, p, w, false, &s, e);
+        if (r < 0)
                 return LOCK_IN_DOUBT;
         s.rolled_back = true;
         return step_store(&s, e) < 0 ? LOCK_IN_DOUBT : LOCK_OK;

@@ -12,6 +12,7 @@
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/machine/runtime/log_tail.h"
 #include "agent/machine/runtime/pod_reason.h"
+#include <assert.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -335,7 +336,9 @@ static void record_no_return(struct verifying *x, const struct etcd_client *etcd
         struct error unused;
 
         if (x->part != PLAN_ETCD || x->step.all_upgraded || x->step.way != PLAN_NEW || x->step.rolled_back ||
-            !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW) || no_return_is_passed(x->plan, etcd, &unused) <= 0)
+            !plan_is_at(x->plan, PLAN_ETCD, PLAN_NEW))
+                return;
+        if (no_return_check(x->plan, etcd, &unused) != NO_RETURN_PASSED)
                 return;
         x->step.all_upgraded = true;
         (void)step_store(&x->step, NULL);
@@ -360,14 +363,15 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, struct 
         enum plan_direction way;
         bool done;
 
+        assert(j->due.step == LOCK_STEP_ROLLOUT && lock_in_step(j));
         x.lead = x.part = step_part(j);
         x.back = j->phase == LOCK_ROLLING_BACK || j->phase == LOCK_HALTED;
         x.booted = strcmp(j->boot, f->boot) != 0;
         state->may_break_etcd = j->phase >= LOCK_VERIFYING;
         step_load(&x.step);
         *w->missing.message = '\0';
-        if (x.step.lock_id != j->id ||
-            !plan_part(plan, x.part)) { /* not begun, or else the whole master's health counts */
+        /* The step has not begun, or else the whole master's health counts. */
+        if (x.step.lock_id != j->id || !plan_part(plan, x.part)) {
                 state->effect = j->phase > LOCK_BEGUN ? LOCK_DONE : LOCK_NOT_DONE;
                 *w = (struct step_watch){ 0 };
                 return;
@@ -386,8 +390,9 @@ void step_verify(const struct config *c, const struct etcd_client *etcd, struct 
                 (void)plan_mark(plan, x.part, PLAN_AT_BETWEEN, NULL);
         state->settle = x.back ? pace_rollback(x.step.parts) : x.step.settle;
         state->settle_us = (uint64_t)x.step.settle_us;
-        state->check = done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING ? verify_part(&x, way)
-                                                                               : LOCK_CHECK_PENDING;
+        state->check = LOCK_CHECK_PENDING;
+        if (done && j->phase > LOCK_BEGUN && j->phase < LOCK_ENDING)
+                state->check = verify_part(&x, way);
         if (state->check == LOCK_CHECK_PASSED) {
                 *w->missing.message = '\0';
                 if (!f->healthy)

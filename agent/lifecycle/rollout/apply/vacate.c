@@ -47,11 +47,18 @@ static bool is_drained(const struct vacate *v, struct error *e) {
 static int move_dns(const struct vacate *v, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         const struct drain d = drain_of(v);
-        int r = open_api(&k, e), cordoned;
+        int r;
 
-        if (r < 0 || (r = dns_evacuate_step(k, d.node, e)) != DNS_CORDON)
+        if ((r = open_api(&k, e)) < 0)
                 return r;
-        return (cordoned = record_cordon(e)) < 0 || (cordoned = drain_cordon(k, &d, e)) < 0 ? cordoned : r;
+        if ((r = dns_evacuate_step(k, d.node, e)) != DNS_CORDON)
+                return r;
+        /* The file comes first, so that no interruption leaves a cordon that is never removed. */
+        if ((r = record_cordon(e)) < 0)
+                return r;
+        if ((r = drain_cordon(k, &d, e)) < 0)
+                return r;
+        return DNS_CORDON;
 }
 
 static bool is_dns_moved(struct vacate *v, struct error *e) {
@@ -71,8 +78,12 @@ static bool is_dns_moved(struct vacate *v, struct error *e) {
 }
 
 bool vacate_step(struct vacate *v, struct error *e) {
-        if (!v->done)
-                v->done = v->drain ? is_drained(v, e) : v->config->dns_disabled || is_dns_moved(v, e);
+        if (v->done)
+                return true;
+        if (v->drain)
+                v->done = is_drained(v, e);
+        else
+                v->done = v->config->dns_disabled || is_dns_moved(v, e);
         return v->done;
 }
 

@@ -107,8 +107,8 @@ int rollout_roll_back(struct session *s, struct error *e) {
         struct record *rec = &s->record;
 
         /* Check for the point of no return here, because no master checks it while the rollout is halted. */
-        if (!rec->back || rec->stage == RECORD_HALTED)
-                rec->passed |= plan_is_of(plan, rec) && no_return_is_passed(plan, &s->etcd.client, e) > 0;
+        if ((!rec->back || rec->stage == RECORD_HALTED) && plan_is_of(plan, rec))
+                rec->passed |= no_return_check(plan, &s->etcd.client, e) == NO_RETURN_PASSED;
         if (rec->passed && json_array_size(rec->route) == 1)
                 return error_set(
                         e, EXIT_FAILED,

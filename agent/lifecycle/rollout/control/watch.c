@@ -157,12 +157,18 @@ static bool on_idle(void *userdata) {
         return x->probing->summary.checked_s == x->probing->summary.written_s;
 }
 
+enum wakeup { WAKEUP_TIMEOUT, WAKEUP_EVENT };
+
 static int rest(const struct session *s, unsigned rest_ms, struct probing *p, struct error *e) {
         struct resting x = { .session = s, .probing = p };
+        int r;
 
         begin_period(&x);
-        return etcd_watch_idle(&s->etcd.client, RECORD_PREFIX, s->record.at, rest_ms,
-                               &(struct etcd_idle){ on_idle, &x }, e);
+        r = etcd_watch_idle(&s->etcd.client, RECORD_PREFIX, s->record.at, rest_ms,
+                            &(struct etcd_idle){ on_idle, &x }, e);
+        if (r < 0)
+                return r;
+        return r > 0 ? WAKEUP_EVENT : WAKEUP_TIMEOUT;
 }
 
 /* A joining master needs the patches and the IDs of the keys, and after a recovery only this
@@ -180,8 +186,8 @@ static int restore(struct session *s, struct error *e) {
         return r < 0 ? r : 0;
 }
 
-/* Handles the current state, then waits until something may have changed. Returns 1 after an event, and 0
- * after a wait without one; `quiet` says that the previous call returned 0. */
+/* Handles the current state, then waits until something may have changed. Returns an enum wakeup, or a
+ * negative errno. `quiet` says that the previous wait timed out. */
 static int watch_once(struct session *s, struct probing *probing, bool quiet, struct error *e) {
         const struct record *rec = &s->record;
         unsigned rest_ms = IDLE_MS, shutdown_ms;
@@ -239,6 +245,6 @@ int watch_run(struct error *e) {
                         probing.shutdown.swept = false; /* etcd may return with the data of a snapshot */
                         wait_pause(RETRY_MS);
                 }
-                quiet = r == 0;
+                quiet = r == WAKEUP_TIMEOUT;
         }
 }

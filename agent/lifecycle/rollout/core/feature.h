@@ -23,6 +23,12 @@ struct feature_context {
         const struct plan *plan;
 };
 
+/* The results of two hooks besides 0. */
+enum {
+        FEATURE_TOOK_TIME = 1, /* the health probe may have expired meanwhile */
+        FEATURE_WORK_LEFT = 1, /* call again at once; *e has the progress */
+};
+
 struct feature {
         /* ---- the proposal, in the operator's command ---- */
         const char *field;    /* a field of the configuration that only the feature's own command changes */
@@ -61,15 +67,13 @@ struct feature {
         /* ---- a step or its rollback; etcd may be down ---- */
         /* Makes the feature's files match direction `w`, before any part's files are written. */
         int (*put)(const struct plan *plan, enum plan_direction w, struct error *e);
-        /* Replaces `put` before static pods restart. Returns 1 if the health probe may have expired
-         * meanwhile. */
+        /* Replaces `put` before static pods restart. May return FEATURE_TOOK_TIME. */
         int (*put_for_pods)(struct plan *plan, enum plan_direction w, struct error *e);
         /* Runs after the files of a part other than a pod are written, and before its unit restarts. */
         int (*activate)(const struct plan *plan, enum plan_part p, enum plan_direction w, struct error *e);
 
         /* ---- the later stages, also of a rollback. An error makes the stage wait ---- */
-        /* Works on RECORD_REWRITE for a few seconds. Returns 1, with the progress in *e, if work is left.
-         */
+        /* Works on RECORD_REWRITE for a few seconds. May return FEATURE_WORK_LEFT. */
         int (*rewrite)(const struct feature_context *c, struct error *e);
         /* Returns true if this master's etcd member must be defragmented before its steps. */
         bool (*needs_defragment)(const struct config *own, struct record *rec);

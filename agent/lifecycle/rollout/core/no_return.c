@@ -40,17 +40,19 @@ static bool all_run(const struct etcd_client *etcd, unsigned minor) {
         return true;
 }
 
-int no_return_is_passed(const struct plan *plan, const struct etcd_client *etcd, struct error *e) {
+enum no_return no_return_check(const struct plan *plan, const struct etcd_client *etcd, struct error *e) {
         unsigned minor = plan->etcd_to;
         struct etcd_version v;
         int r;
 
         if (!plan->etcd_minor || minor == 0)
-                return 0;
-        if ((r = etcd_version(etcd, &v, e)) == 0)
-                return rendered_minor(v.cluster) >= minor ||
-                       (rendered_minor(v.server) >= minor && all_run(etcd, minor));
+                return NO_RETURN_AHEAD;
+        r = etcd_version(etcd, &v, e);
+        if (r == 0 && rendered_minor(v.cluster) < minor && rendered_minor(v.server) >= minor)
+                return all_run(etcd, minor) ? NO_RETURN_PASSED : NO_RETURN_AHEAD;
         for (size_t i = 0; r < 0 && i < plan->members.n; i++)
                 r = ask(etcd, plan->members.v[i], &v, e);
-        return r < 0 ? r : rendered_minor(v.cluster) >= minor;
+        if (r < 0)
+                return NO_RETURN_UNKNOWN;
+        return rendered_minor(v.cluster) >= minor ? NO_RETURN_PASSED : NO_RETURN_AHEAD;
 }

@@ -8,7 +8,11 @@
 
 /* Sets the plan's `members`, which are queried if this member fails with the new version. */
 int no_return_prepare(struct plan *plan, const struct etcd_client *etcd, struct error *e);
-/* Returns 1 if the point was passed, or 0. Also returns 0 if etcd keeps its minor version. */
-int no_return_is_passed(const struct plan *plan, const struct etcd_client *etcd, struct error *e);
+enum no_return {
+        NO_RETURN_AHEAD, /* also if etcd keeps its minor version */
+        NO_RETURN_PASSED,
+        NO_RETURN_UNKNOWN, /* no member responds; *e says why */
+};
+enum no_return no_return_check(const struct plan *plan, const struct etcd_client *etcd, struct error *e);
 
 #endif

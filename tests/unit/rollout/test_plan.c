@@ -100,8 +100,23 @@ static void test_a_new_plan_keeps_the_parts_that_were_begun(void **state) {
         assert_non_null(plan_part(plan, PLAN_ETCD));
 }
 
+static void test_only_a_field_counts_as_set(void **state) {
+        struct plan plan = { 0 };
+
+        (void)state;
+        assert_false(plan_may_set(&plan, "bundle.id"));
+        plan.config[PLAN_NEW] = "kind: A\n---\nkind: B\nbundle:\n  id: abc\n";
+        assert_true(plan_may_set(&plan, "bundle.id"));
+        assert_false(plan_may_set(&plan, "keys"));
+        plan.config[PLAN_NEW] = "image: registry.example/bundle:1\nextra:\n  bundle:\n    id: abc\n";
+        assert_false(plan_may_set(&plan, "bundle.id"));
+        plan.config[PLAN_NEW] = "keys: [";
+        assert_true(plan_may_set(&plan, "keys"));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_only_a_field_counts_as_set),
                 cmocka_unit_test(test_upgrade_of_the_previous_release),
                 cmocka_unit_test(test_half_applied_change_of_the_previous_release),
                 cmocka_unit_test(test_newer_and_damaged_plans),

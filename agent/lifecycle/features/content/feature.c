@@ -6,6 +6,7 @@
 #include "agent/lifecycle/features/content/preview.h"
 #include "agent/lifecycle/features/content/service.h"
 #include "agent/machine/images/archives.h"
+#include "agent/state/generation/fields.h"
 #include "agent/state/manifests/admission.h"
 #include <errno.h>
 
@@ -24,11 +25,12 @@ static int put(const struct plan *plan, enum plan_direction w, struct error *e) 
         CLEANUP(config_freep) struct config *old = NULL, *new = NULL;
         int r;
 
-        if (plan->upgrade || !plan->config[PLAN_NEW] || !strstr(plan->config[PLAN_NEW], "bundle:"))
+        if (plan->upgrade || !plan_may_set(plan, "bundle.id"))
                 return 0;
-        if ((r = plan_config(plan, PLAN_OLD, &old, e)) < 0 ||
-            (r = plan_config(plan, PLAN_NEW, &new, e)) < 0 || !config_changes_runtime(old, new))
+        if ((r = plan_config(plan, PLAN_OLD, &old, e)) < 0 || (r = plan_config(plan, PLAN_NEW, &new, e)) < 0)
                 return r;
+        if (!config_changes_runtime(old, new))
+                return 0;
         if (w == PLAN_NEW)
                 return store_select(&store, new->bundle.id, e);
         if (old->bundle.id || new->bundle.previous)
@@ -36,8 +38,24 @@ static int put(const struct plan *plan, enum plan_direction w, struct error *e) 
         return 0;
 }
 
+static bool names_stored_set(const struct ynode *value) {
+        for (size_t i = 0; ynode_item(value, i); i++)
+                if (names_stored_set(ynode_item(value, i)))
+                        return true;
+        return config_manifests_are_stored(field_text(value));
+}
+
 static bool has_manifests(const json_t *generation) {
-        return strstr(generation_text(generation), CONFIG_MANIFESTS_STORED);
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const char *text = generation_text(generation);
+
+        if (ydocs_parse(text, strlen(text), "", &docs, NULL) < 0)
+                return false;
+        for (size_t i = 0; i < docs.n; i++)
+                if (names_stored_set(fields_value(docs.items[i], "manifests")) ||
+                    names_stored_set(fields_value(docs.items[i], "bundle.manifests")))
+                        return true;
+        return false;
 }
 
 static int before_publish(const struct feature_context *c, struct error *e) {

@@ -176,13 +176,15 @@ static void check_repair(const struct transition *t, const struct key_state *run
 
 static int planned_state(const struct plan *plan, struct rendered *ret_after, struct key_state *ret,
                          struct error *e) {
-        int r = 0;
+        int r;
 
         *ret = KEY_STATE_OFF;
-        if (strstr(plan->config[PLAN_NEW], "\nkeys:") &&
-            (r = plan_rendered(plan, PLAN_NEW, ret_after, e)) == 0)
-                *ret = key_state_of(ret_after->config);
-        return r;
+        if (!plan_may_set(plan, "keys"))
+                return 0;
+        if ((r = plan_rendered(plan, PLAN_NEW, ret_after, e)) < 0)
+                return r;
+        *ret = key_state_of(ret_after->config);
+        return 0;
 }
 
 static void check_plan(const struct transition *t, const json_t *next, const struct plan *plan) {
@@ -226,8 +228,9 @@ static int prepare(const struct feature_context *c, struct error *e) {
 
 static int rewrite(const struct feature_context *c, struct error *e) {
         static struct purge progress;
+        const int r = purge_step(c->own, c->etcd, c->record, &progress, e);
 
-        return purge_step(c->own, c->etcd, c->record, &progress, e);
+        return r == PURGE_WORKING ? FEATURE_WORK_LEFT : r;
 }
 
 static bool needs_mark(const struct preview *p) {

@@ -6,6 +6,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/text_file.h"
+#include "agent/base/common/yaml.h"
 #include "agent/base/config/profile.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/features/profile/pod_security.h"
@@ -210,13 +211,23 @@ static int prepare(const struct feature_context *c, struct error *e) {
 
 /* ---- after this master's files have changed ---- */
 
+static bool may_request_certificate(const char *kubelet_config) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+
+        if (ydocs_parse(kubelet_config, strlen(kubelet_config), "", &docs, NULL) < 0)
+                return true;
+        return docs.n > 0 && !strcmp(ynode_text(docs.items[0], "serverTLSBootstrap"), "true");
+}
+
 /* The link makes triarch monitor that certificate, and leave kubelet.crt to expire (pki/leaf.h). */
 static int forget_certificate(struct error *e) {
         CLEANUP(freep) char *text = NULL;
         int r = text_file_read(PKI_KUBELET_HOME "/config.yaml", &text, e);
 
-        if (r < 0 || (text && strstr(text, "\nserverTLSBootstrap: true\n")))
+        if (r < 0)
                 return r;
+        if (text && may_request_certificate(text))
+                return 0;
         r = file_remove(PKI_KUBELET_SERVER);
         return r < 0 ? error_errno(e, r, PKI_KUBELET_SERVER, "failed to remove") : 0;
 }

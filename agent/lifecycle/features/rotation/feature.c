@@ -27,20 +27,25 @@ int rotation_change_offline(const struct plan *plan, enum plan_direction w, stru
 
         *ret = (struct rotation_change){ 0 };
         if (!plan->config[PLAN_NEW] || !generation_names_rotation(plan->config[PLAN_NEW]))
-                return 0;
+                return ROTATION_KEYS_STAY;
         if ((r = plan_config(plan, w, ret_goal, e)) < 0 ||
             (r = plan_config(plan, plan_other_direction(w), &other, e)) < 0)
                 return r;
         ret->v[w] = rotations_of(*ret_goal);
         ret->v[plan_other_direction(w)] = rotations_of(other);
-        return !rotations_same(&ret->v[PLAN_OLD], &ret->v[PLAN_NEW]);
+        return rotations_same(&ret->v[PLAN_OLD], &ret->v[PLAN_NEW]) ? ROTATION_KEYS_STAY
+                                                                    : ROTATION_KEYS_CHANGE;
 }
 
 int rotation_change_of(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
                        struct config **ret_goal, struct error *e) {
         int r = rotation_change_offline(plan, w, ret, ret_goal, e);
 
-        return r <= 0 || (r = config_resolve(*ret_goal, e)) < 0 ? r : 1;
+        if (r != ROTATION_KEYS_CHANGE)
+                return r;
+        if ((r = config_resolve(*ret_goal, e)) < 0)
+                return r;
+        return ROTATION_KEYS_CHANGE;
 }
 
 /* The agent reads the CA file again within a minute. Only without a cross certificate is that too late. */
@@ -200,7 +205,9 @@ static int prepare(const struct feature_context *c, struct error *e) {
         double back_s;
         int r = rotation_change_of(c->plan, PLAN_NEW, &change, &after, e);
 
-        if (r <= 0 || (r = clock_may_sign("", after, &back_s, e)) < 0)
+        if (r != ROTATION_KEYS_CHANGE)
+                return r;
+        if ((r = clock_may_sign("", after, &back_s, e)) < 0)
                 return r;
         p = leaves_params("", after);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
@@ -218,7 +225,7 @@ int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e
         bool written = false;
         int r = rotation_change_offline(plan, w, &change, &goal, e);
 
-        if (r <= 0)
+        if (r != ROTATION_KEYS_CHANGE)
                 return r;
         (void)config_resolve(goal, &unused); /* if the network is not up yet, the existing SANs suffice */
         p = leaves_params("", goal);
@@ -242,10 +249,15 @@ static int put_for_pods(struct plan *plan, enum plan_direction w, struct error *
         struct rotation_change change;
         int r = rotation_change_offline(plan, w, &change, &goal, e);
 
-        if (r <= 0 || (!plan_is_at(plan, PLAN_KUBELET, w) &&
-                       (r = plan_mark(plan, PLAN_KUBELET, PLAN_AT_BETWEEN, e)) < 0))
+        if (r != ROTATION_KEYS_CHANGE)
                 return r;
-        return (r = rotation_put(plan, w, e)) < 0 ? r : 1;
+        if (!plan_is_at(plan, PLAN_KUBELET, w)) {
+                if ((r = plan_mark(plan, PLAN_KUBELET, PLAN_AT_BETWEEN, e)) < 0)
+                        return r;
+        }
+        if ((r = rotation_put(plan, w, e)) < 0)
+                return r;
+        return FEATURE_TOOK_TIME;
 }
 
 static int finish(const struct feature_context *c, struct error *e) {

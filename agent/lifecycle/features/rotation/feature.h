@@ -16,8 +16,9 @@ static inline bool rotation_changes(const struct rotation_change *c, enum pki_ki
 /* Returns the files of a kind that changes, in one direction. */
 struct pki_view rotation_change_view(const struct rotation_change *c, enum pki_kind kind,
                                      enum plan_direction w);
-/* Reads the change from a plan, and the configuration of direction `w`. Returns 1, or 0 if the plan changes
- * no key. *ret_goal needs config_free() in every case. */
+enum rotation_keys { ROTATION_KEYS_STAY, ROTATION_KEYS_CHANGE };
+/* Reads the change from a plan, and the configuration of direction `w`. Returns an enum rotation_keys, or a
+ * negative errno. *ret_goal needs config_free() in every case. */
 int rotation_change_of(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
                        struct config **ret_goal, struct error *e);
 /* Does the same without config_resolve(), which fails at boot until the network is up. */

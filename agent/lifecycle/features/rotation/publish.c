@@ -31,11 +31,12 @@ int rotation_note_rollback(const struct etcd_client *c, const struct plan *plan,
         struct rotation_times t;
         int r = rotation_change_offline(plan, PLAN_OLD, &change, &goal, e);
 
-        if (r <= 0 ||
-            !rotation_drops(&change.v[PLAN_OLD].v[PKI_KIND_CLUSTER],
-                            &change.v[PLAN_NEW].v[PKI_KIND_CLUSTER]) ||
-            (r = rotation_times_load(c, &t, e)) < 0)
-                return r < 0 ? r : 0;
+        if (r != ROTATION_KEYS_CHANGE)
+                return r;
+        if (!rotation_drops(&change.v[PLAN_OLD].v[PKI_KIND_CLUSTER], &change.v[PLAN_NEW].v[PKI_KIND_CLUSTER]))
+                return 0;
+        if ((r = rotation_times_load(c, &t, e)) < 0)
+                return r;
         t.published = time(NULL);
         t.returned = true;
         return store_times(c, &t, e);
@@ -102,7 +103,7 @@ int rotation_publish(const struct feature_context *c, const char **snapshot, str
         struct rotation_change change;
         int r = rotation_change_of(c->plan, w, &change, &goal, e);
 
-        if (r <= 0)
+        if (r != ROTATION_KEYS_CHANGE)
                 return r;
         /* After a rollback, the old state may have no record that selects the objects. */
         if (rotations_put(&change.v[PLAN_NEW], goal) < 0)

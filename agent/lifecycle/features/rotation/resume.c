@@ -9,7 +9,7 @@ static int revert_keys(const struct plan *plan, enum plan_direction w, struct er
         struct pki_params p;
         int r = rotation_change_offline(plan, w, &change, &goal, e);
 
-        if (r <= 0)
+        if (r != ROTATION_KEYS_CHANGE)
                 return r;
         p = leaves_params("", goal);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
@@ -41,10 +41,10 @@ int rotation_match_configuration(const struct config *own, struct error *e) {
         CLEANUP(config_freep) struct config *after = NULL;
         const struct rotations configured = rotations_of(own);
         struct rotation_change change;
-        int r = plan ? rotation_change_offline(plan, PLAN_NEW, &change, &after, e) : 0;
+        int r = plan ? rotation_change_offline(plan, PLAN_NEW, &change, &after, e) : ROTATION_KEYS_STAY;
         enum plan_direction w;
 
-        if (r <= 0)
+        if (r != ROTATION_KEYS_CHANGE)
                 return r;
         w = rotations_same(&configured, &change.v[PLAN_NEW]) ? PLAN_NEW : PLAN_OLD;
         if (!rotations_same(&configured, &change.v[w]))

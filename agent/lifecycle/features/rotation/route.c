@@ -63,17 +63,19 @@ enum rotation_method rotation_method_of(const char *root, const struct config *o
         return method_with(kind, &new);
 }
 
-/* Returns 1 if the successor has the old key. */
 static int make_successor(const struct routing *x, enum pki_kind kind, const struct pki_authority *old,
-                          struct pki_authority *ret, struct pki_error *e) {
+                          struct pki_authority *ret, bool *ret_same_key, struct pki_error *e) {
         const struct pki_params p = leaves_params(x->root, x->s->own);
-        int r;
 
-        if (x->q->crt_file)
-                return pki_authority_import(&p, x->q->crt_file, x->q->key_file, old, ret, e);
-        if (!x->q->same_key)
-                return pki_authority_generate(&p, kind, old, ret, e);
-        return (r = pki_authority_extend(&p, kind, old, ret, e)) < 0 ? r : 1;
+        if (x->q->crt_file) {
+                int r = pki_authority_import(&p, x->q->crt_file, x->q->key_file, old, ret, e);
+
+                *ret_same_key = r > 0;
+                return r < 0 ? r : 0;
+        }
+        *ret_same_key = x->q->same_key;
+        return x->q->same_key ? pki_authority_extend(&p, kind, old, ret, e)
+                              : pki_authority_generate(&p, kind, old, ret, e);
 }
 
 static int begin(struct routing *x, enum pki_kind kind, struct error *e) {
@@ -81,10 +83,10 @@ static int begin(struct routing *x, enum pki_kind kind, struct error *e) {
         const struct pki_params p = leaves_params(x->root, x->s->own);
         const struct rotation now = x->state.v[kind];
         struct pki_error why = { 0 };
-        int same_key;
+        bool same_key;
 
         if (pki_authority_current(&p, kind, true, &old, &why) < 0 ||
-            (same_key = make_successor(x, kind, &old, &new, &why)) < 0)
+            make_successor(x, kind, &old, &new, &same_key, &why) < 0)
                 return error_from_pki(e, EXIT_PREFLIGHT, &why);
         if (x->q->same_key && !same_key)
                 return error_at(e, x->q->crt_file, 0, 0,

@@ -127,8 +127,8 @@ bool rotation_verified(const struct plan *plan, struct error *e) {
         struct pki_view tokens;
         int r = rotation_change_of(plan, PLAN_NEW, &change, &goal, e);
 
-        if (r <= 0)
-                return r == 0;
+        if (r != ROTATION_KEYS_CHANGE)
+                return r == ROTATION_KEYS_STAY;
         for (const struct server *s = servers; s < servers + ARRAY_SIZE(servers); s++)
                 if (rotation_changes(&change, s->kind) &&
                     !is_verified(goal, s, &change.v[PLAN_NEW].v[s->kind], e))

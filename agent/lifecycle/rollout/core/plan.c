@@ -3,6 +3,7 @@
 #include "agent/base/common/disk_reserve.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/util/file.h"
+#include "agent/state/generation/fields.h"
 #include "agent/state/render/etcd_data.h"
 #include <assert.h>
 #include <errno.h>
@@ -54,6 +55,20 @@ void plan_names_add(struct plan_names *names, const char *name) {
 bool plan_names_have(const struct plan_names *names, const char *name) {
         for (size_t i = 0; i < names->n; i++)
                 if (!strcmp(names->v[i], name))
+                        return true;
+        return false;
+}
+
+bool plan_may_set(const struct plan *plan, const char *path) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        const char *text = plan->config[PLAN_NEW];
+
+        if (!text)
+                return false;
+        if (ydocs_parse(text, strlen(text), "", &docs, NULL) < 0)
+                return true; /* plan_config() reports the error */
+        for (size_t i = 0; i < docs.n; i++)
+                if (fields_value(docs.items[i], path))
                         return true;
         return false;
 }

@@ -132,6 +132,9 @@ int plan_keep_drifted(const struct plan *plan, const struct plan_file *file, enu
  * stays the same. `before` may be NULL. Returns 0 or -ENOMEM. */
 int plan_keep_begun(struct plan *plan, const struct plan *before);
 
+/* Returns false if the new configuration lacks a field, such as "bundle.id". It does not validate, so that a
+ * feature cannot block a change that does not concern it. Pure. */
+bool plan_may_set(const struct plan *plan, const char *path);
 int plan_rendered(const struct plan *plan, enum plan_direction w, struct rendered *ret, struct error *e);
 /* Only parses the configuration, which works before the network is up. */
 int plan_config(const struct plan *plan, enum plan_direction w, struct config **ret, struct error *e);

@@ -164,9 +164,11 @@ void lock_ending(struct lock_state *s, const struct lock_facts *f, struct lock_a
         /* Leave standby first, so that the VIP can return before another master enters standby. */
         if (f->standby && (j->standby || !LOCK_RULE(OWN_STANDBY)))
                 *a = (struct lock_action){ .what = LOCK_STANDBY_OFF };
-        else if (f->read != LOCK_RECORD_READ && (needs || j->outcome == LOCK_FAILED_HERE))
-                lock_wait(f, a, lock_unread(f, &whom), whom);
-        else if (!lock_release(s, f, a)) {
+        else if (f->read != LOCK_RECORD_READ && (needs || j->outcome == LOCK_FAILED_HERE)) {
+                enum lock_why why = lock_unread(f, &whom);
+
+                lock_wait(f, a, why, whom);
+        } else if (!lock_release(s, f, a)) {
                 bool later = j->outcome == LOCK_UNKNOWN || j->outcome == LOCK_FAILED_HERE;
 
                 lock_write_journal(s, f, a, later ? LOCK_LATER : LOCK_IDLE, j->outcome);

@@ -309,6 +309,19 @@ static void test_a_record_of_a_later_release_is_left_alone(void **state) {
         assert_non_null(strstr(text, LOCK_KEY));
 }
 
+static void test_an_ending_step_names_the_record_of_a_later_release(void **state) {
+        struct lock_action a;
+        struct host h;
+
+        (void)state;
+        host_init(&h, LOCK_STEP_APISERVER);
+        lock_init(&h.lock_state, &(struct lock_journal){ .phase = LOCK_ENDING, .due = h.facts.due, .id = 1 });
+        h.facts.read = LOCK_RECORD_NEWER;
+        lock_next(&h.lock_state, &h.facts, &a);
+        assert_int_equal(a.why, LOCK_WHY_UNRECOGNIZED);
+        assert_string_equal(a.whom, LOCK_KEY);
+}
+
 static void test_budgets(void **state) {
         static const struct {
                 unsigned masters, answer, in_sync; /* the others that do */
@@ -426,6 +439,7 @@ int main(void) {
                 cmocka_unit_test(test_a_dead_machine_keeps_its_turn_until_a_person_takes_it),
                 cmocka_unit_test(test_a_holder_without_its_etcd_member_is_named_with_a_remedy),
                 cmocka_unit_test(test_a_record_of_a_later_release_is_left_alone),
+                cmocka_unit_test(test_an_ending_step_names_the_record_of_a_later_release),
                 cmocka_unit_test(test_budgets),
                 cmocka_unit_test(test_a_step_that_broke_etcd_rolls_back_without_a_member_list),
         };

@@ -328,12 +328,13 @@ static enum stage_result move_part(struct stage *x, enum plan_part p) {
                                 STAGE_HOLDS
                                 "this master has the last etcd member to upgrade, and no rollback is "
                                 "possible after that. Run the same command without --hold to "
-                                "continue, or `triarch upgrade undo` to roll back");
+                                "continue, or `triarch rollout undo` to roll back");
         drifted = rec->options.overwrite ? NULL : drift_in(*x->plan, x->pace.parts);
         if (drifted)
                 return wait_for(x, drifted,
                                 "the file was changed externally after the rollout began. Restore "
-                                "it, run `triarch rollout retry --overwrite`, or undo the change");
+                                "it, run `triarch rollout retry --overwrite`, or roll back with "
+                                "`triarch rollout undo`");
         /* Before anything changes here, because a rollback includes only the masters that the record names.
          */
         if (!rec->back && progress_touch(rec, x->config->node_name))

@@ -118,14 +118,14 @@ static const char *rollback_hint(const struct preview *p, const struct preview_g
                         return f->rollback;
         }
         if (q->kind == RECORD_ADOPT)
-                return "run `triarch config undo`, unless this change adopts a new version";
+                return "run `triarch rollout undo`, unless this change adopts a new version";
         if (q->kind == RECORD_CONFIG)
-                return "run `triarch config undo`, during or after the rollout";
+                return "run `triarch rollout undo`, during or after the rollout";
         if (q->kind == RECORD_DOWNGRADE)
                 return "run `triarch upgrade apply` with the current version, during or after the rollout";
         if (rendered_minor(goal->etcd) != rendered_minor(goal[-1].etcd))
                 return NULL;
-        return "run `triarch upgrade undo`, during or after the rollout (etcd keeps its minor version)";
+        return "run `triarch rollout undo`, during or after the rollout (etcd keeps its minor version)";
 }
 
 static void add_rollback(struct preview *p) {
@@ -136,7 +136,7 @@ static void add_rollback(struct preview *p) {
                 snprintf(p->rollback, sizeof p->rollback, "%s", hint);
         else
                 snprintf(p->rollback, sizeof p->rollback,
-                         "run `triarch upgrade undo` before the last etcd member is upgraded to 3.%u, on %s. "
+                         "run `triarch rollout undo` before the last etcd member is upgraded to 3.%u, on %s. "
                          "That is the point of no return; use --hold to stop before it.%s",
                          rendered_minor(goal->etcd), p->n_masters ? p->masters[p->n_masters - 1].node : "",
                          p->n_route > 1

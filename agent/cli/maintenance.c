@@ -71,7 +71,9 @@ static int has_begun(struct runner *r, const struct lock_action *a, enum lock_re
                 enter(w, request_step_of(&r->lock_state.journal, r->facts.step.effect) == REQUEST_VACATE
                                  ? REQUEST_VACATE
                                  : REQUEST_LOCK);
-        return c->refused ? -EIO : c->begun;
+        if (c->refused)
+                return -EIO;
+        return c->begun ? LOOP_DONE : LOOP_CONTINUE;
 }
 
 /* Builds the change name that identifies this work on all masters: if it fails on one, it starts on no
@@ -146,7 +148,7 @@ static int end_other(const struct config *config, const char *node, struct error
 static int end_own(const struct config *config, struct error *e) {
         int r = maintenance_end_own(config, step_types, e);
 
-        if (r == 0)
+        if (r == MAINTENANCE_NOT_BEGUN)
                 puts("this machine is not in maintenance");
         if (r <= 0)
                 return r;

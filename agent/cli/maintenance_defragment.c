@@ -25,7 +25,7 @@ static int check_done(struct runner *r, const struct lock_action *a, enum lock_r
         *was_full |= r->facts.full;
         if (result == LOCK_OK && runner_text_action(r, a, text, sizeof text)) {
                 clean_line(stdout, "%s", text);
-                return a->what != LOCK_FREE_SPACE;
+                return a->what == LOCK_FREE_SPACE ? LOOP_CONTINUE : LOOP_DONE;
         }
         if (result == LOCK_IN_DOUBT && (a->what == LOCK_ACT || a->what == LOCK_FREE_SPACE))
                 return -EIO;
@@ -34,12 +34,12 @@ static int check_done(struct runner *r, const struct lock_action *a, enum lock_r
                 return error_set(e, EXIT_FAILED, "%s", text);
         }
         if (!*was_full || !has_freed_space(r, a))
-                return 0;
+                return LOOP_CONTINUE;
         if (r->facts.full)
                 clean_line(stdout, "this etcd member has enough free space; %s is next", a->whom);
         else
                 puts("etcd accepts writes again");
-        return 1;
+        return LOOP_DONE;
 }
 
 int maintenance_defragment(const struct config *c, bool force, struct error *e) {

@@ -209,8 +209,7 @@ static const struct etcd_status *find_reference(const struct round *r) {
         return best;
 }
 
-/* etcd's status gives its alarms only as text. A learner or a member without a leader has that as its reason.
- */
+/* etcd's status gives its alarms only as text. A learner or a missing leader is reported first. */
 static bool reports_corruption(const struct etcd_status *s) {
         return !s->learner && s->leader && strstr(s->problem, "CORRUPT");
 }

@@ -41,8 +41,8 @@ bool shutdown_general_nodes_wait(struct shutdown_watch *w, struct shutdown_censu
 
 /* ---- the writes that let applications start again ----
  *
- * An admission webhook may be down until its own pod has a
- * node, so no write depends on the success of another. Errors are as in agent/base/clients/kube.h. */
+ * An admission webhook may be down until its own pod has a node, so no write depends on the success of
+ * another. Errors are as in agent/base/clients/kube.h. */
 
 enum { CALL_MS = 5000, WEBHOOK_MS = 35000 }; /* the API server waits up to 30 s for a webhook */
 

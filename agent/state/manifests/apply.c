@@ -318,8 +318,7 @@ static int converge(struct run *x, struct error *e) {
         assert(!x->second_pass);
         if ((r = list_objects(x, e)) < 0)
                 return r;
-        /* The list is stored before any object exists, so that a later run finds all that this one creates.
-         */
+        /* Stores the list first, so that a later run finds every object that this one creates. */
         if ((r = hold(x, e)) < 0)
                 return r;
         if ((r = apply_all(x, e)) < 0)

@@ -28,9 +28,9 @@ struct write {
  * The edits of metadata.managedFields that make a field leave an object when it leaves the files. Server-side
  * apply removes a field only if no other manager owns it, and the tool that first installed the object owns
  * all of them. Fields that the files never had keep their owners, so a partial manifest removes nothing else.
- * Pure. */
-
-/* A field set (FieldsV1 of meta/v1) is a tree with the keys "f:NAME" for a field, "k:{KEYS}" and "v:VALUE"
+ * Pure.
+ *
+ * A field set (FieldsV1 of meta/v1) is a tree with the keys "f:NAME" for a field, "k:{KEYS}" and "v:VALUE"
  * for a list item, and "." for the node itself. */
 
 /* A manifest may omit a key that has a default, such as a port's protocol. */

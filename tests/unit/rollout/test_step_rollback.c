@@ -20,7 +20,9 @@ static const char *const manifests[PLAN_PARTS] = {
 static unsigned restored_pods(enum lock_phase phase, bool other_answers) {
         CLEANUP(plan_freep) struct plan *plan = plan_new();
         struct step step = { .lock_id = 7, .parts = PACE_PODS, .way = PLAN_NEW };
-        struct lock_journal journal = { .id = 7, .phase = phase, .due.type = &step_types[PLAN_ETCD] };
+        struct lock_journal journal = {
+                .id = 7, .phase = phase, .due = { .step = LOCK_STEP_ROLLOUT, .type = &step_types[PLAN_ETCD] }
+        };
         struct lock_facts facts = {
                 .n_masters = 3,
                 .masters = { { .self = true }, { .answers = other_answers }, { .witness = true } }

@@ -13,9 +13,9 @@ enum { MOVES = 16 }; /* maximum record updates in one probe */
 
 /* ---- the watch for a late failure ----
  *
- * After a brief verification (pace.h) the next master begins, and this one
- * observes the components of its last step until half of the settle time has passed. The record lists such
- * masters, and the generation does not become current before the list is empty. */
+ * After a brief verification (pace.h) the next master begins, and this one observes the components of its
+ * last step until half of the settle time has passed. The record lists such masters, and the generation does
+ * not become current before the list is empty. */
 
 enum observe_result {
         OBSERVE_RUNNING,

@@ -335,8 +335,7 @@ static enum stage_result move_part(struct stage *x, enum plan_part p) {
                                 "the file was changed externally after the rollout began. Restore "
                                 "it, run `triarch rollout retry --overwrite`, or roll back with "
                                 "`triarch rollout undo`");
-        /* Before anything changes here, because a rollback includes only the masters that the record names.
-         */
+        /* Before any change, because a rollback includes only the masters that the record names. */
         if (!rec->back && progress_touch(rec, x->config->node_name))
                 return STAGE_RECORD;
         if (!is_drained(x))

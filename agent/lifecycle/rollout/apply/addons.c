@@ -366,7 +366,7 @@ int addons_change(struct kube *k, const struct config *from, const struct config
                                     "%s is not deleted although %s, because pods may still need it. Delete "
                                     "it once its replacement is running",
                                     addons[i], unwanted);
-                if (r == CHANGE_UPDATED)
+                if (!unwanted && r == CHANGE_UPDATED)
                         changed |= (int)ADDON_BIT(i);
         }
         return r < 0 ? r : changed;

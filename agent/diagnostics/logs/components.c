@@ -42,12 +42,13 @@ const struct log_component log_components[] = {
 };
 _Static_assert(ARRAY_SIZE(log_components) <= 64, "a set of components has 64 bits");
 
+/* The client resolves an alias, so a master with an older release receives a name that it knows. */
 static const struct {
         const char *word, *name;
 } aliases[] = {
         { "api", "kube-apiserver" }, { "api-server", "kube-apiserver" },
         { "chrony", "chronyd" },     { "chronyd", "chrony" },
-        { "cri-o", "crio" },
+        { "cri-o", "crio" },         { "node-failover", "triarch-dns" },
 };
 
 const struct log_component *log_component_find(const char *name) {

@@ -189,6 +189,19 @@ static void component_names_may_vary(void **state) {
         assert_int_equal(log_components_parse("../../etc/shadow", &set, &e), -EINVAL);
 }
 
+static void test_node_failover_is_requested_by_its_unit(void **state) {
+        struct log_request request = { 0 };
+        CLEANUP(freep) char *sent = NULL;
+        size_t size;
+        FILE *out = open_memstream(&sent, &size);
+
+        (void)state;
+        assert_int_equal(log_components_parse("node-failover", &request.query.components, NULL), 0);
+        assert_int_equal(log_put_request(out, &request), 0);
+        assert_int_equal(fclose(out), 0);
+        assert_contains(sent + LOG_HEADER, "[\"triarch-dns\"]");
+}
+
 static struct log_frame frame_of(const char *data, size_t size) {
         struct log_frame f = log_get_header((const uint8_t *)data);
 
@@ -245,6 +258,7 @@ static void item_names_stay_in_the_report(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_node_failover_is_requested_by_its_unit),
                 cmocka_unit_test(timestamps_agree_with_the_c_library),
                 cmocka_unit_test(times_are_understood_as_people_type_them),
                 cmocka_unit_test(pasted_times_are_understood_unless_ambiguous),

@@ -3,7 +3,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/readdress/priv.h"
-#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/lifecycle/repair/pods.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/hidden_manifest.h"

@@ -84,11 +84,6 @@ int readdress_files(const struct readdress *x, enum readdress_action action, str
 /* Warns about old addresses in the operator's own files. */
 void readdress_warn_of_files(const struct readdress *x);
 
-/* certs.c: signs a copy of a certificate with the new addresses. `ca` is a path without ".crt". *ret is
- * malloc'ed, and is the same text if no address changes. */
-int readdress_certificate(const struct mapping *m, const char *path, const char *text, const char *ca,
-                          char **ret, struct error *e);
-
 /* peers.c */
 struct readdress_peer {
         char name[NODE_NAME_SIZE];  /* its new address, if the name is unknown */

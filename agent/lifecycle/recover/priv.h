@@ -5,7 +5,7 @@
 
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/recover/job.h"
-#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/state/render/static_pod.h"
 
 #define RECOVER_BARE RECOVER_DIR "/bare" /* exists once a run has begun to restore this machine's files */
@@ -50,9 +50,6 @@ void recover_ring_rewrite(const struct recover *x, struct kube *k);
 /* data.c */
 int recover_data_make(struct recover *x, struct error *e);
 int recover_data_swap(struct recover *x, struct error *e);
-
-/* lock.c: ends a maintenance step that the loss of the other masters interrupted, and its standby. */
-int recover_lock_reset(const struct recover *x, struct error *e);
 
 /* pods.c: while the pods are stopped, their manifests are kept under RECOVER_DIR with their full paths. */
 bool recover_pod_is_stopped(const char *file); /* e.g. true for "etcd.yaml" */

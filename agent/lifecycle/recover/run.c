@@ -4,8 +4,11 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/features/rotation/resume.h"
+#include "agent/lifecycle/maintenance/lock_journal.h"
+#include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/repair/journal.h"
+#include "agent/lifecycle/rollout/apply/step.h"
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/state/members/lost.h"
 #include "agent/state/members/reconcile.h"
@@ -38,6 +41,53 @@ static int remove_all(const struct recover *x, const char *path, struct error *e
                 return 0;
         return error_errno(e, r < 0 ? -errno : -r, real, "failed to remove");
 }
+
+/* ---- the maintenance state: the new etcd has no record of the maintenance lock ---- */
+
+/* Abandons a restart or reboot that the loss interrupted, because a recovery restarts every component. A
+ * rollout step is kept: its files must still be verified or rolled back. */
+static void abandon_step(struct lock_journal *j) {
+        if (j->due.step != LOCK_STEP_ROLLOUT)
+                *j = (struct lock_journal){ .phase = LOCK_IDLE };
+        j->standby = false;
+        /* With the old record's number, this master would suspect an unnoticed restore, and wait ten minutes
+         * for masters that no longer exist. */
+        j->seen = 0;
+}
+
+static int reset_maintenance(const struct recover *x, struct error *e) {
+        CLEANUP(freep) char *before = NULL;
+        char path[PATH_MAX], after[LOCK_JOURNAL_MAX];
+        struct lock_journal j;
+        size_t size;
+        int r;
+
+        if ((r = root_path(path, x->root, LOCK_JOURNAL)) < 0 ||
+            (r = file_read(path, LOCK_JOURNAL_MAX, &before, &size)) < 0)
+                return r == -ENOENT ? 0 : error_errno(e, r, path, "failed to read");
+        lock_journal_parse(before, size, step_types, &j);
+        if (j.phase == LOCK_UNRECOGNIZED)
+                return 0;
+        /* No other master is left to hold the VIP. */
+        if (j.standby && !*x->root && (r = standby_leave(x->config, e)) < 0)
+                return r;
+        abandon_step(&j);
+        if ((r = lock_journal_render(&j, after, sizeof after)) < 0 ||
+            (r = file_write_text(path, 0600, after)) < 0)
+                return error_errno(e, r, path, "failed to write");
+        return 0;
+}
+
+bool recover_in_standby(const struct recover *x) {
+        CLEANUP(standby_done) struct standby_state s = { 0 };
+
+        if (*x->root || x->config->witness || !x->config->vips.n)
+                return false;
+        standby_read(x->config, &s);
+        return s.report && s.standby;
+}
+
+/* ---- the steps ---- */
 
 /* Stops the units that would act on a partly recovered state. */
 static int units_stop(const struct recover *x, struct error *e) {
@@ -84,7 +134,7 @@ static int change_data(struct recover *x, struct error *e) {
         /* The operator has chosen this data, so its identity is recorded again. */
         if ((r = remove_all(x, TRIARCH_CLUSTER_UID, e)) < 0)
                 return r;
-        return recover_lock_reset(x, e);
+        return reset_maintenance(x, e);
 }
 
 static int publish(struct recover *x, struct error *e) {
@@ -118,7 +168,7 @@ static int snapshot(struct recover *x, struct error *e) {
         return 0;
 }
 
-static const struct step {
+static const struct recover_step {
         const char *word, *text;
         int (*run)(struct recover *x, struct error *e);
         bool live; /* skipped with --root */
@@ -167,7 +217,7 @@ static int resume(const struct recover *x, size_t *ret, struct error *e) {
                 "the recovery was started by a newer release of triarch. Use that release to complete it");
 }
 
-static int run_step(struct recover *x, const struct step *s, struct error *e) {
+static int run_step(struct recover *x, const struct recover_step *s, struct error *e) {
         int r;
 
         snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);

@@ -15,7 +15,5 @@ int source_check_unchanged(int fd, const struct stat *before, const char *path, 
 
 /* source_member.c: finds the database below a data directory, or below its "member" or "snap" directory. */
 int source_find_database(const char *dir, char ret[PATH_MAX], struct error *e);
-/* source_backup.c: returns 1 with *ret, or 0 if the file is not an etcd database. */
-int source_from_backup(const char *path, struct source **ret, struct error *e);
 
 #endif

@@ -2,7 +2,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/wait.h"
-#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/state/render/etcd_data.h"
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 #include "agent/lifecycle/repair/pods.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/wait.h"
-#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/state/render/hidden_manifest.h"
 

@@ -10,7 +10,7 @@
 #include "agent/failover/health/identity.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/repair/damage.h"
-#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/lifecycle/repair/job.h"
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/lifecycle/rollout/core/rendered.h"

@@ -4,7 +4,7 @@
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include "agent/lifecycle/remove/peer_lock.h"
-#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/lifecycle/repair/pods.h"
 #include "agent/setup/join/etcd.h"

@@ -1,7 +1,7 @@
 /* etcd's data on this machine, for a repair or a recovery. Old data is renamed and stays inside the data
  * directory, because that directory is often a mount point. */
-#ifndef AGENT_REPAIR_DATA_DIR_H
-#define AGENT_REPAIR_DATA_DIR_H
+#ifndef AGENT_PODS_DATA_DIR_H
+#define AGENT_PODS_DATA_DIR_H
 
 #include "agent/state/render/static_pod.h"
 

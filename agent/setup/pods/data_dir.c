@@ -1,9 +1,8 @@
-#include "agent/lifecycle/repair/data_dir.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
-#include "agent/lifecycle/snapshot/files.h"
 #include <fcntl.h>
 #include <sys/file.h>
 #include <time.h>
@@ -13,7 +12,8 @@ int data_dir_of_flag(const char *root, const struct static_pod *pod, const char 
         const char *value = static_pod_flag(pod, flag);
         char path[PATH_MAX];
 
-        if (!value || !snapshot_files_on_host(pod, value, path) || root_path(out, root, path) < 0)
+        if (!value || static_pod_host_path(pod, value, path) < POD_MOUNT_FILE ||
+            root_path(out, root, path) < 0)
                 return error_file(
                         e, -EINVAL, KUBE_ETCD_MANIFEST,
                         "the etcd command must have --%s=DIR, with a directory inside a hostPath volume",

@@ -1,12 +1,11 @@
 /* This machine's role, and the programs that must not run while its files change. */
-#include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_table.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/readdress/priv.h"
+#include "agent/setup/pods/control.h"
 #include "agent/setup/pods/data_dir.h"
-#include "agent/lifecycle/repair/pods.h"
 #include "agent/state/members/retired.h"
-#include "agent/state/render/hidden_manifest.h"
 #include "vrrp/link/address.h"
 
 enum { UNIT_S = 120 };
@@ -22,11 +21,14 @@ static int read_etcd(struct member_dirs *ret, struct error *e) {
 
         if (r == -ENOENT)
                 return error_errno(e, r, KUBE_ETCD_MANIFEST, "failed to read");
-        if (r < 0 || (r = data_dir_of_flag("", &pod, "data-dir", ret->data, e)) < 0)
+        if (r < 0)
                 return r;
-        if ((r = root_path(ret->wal, ret->data, "/member/wal")) < 0)
-                return error_errno(e, r, ret->data, "failed to find the WAL");
-        return static_pod_flag(&pod, "wal-dir") ? data_dir_of_flag("", &pod, "wal-dir", ret->wal, e) : 0;
+        if ((r = data_dir_of_pod("", &pod, ret->data, ret->wal, e)) < 0)
+                return r;
+        if (*ret->wal)
+                return 0;
+        r = root_path(ret->wal, ret->data, "/member/wal");
+        return r < 0 ? error_errno(e, r, ret->data, "failed to find the WAL") : 0;
 }
 
 int readdress_machine_read(struct readdress *x, struct error *e) {
@@ -89,57 +91,60 @@ int readdress_diagnose(const char *config_file, struct error *e) {
 /* ---- stopping and starting ---- */
 
 int readdress_stop(const struct readdress *x, struct error *e) {
-        static const char *const units[] = { UNIT_UPKEEP,    UNIT_WORKERS, UNIT_NODE_SYNC,     UNIT_CERTS,
-                                             UNIT_RECONCILE, UNIT_REPAIR,  UNIT_ENROLL_SOCKET, UNIT_ENROLL,
-                                             UNIT_AGENT,     UNIT_WATCH,   UNIT_CONTENT,       UNIT_KUBELET };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if ((r = readdress_flag(READDRESS_AGENT, false, e)) < 0 ||
-            (r = readdress_flag(READDRESS_HOLD, true, e)) < 0 || (r = unit_bus_open(&b, e)) < 0)
+        /* The hold comes first, so that no timer starts a stopped service again. */
+        if ((r = readdress_flag(READDRESS_AGENT, false, e)) < 0)
                 return r;
-        for (size_t i = 0; i < ARRAY_SIZE(units) && r >= 0; i++)
-                r = unit_stop(b, units[i], UNIT_S, e);
-        if (r < 0 || !x->config || (r = readdress_flag(READDRESS_PENDING, true, e)) < 0 ||
-            (r = hidden_manifest_hide("etcd", e)) < 0)
+        if ((r = readdress_flag(READDRESS_HOLD, true, e)) < 0)
                 return r;
-        return repair_containers_stop(x->config, x->etcd.data, true, e);
+        if ((r = unit_run_sequence(UNITS_READDRESS_STOP, UNIT_S, e)) < 0)
+                return r;
+        if ((r = unit_bus_open(&b, e)) < 0)
+                return r;
+        if ((r = unit_stop(b, UNIT_KUBELET, UNIT_S, e)) < 0)
+                return r;
+        if (!x->config)
+                return 0;
+        /* etcd will stay down after a reboot, so the service must then continue the move. */
+        if ((r = readdress_flag(READDRESS_PENDING, true, e)) < 0)
+                return r;
+        return control_pods_stop_all(x->config, x->etcd.data, e);
 }
 
 int readdress_start_pods(const struct readdress *x, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if ((x->config && (r = hidden_manifest_restore("", "etcd", e)) < 0) || (r = unit_bus_open(&b, e)) < 0)
+        if (x->config) {
+                if ((r = control_pod_show("", POD_ETCD, e)) < 0)
+                        return r;
+        }
+        if ((r = unit_bus_open(&b, e)) < 0)
                 return r;
         return unit_start(b, UNIT_KUBELET, UNIT_S, e);
 }
 
-static int start_if_enabled(const char *unit, struct error *e) {
+int readdress_start_agent(struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        bool enabled;
         int r;
 
-        if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_enabled(b, unit, &enabled, e)) < 0)
+        if ((r = readdress_flag(READDRESS_AGENT, true, e)) < 0)
                 return r;
-        return enabled ? unit_start(b, unit, UNIT_S, e) : 0;
-}
-
-int readdress_start_agent(struct error *e) {
-        int r = readdress_flag(READDRESS_AGENT, true, e);
-
-        return r < 0 ? r : start_if_enabled(UNIT_AGENT, e);
+        if ((r = unit_bus_open(&b, e)) < 0)
+                return r;
+        return unit_start_if_enabled(b, UNIT_AGENT, UNIT_S, e);
 }
 
 /* Starting the agent also starts the services that it wants, even if it is already running. */
 int readdress_start_services(struct error *e) {
-        static const char *const units[] = { UNIT_ENROLL_SOCKET, UNIT_AGENT, UNIT_RECONCILE };
         int r;
 
-        if ((r = readdress_flag(READDRESS_HOLD, false, e)) < 0 ||
-            (r = readdress_flag(READDRESS_AGENT, false, e)) < 0)
+        /* In this order, the agent may start at every moment. */
+        if ((r = readdress_flag(READDRESS_HOLD, false, e)) < 0)
                 return r;
-        for (size_t i = 0; i < ARRAY_SIZE(units) && r >= 0; i++)
-                r = start_if_enabled(units[i], e);
-        return r;
+        if ((r = readdress_flag(READDRESS_AGENT, false, e)) < 0)
+                return r;
+        return unit_run_sequence(UNITS_READDRESS_START, UNIT_S, e);
 }

@@ -144,14 +144,15 @@ static int read_config(struct recover *x, struct error *e) {
 static int read_etcd(struct recover *x, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod pod = { 0 };
         const char *name, *url;
-        int r = recover_pod(x, "etcd", &pod, e);
+        int r;
 
-        if (r < 0 || (r = data_dir_of_flag(x->root, &pod, "data-dir", x->data_dir, e)) < 0 ||
-            (static_pod_flag(&pod, "wal-dir") &&
-             (r = data_dir_of_flag(x->root, &pod, "wal-dir", x->wal_dir, e)) < 0))
+        if ((r = recover_pod(x, "etcd", &pod, e)) < 0)
                 return r;
-        if (!(name = static_pod_flag(&pod, "name")) ||
-            !(url = static_pod_flag(&pod, "initial-advertise-peer-urls")))
+        if ((r = data_dir_of_pod(x->root, &pod, x->data_dir, x->wal_dir, e)) < 0)
+                return r;
+        name = static_pod_flag(&pod, "name");
+        url = static_pod_flag(&pod, "initial-advertise-peer-urls");
+        if (!name || !url)
                 return error_file(
                         e, -EINVAL, KUBE_ETCD_MANIFEST,
                         "the etcd command must have --name=NAME and --initial-advertise-peer-urls=URL");
@@ -168,11 +169,19 @@ int recover_machine_read(struct recover *x, struct error *e) {
 
 /* ---- restoring a bare machine ---- */
 
+static bool is_control_plane_manifest(const char *path) {
+        if (!span_begins(span_of(path), KUBE_MANIFESTS_DIR "/"))
+                return false;
+        for (enum control_pod p = 0; p < CONTROL_PODS; p++)
+                if (!strcmp(strrchr(path, '/') + 1, control_pod_file(p)))
+                        return true;
+        return false;
+}
+
 /* Restores one file from the snapshot. Control plane manifests go to the directory of the stopped pods,
  * because etcd must not start before its data is in place. */
 static int restore_file(const struct recover *x, const struct source_file *f, gid_t agent, struct error *e) {
-        bool waits = span_begins(span_of(f->path), KUBE_MANIFESTS_DIR "/") &&
-                     recover_pod_is_stopped(strrchr(f->path, '/') + 1);
+        bool waits = is_control_plane_manifest(f->path);
         bool agents = span_begins(span_of(f->path), TRIARCH_CONFIG_DIR "/") && (f->mode & 044) == 040;
         const mode_t dir_mode = strstr(f->path, "/" KEY_RING_DIR "/") ? 0700 : 0755;
         char path[PATH_MAX], dir[PATH_MAX];

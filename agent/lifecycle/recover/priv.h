@@ -5,6 +5,7 @@
 
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/recover/job.h"
+#include "agent/setup/pods/control.h"
 #include "agent/setup/pods/data_dir.h"
 #include "agent/state/render/static_pod.h"
 
@@ -51,9 +52,8 @@ void recover_ring_rewrite(const struct recover *x, struct kube *k);
 int recover_data_make(struct recover *x, struct error *e);
 int recover_data_swap(struct recover *x, struct error *e);
 
-/* pods.c: while the pods are stopped, their manifests are kept under RECOVER_DIR with their full paths. */
-bool recover_pod_is_stopped(const char *file); /* e.g. true for "etcd.yaml" */
-int recover_pods_stop(struct recover *x, struct error *e);
+/* pods.c: until they start, the pods are parked. Their manifests then have their full paths below
+ * RECOVER_DIR. */
 int recover_etcd_start(struct recover *x, struct error *e);
 int recover_pods_start(struct recover *x, struct error *e);
 

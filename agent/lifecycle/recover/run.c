@@ -1,5 +1,5 @@
 /* The sequence of recovery steps. */
-#include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_table.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
@@ -89,37 +89,17 @@ bool recover_in_standby(const struct recover *x) {
 
 /* ---- the steps ---- */
 
-/* Stops the units that would act on a partly recovered state. */
-static int units_stop(const struct recover *x, struct error *e) {
-        static const char *const units[] = { UNIT_RECONCILE, UNIT_UPKEEP, UNIT_ENROLL_SOCKET, UNIT_ENROLL };
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        int r = *x->root ? 0 : unit_bus_open(&b, e);
-
-        for (size_t i = 0; b && i < ARRAY_SIZE(units) && r == 0; i++)
-                r = unit_stop(b, units[i], UNIT_S, e);
-        return r;
-}
-
-/* Starts the units, except those that the operator has disabled. */
-static int units_start(struct recover *x, struct error *e) {
-        static const char *const units[] = { UNIT_AGENT, UNIT_RECONCILE, UNIT_ENROLL_SOCKET };
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        int r = unit_bus_open(&b, e);
-        bool enabled;
-
-        (void)x;
-        for (size_t i = 0; i < ARRAY_SIZE(units) && r == 0; i++)
-                if ((r = unit_enabled(b, units[i], &enabled, e)) == 0 && enabled)
-                        r = unit_start(b, units[i], UNIT_S, e);
-        return r;
-}
-
 /* Marks the lost masters as removed and deletes the token files. The tokens in etcd are not copied into
  * the new data. */
 static int remove_lost(struct recover *x, struct error *e) {
         int r;
 
-        if ((r = units_stop(x, e)) < 0 || (r = lost_recover(x->root, x->config, &x->journal.masters, e)) < 0)
+        if (!*x->root) {
+                if ((r = unit_run_sequence(UNITS_RECOVER_STOP, UNIT_S, e)) < 0)
+                        return r;
+        }
+        /* From here on, a repeated run resumes this recovery instead of making a new plan. */
+        if ((r = lost_recover(x->root, x->config, &x->journal.masters, e)) < 0)
                 return r;
         repair_journal_remove(x->root); /* an open repair refers to the old cluster */
         return remove_all(x, TRIARCH_TOKEN_DIR, e);
@@ -127,9 +107,15 @@ static int remove_lost(struct recover *x, struct error *e) {
 
 /* Stops the pods and swaps the data in a single step, because a manifest may be put back between two runs. */
 static int change_data(struct recover *x, struct error *e) {
-        int r = recover_pods_stop(x, e);
+        int r;
 
-        if (r < 0 || (r = recover_ring_apply(x, e)) < 0 || (r = recover_data_swap(x, e)) < 0)
+        /* All pods must restart, because their caches may be newer than the restored data. */
+        if ((r = control_pods_park(x->root, x->config, x->data_dir, e)) < 0)
+                return r;
+        /* Only now, because it edits the parked manifest of the API server. */
+        if ((r = recover_ring_apply(x, e)) < 0)
+                return r;
+        if ((r = recover_data_swap(x, e)) < 0)
                 return r;
         /* The operator has chosen this data, so its identity is recorded again. */
         if ((r = remove_all(x, TRIARCH_CLUSTER_UID, e)) < 0)
@@ -147,7 +133,7 @@ static int publish(struct recover *x, struct error *e) {
         do
                 r = reconcile_once(&list, e);
         while (r == -EAGAIN && wait_more(&w));
-        return r < 0 ? r : units_start(x, e);
+        return r < 0 ? r : unit_run_sequence(UNITS_RECOVER_START, UNIT_S, e);
 }
 
 static void on_omitted(const char *path, const char *text) {

@@ -2,8 +2,8 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/wait.h"
-#include "agent/setup/pods/data_dir.h"
 #include "agent/lifecycle/repair/manifest.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/state/render/etcd_data.h"
 #include <sys/stat.h>
 #include <systemd/sd-daemon.h>

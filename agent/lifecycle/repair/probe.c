@@ -10,10 +10,10 @@
 #include "agent/failover/health/identity.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/repair/damage.h"
-#include "agent/setup/pods/data_dir.h"
 #include "agent/lifecycle/repair/job.h"
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/minority.h"
 #include "agent/state/members/retired.h"
@@ -112,9 +112,9 @@ static int probe_pod(struct repair *x, struct error *e) {
         if (r == -ENOENT)
                 return error_file(e, r, KUBE_ETCD_MANIFEST,
                                   "the etcd manifest is missing. Put it back first");
-        if (r < 0 || (r = data_dir_of_flag("", &pod, "data-dir", x->data_dir, e)) < 0 ||
-            (static_pod_flag(&pod, "wal-dir") &&
-             (r = data_dir_of_flag("", &pod, "wal-dir", x->wal_dir, e)) < 0))
+        if (r < 0)
+                return r;
+        if ((r = data_dir_of_pod("", &pod, x->data_dir, x->wal_dir, e)) < 0)
                 return r;
         if (static_pod_image(&pod, &image) == 0)
                 x->facts.minor = rendered_minor(image.tag);

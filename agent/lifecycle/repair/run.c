@@ -4,12 +4,12 @@
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include "agent/lifecycle/remove/peer_lock.h"
-#include "agent/setup/pods/data_dir.h"
+#include "agent/lifecycle/repair/job.h"
 #include "agent/lifecycle/repair/manifest.h"
-#include "agent/lifecycle/repair/pods.h"
 #include "agent/setup/join/etcd.h"
+#include "agent/setup/pods/control.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/state/members/list.h"
-#include "agent/state/render/hidden_manifest.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
@@ -99,9 +99,9 @@ static int rebuild(struct repair *x, struct join *j, struct error *e) {
         int r;
 
         say("stopping etcd%s", x->config->witness ? "" : " and the API server");
-        if ((r = repair_pods_stop(x, e)) < 0 || (r = replace_member(x, j, e)) < 0 ||
+        if ((r = control_pods_stop_member(x->config, x->data_dir, e)) < 0 || (r = replace_member(x, j, e)) < 0 ||
             (r = repair_manifest_set(j->state.initial_cluster, e)) < 0 || (r = keep_data(x, e)) < 0 ||
-            (r = hidden_manifest_restore("", "etcd", e)) < 0)
+            (r = control_pod_show("", POD_ETCD, e)) < 0)
                 return r;
         say("fetching the data from the other members");
         return join_etcd_responds(j, e);
@@ -112,8 +112,8 @@ static int promote(const struct repair *x, struct join *j, struct error *e) {
         int r;
 
         say("restarting etcd without the temporary flags");
-        if ((r = repair_pods_stop(x, e)) < 0 || (r = repair_manifest_guard(e)) < 0 ||
-            (r = hidden_manifest_restore("", "etcd", e)) < 0)
+        if ((r = control_pods_stop_member(x->config, x->data_dir, e)) < 0 || (r = repair_manifest_guard(e)) < 0 ||
+            (r = control_pod_show("", POD_ETCD, e)) < 0)
                 return r;
         return join_etcd_promote(j, e);
 }
@@ -128,10 +128,10 @@ static int restore_member(struct repair *x, struct error *e) {
         describe_join(x, &j);
         if ((r = reconcile_reserve(&x->cluster.x, e)) < 0 || (!has_new && (r = rebuild(x, &j, e)) < 0) ||
             (!votes && (r = promote(x, &j, e)) < 0)) {
-                (void)repair_pods_start(&unused);
+                (void)control_pods_start_member(&unused);
                 return r;
         }
-        return (r = repair_pods_start(e)) < 0 ? r : join_etcd_serves(&j, e);
+        return (r = control_pods_start_member(e)) < 0 ? r : join_etcd_serves(&j, e);
 }
 
 /* ---- the lock and the journal ---- */

@@ -7,8 +7,8 @@
 #include <sys/file.h>
 #include <time.h>
 
-int data_dir_of_flag(const char *root, const struct static_pod *pod, const char *flag, char out[PATH_MAX],
-                     struct error *e) {
+static int dir_of_flag(const char *root, const struct static_pod *pod, const char *flag, char out[PATH_MAX],
+                       struct error *e) {
         const char *value = static_pod_flag(pod, flag);
         char path[PATH_MAX];
 
@@ -21,12 +21,25 @@ int data_dir_of_flag(const char *root, const struct static_pod *pod, const char 
         return 0;
 }
 
+int data_dir_of_pod(const char *root, const struct static_pod *pod, char data[PATH_MAX], char wal[PATH_MAX],
+                    struct error *e) {
+        int r;
+
+        *wal = '\0';
+        if ((r = dir_of_flag(root, pod, "data-dir", data, e)) < 0)
+                return r;
+        return static_pod_flag(pod, "wal-dir") ? dir_of_flag(root, pod, "wal-dir", wal, e) : 0;
+}
+
 bool data_dir_in_use(const char *data_dir) {
         CLEANUP(closep) int fd = -1;
         char path[PATH_MAX];
 
-        return root_path(path, data_dir, "/member/snap/db") == 0 && (fd = file_open(path)) >= 0 &&
-               flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+        if (root_path(path, data_dir, "/member/snap/db") < 0)
+                return false;
+        if ((fd = file_open(path)) < 0)
+                return false;
+        return flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
 }
 
 int data_dir_keep(const char *phase, const char *path, const char *name) {

@@ -1,13 +1,13 @@
-/* etcd's data on this machine, for a repair or a recovery. Old data is renamed and stays inside the data
- * directory, because that directory is often a mount point. */
+/* etcd's data on this machine, for a repair, a recovery or a move. Old data is renamed and stays inside the
+ * data directory, because that directory is often a mount point. */
 #ifndef AGENT_PODS_DATA_DIR_H
 #define AGENT_PODS_DATA_DIR_H
 
 #include "agent/state/render/static_pod.h"
 
-/* Gets the real path of the directory that a flag of the etcd pod names. */
-int data_dir_of_flag(const char *root, const struct static_pod *pod, const char *flag, char out[PATH_MAX],
-                     struct error *e);
+/* Gets the real paths of the etcd pod's --data-dir and --wal-dir. `wal` is "" without that flag. */
+int data_dir_of_pod(const char *root, const struct static_pod *pod, char data[PATH_MAX], char wal[PATH_MAX],
+                    struct error *e);
 /* Tests the lock that etcd holds on its database for as long as it runs. */
 bool data_dir_in_use(const char *data_dir);
 /* Renames PATH/NAME to NAME.before-TIME, without replacing a file, and prints a line for `phase`. A missing

@@ -9,7 +9,6 @@
 #include "agent/setup/journal/join.h"
 #include "agent/setup/reset/steps.h"
 #include "agent/state/members/passwords.h"
-#include "agent/state/render/hidden_manifest.h"
 #include "agent/state/render/profile.h"
 #include "agent/state/render/static_pod.h"
 #include "pki/authority.h"
@@ -77,25 +76,29 @@ static int remove_glob(struct reset *r, const char *pattern, struct error *e) {
 
 static int move_etcd_manifest(struct reset *r, struct error *e) {
         char from[PATH_MAX], to[PATH_MAX];
-        int k = hidden_manifest_restore(r->root, "etcd", e);
+        int k;
 
-        if (k < 0 || reset_keeps(r, KUBE_ETCD_MANIFEST))
+        if ((k = control_pod_show(r->root, POD_ETCD, e)) < 0)
                 return k;
-        if ((k = root_path(from, r->root, KUBE_ETCD_MANIFEST)) == 0 &&
-            (k = root_path(to, r->root, RESET_ETCD_MANIFEST)) == 0 && rename(from, to) < 0 && errno != ENOENT)
-                k = -errno;
-        return k < 0 ? error_errno(e, k, KUBE_ETCD_MANIFEST, "failed to remove") : 0;
+        if (reset_keeps(r, KUBE_ETCD_MANIFEST))
+                return 0;
+        if (root_path(from, r->root, KUBE_ETCD_MANIFEST) < 0 ||
+            root_path(to, r->root, RESET_ETCD_MANIFEST) < 0)
+                return error_errno(e, -ENAMETOOLONG, KUBE_ETCD_MANIFEST, "failed to remove");
+        if (rename(from, to) < 0 && errno != ENOENT)
+                return error_errno(e, -errno, KUBE_ETCD_MANIFEST, "failed to remove");
+        return 0;
 }
 
 int reset_manifests(struct reset *r, bool etcd, struct error *e) {
-        static const char *const pods[] = { "kube-scheduler", "kube-controller-manager", "kube-apiserver" };
         char hidden[PATH_MAX];
         int k;
 
-        for (size_t i = 0; i < ARRAY_SIZE(pods); i++) {
-                snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, pods[i]);
-                if ((k = reset_remove_file(r, tmpl_path(pods[i], NULL), e)) < 0 ||
-                    (k = reset_remove_file(r, hidden, e)) < 0)
+        for (enum control_pod p = POD_SCHEDULER; p > POD_ETCD; p--) {
+                snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, control_pod_name(p));
+                if ((k = reset_remove_file(r, tmpl_path(control_pod_name(p), NULL), e)) < 0)
+                        return k;
+                if ((k = reset_remove_file(r, hidden, e)) < 0)
                         return k;
         }
         snprintf(hidden, sizeof hidden, STATIC_POD_HIDDEN_FORMAT, "etcd");

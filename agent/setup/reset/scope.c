@@ -7,22 +7,7 @@
 #include "agent/setup/init/provided.h"
 #include "agent/setup/journal/join.h"
 #include "agent/setup/reset/steps.h"
-#include "agent/state/render/hidden_manifest.h"
 #include "agent/state/render/static_pod.h"
-
-/* Finds etcd's manifest, also where a rollout, a recovery, a shutdown or an earlier reset has moved it. */
-static void find_manifest(struct reset *r) {
-        static const char *const places[] = { KUBE_ETCD_MANIFEST, RESET_ETCD_MANIFEST,
-                                              (TRIARCH_STATE_DIR "/recover" KUBE_ETCD_MANIFEST),
-                                              (KUBE_RETIRED_DIR "/etcd.yaml") };
-
-        if (hidden_manifest_find(r->root, "etcd", r->etcd_manifest))
-                return;
-        *r->etcd_manifest = '\0';
-        for (size_t i = 0; i < ARRAY_SIZE(places) && !*r->etcd_manifest; i++)
-                if (root_has(r->root, places[i]))
-                        snprintf(r->etcd_manifest, sizeof r->etcd_manifest, "%s", places[i]);
-}
 
 /* Leaves `out` unchanged, and returns false, unless the flag names a path on the host. */
 static bool read_path(const struct static_pod *pod, const char *flag, char out[PATH_MAX]) {
@@ -107,7 +92,7 @@ void reset_find_scope(struct reset *r) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         bool has_api = static_pod_load(r->root, "kube-apiserver", &api, NULL) != -ENOENT;
 
-        find_manifest(r);
+        control_pod_find_etcd(r->root, r->etcd_manifest);
         read_etcd_dirs(r);
         if (!*r->cert_dir)
                 read_cert_dir(r, &api);

@@ -1,4 +1,4 @@
-#include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_table.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
@@ -16,18 +16,6 @@
 #define KUBELET_PODS "/var/lib/kubelet/pods"
 
 enum { STOP_TIMEOUT_S = 90, PODS_TIMEOUT_S = 60 };
-
-static const struct {
-        const char *name;
-        bool agent; /* false for the kubelet, which is stopped later */
-} units[] = {
-        { UNIT_READDRESS, true }, { UNIT_UPKEEP, true },          { UNIT_RECONCILE, true },
-        { UNIT_RETIRE, true },    { UNIT_AGENT, true },           { UNIT_ENROLL_SOCKET, true },
-        { UNIT_ENROLL, true },    { UNIT_BUNDLE_SOCKET, true },   { UNIT_LOGS_SOCKET, true },
-        { UNIT_WORKERS, true },   { UNIT_NODE_SYNC_TIMER, true }, { UNIT_NODE_SYNC, true },
-        { UNIT_REPAIR, true },    { UNIT_CONTENT, true },         { UNIT_ETCD_GUARD, true },
-        { UNIT_KUBELET, false },
-};
 
 /* Stops and optionally disables a unit. A static unit (the enrollment service) is never enabled, and a
  * missing unit needs nothing. */
@@ -49,15 +37,6 @@ static int unit_off(struct unit_bus *b, const char *unit, bool disable, struct e
         if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || !enabled || !disable)
                 return r;
         return unit_disable(b, unit, &changed, e);
-}
-
-static int units_off(const struct reset *of, struct unit_bus *b, bool agent, struct error *e) {
-        int r = 0;
-
-        for (size_t i = 0; i < ARRAY_SIZE(units) && r == 0; i++)
-                if (units[i].agent == agent)
-                        r = unit_off(b, units[i].name, !reset_keeps(of, units[i].name), e);
-        return r;
 }
 
 static bool flush_address(const struct vrrp_ip *ip, struct error *e) {
@@ -86,10 +65,12 @@ static bool flush_addresses(const struct config *c, struct error *e) {
 }
 
 static int agent_off(struct reset *r, struct unit_bus *b, struct error *e) {
-        int k = units_off(r, b, true, e);
+        const char *unit;
+        int k;
 
-        if (k < 0)
-                return k;
+        for (size_t i = 0; (unit = unit_in_sequence(UNITS_RESET_STOP, i)); i++)
+                if ((k = unit_off(b, unit, !reset_keeps(r, unit), e)) < 0)
+                        return k;
         return flush_addresses(r->config, e) ? 0 : -EIO;
 }
 
@@ -193,7 +174,9 @@ int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e) {
                 reset_warn(r, "the external etcd in " KUBE_ETCD_MANIFEST
                               " needs the kubelet, which is now stopped. Set up a kubelet for it before you "
                               "reboot");
-        if ((k = units_off(r, b, false, e)) >= 0)
-                remove_other_pods(r);
-        return k;
+        if ((k = unit_off(b, UNIT_KUBELET, !reset_keeps(r, UNIT_KUBELET), e)) < 0)
+                return k;
+        /* Only now, because the kubelet would start them again. */
+        remove_other_pods(r);
+        return 0;
 }

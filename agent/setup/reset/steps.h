@@ -8,10 +8,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/config/settings.h"
-
-/* Where etcd's manifest is until etcd's data is deleted. It tells a repeated reset where the data is, and
- * that it belongs to triarch. The kubelet ignores names that begin with a dot. */
-#define RESET_ETCD_MANIFEST (KUBE_MANIFESTS_DIR "/.etcd.yaml.reset")
+#include "agent/setup/pods/control.h"
 
 /* The machine's state. Unknown fields are "" or have their default. */
 struct reset {

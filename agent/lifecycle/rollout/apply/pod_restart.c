@@ -1,22 +1,15 @@
 #include "agent/lifecycle/rollout/apply/pod_restart.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/disk_reserve.h"
-#include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
-#include "agent/base/util/file.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/rollout/apply/leader_lease.h"
 #include "agent/lifecycle/rollout/core/credentials.h"
-#include "agent/machine/runtime/cri_container.h"
-#include "agent/state/render/hidden_manifest.h"
-#include "agent/state/render/static_pod.h"
+#include "agent/machine/runtime/cri.h"
+#include "agent/setup/pods/control.h"
+#include <assert.h>
 #include <errno.h>
-#include <sys/stat.h>
-
-/* The kubelet polls the runtime once a second, and needs two polls to finish a pod's termination. */
-enum { KUBELET_MS = 2000 };
-enum { WAIT_S = 10, PAUSE_MS = 200, PATH_SIZE = sizeof KUBE_MANIFESTS_DIR + 64 };
 
 struct restarting {
         const struct config *config;
@@ -28,29 +21,25 @@ struct restarting {
         time_t controllers_exited; /* 0: the controller manager is not known to have exited */
 };
 
-/* ---- hiding a manifest ---- */
+/* ---- the manifests ---- */
 
-struct paths {
-        char shown[PATH_SIZE], hidden[PATH_SIZE];
-};
+static enum control_pod pod_of(enum plan_part p) {
+        static const enum control_pod pods[PLAN_PARTS] = {
+                [PLAN_ETCD] = POD_ETCD,
+                [PLAN_APISERVER] = POD_APISERVER,
+                [PLAN_CONTROLLER_MANAGER] = POD_CONTROLLER_MANAGER,
+                [PLAN_SCHEDULER] = POD_SCHEDULER,
+        };
 
-static struct paths paths_of(enum plan_part p) {
-        struct paths x;
-
-        snprintf(x.shown, sizeof x.shown, KUBE_MANIFESTS_DIR "/%s.yaml", plan_part_name(p));
-        snprintf(x.hidden, sizeof x.hidden, STATIC_POD_HIDDEN_FORMAT, plan_part_name(p));
-        return x;
-}
-
-static int show(enum plan_part p, struct error *e) {
-        return hidden_manifest_restore("", plan_part_name(p), e);
+        assert(p >= PLAN_ETCD && p <= PLAN_SCHEDULER);
+        return pods[p];
 }
 
 static int show_all(struct error *e) {
         int r = 0, k;
 
-        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
-                if ((k = show(p, e)) < 0)
+        for (enum control_pod p = 0; p < CONTROL_PODS; p++)
+                if ((k = control_pod_show("", p, e)) < 0)
                         r = k;
         return r;
 }
@@ -61,54 +50,23 @@ void pod_restart_resume(void) {
         (void)show_all(&unused);
 }
 
-/* Hides a manifest, and gives it the other content if the pod is one of the parts. That content is on disk
- * before the pod stops. A manifest that is missing, a link or not root's is changed in place. */
+/* Hides a manifest, and gives it the other content if the pod is one of the parts. A manifest that is
+ * missing, a link or not root's is changed in place. */
 static int hide(const struct restarting *x, enum plan_part p, struct error *e) {
         const struct plan_file *file = &x->plan->parts[p].files[0];
         CLEANUP(freep) char *guarded = NULL;
-        struct paths paths = paths_of(p);
-        struct stat st;
+        mode_t mode = 0;
         int r;
 
         if (!(x->parts & PACE_PART(p)))
-                return rename(paths.shown, paths.hidden) < 0
-                               ? error_errno(e, -errno, paths.shown, "failed to rename")
-                               : 0;
-        if (!file->text[x->way] || lstat(paths.shown, &st) < 0 || !S_ISREG(st.st_mode) || st.st_uid ||
-            st.st_gid)
+                return control_pod_hide_existing(pod_of(p), e);
+        if (!file->text[x->way] || !control_pod_is_replaceable(pod_of(p), &mode))
                 return plan_put_files(x->plan, p, x->way, e);
         guarded = plan_guarded_text(file, x->way);
         disk_reserve_draw("");
-        if ((r = plan_keep_drifted(x->plan, file, x->way, e)) < 0 ||
-            (r = text_file_replace(paths.hidden, st.st_mode, guarded ?: file->text[x->way], e)) < 0)
+        if ((r = plan_keep_drifted(x->plan, file, x->way, e)) < 0)
                 return r;
-        r = file_remove(paths.shown);
-        return r < 0 ? error_errno(e, r, paths.shown, "failed to replace") : 0;
-}
-
-/* ---- the containers ---- */
-
-/* Returns true if the container has reached that state. These functions only save time, so an error of the
- * runtime ends them silently. */
-static bool await_container(const struct restarting *x, enum plan_part p, bool running) {
-        struct waiting w = wait_begin(WAIT_S * UINT64_C(1000000), PAUSE_MS);
-        struct cri_container container;
-        struct error unused;
-        int r;
-
-        do
-                r = cri_container_find(x->cri, plan_part_name(p), x->config->node_name, &container, &unused);
-        while (r == !running && wait_more(&w));
-        return r == running;
-}
-
-static void stop_api_server(const struct restarting *x) {
-        struct cri_container container;
-        struct error unused;
-
-        if (cri_container_find(x->cri, plan_part_name(PLAN_APISERVER), x->config->node_name, &container,
-                               &unused) > 0)
-                (void)cri_container_stop(x->cri, container.id, RESTART_API_DRAIN_S, &unused);
+        return control_pod_hide_as(pod_of(p), mode, guarded ?: file->text[x->way], e);
 }
 
 /* ---- the sequence ---- */
@@ -122,24 +80,49 @@ static int overwrite(const struct restarting *x, unsigned parts, struct error *e
         return r;
 }
 
+static int hide_etcd(const struct restarting *x, struct error *e) {
+        if (facts_now_us() >= x->until_us) /* a slow runtime; rule 6 */
+                return error_file(e, -EAGAIN, NULL, "the health probe expired before etcd could be stopped");
+        return hide(x, PLAN_ETCD, e);
+}
+
+/* Waiting only saves time, so a container that does not exit is not an error. */
+static void await_exit(struct restarting *x, enum control_pod p) {
+        const bool exited = control_pod_await(x->cri, x->config->node_name, p, CONTAINER_DOWN);
+
+        if (exited && p == POD_CONTROLLER_MANAGER)
+                x->controllers_exited = time(NULL);
+}
+
 /* etcd is last, because a stopping API server removes its endpoint from the `kubernetes` Service there. */
 static int stop(struct restarting *x, unsigned pods, struct error *e) {
         int r;
 
-        for (enum plan_part p = PLAN_APISERVER; p <= PLAN_SCHEDULER; p++)
-                if (pods & PACE_PART(p) && (r = hide(x, p, e)) < 0)
+        for (enum plan_part p = PLAN_APISERVER; p <= PLAN_SCHEDULER; p++) {
+                if (!(pods & PACE_PART(p)))
+                        continue;
+                if ((r = hide(x, p, e)) < 0)
                         return r;
+        }
         if (pods & PACE_PART(PLAN_APISERVER))
-                stop_api_server(x);
-        if (pods & PACE_PART(PLAN_ETCD) && facts_now_us() >= x->until_us) /* a slow runtime; rule 6 */
-                return error_set(e, EXIT_FAILED, "the health probe expired before etcd could be stopped"),
-                       -EAGAIN;
-        if (pods & PACE_PART(PLAN_ETCD) && (r = hide(x, PLAN_ETCD, e)) < 0)
-                return r;
+                control_pod_stop(x->cri, x->config->node_name, POD_APISERVER, RESTART_API_DRAIN_S);
+        if (pods & PACE_PART(PLAN_ETCD)) {
+                if ((r = hide_etcd(x, e)) < 0)
+                        return r;
+        }
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
-                if (pods & PACE_PART(p) && await_container(x, p, false) && p == PLAN_CONTROLLER_MANAGER)
-                        x->controllers_exited = time(NULL);
-        wait_pause(KUBELET_MS);
+                if (pods & PACE_PART(p))
+                        await_exit(x, pod_of(p));
+        control_pods_settle();
+        return 0;
+}
+
+static int start_etcd(const struct restarting *x, struct error *e) {
+        int r;
+
+        if ((r = control_pod_show("", POD_ETCD, e)) < 0)
+                return r;
+        control_pod_await(x->cri, x->config->node_name, POD_ETCD, CONTAINER_UP);
         return 0;
 }
 
@@ -164,13 +147,17 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
                         x.parts |= PACE_PART(p);
         etcd_first = x.parts & PACE_PART(PLAN_ETCD) && credentials_kubelet_is_local(c);
         pods = x.parts | (etcd_first ? PACE_PART(PLAN_APISERVER) : 0);
-        if (!pods || (pods & PACE_PART(PLAN_APISERVER) && !restart_api_stops_quickly()) ||
-            cri_new(c->cri_socket, &cri, e) < 0)
+        if (!pods)
+                return 0;
+        if (pods & PACE_PART(PLAN_APISERVER) && !restart_api_stops_quickly())
+                return overwrite(&x, x.parts, e);
+        if (cri_new(c->cri_socket, &cri, e) < 0)
                 return overwrite(&x, x.parts, e);
         x.cri = cri;
         r = stop(&x, pods, e);
-        if (r == 0 && etcd_first && (r = show(PLAN_ETCD, e)) == 0)
-                await_container(&x, PLAN_ETCD, true);
+        if (r == 0 && etcd_first)
+                r = start_etcd(&x, e);
+        /* Also after a failure, so that no manifest stays hidden. */
         k = start(&x, e);
         return r < 0 ? r : k;
 }
@@ -181,8 +168,8 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
 enum { NEW_KUBELET_S = 300, OUTAGE_S = 60, SAMPLE_MS = 400 };
 
 void pod_restart_hide_all(void) {
-        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
-                (void)hidden_manifest_hide(plan_part_name(p), NULL);
+        for (enum control_pod p = 0; p < CONTROL_PODS; p++)
+                (void)control_pod_hide(p, NULL);
 }
 
 bool pod_restart_waits(struct pod_restart_wait *o, unsigned running, double elapsed_s) {
@@ -196,17 +183,18 @@ bool pod_restart_waits(struct pod_restart_wait *o, unsigned running, double elap
 
 /* Returns those of `pods` that are not known to have exited. A busy runtime may fail to respond. */
 static unsigned still_running(struct restarting *x, unsigned pods) {
-        struct cri_container container;
-        struct error unused;
-        int r = 0;
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++) {
+                enum container_state state;
 
-        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER && r >= 0; p++) {
                 if (!(pods & PACE_PART(p)))
                         continue;
-                r = cri_container_find(x->cri, plan_part_name(p), x->config->node_name, &container, &unused);
-                if (r == 0)
-                        pods &= ~PACE_PART(p);
-                if (r == 0 && p == PLAN_CONTROLLER_MANAGER)
+                state = control_pod_state(x->cri, x->config->node_name, pod_of(p));
+                if (state == CONTAINER_UNKNOWN)
+                        break;
+                if (state == CONTAINER_UP)
+                        continue;
+                pods &= ~PACE_PART(p);
+                if (p == PLAN_CONTROLLER_MANAGER)
                         x->controllers_exited = time(NULL);
         }
         return pods;

@@ -16,7 +16,8 @@ static void resolve(const char *path, char out[PATH_MAX]) {
         snprintf(out, PATH_MAX, "%s", path);
         if (*path != '/')
                 return;
-        if ((n = readlink(path, real, sizeof real - 1)) > 0 && *real == '/') { /* into an unmounted disk */
+        n = readlink(path, real, sizeof real - 1);
+        if (n > 0 && *real == '/') { /* into an unmounted disk */
                 snprintf(out, PATH_MAX, "%.*s", (int)n, real);
                 return;
         }

@@ -27,6 +27,12 @@ int repair_journal_load(struct repair_journal *ret, struct error *e) {
                 "the repair journal is invalid or from a newer release. Update triarch, or delete the file");
 }
 
+bool repair_is_open(void) {
+        struct repair_journal j;
+
+        return repair_journal_load(&j, NULL) == 0 && j.open;
+}
+
 int repair_journal_store(const struct repair_journal *j, struct error *e) {
         CLEANUP(jread_decref)
         json_t *o =

@@ -20,5 +20,7 @@ struct repair_journal {
 int repair_journal_load(struct repair_journal *ret, struct error *e);
 int repair_journal_store(const struct repair_journal *j, struct error *e);
 void repair_journal_remove(const char *root);
+/* Tells whether a repair has begun and is not complete. An unreadable journal counts as none. */
+bool repair_is_open(void);
 
 #endif

@@ -74,7 +74,8 @@ static int edit_file(const char *initial_cluster, bool write, struct error *e) {
 
         if (r < 0)
                 return r;
-        if (!text || !(edited = edit(text, initial_cluster)))
+        edited = text ? edit(text, initial_cluster) : NULL;
+        if (!edited)
                 return error_file(e, -EINVAL, path,
                                   "triarch needs the flag " FLAG
                                   "=LIST on a line of its own in the etcd manifest");

@@ -121,8 +121,8 @@ static int probe_pod(struct repair *x, struct error *e) {
         return repair_manifest_check(e);
 }
 
-/* Finds another master whose etcd has a quorum. Returns 1 if there is one. */
-static int find_majority(struct repair *x, struct error *e) {
+/* Looks for another master whose etcd has a quorum, and leaves its URL in x->endpoint. */
+static int find_majority(struct repair *x, bool *ret_found, struct error *e) {
         struct log_masters masters;
         struct etcd_members unused;
         struct facts_etcd etcd;
@@ -137,8 +137,10 @@ static int find_majority(struct repair *x, struct error *e) {
                 config_url(vrrp_ip_text(&m->address).v, PORT_ETCD_CLIENTS, x->endpoint);
                 if (m->local)
                         continue;
-                if ((r = minority_list_checked("", &etcd.client, &unused, e)) == 0)
-                        return 1;
+                r = minority_list_checked("", &etcd.client, &unused, e);
+                *ret_found = r == 0;
+                if (*ret_found)
+                        return 0;
                 if (r == -EACCES || r == -ENOKEY) /* a rejected certificate is no reason for a recovery */
                         return r;
         }
@@ -168,12 +170,15 @@ static int probe_marks(struct repair *x, struct error *e) {
         struct repair_facts *f = &x->facts;
         const struct membership_master *own = repair_own_member(&f->members);
         const uint64_t ids[] = { f->id, f->journal.member, own ? own->who.id : 0 };
-        int r = 0;
 
-        for (size_t i = 0; i < ARRAY_SIZE(ids) && r == 0; i++)
-                r = ids[i] ? reconcile_marked(&x->cluster.x.client, ids[i], e) : 0;
-        f->marked = r > 0;
-        return r;
+        for (size_t i = 0; i < ARRAY_SIZE(ids) && !f->marked; i++) {
+                int r = ids[i] ? reconcile_marked(&x->cluster.x.client, ids[i], e) : 0;
+
+                if (r < 0)
+                        return r;
+                f->marked = r > 0;
+        }
+        return 0;
 }
 
 static int probe_cluster(struct repair *x, struct error *e) {
@@ -181,14 +186,21 @@ static int probe_cluster(struct repair *x, struct error *e) {
         struct repair_facts *f = &x->facts;
         struct etcd_space space;
         struct etcd_store store;
-        int r = removal_probe(&x->cluster, x->config, x->endpoint, e);
+        int r;
 
-        if (r < 0 || !x->cluster.members.agreed)
+        if ((r = removal_probe(&x->cluster, x->config, x->endpoint, e)) < 0)
                 return r;
+        if (!x->cluster.members.agreed)
+                return 0;
         f->members = x->cluster.members;
         f->lock = x->cluster.lock;
-        if ((r = etcd_store_now(client, &store, e)) < 0 || (r = etcd_space_ask(client, &space, e)) < 0 ||
-            (r = probe_marks(x, e)) < 0 || (r = etcd_any(client, FACTS_PAUSED_KEY, e)) < 0)
+        if ((r = etcd_store_now(client, &store, e)) < 0)
+                return r;
+        if ((r = etcd_space_ask(client, &space, e)) < 0)
+                return r;
+        if ((r = probe_marks(x, e)) < 0)
+                return r;
+        if ((r = etcd_any(client, FACTS_PAUSED_KEY, e)) < 0)
                 return r;
         f->paused = r > 0;
         f->cluster = store.cluster;
@@ -198,6 +210,7 @@ static int probe_cluster(struct repair *x, struct error *e) {
 
 int repair_probe(struct repair *x, struct error *e) {
         struct repair_facts *f = &x->facts;
+        bool has_majority = false;
         int r;
 
         *f = (struct repair_facts){ .node = x->config->node_name,
@@ -207,12 +220,19 @@ int repair_probe(struct repair *x, struct error *e) {
         if (x->config->etcd_external.endpoints.n)
                 return error_set(e, EXIT_FAILED,
                                  "the cluster uses an external etcd. Repair it with its own tools");
-        if ((r = retired_refuse("", e)) < 0 || (r = repair_journal_load(&f->journal, e)) < 0 ||
-            (r = probe_pod(x, e)) < 0 || (r = probe_disk(x, e)) < 0)
+        if ((r = retired_refuse("", e)) < 0)
+                return r;
+        if ((r = repair_journal_load(&f->journal, e)) < 0)
+                return r;
+        if ((r = probe_pod(x, e)) < 0)
+                return r;
+        if ((r = probe_disk(x, e)) < 0)
                 return r;
         probe_damage(f);
         f->disk = disk_of("", *x->wal_dir ? x->wal_dir : x->data_dir);
         if (members_id_load(TRIARCH_MASTER_ID, &f->id) < 0)
                 (void)members_id_load(TRIARCH_MEMBER_ID, &f->id);
-        return (r = find_majority(x, e)) <= 0 ? r : probe_cluster(x, e);
+        if ((r = find_majority(x, &has_majority, e)) < 0)
+                return r;
+        return has_majority ? probe_cluster(x, e) : 0;
 }

@@ -128,7 +128,8 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
                               f->lock.node, f->lock.step);
         if (!repair_has_new_member(f) && check_rebuild(f, own, why) != REPAIR_ALLOWED)
                 return REPAIR_BLOCKED;
-        if (mode == REPAIR_AUTOMATIC && (reason = why_not_automatic(f, own)))
+        reason = mode == REPAIR_AUTOMATIC ? why_not_automatic(f, own) : NULL;
+        if (reason)
                 return refuse(REPAIR_NEEDS_COMMAND, "%s. Run `triarch master repair` on %s", reason, f->node);
         return REPAIR_ALLOWED;
 }

@@ -10,6 +10,7 @@
 #include "agent/setup/pods/control.h"
 #include "agent/setup/pods/data_dir.h"
 #include "agent/state/members/list.h"
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
@@ -19,6 +20,18 @@
 enum { PAUSE_MS = 500, SIGN_US = 5000000, FILE_LOCK_US = 60000000, FILE_LOCK_PAUSE_MS = 50 };
 
 #define say(...) progress_print("[" STEP "] " __VA_ARGS__)
+
+struct attempt {
+        struct repair *repair;
+        struct join join;
+        bool has_remedy; /* one of join's waits has failed, and their errors end with REMEDY */
+};
+
+/* Passes on the result of one of join's waits. */
+static int waited(struct attempt *a, int r) {
+        a->has_remedy = r < 0;
+        return r;
+}
 
 /* ---- replacing the member ---- */
 
@@ -36,40 +49,63 @@ static void describe_join(const struct repair *x, struct join *ret) {
                         memcpy(s->endpoints[s->n_endpoints++], m->client_url, sizeof m->client_url);
 }
 
-/* Returns 1 once a new learner is listed, or 0 with etcd->why. `old` is 0 if there was no member. */
-static int try_replace(const struct repair *x, struct join_etcd *etcd, uint64_t old, struct error *e) {
+enum replacement {
+        REPLACEMENT_PENDING,   /* see etcd->why */
+        REPLACEMENT_LISTED,    /* etcd->own is the new learner */
+        REPLACEMENT_FORBIDDEN, /* `master remove` has marked this master */
+};
+
+/* Makes at most one change, which the member list of the next call confirms. `old` is 0 if there was no
+ * member. */
+static enum replacement try_replace(const struct repair *x, struct join_etcd *etcd, uint64_t old) {
         struct etcd_members unused;
         uint64_t id;
-        int r;
+        int marked;
 
-        if (!join_etcd_list(etcd) ||
-            (r = reconcile_marked(&etcd->client, old ?: x->facts.id, &etcd->why)) < 0)
-                return 0;
-        if (r > 0)
-                return error_set(e, EXIT_FAILED, "this master has just been removed from the cluster");
+        if (!join_etcd_list(etcd))
+                return REPLACEMENT_PENDING;
+        marked = reconcile_marked(&etcd->client, old ?: x->facts.id, &etcd->why);
+        if (marked < 0)
+                return REPLACEMENT_PENDING;
+        if (marked)
+                return REPLACEMENT_FORBIDDEN;
         if (etcd->own && etcd->own->id != old)
-                return 1;
+                return REPLACEMENT_LISTED;
         if (!etcd->own)
                 (void)etcd_member_add_learner(&etcd->client, etcd->peer_url, &id, &unused, &etcd->why);
         else if (etcd_member_remove(&etcd->client, old, &etcd->why) == 0)
                 say("removed member %" PRIx64 " from etcd", old);
+        return REPLACEMENT_PENDING;
+}
+
+static int become_learner(struct attempt *a, struct join_etcd *etcd, struct error *e) {
+        const struct membership_master *old = repair_own_member(&a->repair->facts.members);
+        enum replacement state;
+        int r;
+
+        while ((state = try_replace(a->repair, etcd, old ? old->who.id : 0)) == REPLACEMENT_PENDING)
+                if ((r = waited(a, join_etcd_pause(etcd, e))) < 0)
+                        return r;
+        if (state == REPLACEMENT_FORBIDDEN)
+                return error_set(e, EXIT_FAILED, "this master has just been removed from the cluster");
         return 0;
 }
 
-static int replace_member(struct repair *x, struct join *j, struct error *e) {
-        const struct membership_master *old = repair_own_member(&x->facts.members);
+static int replace_member(struct attempt *a, struct error *e) {
+        struct repair *x = a->repair;
         struct repair_journal *journal = &x->facts.journal;
+        struct join *j = &a->join;
         struct join_etcd etcd;
-        int r = join_etcd_begin(&etcd, j, "for etcd to replace the member", x->config->timeouts.etcd_call_us,
-                                e);
+        int r;
 
-        journal->member = 0;
-        if (r < 0 || (r = repair_journal_store(journal, e)) < 0)
+        if ((r = join_etcd_begin(&etcd, j, "for etcd to replace the member", x->config->timeouts.etcd_call_us,
+                                 e)) < 0)
                 return r;
-        while ((r = try_replace(x, &etcd, old ? old->who.id : 0, e)) == 0 &&
-               (r = join_etcd_pause(&etcd, e)) == 0)
-                ;
-        if (r < 0)
+        /* Before etcd changes, so that a resumed run accepts a learner whose ID was never stored. */
+        journal->member = 0;
+        if ((r = repair_journal_store(journal, e)) < 0)
+                return r;
+        if ((r = become_learner(a, &etcd, e)) < 0)
                 return r;
         journal->member = etcd.own->id;
         say("added this machine as a learner with ID %" PRIx64, journal->member);
@@ -93,45 +129,68 @@ static int keep_data(const struct repair *x, struct error *e) {
         return r < 0 ? error_errno(e, r, x->data_dir, "failed to move the old data aside") : 0;
 }
 
-/* The manifest has the join flags for as long as there is no data. Without them, the first master's etcd
- * would create a new, empty cluster. */
-static int rebuild(struct repair *x, struct join *j, struct error *e) {
+static int rebuild(struct attempt *a, struct error *e) {
+        const struct repair *x = a->repair;
         int r;
 
         say("stopping etcd%s", x->config->witness ? "" : " and the API server");
-        if ((r = control_pods_stop_member(x->config, x->data_dir, e)) < 0 || (r = replace_member(x, j, e)) < 0 ||
-            (r = repair_manifest_set(j->state.initial_cluster, e)) < 0 || (r = keep_data(x, e)) < 0 ||
-            (r = control_pod_show("", POD_ETCD, e)) < 0)
+        if ((r = control_pods_stop_member(x->config, x->data_dir, e)) < 0)
+                return r;
+        if ((r = replace_member(a, e)) < 0)
+                return r;
+        /* Before the data goes: without the join flags, the first master's etcd would create a new, empty
+         * cluster. */
+        if ((r = repair_manifest_set(a->join.state.initial_cluster, e)) < 0)
+                return r;
+        if ((r = keep_data(x, e)) < 0)
+                return r;
+        if ((r = control_pod_show("", POD_ETCD, e)) < 0)
                 return r;
         say("fetching the data from the other members");
-        return join_etcd_responds(j, e);
+        return waited(a, join_etcd_responds(&a->join, e));
 }
 
 /* The restart precedes the promotion, so that it never stops a voter. */
-static int promote(const struct repair *x, struct join *j, struct error *e) {
+static int promote(struct attempt *a, struct error *e) {
         int r;
 
         say("restarting etcd without the temporary flags");
-        if ((r = control_pods_stop_member(x->config, x->data_dir, e)) < 0 || (r = repair_manifest_guard(e)) < 0 ||
-            (r = control_pod_show("", POD_ETCD, e)) < 0)
+        if ((r = control_pods_stop_member(a->repair->config, a->repair->data_dir, e)) < 0)
                 return r;
-        return join_etcd_promote(j, e);
+        if ((r = repair_manifest_guard(e)) < 0)
+                return r;
+        if ((r = control_pod_show("", POD_ETCD, e)) < 0)
+                return r;
+        return waited(a, join_etcd_promote(&a->join, e));
 }
 
-static int restore_member(struct repair *x, struct error *e) {
-        const bool has_new = repair_has_new_member(&x->facts);
-        const bool votes = has_new && !repair_own_member(&x->facts.members)->learner;
-        struct error unused;
-        struct join j;
+/* Skips what an interrupted run has already done. */
+static int become_voter(struct attempt *a, struct error *e) {
+        const struct repair_facts *f = &a->repair->facts;
         int r;
 
-        describe_join(x, &j);
-        if ((r = reconcile_reserve(&x->cluster.x, e)) < 0 || (!has_new && (r = rebuild(x, &j, e)) < 0) ||
-            (!votes && (r = promote(x, &j, e)) < 0)) {
+        /* This master must keep its vote for the VIP while it is not an etcd member. */
+        if ((r = reconcile_reserve(&a->repair->cluster.x, e)) < 0)
+                return r;
+        if (repair_has_new_member(f))
+                return repair_own_member(&f->members)->learner ? promote(a, e) : 0;
+        if ((r = rebuild(a, e)) < 0)
+                return r;
+        return promote(a, e);
+}
+
+static int restore_member(struct attempt *a, struct error *e) {
+        struct error unused;
+        int r;
+
+        assert(a->repair->facts.journal.open);
+        if ((r = become_voter(a, e)) < 0) {
                 (void)control_pods_start_member(&unused);
                 return r;
         }
-        return (r = control_pods_start_member(e)) < 0 ? r : join_etcd_serves(&j, e);
+        if ((r = control_pods_start_member(e)) < 0)
+                return r;
+        return waited(a, join_etcd_serves(&a->join, e));
 }
 
 /* ---- the lock and the journal ---- */
@@ -148,8 +207,9 @@ static int lock_machine(int *ret_phase, int *ret_state, struct error *e) {
                         "`triarch logs triarch-repair`");
         if (r < 0)
                 return r;
-        while ((r = state_lock(ret_state, e)) == -EBUSY && wait_more(&w))
-                ;
+        do
+                r = state_lock(ret_state, e);
+        while (r == -EBUSY && wait_more(&w));
         return r;
 }
 
@@ -160,9 +220,12 @@ static int begin(struct repair *x, struct error *e) {
         struct error unused;
         int r;
 
+        assert(!*f->lock.node || !strcmp(f->lock.node, f->node)); /* repair_decide() has refused otherwise */
         snprintf(self.name, sizeof self.name, "%s", f->node);
-        if (!*f->lock.node && (r = removal_acquire_lock(&x->cluster, &self, STEP, e)) < 0)
-                return r;
+        if (!*f->lock.node) {
+                if ((r = removal_acquire_lock(&x->cluster, &self, STEP, e)) < 0)
+                        return r;
+        }
         if (f->journal.open)
                 say("resuming the interrupted repair");
         else
@@ -170,32 +233,61 @@ static int begin(struct repair *x, struct error *e) {
                         .open = true, .cluster = f->cluster, .damaged = id, .member = id, .began_s = f->now_s
                 };
         f->journal.attempts++;
-        if ((r = repair_journal_store(&f->journal, e)) < 0 && f->journal.attempts == 1)
+        r = repair_journal_store(&f->journal, e);
+        /* Without a journal there is no repair to resume, so the lock must not stay. */
+        if (r < 0 && f->journal.attempts == 1)
                 (void)peer_lock_release(&x->cluster.x.client, f->node, STEP, &unused);
         return r;
 }
 
 static int finish(struct repair *x, struct error *e) {
-        int r = reconcile_unreserve(&x->cluster.x, e);
+        int r;
 
-        if (r < 0 || (r = peer_lock_release(&x->cluster.x.client, x->facts.node, STEP, e)) < 0)
+        assert(x->facts.journal.open);
+        if ((r = reconcile_unreserve(&x->cluster.x, e)) < 0)
                 return r;
+        if ((r = peer_lock_release(&x->cluster.x.client, x->facts.node, STEP, e)) < 0)
+                return r;
+        /* Last, because only an open journal makes the next run repeat the two releases. */
         x->facts.journal.open = false;
         return repair_journal_store(&x->facts.journal, e);
 }
 
+static int complete(struct repair *x, struct error *e) {
+        struct attempt a = { .repair = x };
+        int r;
+
+        describe_join(x, &a.join);
+        r = restore_member(&a, e);
+        if (r == 0)
+                r = finish(x, e);
+        if (r < 0 && !a.has_remedy)
+                text_append(e->message, sizeof e->message, ". " REMEDY);
+        return r;
+}
+
 /* ---- the command ---- */
 
-/* Returns the verdict. It retries briefly, because an etcd that has just been restarted has not failed yet.
- */
-static int decide(struct repair *x, enum repair_mode mode, struct error *e) {
+/* Retries briefly, because an etcd that has just been restarted has not failed yet. *e explains a refusal. */
+static int decide(struct repair *x, enum repair_mode mode, enum repair_verdict *ret, struct error *e) {
         const struct waiting w = wait_begin(SIGN_US, PAUSE_MS);
         int r;
 
-        while ((r = repair_probe(x, e)) == 0 &&
-               (r = (int)repair_decide(&x->facts, mode, e)) == REPAIR_NO_SIGN && wait_more(&w))
-                ;
-        return r;
+        do {
+                if ((r = repair_probe(x, e)) < 0)
+                        return r;
+                *ret = repair_decide(&x->facts, mode, e);
+        } while (*ret == REPAIR_NO_SIGN && wait_more(&w));
+        return 0;
+}
+
+/* A refusal is an error only for an operator whose member is not healthy. */
+static int refuse(enum repair_verdict verdict, enum repair_mode mode, const struct error *why) {
+        assert(verdict != REPAIR_ALLOWED);
+        if (verdict != REPAIR_HEALTHY && mode != REPAIR_AUTOMATIC)
+                return -EBUSY;
+        progress_print("Nothing was changed: %s.", why->message);
+        return 0;
 }
 
 static int wait_until_healthy(const struct repair *x, struct error *e) {
@@ -217,29 +309,42 @@ static int wait_until_healthy(const struct repair *x, struct error *e) {
                 probe.unhealthy_reason);
 }
 
-int repair_run(struct repair *x, enum repair_mode mode, struct error *e) {
-        CLEANUP(closep) int phase = -1, state = -1;
+static int repair(struct repair *x, struct error *e) {
         int r;
 
-        /* A refusal needs no lock, so the service's retries do not get in the way of `triarch recover`. */
-        if ((r = decide(x, mode, e)) == REPAIR_ALLOWED && (r = lock_machine(&phase, &state, e)) == 0)
-                r = decide(x, mode, e);
-        if (r == REPAIR_HEALTHY || (r > 0 && mode == REPAIR_AUTOMATIC)) {
-                progress_print("Nothing was changed: %s.", e->message);
-                return 0;
-        }
-        if (r != REPAIR_ALLOWED)
-                return r < 0 ? r : -EBUSY;
         if (x->facts.damaged)
                 say("etcd's data is %s: %s", repair_damage_name(&x->facts), x->facts.last_error);
         if ((r = begin(x, e)) < 0)
                 return r;
-        if ((r = restore_member(x, e)) == 0 && (r = finish(x, e)) == 0) {
-                if ((r = wait_until_healthy(x, e)) == 0)
-                        progress_print("The etcd member of %s was repaired. %s old data is kept in %s.",
-                                       x->facts.node, x->facts.missing ? "Any" : "Its", x->data_dir);
-        } else if (!strstr(e->message, REMEDY))
-                text_append(e->message, sizeof e->message, ". " REMEDY);
+        if ((r = complete(x, e)) < 0)
+                return r;
+        if ((r = wait_until_healthy(x, e)) < 0)
+                return r;
+        progress_print("The etcd member of %s was repaired. %s old data is kept in %s.", x->facts.node,
+                       x->facts.missing ? "Any" : "Its", x->data_dir);
+        return 0;
+}
+
+int repair_run(struct repair *x, enum repair_mode mode, struct error *e) {
+        CLEANUP(closep) int phase = -1, state = -1;
+        enum repair_verdict verdict = REPAIR_BLOCKED;
+        int r;
+
+        /* A refusal needs no lock, so the service's retries do not get in the way of `triarch recover`. */
+        if ((r = decide(x, mode, &verdict, e)) < 0)
+                return r;
+        if (verdict != REPAIR_ALLOWED)
+                return refuse(verdict, mode, e);
+
+        if ((r = lock_machine(&phase, &state, e)) < 0)
+                return r;
+        /* Again, because the previous holder of the locks may have changed the member. */
+        if ((r = decide(x, mode, &verdict, e)) < 0)
+                return r;
+        if (verdict != REPAIR_ALLOWED)
+                return refuse(verdict, mode, e);
+
+        r = repair(x, e);
         progress_clear();
         return r;
 }

@@ -2,9 +2,8 @@
  * files too, so only the names that etcd and `triarch recover` use are deleted. */
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/util/file.h"
+#include "agent/setup/pods/data_dir.h"
 #include "agent/setup/reset/steps.h"
-#include <sys/file.h>
 
 static const char *const data_names[] = { "member", "member.recovered", "member.before-????????T??????Z",
                                           ".touch", NULL };
@@ -13,16 +12,31 @@ static const char *const wal_names[] = { "0*-0*.wal", "0*-0*.wal.broken", "0*-0*
                                          NULL };
 
 /* An etcd that locks its database, but has no manifest, was started by the operator. */
-static bool runs_without_manifest(const struct reset *r, const char *member) {
-        CLEANUP(closep) int fd = -1;
-        char path[PATH_MAX];
+static bool runs_without_manifest(const struct reset *r) {
+        char dir[PATH_MAX];
 
-        return !*r->etcd_manifest && !r->join_added_member &&
-               root_path_below(path, r->root, member, "snap/db") == 0 && (fd = file_open(path)) >= 0 &&
-               flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+        if (*r->etcd_manifest || r->join_added_member)
+                return false;
+        return root_path(dir, r->root, r->etcd_dir) == 0 && data_dir_in_use(dir);
 }
 
 /* Works from the inside out, because each of these directories may be a link or a mount point. */
+static int clear_dirs(struct reset *r, const char *member, const char *wal, struct error *e) {
+        int k;
+
+        if (*r->wal_dir) {
+                if ((k = reset_dir_clear(r, r->wal_dir, wal_names, NULL, e)) < 0)
+                        return k;
+        }
+        if (!reset_can_enter(r, r->etcd_dir))
+                return 0;
+        if ((k = reset_dir_clear(r, wal, wal_names, NULL, e)) < 0)
+                return k;
+        if ((k = reset_dir_clear(r, member, member_names, NULL, e)) < 0)
+                return k;
+        return reset_dir_clear(r, r->etcd_dir, data_names, NULL, e);
+}
+
 static int delete_data(struct reset *r, struct error *e) {
         char member[PATH_MAX], wal[PATH_MAX];
         unsigned before = r->removed;
@@ -30,14 +44,9 @@ static int delete_data(struct reset *r, struct error *e) {
 
         if ((k = root_path(member, r->etcd_dir, "/member")) < 0 || (k = root_path(wal, member, "/wal")) < 0)
                 return error_errno(e, k, r->etcd_dir, "failed to remove");
-        if (reset_keeps(r, member) || runs_without_manifest(r, member))
+        if (reset_keeps(r, member) || runs_without_manifest(r))
                 return 0;
-        if (*r->wal_dir && (k = reset_dir_clear(r, r->wal_dir, wal_names, NULL, e)) < 0)
-                return k;
-        if (reset_can_enter(r, r->etcd_dir) &&
-            ((k = reset_dir_clear(r, wal, wal_names, NULL, e)) < 0 ||
-             (k = reset_dir_clear(r, member, member_names, NULL, e)) < 0 ||
-             (k = reset_dir_clear(r, r->etcd_dir, data_names, NULL, e)) < 0))
+        if ((k = clear_dirs(r, member, wal, e)) < 0)
                 return k;
         if (r->removed > before)
                 clean_line(stdout, "[reset] deleted the etcd data in %s%s%s", r->etcd_dir,

@@ -19,7 +19,8 @@ static const char *next_name(DIR *d) {
  * device numbers miss bind mounts, and differ within an overlay file system. */
 static int remove_tree(struct reset *r, int parent, const char *name) {
         CLEANUP(closedirp) DIR *d = NULL;
-        int fd, k, busy = 0;
+        bool has_mount = false;
+        int fd, k;
 
         if (unlinkat(parent, name, 0) == 0) {
                 r->removed++;
@@ -27,8 +28,9 @@ static int remove_tree(struct reset *r, int parent, const char *name) {
         }
         if ((errno == EISDIR && unlinkat(parent, name, AT_REMOVEDIR) == 0) || errno == ENOENT)
                 return 0;
-        if ((errno != ENOTEMPTY && errno != EEXIST) ||
-            (fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) < 0)
+        if (errno != ENOTEMPTY && errno != EEXIST)
+                return -errno;
+        if ((fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) < 0)
                 return -errno;
         if (!(d = fdopendir(fd))) {
                 close(fd);
@@ -36,10 +38,12 @@ static int remove_tree(struct reset *r, int parent, const char *name) {
         }
         for (const char *child; (child = next_name(d));)
                 if ((k = remove_tree(r, fd, child)) == -EBUSY)
-                        busy = k;
+                        has_mount = true;
                 else if (k < 0)
                         return k;
-        return busy ? busy : unlinkat(parent, name, AT_REMOVEDIR) < 0 ? -errno : 0;
+        if (has_mount)
+                return -EBUSY;
+        return unlinkat(parent, name, AT_REMOVEDIR) < 0 ? -errno : 0;
 }
 
 static bool matches(const char *name, const char *const *patterns) {

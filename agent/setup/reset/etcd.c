@@ -260,14 +260,56 @@ static void leave_external(struct reset *r) {
                        x->cert_file, x->key_file);
 }
 
+/* Reset moves the manifest to RESET_ETCD_MANIFEST only after it has tried to remove the member. */
+static bool manifest_describes_member(const struct reset *r) {
+        if (r->worker || !*r->etcd_manifest || !strcmp(r->etcd_manifest, RESET_ETCD_MANIFEST))
+                return false;
+        return r->config || r->own_etcd;
+}
+
+static int leave_listed(struct reset *r, const struct reset_etcd *m, const struct etcd_files *f,
+                        const struct etcd_members *list, struct error *e) {
+        const struct etcd_member *self = find_self(list, m);
+        int k;
+
+        if (!self) {
+                r->left = true;
+                puts("[reset] this node is no longer an etcd member");
+                return 0;
+        }
+        if (is_other_machine(self, m)) {
+                spare(r, self);
+                return 0;
+        }
+        if (list->n == 1) {
+                puts("[reset] this node is the only etcd member; skipping member removal");
+                return 0;
+        }
+        if ((k = remove_self(r->root, f, list, self, e)) < 0)
+                return k;
+        r->left = true;
+        clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", m->name, list->n - 1);
+        return 0;
+}
+
+static int leave_local(struct reset *r, const struct reset_etcd *m, struct error *e) {
+        struct endpoints endpoints = { 0 };
+        struct etcd_members list = { 0 };
+        struct etcd_files files;
+        int k;
+
+        if ((k = find_files(r, m, &files, e)) < 0)
+                return k;
+        collect(r, m, &endpoints);
+        if ((k = list_members(r->root, &files, &endpoints, &list, e)) < 0)
+                return k;
+        return leave_listed(r, m, &files, &list, e);
+}
+
 void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r)) {
         CLEANUP(freep) char *text = NULL;
-        CLEANUP(freep) struct endpoints *l = calloc(1, sizeof *l);
-        CLEANUP(freep) struct etcd_members *list = calloc(1, sizeof *list);
         struct error e = { 0 };
         struct reset_etcd m;
-        struct etcd_files f;
-        const struct etcd_member *self;
         size_t size;
 
         if (root_has(r->root, TRIARCH_RETIRED_FILE)) {
@@ -278,37 +320,11 @@ void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r
                 leave_external(r);
                 return;
         }
-        if (!l || !list || r->worker || !*r->etcd_manifest ||
-            !strcmp(r->etcd_manifest, RESET_ETCD_MANIFEST) || (!r->config && !r->own_etcd) ||
+        if (!manifest_describes_member(r) ||
             root_load(r->root, r->etcd_manifest, YAML_MAX_SIZE, &text, &size) < 0) {
                 leave_by_journal(r);
                 return;
         }
-        if (reset_etcd_parse(text, size, &m, &e) < 0 || find_files(r, &m, &f, &e) < 0) {
+        if (reset_etcd_parse(text, size, &m, &e) < 0 || leave_local(r, &m, &e) < 0)
                 warn_not_removed(r, &m, &e);
-                return;
-        }
-        collect(r, &m, l);
-        if (list_members(r->root, &f, l, list, &e) < 0) {
-                warn_not_removed(r, &m, &e);
-                return;
-        }
-        self = find_self(list, &m);
-        if (self && is_other_machine(self, &m)) {
-                spare(r, self);
-                return;
-        }
-        if (self && list->n == 1) {
-                puts("[reset] this node is the only etcd member; skipping member removal");
-                return;
-        }
-        if (self && remove_self(r->root, &f, list, self, &e) < 0) {
-                warn_not_removed(r, &m, &e);
-                return;
-        }
-        r->left = true;
-        if (self)
-                clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", m.name, list->n - 1);
-        else
-                puts("[reset] this node is no longer an etcd member");
 }

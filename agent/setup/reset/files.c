@@ -36,8 +36,10 @@ int reset_remove_file(struct reset *r, const char *path, struct error *e) {
         const char *name = strrchr(path, '/') + 1;
         int k;
 
-        if ((k = remove_staged(r, path, e)) < 0 || reset_keeps(r, path))
+        if ((k = remove_staged(r, path, e)) < 0)
                 return k;
+        if (reset_keeps(r, path))
+                return 0;
         if (root_path(real, r->root, path) < 0 ||
             snprintf(temp, sizeof temp, "%s%.*s.%s.triarch", r->root, (int)(name - path), path, name) >=
                     (int)sizeof temp)
@@ -160,9 +162,10 @@ static int remove_kubelet(struct reset *r, struct error *e) {
                 if ((k = remove_glob(r, credentials[i], e)) < 0)
                         return k;
         /* kubelet.conf refers to these files. */
-        if (!provided_has(r->provided, KUBE_KUBELET_CONF) &&
-            (k = remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e)) < 0)
-                return k;
+        if (!provided_has(r->provided, KUBE_KUBELET_CONF)) {
+                if ((k = remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e)) < 0)
+                        return k;
+        }
         return remove_checkpoints(r, e);
 }
 
@@ -225,9 +228,12 @@ static int remove_pki(struct reset *r, struct error *e) {
 
         while (pki_path(r->cert_dir, KUBE_DIR, n, path))
                 n++;
-        while (n > 0 && pki_path(r->cert_dir, KUBE_DIR, --n, path))
-                if (!cert_stays(r, path) && (k = reset_remove_file(r, path, e)) < 0)
+        while (n > 0 && pki_path(r->cert_dir, KUBE_DIR, --n, path)) {
+                if (cert_stays(r, path))
+                        continue;
+                if ((k = reset_remove_file(r, path, e)) < 0)
                         return k;
+        }
         if ((k = remove_ring(r, e)) < 0)
                 return k;
         snprintf(path, sizeof path, "%.4000s/etcd", r->cert_dir);
@@ -295,23 +301,52 @@ static const char *const own_dirs[] = {
         TRIARCH_PKI_DIR,   TRIARCH_AGENT_DIR, TRIARCH_ENROLL_DROPIN_DIR, TRIARCH_PATCHES_DIR,
 };
 
-int reset_files(struct reset *r, struct error *e) {
+static int remove_kubernetes(struct reset *r, struct error *e) {
+        int k;
+
+        if (r->keep_kubernetes)
+                return 0;
+        if ((k = remove_kubelet(r, e)) < 0)
+                return k;
+        if ((k = remove_pki(r, e)) < 0)
+                return k;
+        /* Last, because it deletes the manifest that tells a repeated reset that these files are triarch's.
+         */
+        return reset_etcd_data(r, e);
+}
+
+static int remove_own_state(struct reset *r, struct error *e) {
+        static const char *const dirs[] = { TRIARCH_AGENT_DIR, KUBE_RETIRED_DIR, TRIARCH_PATCHES_DIR };
         char path[PATH_MAX];
         int k;
 
-        if ((k = find_provided(r, e)) < 0 || (k = remove_staged(r, "/etc/hosts", e)) < 0 ||
-            (k = remove_staged(r, HOST_CHRONY_FILE, e)) < 0)
-                return k;
-        if (r->config && r->found && join_has(r->root, JOIN_FOUND) && (k = remove_external(r, e)) < 0)
-                return k;
-        if (!r->keep_kubernetes &&
-            ((k = remove_kubelet(r, e)) < 0 || (k = remove_pki(r, e)) < 0 || (k = reset_etcd_data(r, e)) < 0))
-                return k;
         for (size_t i = 0; pki_triarch_path(i, path); i++)
                 if ((k = reset_remove_file(r, path, e)) < 0)
                         return k;
-        if ((k = empty_state(r, e)) < 0 || (k = empty_dir(r, TRIARCH_AGENT_DIR, e)) < 0 ||
-            (k = empty_dir(r, KUBE_RETIRED_DIR, e)) < 0 || (k = empty_dir(r, TRIARCH_PATCHES_DIR, e)) < 0)
+        if ((k = empty_state(r, e)) < 0)
+                return k;
+        for (size_t i = 0; i < ARRAY_SIZE(dirs); i++)
+                if ((k = empty_dir(r, dirs[i], e)) < 0)
+                        return k;
+        return 0;
+}
+
+int reset_files(struct reset *r, struct error *e) {
+        int k;
+
+        /* First, because every deletion below spares the files that it finds. */
+        if ((k = find_provided(r, e)) < 0)
+                return k;
+        if ((k = remove_staged(r, "/etc/hosts", e)) < 0 || (k = remove_staged(r, HOST_CHRONY_FILE, e)) < 0)
+                return k;
+        if (r->config && r->found && join_has(r->root, JOIN_FOUND)) {
+                if ((k = remove_external(r, e)) < 0)
+                        return k;
+        }
+        if ((k = remove_kubernetes(r, e)) < 0)
+                return k;
+        /* Only now: a parked or retired manifest there tells a repeated reset where etcd's data is. */
+        if ((k = remove_own_state(r, e)) < 0)
                 return k;
         if (r->own_etcd)
                 remove_dir_if_empty(r, r->etcd_dir);

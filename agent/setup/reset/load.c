@@ -110,7 +110,12 @@ int reset_machine(struct reset *r, struct unit_bus *b, struct error *e) {
                 return k;
         k = host_undo(r->root, b, on_warning, r, &n, e);
         r->removed += n;
-        if (k < 0 || (k = reset_files(r, e)) < 0 || (k = disk_sync_node(r->root, e)) < 0)
+        if (k < 0)
+                return k;
+        /* After the other steps, because it deletes their records in the state directory. */
+        if ((k = reset_files(r, e)) < 0)
+                return k;
+        if ((k = disk_sync_node(r->root, e)) < 0)
                 return k;
         return b ? unit_daemon_reload(b, e) : 0;
 }

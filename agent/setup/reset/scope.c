@@ -3,6 +3,7 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
 #include "agent/setup/init/provided.h"
 #include "agent/setup/journal/join.h"
@@ -34,14 +35,14 @@ static void read_etcd_dirs(struct reset *r) {
 }
 
 static void read_cert_dir(struct reset *r, const struct static_pod *api) {
-        char key[PATH_MAX], *name;
+        char key[PATH_MAX];
         const char *dir = KUBE_PKI_DIR;
 
         if (r->config && r->config->cert_dir) {
                 dir = r->config->cert_dir;
-        } else if (read_path(api, "service-account-signing-key-file", key) && (name = strrchr(key, '/')) &&
-                   !strcmp(name, "/sa.key")) {
-                *name = '\0';
+        } else if (read_path(api, "service-account-signing-key-file", key) &&
+                   text_has_suffix(key, "/sa.key")) {
+                key[strlen(key) - strlen("/sa.key")] = '\0';
                 dir = key;
         }
         snprintf(r->cert_dir, sizeof r->cert_dir, "%s", dir);

@@ -34,9 +34,9 @@ static int unit_off(struct unit_bus *b, const char *unit, bool disable, struct e
                 if ((r = unit_stop(b, unit, STOP_TIMEOUT_S, e)) < 0)
                         return r;
         }
-        if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || !enabled || !disable)
+        if ((r = unit_enabled(b, unit, &enabled, e)) < 0)
                 return r;
-        return unit_disable(b, unit, &changed, e);
+        return enabled && disable ? unit_disable(b, unit, &changed, e) : 0;
 }
 
 static bool flush_address(const struct vrrp_ip *ip, struct error *e) {
@@ -92,7 +92,9 @@ unsigned reset_count_pods(const char *dir, bool of_static) {
         const struct dirent *entry;
         unsigned n = 0;
 
-        while (d && (entry = readdir(d)))
+        if (!d)
+                return 0;
+        while ((entry = readdir(d)))
                 n += *entry->d_name != '.' && (strchr(entry->d_name, '-') == NULL) == of_static;
         return n;
 }
@@ -158,17 +160,26 @@ void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
 int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {
         int k = b ? agent_off(r, b, e) : 0;
 
-        if (k < 0 || r->keep_kubernetes || (k = reset_manifests(r, false, e)) < 0 || !b)
+        if (k < 0)
                 return k;
-        reset_wait_for_pods(r, b, false);
+        if (r->keep_kubernetes)
+                return 0;
+        if ((k = reset_manifests(r, false, e)) < 0)
+                return k;
+        if (b)
+                reset_wait_for_pods(r, b, false);
         return 0;
 }
 
 int reset_etcd_off(struct reset *r, struct unit_bus *b, struct error *e) {
-        int k = 0;
+        int k;
 
-        if (r->keep_kubernetes || (k = reset_manifests(r, true, e)) < 0 || !b)
+        if (r->keep_kubernetes)
+                return 0;
+        if ((k = reset_manifests(r, true, e)) < 0)
                 return k;
+        if (!b)
+                return 0;
         reset_wait_for_pods(r, b, true);
         if (root_has(r->root, KUBE_ETCD_MANIFEST))
                 reset_warn(r, "the external etcd in " KUBE_ETCD_MANIFEST

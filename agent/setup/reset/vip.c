@@ -12,15 +12,17 @@ enum { LIMIT_S = 30, PAUSE_MS = 300 };
 static int leave(struct reset *r, struct error *e) {
         struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         struct reconcile x;
-        int k = reconcile_init(&x, r->root, r->config, NULL, e);
+        int k;
 
-        if (k < 0)
+        if ((k = config_resolve(r->config, e)) < 0)
+                return k;
+        if ((k = reconcile_init(&x, r->root, r->config, NULL, e)) < 0)
                 return k;
         x.agent = true;
         while ((k = reconcile_leave(&x, e)) == 0)
                 if (!wait_more(&w))
                         return -ETIMEDOUT;
-        return k;
+        return k < 0 ? k : 0;
 }
 
 void reset_vip_member(struct reset *r) {
@@ -29,7 +31,7 @@ void reset_vip_member(struct reset *r) {
         if (!r->config || !root_has(r->root, TRIARCH_CONFIG_FILE) ||
             !root_has(r->root, TRIARCH_MEMBERS_FILE) || root_has(r->root, TRIARCH_RETIRED_FILE))
                 return;
-        if (config_resolve(r->config, &e) == 0 && leave(r, &e) == 1)
+        if (leave(r, &e) == 0)
                 puts("[reset] removed this machine from the VIP member list");
         else
                 reset_warn(r,

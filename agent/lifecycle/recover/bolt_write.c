@@ -115,7 +115,8 @@ static uint64_t write_page(struct bolt_out *o, size_t depth, size_t n) {
         for (size_t i = 0; i < n; i++)
                 size += size_of(&v[i]);
         pages = (size + PAGE - 1) / PAGE;
-        if (size > INT32_MAX || !(page = calloc(pages, PAGE))) {
+        page = size <= INT32_MAX ? calloc(pages, PAGE) : NULL;
+        if (!page) {
                 fail(o, -ENOMEM);
                 return 0;
         }

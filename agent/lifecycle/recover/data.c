@@ -2,6 +2,7 @@
  * because it is often a mount point. */
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/recover/priv.h"
+#include <assert.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -50,6 +51,7 @@ int recover_data_make(struct recover *x, struct error *e) {
         char dir[PATH_MAX];
         int r = root_path_below(dir, "", x->data_dir, FRESH);
 
+        assert(x->source);
         if (r == 0) {
                 member_dir_remove(dir);
                 if ((r = write_fresh(x, dir)) < 0)
@@ -63,9 +65,24 @@ int recover_data_make(struct recover *x, struct error *e) {
         return 0;
 }
 
-/* Replaces the WAL in a separate --wal-dir. etcd reads every file there whose name ends in .wal. */
+/* Renames every file that etcd would read in a separate --wal-dir. */
+static int keep_old_log(const char *wal_dir) {
+        CLEANUP(closedirp) DIR *dir = opendir(wal_dir);
+        int r;
+
+        if (!dir)
+                return -errno;
+        for (const struct dirent *d; (d = readdir(dir));) {
+                if (strcmp(strchrnul(d->d_name, '.'), ".wal") != 0)
+                        continue;
+                if ((r = data_dir_keep("recover", wal_dir, d->d_name)) < 0)
+                        return r;
+        }
+        return 0;
+}
+
+/* Replaces the WAL in a separate --wal-dir. */
 static int swap_log(const struct recover *x) {
-        CLEANUP(closedirp) DIR *dir = NULL;
         CLEANUP(freep) char *log = NULL;
         char path[PATH_MAX];
         struct stat owner;
@@ -76,13 +93,11 @@ static int swap_log(const struct recover *x) {
             (r = file_read_stat(path, WAL_MAX, &log, &size, &owner)) < 0 ||
             (r = file_mkdir_p(x->wal_dir, 0700)) < 0)
                 return r;
-        if (!(dir = opendir(x->wal_dir)))
-                return -errno;
-        for (const struct dirent *d; r == 0 && (d = readdir(dir));)
-                if (!strcmp(strchrnul(d->d_name, '.'), ".wal"))
-                        r = data_dir_keep("recover", x->wal_dir, d->d_name);
-        if (r < 0 || (r = root_path(path, x->wal_dir, "/" MEMBER_DIR_WAL)) < 0 ||
-            (r = file_write(path, 0600, (gid_t)-1, log, size, FILE_EXCL)) < 0)
+        if ((r = keep_old_log(x->wal_dir)) < 0)
+                return r;
+        if ((r = root_path(path, x->wal_dir, "/" MEMBER_DIR_WAL)) < 0)
+                return r;
+        if ((r = file_write(path, 0600, (gid_t)-1, log, size, FILE_EXCL)) < 0)
                 return r;
         return lchown(path, owner.st_uid, owner.st_gid) < 0 ? -errno : 0;
 }
@@ -97,9 +112,13 @@ static int swap(const struct recover *x, int dir) {
                 return errno == ENOENT ? 0 : -errno; /* an earlier run has swapped the data */
         if (data_dir_in_use(x->data_dir))
                 return -EBUSY;
-        if ((separate_wal && (r = swap_log(x)) < 0) ||
-            (r = data_dir_keep("recover", x->data_dir, "member")) < 0)
+        if (separate_wal) {
+                if ((r = swap_log(x)) < 0)
+                        return r;
+        }
+        if ((r = data_dir_keep("recover", x->data_dir, "member")) < 0)
                 return r;
+        /* After all other changes, because a repeated run takes the absence of FRESH as their completion. */
         if (renameat(dir, FRESH, dir, "member") < 0)
                 return -errno;
         if (separate_wal)

@@ -85,9 +85,14 @@ int database_write(const struct database *d, const struct database_fresh *f, int
         int r = bolt_out_new(fd, &out);
         struct writer w = { d, f, out, { revision, sizeof revision } };
 
+        if (r < 0)
+                return r;
         memcpy(revision, &number, sizeof number);
-        if (r < 0 || (r = write_keys(&w)) < 0 || (r = write_members(&w)) < 0 ||
-            (r = bolt_buckets(&d->bolt, copy_bucket, &w)) < 0)
+        if ((r = write_keys(&w)) < 0)
+                return r;
+        if ((r = write_members(&w)) < 0)
+                return r;
+        if ((r = bolt_buckets(&d->bolt, copy_bucket, &w)) < 0)
                 return r;
         write_meta(&w);
         return bolt_out_end(out);

@@ -77,7 +77,10 @@ struct search {
 static int missing_key(void *userdata, const struct database_key *key) {
         struct search *s = userdata;
 
-        return is_encrypted(key->value, &s->used) && !find(s->now, &s->used, find(s->then, &s->used, NULL));
+        if (!is_encrypted(key->value, &s->used))
+                return ENCRYPTION_READABLE;
+        return find(s->now, &s->used, find(s->then, &s->used, NULL)) ? ENCRYPTION_READABLE
+                                                                     : ENCRYPTION_KEY_MISSING;
 }
 
 int encryption_find_missing(const struct database *d, const char *have, const char *had,
@@ -87,7 +90,7 @@ int encryption_find_missing(const struct database *d, const char *have, const ch
         struct search s = { .now = &now, .then = &then };
         int r = database_each(d, missing_key, &s);
 
-        if (r > 0)
+        if (r == ENCRYPTION_KEY_MISSING)
                 snprintf(ret_missing, ENCRYPTION_TEXT, "%s:%s:%s", s.used.provider, s.used.version,
                          s.used.name);
         return r;

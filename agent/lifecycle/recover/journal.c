@@ -27,7 +27,9 @@ int recover_journal_load(const char *root, struct recover_journal *ret, struct e
         int r = root_path(path, root, RECOVER_JOURNAL);
 
         *ret = (struct recover_journal){ 0 };
-        if (r == 0 && (r = file_read(path, MEMBERS_FILE_MAX, &text, &size)) == 0)
+        if (r == 0)
+                r = file_read(path, MEMBERS_FILE_MAX, &text, &size);
+        if (r == 0)
                 r = recover_journal_parse(text, size, ret);
         if (r == 0 || r == -ENOENT)
                 return 0;

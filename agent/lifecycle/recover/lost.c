@@ -108,8 +108,11 @@ static int list_masters(const struct recover *x, struct vrrp_list *ret, struct e
         struct vrrp_list theirs = { 0 };
         int r;
 
-        if ((f && (r = members_parse(f->text, f->size, f->path, &theirs, e)) < 0) ||
-            (r = lost_last_list(x->root, x->config, NULL, ret, e)) < 0)
+        if (f) {
+                if ((r = members_parse(f->text, f->size, f->path, &theirs, e)) < 0)
+                        return r;
+        }
+        if ((r = lost_last_list(x->root, x->config, NULL, ret, e)) < 0)
                 return r;
         if (theirs.gen > ret->gen) /* the same generation may have the addresses from before a move */
                 *ret = theirs;
@@ -221,7 +224,14 @@ int recover_find_lost(struct recover *x, struct error *e) {
         struct vrrp_list *l = &x->journal.masters;
         int r;
 
-        if ((r = list_masters(x, l, e)) < 0 || (r = check_named(x, l, e)) < 0 || *x->root || !x->lost)
+        if ((r = list_masters(x, l, e)) < 0)
                 return r;
-        return (r = check_ports_closed(x, l, e)) < 0 ? r : check_agents_unreachable(x, e);
+        if ((r = check_named(x, l, e)) < 0)
+                return r;
+        /* Without --lost, that check has shown that there is no other master. */
+        if (*x->root || !x->lost)
+                return 0;
+        if ((r = check_ports_closed(x, l, e)) < 0)
+                return r;
+        return check_agents_unreachable(x, e);
 }

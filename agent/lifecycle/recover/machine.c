@@ -63,9 +63,10 @@ static bool has_address(const char *address) {
         struct sockaddr_storage sa;
         struct vrrp_ip ip;
 
-        return vrrp_ip_parse(address, &ip) == 0 &&
-               (fd = socket(ip.family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) >= 0 &&
-               bind(fd, (struct sockaddr *)&sa, vrrp_ip_sockaddr(&ip, 0, 0, &sa)) == 0;
+        if (vrrp_ip_parse(address, &ip) < 0)
+                return false;
+        fd = socket(ip.family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        return fd >= 0 && bind(fd, (struct sockaddr *)&sa, vrrp_ip_sockaddr(&ip, 0, 0, &sa)) == 0;
 }
 
 static bool has_name(const struct recover *x) {
@@ -134,9 +135,13 @@ static int read_config(struct recover *x, struct error *e) {
         if ((r = recover_check_readable(x, ca, e)) < 0)
                 return r;
         x->bare |= !root_has_below(x->root, x->config->cert_dir, "ca.crt");
-        if (x->bare && !*x->journal.next &&
-            (r = x->source && x->source->kind == SOURCE_SNAPSHOT ? check_bare(x, e) : no_master(x, e)) < 0)
-                return r;
+        /* A resumed run has already restored the files, and needs no snapshot. */
+        if (x->bare && !*x->journal.next) {
+                if (!x->source || x->source->kind != SOURCE_SNAPSHOT)
+                        return no_master(x, e);
+                if ((r = check_bare(x, e)) < 0)
+                        return r;
+        }
         return *x->root ? 0 : config_resolve(x->config, e);
 }
 
@@ -187,7 +192,9 @@ static int restore_file(const struct recover *x, const struct source_file *f, gi
         char path[PATH_MAX], dir[PATH_MAX];
         int r = root_path_below(path, x->root, waits ? RECOVER_DIR : "", f->path + 1);
 
-        if (r == 0 && (r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), dir_mode)) == 0)
+        if (r == 0)
+                r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), dir_mode);
+        if (r == 0)
                 r = file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size, FILE_EXCL);
         return r < 0 && r != -EEXIST ? error_errno(e, r, path, "failed to write") : 0;
 }
@@ -219,8 +226,13 @@ int recover_machine_set_up(struct recover *x, struct error *e) {
 
         if (!x->bare)
                 return 0;
-        if ((r = phase_run(&ctx, "host", e)) < 0 || (r = phase_run(&ctx, "runtime", e)) < 0 ||
-            (r = phase_kubeconfig(&ctx, "kubelet", e)) < 0 || (r = phase_kubelet_start(&ctx, NULL, e)) < 0)
+        if ((r = phase_run(&ctx, "host", e)) < 0)
+                return r;
+        if ((r = phase_run(&ctx, "runtime", e)) < 0)
+                return r;
+        if ((r = phase_kubeconfig(&ctx, "kubelet", e)) < 0)
+                return r;
+        if ((r = phase_kubelet_start(&ctx, NULL, e)) < 0)
                 return r;
         return phase_agent(&ctx, NULL, e);
 }

@@ -153,7 +153,8 @@ static int make(const char *path, const struct part *p, const struct database *d
 
         if (!p->write)
                 return file_mkdir_p(path, 0700);
-        if (!(file = fopen(path, "wxe")) || fchmod(fileno(file), 0600) < 0)
+        file = fopen(path, "wxe");
+        if (!file || fchmod(fileno(file), 0600) < 0)
                 return -errno;
         if ((r = p->write(file, d, f)) < 0)
                 return r;

@@ -30,9 +30,10 @@ static int mark(struct phase_ctx *ctx, struct kube *k, struct error *e) {
         CLEANUP(jread_decref) json_t *node = NULL;
         int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, ctx->config->node_name }, &node, e);
 
-        if ((r < 0 && r != -ENOENT) ||
-            kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL))
+        if (r < 0 && r != -ENOENT)
                 return r;
+        if (kube_string(node, "metadata", "labels", "node-role.kubernetes.io/control-plane", NULL))
+                return 0;
         return phase_run(ctx, "mark-control-plane", e);
 }
 
@@ -63,7 +64,9 @@ int recover_objects(struct recover *x, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r = x->config->witness ? 0 : phase_kube_open(&ctx, &k, e);
 
-        if (r < 0 || (r = forget_lost(x, k, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = forget_lost(x, k, e)) < 0)
                 return r;
         recover_ring_rewrite(x, k);
         if (!k)

@@ -50,21 +50,30 @@ static bool shares_a_key(const char *own, struct span theirs) {
 }
 
 /* Protocol buffers store strings verbatim, so a text search finds the ConfigMap's data. */
-static int on_key(void *userdata, const struct database_key *key) {
-        struct evidence *v = userdata;
-        struct span found;
+static void note_ca(struct evidence *v, struct span config_map) {
+        const struct span pem = find_text(config_map, "-----BEGIN CERTIFICATE-----\n");
+
+        if (span_begins(config_map, "k8s:enc:"))
+                v->ca = CA_ENCRYPTED;
+        else if (pem.size)
+                v->ca = shares_a_key(v->own_ca, pem) ? CA_OURS : CA_OTHER;
+}
+
+static void note_version(struct evidence *v, struct span config_map) {
+        const struct span found = find_text(config_map, "\nkubernetesVersion: ");
         char line[96] = "";
 
-        if (has_suffix(key->name, CONFIG_MAPS "kube-root-ca.crt")) {
-                if (span_begins(key->value, "k8s:enc:"))
-                        v->ca = CA_ENCRYPTED;
-                else if ((found = find_text(key->value, "-----BEGIN CERTIFICATE-----\n")).size)
-                        v->ca = shares_a_key(v->own_ca, found) ? CA_OURS : CA_OTHER;
-        } else if (has_suffix(key->name, CONFIG_MAPS "kubeadm-config") &&
-                   (found = find_text(key->value, "\nkubernetesVersion: ")).size) {
-                memcpy(line, found.data, found.size < sizeof line ? found.size : sizeof line - 1);
-                (void)sscanf(line, " kubernetesVersion: %63[v0-9.]", v->kubernetes);
-        }
+        if (!found.size)
+                return;
+        memcpy(line, found.data, found.size < sizeof line ? found.size : sizeof line - 1);
+        (void)sscanf(line, " kubernetesVersion: %63[v0-9.]", v->kubernetes);
+}
+
+static int on_key(void *userdata, const struct database_key *key) {
+        if (has_suffix(key->name, CONFIG_MAPS "kube-root-ca.crt"))
+                note_ca(userdata, key->value);
+        else if (has_suffix(key->name, CONFIG_MAPS "kubeadm-config"))
+                note_version(userdata, key->value);
         return 0;
 }
 

@@ -146,18 +146,24 @@ static int read_own(struct recover *x, struct error *e) {
 
 static int read_members(struct recover *x, struct error *e) {
         CLEANUP(freep) char *disks = strdup(x->disks ? x->disks : "");
-        int r = disks ? read_own(x, e) : error_memory(e);
         char *rest = disks;
+        int r;
 
-        for (const char *dir; r == 0 && (dir = strtok_r(rest, ",", &rest));)
-                r = read_disk(x, dir, e);
-        if (r == 0 && (!x->source || !x->source->db.n_keys))
+        if (!disks)
+                return error_memory(e), -ENOMEM;
+        /* First, because its member list shows whether a disk belongs to this cluster. */
+        if ((r = read_own(x, e)) < 0)
+                return r;
+        for (const char *dir; (dir = strtok_r(rest, ",", &rest));)
+                if ((r = read_disk(x, dir, e)) < 0)
+                        return r;
+        if (!x->source || !x->source->db.n_keys)
                 return error_set(e, EXIT_PREFLIGHT,
                                  "the etcd data contains no keys of this cluster. Specify a snapshot or "
                                  "backup with --from "
                                  "FILE"),
                        -ENODATA;
-        return r;
+        return 0;
 }
 
 /* ---- compatibility checks ---- */
@@ -218,8 +224,10 @@ static int check_keys(const struct recover *x, const struct static_pod *api, str
                         return r;
                 have = recover_file(x, path);
         }
-        if ((r = encryption_find_missing(&x->source->db, have, had, missing)) <= 0)
-                return r < 0 ? source_read_failed(x->source, r, e) : 0;
+        if ((r = encryption_find_missing(&x->source->db, have, had, missing)) < 0)
+                return source_read_failed(x->source, r, e);
+        if (r == ENCRYPTION_READABLE)
+                return 0;
         return error_set(e, EXIT_PREFLIGHT,
                          "the data is encrypted with the key %s, which this machine's API server does not "
                          "have. Add the key to %s%s%s",
@@ -231,12 +239,18 @@ static int check_keys(const struct recover *x, const struct static_pod *api, str
 
 static int check_compatible(struct recover *x, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
-        int r = check_cluster(x, e);
+        int r;
 
-        if (r == 0 && x->config->witness)
+        if ((r = check_cluster(x, e)) < 0)
+                return r;
+        if (x->config->witness)
                 return recover_ring_plan(x, NULL, e);
-        if (r < 0 || (r = recover_pod(x, "kube-apiserver", &api, e)) < 0 ||
-            (r = check_version(x, &api, e)) < 0 || (r = recover_ring_plan(x, &api, e)) < 0)
+        if ((r = recover_pod(x, "kube-apiserver", &api, e)) < 0)
+                return r;
+        if ((r = check_version(x, &api, e)) < 0)
+                return r;
+        /* Before the keys are checked, because it adds those that the data needs from the snapshot. */
+        if ((r = recover_ring_plan(x, &api, e)) < 0)
                 return r;
         return check_keys(x, &api, e);
 }
@@ -249,10 +263,12 @@ static int check_snapshot(struct recover *x, struct error *e) {
         if (r < 0)
                 return r;
         missing = &x->source->verdict.missing;
-        if (missing->n || (r = encryption_find_missing(&x->source->db, keys_in(x->source), NULL, key)) == 0)
+        if (missing->n)
                 return 0;
-        if (r < 0)
+        if ((r = encryption_find_missing(&x->source->db, keys_in(x->source), NULL, key)) < 0)
                 return source_read_failed(x->source, r, e);
+        if (r == ENCRYPTION_READABLE)
+                return 0;
         if (x->source->kind == SOURCE_BACKUP)
                 warn(x,
                      "the data is encrypted with the key %s. The master that restores this backup needs that "
@@ -264,13 +280,19 @@ static int check_snapshot(struct recover *x, struct error *e) {
         return 0;
 }
 
-int recover_check(struct recover *x, struct error *e) {
+static int check_members(struct recover *x, struct error *e) {
         int r;
 
-        if (x->from)
-                r = check_snapshot(x, e);
-        else if ((r = recover_machine_read(x, e)) == 0 && (r = read_members(x, e)) == 0)
-                r = check_compatible(x, e);
+        if ((r = recover_machine_read(x, e)) < 0)
+                return r;
+        if ((r = read_members(x, e)) < 0)
+                return r;
+        return check_compatible(x, e);
+}
+
+int recover_check(struct recover *x, struct error *e) {
+        int r = x->from ? check_snapshot(x, e) : check_members(x, e);
+
         return r < 0 ? r : source_try(x->source, e);
 }
 
@@ -304,15 +326,26 @@ int recover_plan(struct recover *x, struct error *e) {
 
         if ((r = retired_refuse(x->root, e)) < 0)
                 return r;
-        if ((x->from && (r = source_from_file(x->from, x->key, &x->source, e)) < 0) ||
-            (r = read_journal(x, e)) < 0 || (r = recover_machine_read(x, e)) < 0)
+        /* The snapshot comes first: the journal is compared with it, and a bare machine has no other
+         * configuration. */
+        if (x->from) {
+                if ((r = source_from_file(x->from, x->key, &x->source, e)) < 0)
+                        return r;
+        }
+        if ((r = read_journal(x, e)) < 0)
                 return r;
+        if ((r = recover_machine_read(x, e)) < 0)
+                return r;
+        /* A resumed run skips the checks, because the new etcd may already have a quorum. */
         if (*x->journal.next) {
                 source_free(TAKE_PTR(x->source));
                 return 0;
         }
-        if ((r = recover_refuse_quorum(x, e)) < 0 || (r = read_members(x, e)) < 0 ||
-            (r = check_compatible(x, e)) < 0)
+        if ((r = recover_refuse_quorum(x, e)) < 0)
+                return r;
+        if ((r = read_members(x, e)) < 0)
+                return r;
+        if ((r = check_compatible(x, e)) < 0)
                 return r;
         return recover_find_lost(x, e);
 }

@@ -29,8 +29,11 @@ static int verify_etcd(const struct recover *x, struct error *e) {
         struct error why;
         int r;
 
-        while ((r = query_etcd(&x->client, &store, &why)) < 0 && wait_more(&w))
+        while ((r = query_etcd(&x->client, &store, &why)) < 0) {
+                if (!wait_more(&w))
+                        break;
                 progress_update(&progress, &w, "for etcd", why.message);
+        }
         progress_clear();
         if (r < 0)
                 return error_set(e, EXIT_FAILED, "%s. See etcd's log in /var/log/pods/kube-system_etcd-*",

@@ -11,7 +11,6 @@
 #include "agent/state/render/live_config.h"
 #include <inttypes.h>
 
-#define MANIFEST    KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"
 #define STATE_FILE  RECOVER_DIR "/keys" /* key_state_path() of the new state; only if the state changes */
 #define CONFIG_COPY TRIARCH_CONFIG_FILE ".before-recovery"
 
@@ -20,6 +19,7 @@
 struct census {
         char prefix[SECRETS_PREFIX];
         struct key_state used; /* may be empty */
+        bool too_many;
 };
 
 static int note_provider(void *userdata, const struct database_key *key) {
@@ -34,7 +34,8 @@ static int note_provider(void *userdata, const struct database_key *key) {
                 return 0;
         if (c->used.n == 0)
                 c->used.v[c->used.n++] = id;
-        return key_state_accept(&c->used, id) ? 0 : -E2BIG;
+        c->too_many = !key_state_accept(&c->used, id);
+        return c->too_many; /* ends the walk */
 }
 
 /* Takes each key from this machine, or else from the snapshot. */
@@ -72,9 +73,9 @@ int recover_ring_plan(struct recover *x, const struct static_pod *api, struct er
         secrets_prefix(api ? static_pod_flag(api, "etcd-prefix")
                            : config_argument(&x->config->api_server.extra_args, "etcd-prefix"),
                        c.prefix);
-        if ((r = database_each(&x->source->db, note_provider, &c)) < 0 && r != -E2BIG)
+        if ((r = database_each(&x->source->db, note_provider, &c)) < 0)
                 return source_read_failed(x->source, r, e);
-        if (r < 0 || !key_recovered(&runs, &configured, &c.used, &x->keys))
+        if (c.too_many || !key_recovered(&runs, &configured, &c.used, &x->keys))
                 return error_set(e, EXIT_PREFLIGHT,
                                  "this master and the data together need more than %d encryption keys. Use a "
                                  "newer snapshot",
@@ -101,15 +102,18 @@ int recover_ring_store(struct recover *x, struct error *e) {
 
 /* Edits the text, because the manifest may have manual changes. Returns NULL if there is no place for it. */
 static char *with_flag(const char *manifest, const struct static_pod *api, const char *path) {
-        const char *old = static_pod_flag(api, KEY_FLAG), *at, *line;
+        const char *old = static_pod_flag(api, KEY_FLAG);
+        const char *value = old && *old ? strstr(manifest, old) : NULL;
+        const char *next = strstr(manifest, "- --etcd-servers=");
+        const char *line = next ? memrchr(manifest, '\n', next - manifest) : NULL;
         char *text;
         int n;
 
-        if (old && *old && (at = strstr(manifest, old)))
-                n = asprintf(&text, "%.*s%s%s", (int)(at - manifest), manifest, path, at + strlen(old));
-        else if ((at = strstr(manifest, "- --etcd-servers=")) &&
-                 (line = memrchr(manifest, '\n', at - manifest)))
-                n = asprintf(&text, "%.*s- --" KEY_FLAG "=%s%s", (int)(at - manifest), manifest, path, line);
+        if (value)
+                n = asprintf(&text, "%.*s%s%s", (int)(value - manifest), manifest, path, value + strlen(old));
+        else if (line)
+                n = asprintf(&text, "%.*s- --" KEY_FLAG "=%s%s", (int)(next - manifest), manifest, path,
+                             line);
         else
                 return NULL;
         return n < 0 ? NULL : text;
@@ -121,9 +125,13 @@ static int put_manifest(const struct recover *x, const char *path, struct error 
         char file[PATH_MAX];
         int r;
 
-        if ((r = root_path(file, x->root, RECOVER_DIR MANIFEST)) < 0 ||
-            (r = text_file_read(file, &old, e)) < 0 || !old ||
-            (r = static_pod_parse(old, strlen(old), file, &api, e)) < 0)
+        if ((r = root_path_below(file, x->root, POD_PARKED_DIR, control_pod_file(POD_APISERVER))) < 0)
+                return r;
+        if ((r = text_file_read(file, &old, e)) < 0)
+                return r;
+        if (!old) /* a witness has no API server */
+                return 0;
+        if ((r = static_pod_parse(old, strlen(old), file, &api, e)) < 0)
                 return r;
         if (!(new = with_flag(old, &api, path)))
                 return error_file(e, -EINVAL, file, "failed to edit the manifest. Add --" KEY_FLAG "=%s",
@@ -146,8 +154,10 @@ static int put_config(struct recover *x, const struct key_state *keys, struct er
         if (config_render(c, false, &plain, &size) < 0 || key_state_put(keys, c) < 0 ||
             key_state_put(keys, x->config) < 0 || config_render(c, false, &new, &size) < 0)
                 return error_memory(e);
-        if (strcmp(old, plain) != 0 && (r = text_file_replace(copy, 0600, old, e)) < 0) /* it has comments */
-                return r;
+        if (strcmp(old, plain) != 0) { /* it has comments */
+                if ((r = text_file_replace(copy, 0600, old, e)) < 0)
+                        return r;
+        }
         return text_file_replace(file, 0640, new, e);
 }
 
@@ -157,34 +167,46 @@ int recover_ring_apply(struct recover *x, struct error *e) {
         struct key_state keys;
         int r;
 
-        if ((r = root_path(file, x->root, STATE_FILE)) < 0 || (r = text_file_read(file, &path, e)) < 0 ||
-            !path)
+        if ((r = root_path(file, x->root, STATE_FILE)) < 0 || (r = text_file_read(file, &path, e)) < 0)
                 return r;
+        if (!path)
+                return 0;
         if (!key_state_from_path(path, &keys))
                 return error_file(e, -EBADMSG, file, "the file is damaged");
         recover_log("adding the encryption keys that the recovered Secrets need");
-        return (r = put_manifest(x, path, e)) < 0 ? r : put_config(x, &keys, e);
+        if ((r = put_manifest(x, path, e)) < 0)
+                return r;
+        return put_config(x, &keys, e);
 }
 
 /* ---- after the API server has started ---- */
 
+/* Tells whether a stored ClusterConfiguration names this master's encryption file. It is searched as text,
+ * because kubeadm or any release may have written it. */
+static bool names_own_keys(const struct config *c, const char *text) {
+        const struct key_state keys = key_state_of(c);
+        char path[PATH_MAX];
+
+        if (key_state_is_off(&keys))
+                return !strstr(text, "/" KEY_RING_DIR "/encryption-");
+        return key_state_path(&keys, c->cert_dir, path) && strstr(text, path);
+}
+
 /* The other settings in the ConfigMap stay as the data has them. */
 int recover_ring_publish(const struct recover *x, struct kube *k, struct error *e) {
         static const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", "kubeadm-config" };
-        const struct key_state keys = key_state_of(x->config);
         CLEANUP(config_freep) struct config *live = NULL;
         CLEANUP(jread_decref) json_t *map = NULL;
-        char path[PATH_MAX];
         const char *text;
         int r = kube_get(k, &ref, &map, e);
 
-        if (r < 0 || !(text = kube_string(map, "data", "ClusterConfiguration", NULL)))
+        if (r < 0)
                 return r == -ENOENT ? 0 : r;
+        text = kube_string(map, "data", "ClusterConfiguration", NULL);
+        if (!text)
+                return 0;
         /* The files with which the controller manager signs depend on the stage of the cluster CA. */
-        if (!x->config->rotation.records[PKI_KIND_CLUSTER] &&
-            (key_state_is_off(&keys)
-                     ? !strstr(text, "/" KEY_RING_DIR "/encryption-")
-                     : key_state_path(&keys, x->config->cert_dir, path) && strstr(text, path)))
+        if (!x->config->rotation.records[PKI_KIND_CLUSTER] && names_own_keys(x->config, text))
                 return 0;
         if ((r = live_config_by(x->config, x->root, k, &live, e)) < 0)
                 return r;

@@ -12,6 +12,7 @@
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/state/members/lost.h"
 #include "agent/state/members/reconcile.h"
+#include <assert.h>
 #include <ftw.h>
 
 enum { UNIT_S = 90 };
@@ -36,8 +37,10 @@ static int remove_all(const struct recover *x, const char *path, struct error *e
         char real[PATH_MAX];
         int r;
 
-        if (!root_has(x->root, path) || root_path(real, x->root, path) < 0 ||
-            (r = nftw(real, remove_one, 8, FTW_DEPTH | FTW_PHYS)) == 0)
+        if (!root_has(x->root, path) || root_path(real, x->root, path) < 0)
+                return 0;
+        r = nftw(real, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+        if (r == 0)
                 return 0;
         return error_errno(e, r < 0 ? -errno : -r, real, "failed to remove");
 }
@@ -69,8 +72,10 @@ static int reset_maintenance(const struct recover *x, struct error *e) {
         if (j.phase == LOCK_UNRECOGNIZED)
                 return 0;
         /* No other master is left to hold the VIP. */
-        if (j.standby && !*x->root && (r = standby_leave(x->config, e)) < 0)
-                return r;
+        if (j.standby && !*x->root) {
+                if ((r = standby_leave(x->config, e)) < 0)
+                        return r;
+        }
         abandon_step(&j);
         if ((r = lock_journal_render(&j, after, sizeof after)) < 0 ||
             (r = file_write_text(path, 0600, after)) < 0)
@@ -169,22 +174,40 @@ static const struct recover_step {
         { "snapshot", "taking a new snapshot", snapshot, true },
 };
 
-/* Starts a new recovery. Removes any earlier journal first, because a run that resumed from it would
- * mistake partly written data for its own. */
-static int begin(struct recover *x, struct error *e) {
+static int make_private_dir(const struct recover *x, const char *path, struct error *e) {
         char dir[PATH_MAX];
+        int r;
+
+        if ((r = root_path(dir, x->root, path)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
+                return error_errno(e, r, dir, "failed to create the directory");
+        return 0;
+}
+
+/* Starts a new recovery. Stores all that the steps need from the source, because a resumed run has none. */
+static int begin(struct recover *x, struct error *e) {
         struct lost lost;
         int r;
 
-        if ((r = remove_all(x, RECOVER_JOURNAL, e)) < 0 || (r = recover_data_make(x, e)) < 0)
+        assert(x->source && !*x->journal.next);
+        /* First, because a run that resumed from an earlier journal would mistake partly written data for its
+         * own. */
+        if ((r = remove_all(x, RECOVER_JOURNAL, e)) < 0)
                 return r;
-        if ((r = root_path(dir, x->root, TRIARCH_STATE_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0 ||
-            (r = root_path(dir, x->root, RECOVER_DIR)) < 0 || (r = file_mkdir_p(dir, 0700)) < 0)
-                return error_errno(e, r, dir, "failed to create the directory");
-        if (!*x->root && !x->bare && (r = rotation_match_configuration(x->config, e)) < 0)
+        if ((r = recover_data_make(x, e)) < 0)
                 return r;
-        if ((r = recover_machine_fill(x, e)) < 0 || (r = recover_ring_store(x, e)) < 0 ||
-            (r = lost_load(x->root, &lost, e)) < 0)
+        if ((r = make_private_dir(x, TRIARCH_STATE_DIR, e)) < 0 ||
+            (r = make_private_dir(x, RECOVER_DIR, e)) < 0)
+                return r;
+        if (!*x->root && !x->bare) {
+                if ((r = rotation_match_configuration(x->config, e)) < 0)
+                        return r;
+        }
+        if ((r = recover_machine_fill(x, e)) < 0)
+                return r;
+        if ((r = recover_ring_store(x, e)) < 0)
+                return r;
+        /* Only now, because a bare machine has just received this list from the snapshot. */
+        if ((r = lost_load(x->root, &lost, e)) < 0)
                 return r;
         x->journal.lost_before = (int64_t)lost.since;
         memcpy(x->journal.from, x->source->verdict.sha256, sizeof x->journal.from);
@@ -193,6 +216,7 @@ static int begin(struct recover *x, struct error *e) {
 }
 
 static int resume(const struct recover *x, size_t *ret, struct error *e) {
+        assert(*x->journal.next);
         for (*ret = 0; *ret < ARRAY_SIZE(steps); ++*ret)
                 if (!strcmp(steps[*ret].word, x->journal.next)) {
                         recover_log("resuming the interrupted recovery");
@@ -206,25 +230,40 @@ static int resume(const struct recover *x, size_t *ret, struct error *e) {
 static int run_step(struct recover *x, const struct recover_step *s, struct error *e) {
         int r;
 
-        snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);
-        if ((r = recover_journal_store(x->root, &x->journal, e)) == 0 && s->text)
-                recover_log("%s", s->text);
-        if (r == 0 && (r = s->run(x, e)) >= 0)
+        assert(!x->source);
+        if (s->live && *x->root)
                 return 0;
-        text_append(e->message, sizeof e->message,
-                    ". The recovery is not complete. Run the same command again to resume it");
-        return r;
+        snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);
+        if ((r = recover_journal_store(x->root, &x->journal, e)) < 0)
+                return r;
+        if (s->text)
+                recover_log("%s", s->text);
+        return s->run(x, e);
+}
+
+/* The journal goes last. Without it, a later recovery would take the remaining files for its own. */
+static int clean_up(const struct recover *x, struct error *e) {
+        int r;
+
+        if ((r = remove_all(x, RECOVER_BARE, e)) < 0)
+                return r;
+        if ((r = remove_all(x, RECOVER_DIR "/etc", e)) < 0)
+                return r;
+        return remove_all(x, RECOVER_DIR, e);
 }
 
 int recover_run(struct recover *x, struct error *e) {
-        size_t i = 0;
-        int r = x->source ? begin(x, e) : resume(x, &i, e);
+        size_t first = 0;
+        int r = x->source ? begin(x, e) : resume(x, &first, e);
 
-        for (; i < ARRAY_SIZE(steps) && r == 0; i++)
-                if (!steps[i].live || !*x->root)
-                        r = run_step(x, &steps[i], e);
-        if (r < 0 || (r = remove_all(x, RECOVER_BARE, e)) < 0 ||
-            (r = remove_all(x, RECOVER_DIR "/etc", e)) < 0)
+        if (r < 0)
                 return r;
-        return remove_all(x, RECOVER_DIR, e);
+        for (size_t i = first; i < ARRAY_SIZE(steps); i++)
+                if ((r = run_step(x, &steps[i], e)) < 0) {
+                        text_append(
+                                e->message, sizeof e->message,
+                                ". The recovery is not complete. Run the same command again to resume it");
+                        return r;
+                }
+        return clean_up(x, e);
 }

@@ -22,6 +22,7 @@ struct backup {
         struct archive_lib lib;
         struct archive *a;
         EVP_MD_CTX *sha256;
+        bool is_database;
         uint8_t block[BLOCK];
         size_t size; /* of `block`: less than BLOCK only at the end of the file */
 };
@@ -50,8 +51,7 @@ static int read_block(struct backup *b, struct error *e) {
                           "failed to decompress: the file is truncated or damaged. Use another copy");
 }
 
-/* Returns 1 with the first block if the file holds a database. The snapshot reader reports on all other
- * files. */
+/* Sets b->is_database, and then has read the first block. The snapshot reader reports on all other files. */
 static int backup_open(struct backup *b, struct error *e) {
         struct archive_entry *entry;
         int r;
@@ -61,8 +61,9 @@ static int backup_open(struct backup *b, struct error *e) {
                 return 0;
         if ((r = archive_lib_load(&b->lib, e)) < 0)
                 return r;
-        if (!(b->a = b->lib.archive_read_new()) || !(b->sha256 = EVP_MD_CTX_new()) ||
-            EVP_DigestInit_ex(b->sha256, EVP_sha256(), NULL) != 1)
+        b->a = b->lib.archive_read_new();
+        b->sha256 = EVP_MD_CTX_new();
+        if (!b->a || !b->sha256 || EVP_DigestInit_ex(b->sha256, EVP_sha256(), NULL) != 1)
                 return error_memory(e);
         b->lib.archive_read_support_format_raw(b->a);
         b->lib.archive_read_support_filter_gzip(b->a);
@@ -73,9 +74,8 @@ static int backup_open(struct backup *b, struct error *e) {
             b->lib.archive_read_next_header(b->a, &entry) != ARCHIVE_OK)
                 return b->lib.archive_errno(b->a) == ENOMEM ? error_memory(e) : 0;
         r = read_block(b, e);
-        if (!bolt_has_magic((struct span){ b->block, b->size }))
-                return 0;
-        return r < 0 ? r : 1;
+        b->is_database = bolt_has_magic((struct span){ b->block, b->size });
+        return b->is_database ? r : 0;
 }
 
 /* Verifies the hash at the end of the last block, if there is one. */
@@ -110,17 +110,25 @@ static int copy(struct backup *b, struct source *s, struct error *e) {
         }
 }
 
+/* Leaves *ret unchanged if the file is not an etcd database. */
 static int from_backup(const char *path, struct source **ret, struct error *e) {
         CLEANUP(backup_done) struct backup b = { .path = path, .fd = -1 };
         CLEANUP(source_freep) struct source *s = NULL;
-        int r = backup_open(&b, e);
+        int r;
 
-        if (r <= 0 || (r = source_new(SOURCE_BACKUP, path, &s, e)) < 0 || (r = copy(&b, s, e)) < 0 ||
-            (r = source_parse(s, e)) < 0)
+        if ((r = backup_open(&b, e)) < 0)
+                return r;
+        if (!b.is_database)
+                return 0;
+        if ((r = source_new(SOURCE_BACKUP, path, &s, e)) < 0)
+                return r;
+        if ((r = copy(&b, s, e)) < 0)
+                return r;
+        if ((r = source_parse(s, e)) < 0)
                 return r;
         s->time_s = b.stat.st_mtime;
         *ret = TAKE_PTR(s);
-        return 1;
+        return 0;
 }
 
 /* ---- a triarch snapshot ---- */
@@ -179,12 +187,15 @@ static int extend(struct load *l, const void *data, size_t size) {
 
 static int on_data(void *userdata, const void *data, size_t size, struct error *e) {
         struct load *l = userdata;
-        int r;
+        int r = l->in_database ? source_append(l->source, data, size, e) : 0;
 
-        if (l->in_database && (r = source_append(l->source, data, size, e)) < 0)
+        if (r < 0)
                 return r;
-        if ((l->file && (r = extend(l, data, size)) < 0) ||
-            (r = snapshot_check_data(l->check, data, size)) < 0)
+        if (l->file)
+                r = extend(l, data, size);
+        if (r == 0)
+                r = snapshot_check_data(l->check, data, size);
+        if (r < 0)
                 return error_errno(e, r, l->source->name, "failed to read a file in the snapshot");
         return 0;
 }
@@ -226,7 +237,8 @@ int source_from_file(const char *path, const uint8_t *key, struct source **ret, 
                         return r;
                 path = database;
         }
-        if ((r = from_backup(path, ret, e)) == 0)
-                return from_snapshot(path, key, ret, e);
-        return r < 0 ? r : 0;
+        *ret = NULL;
+        if ((r = from_backup(path, ret, e)) < 0)
+                return r;
+        return *ret ? 0 : from_snapshot(path, key, ret, e);
 }

@@ -27,8 +27,9 @@ static uint64_t read_member_id(const char *database) {
         char path[PATH_MAX];
 
         if (snprintf(path, sizeof path, "%.*s../wal", (int)(strlen(database) - strlen("db")), database) >=
-                    PATH_MAX ||
-            !(dir = opendir(path)))
+            PATH_MAX)
+                return 0;
+        if (!(dir = opendir(path)))
                 return 0;
         for (const struct dirent *d; (d = readdir(dir));)
                 if (!strcmp(strchrnul(d->d_name, '.'), ".wal")) {
@@ -76,7 +77,7 @@ static int on_data(void *userdata, const void *data, size_t size) {
         return d->failed = source_append(d->source, data, size, d->e);
 }
 
-/* Downloads the database from a running member. Returns 1 with *ret, or 0 if the member is not serving. */
+/* Downloads the database from a running member. Leaves *ret unchanged if the member is not serving. */
 static int download(const struct etcd_client *client, const char *name, struct source **ret,
                     struct error *e) {
         CLEANUP(source_freep) struct source *s = NULL;
@@ -89,7 +90,7 @@ static int download(const struct etcd_client *client, const char *name, struct s
         if (etcd_snapshot(client, &(struct etcd_snapshot_to){ on_size, on_data, &d }, &unused) < 0)
                 return d.failed;
         *ret = TAKE_PTR(s);
-        return 1;
+        return 0;
 }
 
 int source_from_member(const struct etcd_client *client, const char *data_dir, struct source **ret,
@@ -97,16 +98,24 @@ int source_from_member(const struct etcd_client *client, const char *data_dir, s
         CLEANUP(source_freep) struct source *s = NULL;
         char path[PATH_MAX];
         struct stat st;
-        int r = client ? download(client, data_dir, &s, e) : 0, found;
+        bool has_file;
+        int r = client ? download(client, data_dir, &s, e) : 0;
 
         if (r < 0)
                 return r;
-        found = source_find_database(data_dir, path, e);
-        if (!s && ((r = found) < 0 || (r = source_new(SOURCE_MEMBER, data_dir, &s, e)) < 0 ||
-                   (r = copy_file(s, path, e)) < 0))
-                return r;
-        s->time_s = found == 0 && stat(path, &st) == 0 ? st.st_mtime : time(NULL);
-        s->member = found == 0 ? read_member_id(path) : 0;
+        /* After a download, the files only add the time and the member's ID. */
+        r = source_find_database(data_dir, path, e);
+        has_file = r == 0;
+        if (!s) {
+                if (!has_file)
+                        return r;
+                if ((r = source_new(SOURCE_MEMBER, data_dir, &s, e)) < 0)
+                        return r;
+                if ((r = copy_file(s, path, e)) < 0)
+                        return r;
+        }
+        s->time_s = has_file && stat(path, &st) == 0 ? st.st_mtime : time(NULL);
+        s->member = has_file ? read_member_id(path) : 0;
         if ((r = source_parse(s, e)) == 0)
                 *ret = TAKE_PTR(s);
         return r;

@@ -1,4 +1,5 @@
 #include "agent/diagnostics/logs/server.h"
+#include "agent/base/common/readdress_paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/diagnostics/logs/local.h"
 #include "agent/diagnostics/logs/masters.h"
@@ -30,11 +31,11 @@ static int put_lines(const char *root, const struct log_query *q, FILE *out, str
 static int put_move(const char *root, FILE *out, struct error *e) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = root_load(root, LOG_MOVE_FILE, LOG_FRAME_MAX, &text, &size);
+        int r = root_load(root, READDRESS_JOURNAL, LOG_FRAME_MAX, &text, &size);
 
         if (r == 0)
                 log_put_frame(out, LOG_FRAME_MOVE, "", 0, text, size);
-        return r == 0 || r == -ENOENT ? 0 : error_errno(e, r, NULL, "failed to read " LOG_MOVE_FILE);
+        return r == 0 || r == -ENOENT ? 0 : error_errno(e, r, NULL, "failed to read " READDRESS_JOURNAL);
 }
 
 static int respond(const char *root, const struct log_frame *frame, log_report_fn report, FILE *out,

@@ -19,8 +19,6 @@
 
 #include "agent/diagnostics/logs/query.h"
 
-#define LOG_MOVE_FILE "/var/lib/triarch/readdress/journal.json"
-
 enum log_frame_type {
         LOG_FRAME_REQUEST = 'Q',
         LOG_FRAME_HELLO = 'H',
@@ -48,7 +46,7 @@ struct log_frame {
 struct log_request {
         unsigned report_lines; /* asks for a report with this many lines of each log; 0: asks for the query */
         struct log_query query;
-        bool move; /* asks for LOG_MOVE_FILE instead */
+        bool move; /* asks for READDRESS_JOURNAL instead */
 };
 
 /* Write one frame. The caller checks the stream for errors. */

@@ -10,16 +10,8 @@
 
 #include "agent/base/clients/etcd.h"
 #include "agent/base/common/node_name.h"
-#include "agent/base/common/paths.h"
-#include "agent/diagnostics/logs/wire.h"
+#include "agent/base/common/readdress_paths.h"
 #include "agent/lifecycle/readdress/mapping.h"
-
-#define READDRESS_DIR     TRIARCH_STATE_DIR "/readdress"
-#define READDRESS_JOURNAL LOG_MOVE_FILE
-/* Empty files for the conditions of systemd units. */
-#define READDRESS_PENDING READDRESS_DIR "/pending" /* triarch-readdress.service may start */
-#define READDRESS_HOLD    READDRESS_DIR "/hold"    /* the other services must not start */
-#define READDRESS_AGENT   READDRESS_DIR "/agent"   /* the agent is exempt from the hold */
 
 enum readdress_stage {
         READDRESS_NONE,

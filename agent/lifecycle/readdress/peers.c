@@ -1,40 +1,39 @@
-/* The other masters' progress. Their log servers need neither etcd nor the old network, and both sides
- * present a master's certificate from the cluster's CA. */
+/* The other masters' progress, according to their journals. */
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
-#include "agent/diagnostics/logs/remote.h"
+#include "agent/diagnostics/logs/peer_journal.h"
 #include "agent/lifecycle/readdress/priv.h"
 #include "pki/ossl.h"
 
 enum { PAUSE_MS = 700, SLOW_PAUSE_MS = 3000, SLOW_AFTER_S = 60 };
 
-static int receive(struct log_remote *remote, struct readdress_journal *ret) {
-        struct log_frame f;
-        int r;
+static bool is_self(const struct readdress_journal *j, size_t i) {
+        return vrrp_ip_equal(&j->masters[i], &j->address);
+}
 
-        while ((r = log_remote_next(remote, &f)) > 0)
-                if (f.type == LOG_FRAME_MOVE &&
-                    (*ret->id || ret->mapping.n || readdress_journal_parse(f.data, f.size, ret) < 0))
-                        return log_remote_reject(remote);
-        return r;
+static bool is_left_out(int64_t lost, size_t i) {
+        return lost >> i & 1;
 }
 
 /* A master proves its identity by the old address in its certificate. That certificate is replaced in the
  * move, but only after all masters have verified each other. */
-static void read_peer(const struct readdress *x, const struct vrrp_ip *old, struct log_remote *remote,
+static void read_peer(const struct readdress *x, const struct vrrp_ip *old, const struct peer_journal *answer,
                       struct readdress_peer *ret) {
-        CLEANUP(X509_freep) X509 *crt = remote->open ? SSL_get_peer_certificate(remote->conn.tls.ssl) : NULL;
         CLEANUP(readdress_journal_done) struct readdress_journal j = { 0 };
         bool same;
 
-        if (!crt || receive(remote, &j) < 0) {
-                snprintf(ret->why, sizeof ret->why, "%s", remote->failure.message);
+        if (!answer->certificate) {
+                snprintf(ret->why, sizeof ret->why, "%s", answer->failure);
+                return;
+        }
+        if (answer->text && readdress_journal_parse(answer->text, answer->size, &j) < 0) {
+                snprintf(ret->why, sizeof ret->why, "it sent an invalid message");
                 return;
         }
         same = !strcmp(j.id, x->journal.id);
         ret->verified = same && j.stage >= READDRESS_COMMITTED
                                 ? vrrp_ip_equal(&j.address, old)
-                                : X509_check_ip(crt, old->b, vrrp_ip_size(old), 0) == 1;
+                                : X509_check_ip(answer->certificate, old->b, vrrp_ip_size(old), 0) == 1;
         if (!ret->verified) {
                 snprintf(ret->why, sizeof ret->why, "another master of this cluster has that address");
                 return;
@@ -50,35 +49,31 @@ static void read_peer(const struct readdress *x, const struct vrrp_ip *old, stru
 
 void readdress_peers(const struct readdress *x, struct readdress_peer ret[ETCD_MAX_MEMBERS]) {
         const struct readdress_journal *j = &x->journal;
-        struct log_masters masters = { .n = j->n_masters };
-        struct log_remote remotes[ETCD_MAX_MEMBERS];
+        struct peer_journal answers[ETCD_MAX_MEMBERS] = { 0 };
 
-        snprintf(masters.cert_dir, sizeof masters.cert_dir, "%s", x->config->cert_dir);
         for (size_t i = 0; i < j->n_masters; i++) {
-                struct log_master *m = &masters.v[i];
-
-                m->address = mapping_ip(&j->mapping, &j->masters[i]);
-                m->local = vrrp_ip_equal(&j->masters[i], &j->address);
-                snprintf(m->name, sizeof m->name, "%s", vrrp_ip_text(&m->address).v);
-                ret[i] = (struct readdress_peer){ .verified = m->local,
-                                                  .witness = j->witness,
-                                                  .stage = m->local ? j->stage : READDRESS_NONE };
-                memcpy(ret[i].name, m->name, sizeof ret[i].name);
-                ret[i].lost = m->local ? j->lost : 0;
-                m->local = m->local || (j->lost >> i & 1); /* no connection is opened */
+                answers[i].address = mapping_ip(&j->mapping, &j->masters[i]);
+                answers[i].wanted = !is_self(j, i) && !is_left_out(j->lost, i);
         }
-        log_remotes_open("", &masters, &(struct log_request){ .move = true }, remotes);
+        peer_journals_fetch(x->config->cert_dir, answers, j->n_masters);
         for (size_t i = 0; i < j->n_masters; i++) {
-                if (!masters.v[i].local)
-                        read_peer(x, &j->masters[i], &remotes[i], &ret[i]);
-                log_remote_close(&remotes[i]);
+                ret[i] = (struct readdress_peer){ .witness = j->witness };
+                snprintf(ret[i].name, sizeof ret[i].name, "%s", vrrp_ip_text(&answers[i].address).v);
+                if (is_self(j, i)) {
+                        ret[i].verified = true;
+                        ret[i].stage = j->stage;
+                        ret[i].lost = j->lost;
+                } else if (answers[i].wanted) {
+                        read_peer(x, &j->masters[i], &answers[i], &ret[i]);
+                }
+                peer_journal_done(&answers[i]);
         }
 }
 
 static bool publishes(const struct readdress_journal *j, const struct readdress_peer *peers) {
         for (size_t i = 0; i < j->n_masters; i++)
-                if (!peers[i].witness && !(j->lost >> i & 1))
-                        return vrrp_ip_equal(&j->masters[i], &j->address);
+                if (!peers[i].witness && !is_left_out(j->lost, i))
+                        return is_self(j, i);
         return false;
 }
 
@@ -86,7 +81,7 @@ int readdress_check_included(const struct readdress_journal *j, const struct rea
                              struct error *e) {
         for (const struct readdress_peer *p = peers; p < peers + j->n_masters; p++)
                 for (size_t i = 0; i < j->n_masters; i++)
-                        if ((p->lost >> i & 1) && vrrp_ip_equal(&j->masters[i], &j->address))
+                        if (is_left_out(p->lost, i) && is_self(j, i))
                                 return error_file(
                                         e, -EINPROGRESS, NULL,
                                         "%s has left this master out of the move with --lost. Complete the "

@@ -256,7 +256,6 @@ int readdress_plan_master(struct readdress *x, const struct readdress_journal *l
         CLEANUP(readdress_inventory_done) struct readdress_inventory inv = { 0 };
         CLEANUP(secret_freep) char *config = NULL;
         struct readdress_journal *j = &x->journal;
-        struct repair_journal repair;
         size_t size;
         int r;
 
@@ -274,7 +273,7 @@ int readdress_plan_master(struct readdress *x, const struct readdress_journal *l
                                : error_set(e, EXIT_PREFLIGHT,
                                            "this mapping was already applied, and the configuration has "
                                            "changed since. Use `triarch config apply` to change it again");
-        if (inv.in_rollout || (repair_journal_load(&repair, e) == 0 && repair.open))
+        if (inv.in_rollout || repair_is_open())
                 return error_set(e, EXIT_PREFLIGHT, "%s is in progress. %s",
                                  inv.in_rollout ? "a rollout" : "a repair of etcd",
                                  vrrp_address_is_here(&j->address)

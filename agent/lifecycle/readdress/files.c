@@ -56,8 +56,8 @@ static const struct row {
 
 enum { PEM_MAX = 1 << 20 };
 
-/* Returns 1 if a name has changed, 0 if none has, or -ENOMEM. */
-static int map_names(const struct mapping *m, X509 *crt) {
+/* Returns 0 or -ENOMEM. */
+static int map_names(const struct mapping *m, X509 *crt, bool *ret_changed) {
         CLEANUP(GENERAL_NAMES_freep)
         GENERAL_NAMES *names = X509_get_ext_d2i(crt, NID_subject_alt_name, NULL, NULL);
         bool changed = false;
@@ -75,10 +75,12 @@ static int map_names(const struct mapping *m, X509 *crt) {
                 if (ASN1_OCTET_STRING_set(name->d.ip, new.b, size) != 1)
                         return -ENOMEM;
         }
-        if (changed && (X509_add1_ext_i2d(crt, NID_subject_alt_name, names, 0, X509V3_ADD_REPLACE) != 1 ||
-                        i2d_re_X509_tbs(crt, NULL) <= 0))
+        *ret_changed = changed;
+        if (!changed)
+                return 0;
+        if (X509_add1_ext_i2d(crt, NID_subject_alt_name, names, 0, X509V3_ADD_REPLACE) != 1)
                 return -ENOMEM;
-        return changed;
+        return i2d_re_X509_tbs(crt, NULL) > 0 ? 0 : -ENOMEM;
 }
 
 static bool load_ca(const char *ca, X509 **ret_crt, EVP_PKEY **ret_key) {
@@ -100,14 +102,20 @@ static int map_certificate(const struct mapping *m, const char *path, const char
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         CLEANUP(freep) char *pem = NULL;
         const char *end = strstr(text, PEM_END); /* a chain may follow */
-        bool can_sign;
-        int r;
+        bool can_sign, changed = false;
 
         if (pki_cert_from_pem(text, strlen(text), &crt) < 0)
                 return error_file(e, -EBADMSG, path, "the file is not a valid certificate");
+        /* Before the names change, which invalidates the signature. */
         can_sign = load_ca(ca, &issuer, &key) && pki_signed_by(crt, issuer);
-        if ((r = pki_signed_by_kubelet(crt) ? 0 : map_names(m, crt)) <= 0)
-                return r == 0 && (*ret = strdup(text)) ? 0 : error_memory(e);
+        if (!pki_signed_by_kubelet(crt)) {
+                if (map_names(m, crt, &changed) < 0)
+                        return error_memory(e);
+        }
+        if (!changed) {
+                *ret = strdup(text);
+                return *ret ? 0 : error_memory(e);
+        }
         if (!can_sign)
                 return error_file(e, -ENOKEY, path,
                                   "the certificate needs the new addresses, but the key of its CA is not in "
@@ -131,7 +139,9 @@ static char *map_hosts(const struct mapping *m, const char *text) {
 
         if (!begin)
                 return strdup(text);
-        return new &&asprintf(&all, "%.*s%s%s", (int)(begin - text), text, new, end) >= 0 ? all : NULL;
+        if (!new)
+                return NULL;
+        return asprintf(&all, "%.*s%s%s", (int)(begin - text), text, new, end) >= 0 ? all : NULL;
 }
 
 static int map_file(const struct readdress *x, enum kind kind, const char *path, const char *text, char **ret,
@@ -139,9 +149,10 @@ static int map_file(const struct readdress *x, enum kind kind, const char *path,
         const struct mapping *m = &x->journal.mapping;
         char ca[PATH_MAX];
 
-        if (kind < CERTIFICATE)
-                return (*ret = kind == HOSTS ? map_hosts(m, text) : mapping_apply(m, text)) ? 0
-                                                                                            : error_memory(e);
+        if (kind < CERTIFICATE) {
+                *ret = kind == HOSTS ? map_hosts(m, text) : mapping_apply(m, text);
+                return *ret ? 0 : error_memory(e);
+        }
         (void)root_path(ca, x->config->cert_dir, kind == CERTIFICATE ? "/ca" : "/etcd/ca");
         return map_certificate(m, path, text, ca, ret, e);
 }
@@ -154,7 +165,8 @@ static int prepare(const struct readdress *x, enum kind kind, const char *path, 
 
         if (r < 0)
                 return error_errno(e, r, path, "failed to read");
-        if ((r = map_file(x, kind, path, old, &new, e)) < 0 || !new)
+        r = map_file(x, kind, path, old, &new, e);
+        if (r < 0 || !new)
                 return r;
         changes = strcmp(old, new) != 0;
         if (action == READDRESS_SHOW && changes) {
@@ -193,8 +205,10 @@ static int visit(const struct readdress *x, enum kind kind, const char *path, en
                 path = real;
         if (action < READDRESS_COMMIT)
                 return prepare(x, kind, path, action, e);
-        if (action == READDRESS_COMMIT && managed && (r = commit_managed(path, e)) < 0)
-                return r;
+        if (action == READDRESS_COMMIT && managed) {
+                if ((r = commit_managed(path, e)) < 0)
+                        return r;
+        }
         r = action == READDRESS_COMMIT && !managed ? staged_commit(path) : staged_discard(path);
         return r < 0 ? error_errno(e, r, path, "failed to rename or remove its new copy") : 0;
 }
@@ -236,8 +250,11 @@ static void warn_of(const struct mapping *m, const char *dir, const char *patter
                 CLEANUP(secret_freep) char *text = NULL, *after = NULL;
                 const struct mapping_pair *stale;
 
-                if (file_read(found.gl_pathv[i], TEXT_MAX, &text, NULL) == 0 &&
-                    (after = map_hosts(m, text)) && (stale = mapping_find_stale(m, after)))
+                if (file_read(found.gl_pathv[i], TEXT_MAX, &text, NULL) < 0)
+                        continue;
+                after = map_hosts(m, text);
+                stale = after ? mapping_find_stale(m, after) : NULL;
+                if (stale)
                         readdress_log("warning: %s contains the old address %s. triarch does not change it "
                                       "there. Replace it with %s",
                                       found.gl_pathv[i], vrrp_ip_text(&stale->from).v,

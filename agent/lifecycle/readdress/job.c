@@ -5,6 +5,7 @@
 #include "agent/base/config/context.h"
 #include "agent/lifecycle/readdress/priv.h"
 #include "pki/text.h"
+#include <assert.h>
 
 #define LAST_JOURNAL READDRESS_DIR "/last.json" /* of the completed move before this one, for --cancel */
 
@@ -49,7 +50,10 @@ int readdress_refuse_recovery(struct error *e) {
 static int take_over(struct readdress *x, int *ret_lock, struct error *e) {
         int r;
 
-        if ((r = stop_service(e)) < 0 || (r = phase_lock("", ret_lock, e)) < 0)
+        /* The service may hold the lock, and may have replaced the configuration since it was read. */
+        if ((r = stop_service(e)) < 0)
+                return r;
+        if ((r = phase_lock("", ret_lock, e)) < 0)
                 return r;
         return readdress_machine_read(x, e);
 }
@@ -58,10 +62,15 @@ static int take_over(struct readdress *x, int *ret_lock, struct error *e) {
 static int hand_over(struct error *e) {
         CLEANUP(readdress_journal_done) struct readdress_journal j = { 0 };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
-        int r = readdress_journal_load(&j, e);
+        int r;
 
-        if (r < 0 || !readdress_is_open(&j) || !j.n_masters || *j.failure ||
-            (r = readdress_flag(READDRESS_PENDING, true, e)) < 0 || (r = unit_bus_open(&b, e)) < 0)
+        if ((r = readdress_journal_load(&j, e)) < 0)
+                return r;
+        if (!readdress_is_open(&j) || !j.n_masters || *j.failure)
+                return 0;
+        if ((r = readdress_flag(READDRESS_PENDING, true, e)) < 0)
+                return r;
+        if ((r = unit_bus_open(&b, e)) < 0)
                 return r;
         return unit_start(b, UNIT_READDRESS, UNIT_S, e);
 }
@@ -81,89 +90,127 @@ static bool has_begun(const struct readdress *x, const struct readdress_journal 
         return false;
 }
 
-/* Makes x->journal the move that the command continues or begins. May return READDRESS_ALREADY. */
-static int plan(struct readdress *x, struct error *e) {
-        CLEANUP(readdress_journal_done) struct readdress_journal last = { 0 };
-        int r = readdress_journal_load(&last, e);
+static int plan_resumed(struct readdress *x, const struct readdress_journal *open, struct error *e) {
+        int r;
 
-        if (r < 0)
+        if (!readdress_id_has(open->id, &x->journal.mapping))
+                return error_at(e, x->file, 0, 0,
+                                "a move with another mapping is in progress. Complete it with the "
+                                "mapping in " READDRESS_JOURNAL "%s",
+                                open->stage < READDRESS_COMMITTED
+                                        ? ", or run `triarch cluster readdress --cancel`"
+                                        : "");
+        readdress_log("%s the move", x->dry_run ? "would resume" : "resuming");
+        if ((r = readdress_journal_load(&x->journal, e)) < 0)
                 return r;
-        if (readdress_is_open(&last) && has_begun(x, &last)) {
-                if (!readdress_id_has(last.id, &x->journal.mapping))
-                        return error_at(e, x->file, 0, 0,
-                                        "a move with another mapping is in progress. Complete it with the "
-                                        "mapping in " READDRESS_JOURNAL "%s",
-                                        last.stage < READDRESS_COMMITTED
-                                                ? ", or run `triarch cluster readdress --cancel`"
-                                                : "");
-                readdress_log("%s the move", x->dry_run ? "would resume" : "resuming");
-                r = readdress_journal_load(&x->journal, e);
-                return r == 0 && x->lost && x->config ? readdress_leave_out(x, e) : r;
-        }
+        return x->lost && x->config ? readdress_leave_out(x, e) : READDRESS_PLANNED;
+}
+
+static int plan_new(struct readdress *x, const struct readdress_journal *last, struct error *e) {
+        const bool last_is_done = last->stage == READDRESS_DONE;
+        int r;
+
+        assert(x->journal.stage == READDRESS_NONE);
         x->journal.address = readdress_node_ip(x->config);
-        if ((r = x->config ? readdress_plan_master(x, &last, e) : readdress_plan_worker(x, &last, e)) != 0 ||
-            (r = readdress_files(x, x->dry_run ? READDRESS_SHOW : READDRESS_CHECK, e)) < 0)
+        r = x->config ? readdress_plan_master(x, last, e) : readdress_plan_worker(x, last, e);
+        if (r != READDRESS_PLANNED)
+                return r;
+        if ((r = readdress_files(x, x->dry_run ? READDRESS_SHOW : READDRESS_CHECK, e)) < 0)
                 return r;
         readdress_warn_of_files(x);
-        if (!x->dry_run && last.stage == READDRESS_DONE && rename(READDRESS_JOURNAL, LAST_JOURNAL) < 0)
-                return error_errno(e, -errno, READDRESS_JOURNAL, "failed to rename");
-        memcpy(x->journal.previous, last.stage == READDRESS_DONE ? last.id : last.previous, sizeof last.id);
+        if (!x->dry_run && last_is_done) {
+                if (rename(READDRESS_JOURNAL, LAST_JOURNAL) < 0)
+                        return error_errno(e, -errno, READDRESS_JOURNAL, "failed to rename");
+        }
+        memcpy(x->journal.previous, last_is_done ? last->id : last->previous, sizeof last->id);
         x->journal.stage = READDRESS_PROPOSED;
+        return READDRESS_PLANNED;
+}
+
+/* Makes x->journal the move that the command continues or begins. Returns a readdress_plan_result. */
+static int plan(struct readdress *x, struct error *e) {
+        CLEANUP(readdress_journal_done) struct readdress_journal last = { 0 };
+        int r;
+
+        if ((r = readdress_journal_load(&last, e)) < 0)
+                return r;
+        if (readdress_is_open(&last) && has_begun(x, &last))
+                return plan_resumed(x, &last, e);
+        return plan_new(x, &last, e);
+}
+
+/* Checks once whether all masters have the mapping and leave out the same masters. */
+static enum barrier_result check_proposals(const struct readdress *x, struct error *e) {
+        struct readdress proposal = *x; /* borrows everything */
+
+        if (x->journal.stage != READDRESS_PROPOSED && !x->journal.lost)
+                return BARRIER_PASSED;
+        proposal.journal.stage = READDRESS_PROPOSED;
+        return readdress_barrier(&proposal, 0, e);
+}
+
+/* *e names the masters that do not have the mapping yet. */
+static int leave_to_service(struct error *e) {
+        int r;
+
+        readdress_log("%s", e->message);
+        if ((r = hand_over(e)) < 0)
+                return r;
+        progress_print("The mapping is accepted. This master moves automatically when all masters have it.");
         return 0;
 }
 
-/* Of several masters that propose at the same time, at least the last one sees all proposals. */
-static int move(struct readdress *x, struct error *e) {
-        struct readdress_journal *j = &x->journal;
-        int r;
-
-        *j->failure = '\0';
-        if ((r = readdress_journal_store(j, e)) == 0 && (j->stage == READDRESS_PROPOSED || j->lost)) {
-                struct readdress proposal = *x; /* borrows everything */
-
-                proposal.journal.stage = READDRESS_PROPOSED;
-                r = readdress_barrier(&proposal, 0, e);
+static void report_moved(const struct readdress *x) {
+        if (!x->config) {
+                progress_print("This worker has moved.");
+                return;
         }
-        if (r == -ETIME) {
-                readdress_log("%s", e->message);
-                if ((r = hand_over(e)) == 0)
-                        progress_print("The mapping is accepted. This master moves automatically when all "
-                                       "masters have it.");
-                return r;
-        }
-        if (r < 0 || (r = readdress_steps(x, e)) < 0)
-                return r;
-        if (x->config)
-                readdress_warn_of_services(x);
-        progress_print("%s", x->config ? "All masters have moved. Run the same command on each worker, and "
-                                         "then `triarch check`."
-                                       : "This worker has moved.");
-        if (x->config && (x->lost || j->lost))
+        readdress_warn_of_services(x);
+        progress_print(
+                "All masters have moved. Run the same command on each worker, and then `triarch check`.");
+        if (x->lost || x->journal.lost)
                 progress_print("The masters in --lost were left out. Use `triarch master replace` or "
                                "`triarch master remove` for them.");
+}
+
+static int move(struct readdress *x, struct error *e) {
+        enum barrier_result proposals;
+        int r;
+
+        /* Stored before the others are asked: of several masters that propose at the same time, at least the
+         * last one then sees all proposals. */
+        *x->journal.failure = '\0';
+        if ((r = readdress_journal_store(&x->journal, e)) < 0)
+                return r;
+        proposals = check_proposals(x, e);
+        if (proposals == BARRIER_TIMED_OUT)
+                return leave_to_service(e);
+        if (proposals == BARRIER_BLOCKED)
+                return -EIO;
+        if ((r = readdress_steps(x, e)) < 0)
+                return r;
+        report_moved(x);
         return 0;
 }
 
-static int run(struct readdress *x, struct error *e) {
-        CLEANUP(closep) int lock = -1;
+/* Handles a mapping that this machine has already applied. */
+static int repeat(const struct readdress *x, struct error *e) {
         int r;
 
-        if ((!x->dry_run && (r = take_over(x, &lock, e)) < 0) || (r = plan(x, e)) < 0)
-                return r;
-        if (r == READDRESS_ALREADY) {
-                /* A recovery may have failed to map the objects of an older snapshot. */
-                if (!x->dry_run && x->config && (r = readdress_restored(e)) < 0)
+        /* A recovery may have failed to map the objects of an older snapshot. */
+        if (!x->dry_run && x->config) {
+                if ((r = readdress_restored(e)) < 0)
                         return r;
-                if (x->config &&
-                    mapping_is_ambiguous(&x->journal.mapping, x->journal.masters, x->journal.n_masters))
-                        return error_set(e, EXIT_PREFLIGHT,
-                                         "this swap was already applied, and nothing was changed. To swap "
-                                         "the addresses back, use a spare address and two moves");
-                progress_print("This machine has already moved.");
-                return 0;
         }
-        if (!x->dry_run)
-                return move(x, e);
+        if (x->config && mapping_is_ambiguous(&x->journal.mapping, x->journal.masters, x->journal.n_masters))
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this swap was already applied, and nothing was changed. To swap "
+                                 "the addresses back, use a spare address and two moves");
+        progress_print("This machine has already moved.");
+        return 0;
+}
+
+static void report_dry_run(const struct readdress *x) {
         if (x->config)
                 readdress_log("would change the peer URLs in %s, and the addresses in the cluster's "
                               "ConfigMaps and Services",
@@ -172,6 +219,23 @@ static int run(struct readdress *x, struct error *e) {
                 progress_print("The old addresses are still in use, so the new network was not checked. "
                                "Repeat the dry run at the new site.");
         progress_print("Nothing was changed.");
+}
+
+static int run(struct readdress *x, struct error *e) {
+        CLEANUP(closep) int lock = -1;
+        int r;
+
+        if (!x->dry_run) {
+                if ((r = take_over(x, &lock, e)) < 0)
+                        return r;
+        }
+        if ((r = plan(x, e)) < 0)
+                return r;
+        if (r == READDRESS_ALREADY)
+                return repeat(x, e);
+        if (!x->dry_run)
+                return move(x, e);
+        report_dry_run(x);
         return 0;
 }
 
@@ -182,86 +246,146 @@ int readdress_run(const char *mapping_file, const char *lost, bool dry_run, stru
 
         if ((r = read_mapping(mapping_file, &x, e)) < 0 || (r = readdress_machine_read(&x, e)) < 0)
                 return r;
-        if ((r = run(&x, e)) < 0 && !dry_run)
+        r = run(&x, e);
+        if (r < 0 && !dry_run) /* the command has stopped the service */
                 (void)hand_over(&unused);
         return r;
 }
 
-int readdress_serve(struct error *e) {
-        CLEANUP(readdress_done) struct readdress x = { .service = true };
+static int serve_with_lock(struct readdress *x, struct error *e) {
         CLEANUP(closep) int lock = -1;
         int r;
 
-        if ((r = readdress_journal_load(&x.journal, e)) < 0 || !readdress_is_open(&x.journal) ||
-            (r = readdress_machine_read(&x, e)) < 0 ||
-            (x.journal.stage == READDRESS_PROPOSED && (r = readdress_barrier(&x, 0, e)) < 0))
-                return r;
         while ((r = phase_lock_try("", &lock, e)) == -EBUSY)
                 wait_pause(LOCK_PAUSE_MS);
-        /* A command may have continued the move in the meantime. */
-        if (r < 0 || (r = readdress_journal_load(&x.journal, e)) < 0 || !readdress_is_open(&x.journal) ||
-            (r = readdress_machine_read(&x, e)) < 0)
+        if (r < 0)
                 return r;
-        return readdress_steps(&x, e);
+        /* Again, because a command may have continued the move in the meantime. */
+        if ((r = readdress_journal_load(&x->journal, e)) < 0)
+                return r;
+        if (!readdress_is_open(&x->journal))
+                return 0;
+        if ((r = readdress_machine_read(x, e)) < 0)
+                return r;
+        return readdress_steps(x, e);
+}
+
+int readdress_serve(struct error *e) {
+        CLEANUP(readdress_done) struct readdress x = { .service = true };
+        int r;
+
+        if ((r = readdress_journal_load(&x.journal, e)) < 0)
+                return r;
+        if (!readdress_is_open(&x.journal))
+                return 0;
+        if ((r = readdress_machine_read(&x, e)) < 0)
+                return r;
+        /* Without the lock, because this wait has no limit, and other commands may run until it ends. */
+        if (x.journal.stage == READDRESS_PROPOSED) {
+                const enum barrier_result proposals = readdress_barrier(&x, 0, e);
+
+                assert(proposals != BARRIER_TIMED_OUT);
+                if (proposals == BARRIER_BLOCKED)
+                        return -EIO;
+        }
+        return serve_with_lock(&x, e);
 }
 
 /* ---- canceling ---- */
 
-/* Withdraws READDRESS_STAGED first. If another master has not staged after that, none can have committed. */
+/* If another master has not staged after this one has withdrawn, none can have committed. */
+static bool none_has_committed(const struct readdress_peer *peers, size_t n, bool was_staged) {
+        size_t verified = 0, unstaged = 0; /* both include this master */
+
+        for (size_t i = 0; i < n; i++) {
+                if (peers[i].stage >= READDRESS_COMMITTED)
+                        return false;
+                verified += peers[i].verified;
+                unstaged += peers[i].verified && peers[i].stage < READDRESS_STAGED;
+        }
+        /* An interrupted cancel also leaves READDRESS_PROPOSED, so a silent master may have committed. */
+        return unstaged > 1 || (!was_staged && verified == n);
+}
+
+static int refuse_cancel(struct error *e) {
+        return error_set(e, EXIT_FAILED,
+                         "the move cannot be canceled, because files may already be replaced. "
+                         "If a master is off, start it and try again. Otherwise complete the move, adding "
+                         "--lost OLD-IP for a broken master, and then use the reverse mapping");
+}
+
+/* Returns to READDRESS_PROPOSED, or fails if another master may have committed. */
 static int withdraw(struct readdress *x, struct error *e) {
         struct readdress_peer peers[ETCD_MAX_MEMBERS];
         struct readdress_journal *j = &x->journal;
-        const bool staged = j->stage == READDRESS_STAGED;
-        size_t verified = 0, unstaged = 0, committed = 0;
+        const bool was_staged = j->stage == READDRESS_STAGED;
         int r;
 
+        assert(was_staged || j->stage == READDRESS_PROPOSED);
+        /* Before the others are asked, so that one that stages later cannot pass its barrier. */
         j->stage = READDRESS_PROPOSED;
-        if ((r = readdress_journal_store(j, e)) < 0 || j->n_masters < 2)
+        if ((r = readdress_journal_store(j, e)) < 0)
                 return r;
-        readdress_peers(x, peers);
-        for (size_t i = 0; i < j->n_masters; i++) {
-                verified += peers[i].verified;
-                unstaged += peers[i].verified && peers[i].stage < READDRESS_STAGED;
-                committed += peers[i].stage >= READDRESS_COMMITTED;
-        }
-        r = readdress_check_included(j, peers, e);
-        /* An interrupted cancel also leaves READDRESS_PROPOSED, so a silent master may have committed. */
-        if (r == 0 && committed == 0 && (unstaged > 1 || (!staged && verified == j->n_masters)))
+        if (j->n_masters < 2)
                 return 0;
-        /* The caller refuses. Only files that are staged may be recorded as such. */
-        j->stage = READDRESS_STAGED;
-        return staged && readdress_journal_store(j, e) < 0 ? -EIO : r;
+        readdress_peers(x, peers);
+        r = readdress_check_included(j, peers, e);
+        if (r == 0 && none_has_committed(peers, j->n_masters, was_staged))
+                return 0;
+        if (was_staged) {
+                j->stage = READDRESS_STAGED;
+                if (readdress_journal_store(j, e) < 0)
+                        return -EIO;
+        }
+        return r < 0 ? r : refuse_cancel(e);
+}
+
+/* Discards the new files, and starts everything with the old ones. */
+static int unstage(const struct readdress *x, struct error *e) {
+        struct error why;
+        int r;
+
+        assert(x->journal.stage == READDRESS_PROPOSED);
+        if ((r = readdress_files(x, READDRESS_DISCARD, e)) < 0)
+                return r;
+        if (x->config) {
+                if ((r = member_discard(&x->etcd, e)) < 0)
+                        return r;
+        }
+        if ((r = readdress_start_pods(x, e)) < 0)
+                return r;
+        if (readdress_start_services(&why) < 0) /* the agent needs its old node IP */
+                readdress_log("warning: %s", why.message);
+        return 0;
+}
+
+static int restore_last_journal(struct error *e) {
+        return rename(LAST_JOURNAL, READDRESS_JOURNAL) == 0 ? 0 : readdress_flag(READDRESS_JOURNAL, false, e);
 }
 
 static int cancel(struct readdress *x, struct error *e) {
         CLEANUP(closep) int lock = -1;
-        struct error why;
         int r;
 
-        if ((r = take_over(x, &lock, e)) < 0 || (r = readdress_journal_load(&x->journal, e)) < 0 ||
-            (readdress_is_open(&x->journal) && x->journal.stage <= READDRESS_STAGED &&
-             root_has("", READDRESS_HOLD) && (r = withdraw(x, e)) < 0))
+        if ((r = take_over(x, &lock, e)) < 0)
+                return r;
+        /* Only now: the service may have advanced the journal until it was stopped. */
+        if ((r = readdress_journal_load(&x->journal, e)) < 0)
                 return r;
         if (!readdress_is_open(&x->journal)) {
                 progress_print("No move is in progress on this machine.");
                 return 0;
         }
-        if (x->journal.stage > READDRESS_PROPOSED)
-                return error_set(
-                        e, EXIT_FAILED,
-                        "the move cannot be canceled, because files may already be replaced. "
-                        "If a master is off, start it and try again. Otherwise complete the move, adding "
-                        "--lost OLD-IP for a broken master, and then use the reverse mapping");
-        if (root_has("", READDRESS_HOLD)) {
-                if ((r = readdress_files(x, READDRESS_DISCARD, e)) < 0 ||
-                    (x->config && (r = member_discard(&x->etcd, e)) < 0) ||
-                    (r = readdress_start_pods(x, e)) < 0)
+        if (x->journal.stage <= READDRESS_STAGED && root_has("", READDRESS_HOLD)) {
+                if ((r = withdraw(x, e)) < 0)
                         return r;
-                if (readdress_start_services(&why) < 0) /* the agent needs its old node IP */
-                        readdress_log("warning: %s", why.message);
+                if ((r = unstage(x, e)) < 0)
+                        return r;
         }
-        if (rename(LAST_JOURNAL, READDRESS_JOURNAL) < 0 &&
-            (r = readdress_flag(READDRESS_JOURNAL, false, e)) < 0)
+        if (x->journal.stage > READDRESS_PROPOSED)
+                return refuse_cancel(e);
+        /* Last, so that an interrupted cancel can be repeated. */
+        if ((r = restore_last_journal(e)) < 0)
                 return r;
         progress_print("The move is canceled on this machine.%s",
                        x->journal.n_masters > 1
@@ -275,7 +399,9 @@ int readdress_cancel(struct error *e) {
         struct error unused;
         int r = readdress_machine_read(&x, e);
 
-        if (r == 0 && (r = cancel(&x, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = cancel(&x, e)) < 0)
                 (void)hand_over(&unused);
         return r;
 }

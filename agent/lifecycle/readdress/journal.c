@@ -58,7 +58,11 @@ int readdress_journal_load(struct readdress_journal *j, struct error *e) {
         int r = file_read(READDRESS_JOURNAL, MAPPING_TEXT_MAX, &text, &size);
 
         readdress_journal_done(j);
-        if (r == -ENOENT || (r == 0 && (r = readdress_journal_parse(text, size, j)) == 0))
+        if (r == -ENOENT)
+                return 0;
+        if (r == 0)
+                r = readdress_journal_parse(text, size, j);
+        if (r == 0)
                 return 0;
         readdress_journal_done(j);
         return error_errno(e, r, READDRESS_JOURNAL, "failed to read");
@@ -77,7 +81,9 @@ int readdress_journal_store(const struct readdress_journal *j, struct error *e) 
                       vrrp_ip_text(&j->address).v, "witness", j->witness, "masters", masters, "members",
                       (json_int_t)j->members, "lost", (json_int_t)j->lost, "previous", j->previous, "failure",
                       j->failure);
-        if (!o || json_array_size(masters) != j->n_masters || !(text = json_dumps(o, JSON_INDENT(1))))
+        if (!o || json_array_size(masters) != j->n_masters)
+                return error_memory(e);
+        if (!(text = json_dumps(o, JSON_INDENT(1))))
                 return error_memory(e);
         if ((r = file_mkdir_p(TRIARCH_STATE_DIR, 0700)) < 0 || (r = file_mkdir_p(READDRESS_DIR, 0700)) < 0 ||
             (r = file_write_text(READDRESS_JOURNAL, 0600, text)) < 0)

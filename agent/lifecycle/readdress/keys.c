@@ -20,9 +20,10 @@ static char *map_record(const struct mapping *m, const char *text) {
         CLEANUP(record_done) struct record rec = { 0 };
         CLEANUP(freep) char *config = NULL;
 
-        if (record_parse(text, strlen(text), &rec) < 0 ||
-            !(config = mapping_apply(m, generation_text(rec.current_gen))) ||
-            json_object_set_new(rec.current_gen, "config", json_string(config)) < 0)
+        if (record_parse(text, strlen(text), &rec) < 0)
+                return NULL;
+        config = mapping_apply(m, generation_text(rec.current_gen));
+        if (!config || json_object_set_new(rec.current_gen, "config", json_string(config)) < 0)
                 return NULL;
         json_decref(TAKE_PTR(rec.previous));
         return record_render(&rec);
@@ -45,8 +46,12 @@ static int begin(const char *id, const struct etcd_client *client, uint64_t *ret
                 int r = etcd_get(client, MOVE_KEY, &v, e);
 
                 *ret = v.revision;
-                if (r < 0 || (v.data && !strcmp(v.data, id)) ||
-                    (r = etcd_put_if(client, MOVE_KEY, v.revision, id, strlen(id), e)) < 0)
+                if (r < 0)
+                        return r;
+                if (v.data && !strcmp(v.data, id))
+                        return 0;
+                /* The next round reads the revision of this write, or of another master's. */
+                if ((r = etcd_put_if(client, MOVE_KEY, v.revision, id, strlen(id), e)) < 0)
                         return r;
         }
 }
@@ -57,10 +62,13 @@ static int map_key(struct readdress_journal *j, uint64_t began, const struct etc
         CLEANUP(freep) char *text = NULL;
         int r = etcd_get(client, key, &v, e);
 
-        if (r < 0 || !v.data || v.revision > began)
+        if (r < 0)
                 return r;
-        if (!(text = strcmp(key, RECORD_KEY) ? mapping_apply(&j->mapping, v.data)
-                                             : map_record(&j->mapping, v.data)))
+        if (!v.data || v.revision > began)
+                return 0;
+        text = !strcmp(key, RECORD_KEY) ? map_record(&j->mapping, v.data)
+                                        : mapping_apply(&j->mapping, v.data);
+        if (!text)
                 return error_set(e, EXIT_FAILED, "failed to parse the etcd key %s", key);
         return etcd_put_over(client, key, &v, text, strlen(text), e);
 }
@@ -99,8 +107,11 @@ int readdress_keys(struct readdress *x, struct error *e) {
 
         if (r < 0)
                 return r;
-        while ((r = map_keys(x, &client, e)) < 0 && wait_more(&w))
+        while ((r = map_keys(x, &client, e)) < 0) {
+                if (!wait_more(&w))
+                        break;
                 progress_update(&progress, &w, "for etcd", e->message);
+        }
         progress_clear();
         return r;
 }

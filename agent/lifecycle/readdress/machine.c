@@ -31,6 +31,18 @@ static int read_etcd(struct member_dirs *ret, struct error *e) {
         return r < 0 ? error_errno(e, r, ret->data, "failed to find the WAL") : 0;
 }
 
+static int check_worker(struct error *e) {
+        if (root_has("", KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"))
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "triarch does not manage this master. Run `triarch adopt` at the "
+                                 "old addresses first");
+        if (!root_has("", KUBE_KUBELET_CONF))
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this machine is not a node of a cluster. Run this command on "
+                                 "each master, witness and worker");
+        return 0;
+}
+
 int readdress_machine_read(struct readdress *x, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         int r;
@@ -38,20 +50,14 @@ int readdress_machine_read(struct readdress *x, struct error *e) {
         config_free(TAKE_PTR(x->config));
         if (geteuid() != 0)
                 return error_set(e, EXIT_PREFLIGHT, "this command must be run as root");
-        if ((r = retired_refuse("", e)) < 0 ||
-            (root_has("", TRIARCH_CONFIG_FILE) && (r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e)) < 0))
+        if ((r = retired_refuse("", e)) < 0)
                 return r;
-        if (!c || !c->cluster || !c->advertise_address) {
-                if (root_has("", KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"))
-                        return error_set(e, EXIT_PREFLIGHT,
-                                         "triarch does not manage this master. Run `triarch adopt` at the "
-                                         "old addresses first");
-                return root_has("", KUBE_KUBELET_CONF)
-                               ? 0
-                               : error_set(e, EXIT_PREFLIGHT,
-                                           "this machine is not a node of a cluster. Run this command on "
-                                           "each master, witness and worker");
-        }
+        if (!root_has("", TRIARCH_CONFIG_FILE))
+                return check_worker(e);
+        if ((r = config_load(TRIARCH_CONFIG_FILE, NULL, &c, e)) < 0)
+                return r;
+        if (!c->cluster || !c->advertise_address)
+                return check_worker(e);
         if (c->etcd_external.endpoints.n)
                 return error_set(e, EXIT_PREFLIGHT,
                                  "this command cannot move a cluster with an external etcd. Keep the old "

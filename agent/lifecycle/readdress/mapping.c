@@ -169,8 +169,10 @@ static int add_ranges(const struct parser *p, const struct range *from, const st
                         return FAIL(p, p->line,
                                     "the two ranges differ in size. Give each old address exactly one new "
                                     "address");
-                if ((r = add_pair(p, &pair)) < 0 || last)
+                if ((r = add_pair(p, &pair)) < 0)
                         return r;
+                if (last)
+                        return 0;
         }
 }
 
@@ -182,7 +184,8 @@ static int parse_line(const struct parser *p, char *line) {
         line[strcspn(line, "#")] = '\0';
         if (lookalike_find(line, strlen(line), lookalike, sizeof lookalike))
                 return FAIL(p, line, "%s. Use ASCII characters", lookalike);
-        if ((arrow = strstr(line, "->")) || (arrow = strstr(line, "=>")))
+        arrow = strstr(line, "->") ?: strstr(line, "=>");
+        if (arrow)
                 memset(arrow, ' ', 2);
         if (!(old = strtok_r(line, SEPARATORS, &rest)))
                 return 0;

@@ -26,12 +26,17 @@ static bool is_image_name(const char *text, const char *s) {
 }
 
 const char *mapping_next_address(const char *text, const char *s, struct vrrp_ip *ret, size_t *ret_size) {
-        for (; *s; s++)
-                if ((s == text || (!isalnum((unsigned char)s[-1]) && s[-1] != '.')) &&
-                    ((*ret_size = address_of(s, "0123456789.", ret)) ||
-                     (*ret_size = address_of(s, "0123456789abcdefABCDEF:", ret))) &&
-                    !is_image_name(text, s))
+        for (; *s; s++) {
+                const bool inside_word = s != text && (isalnum((unsigned char)s[-1]) || s[-1] == '.');
+
+                if (inside_word)
+                        continue;
+                *ret_size = address_of(s, "0123456789.", ret);
+                if (!*ret_size)
+                        *ret_size = address_of(s, "0123456789abcdefABCDEF:", ret);
+                if (*ret_size && !is_image_name(text, s))
                         return s;
+        }
         return NULL;
 }
 

@@ -49,7 +49,8 @@ static int map_message(const struct rewrite *w, struct pb_in in, const unsigned 
                                 return r;
                         pb_sub(out, f.field, &sub);
                 } else {
-                        out->failed |= !(text = map_span(w, f.data, f.size));
+                        text = map_span(w, f.data, f.size);
+                        out->failed |= !text;
                         pb_text(out, f.field, text);
                 }
         }
@@ -84,11 +85,18 @@ static int stage_database(const struct mapping *m, const char *path) {
         struct bolt bolt;
         int r;
 
-        if ((r = fd) < 0 || (r = bolt_open(fd, &bolt)) < 0 || (r = staged_begin(&f, path)) < 0 ||
-            (r = bolt_out_new(f.part.fd, &out)) < 0 ||
-            (r = bolt_buckets(&bolt, copy_bucket,
-                              &(struct rewrite){ .mapping = *m, .bolt = &bolt, .out = out })) < 0 ||
-            (r = bolt_out_end(out)) < 0)
+        if (fd < 0)
+                return fd;
+        if ((r = bolt_open(fd, &bolt)) < 0)
+                return r;
+        if ((r = staged_begin(&f, path)) < 0)
+                return r;
+        if ((r = bolt_out_new(f.part.fd, &out)) < 0)
+                return r;
+        r = bolt_buckets(&bolt, copy_bucket, &(struct rewrite){ .mapping = *m, .bolt = &bolt, .out = out });
+        if (r < 0)
+                return r;
+        if ((r = bolt_out_end(out)) < 0)
                 return r;
         return file_end(&f.part);
 }
@@ -123,7 +131,8 @@ static int copy_record(struct rewrite *w, struct pb_in record) {
                 return -EBADMSG;
         if (type.number == WAL_CRC && !w->old_crc) /* etcd has deleted the earlier files */
                 w->old_crc = w->wal.crc = (uint32_t)crc.number;
-        if ((w->old_crc = wal_crc(w->old_crc, data.data, data.size)) != crc.number)
+        w->old_crc = wal_crc(w->old_crc, data.data, data.size);
+        if (w->old_crc != crc.number)
                 return -EBADMSG;
         if (type.number == WAL_ENTRY && pb_find(pb_within(&data), ENTRY_TYPE, &kind) > 0 &&
             kind.number == WAL_CHANGES_MEMBERS) {
@@ -173,8 +182,10 @@ static int copy_records(struct rewrite *w, struct span file, bool last) {
                 size = frame & UINT64_MAX >> 8;
                 padded = size + (frame >> 56 & 7);
                 r = padded > file.size - at ? -EBADMSG : copy_record(w, pb_in(file.data + at, size));
+                if (r == -EBADMSG && last && is_torn(file, at, at + padded, crc))
+                        return 0;
                 if (r < 0)
-                        return r == -EBADMSG && last && is_torn(file, at, at + padded, crc) ? 0 : r;
+                        return r;
         }
         return 0;
 }

@@ -103,8 +103,10 @@ static void map_name(struct mapper *m, const char *key, json_t *value, char colo
         struct vrrp_ip ip;
 
         snprintf(text.v, sizeof text.v, "%s", key);
-        if (vrrp_ip_parse(replace_all(text.v, colon, ':'), &ip) < 0 ||
-            !(pair = mapping_from(&m->journal->mapping, &ip)))
+        if (vrrp_ip_parse(replace_all(text.v, colon, ':'), &ip) < 0)
+                return;
+        pair = mapping_from(&m->journal->mapping, &ip);
+        if (!pair)
                 return;
         text = vrrp_ip_text(&pair->to);
         if (!json_object_get(to, key))
@@ -119,16 +121,18 @@ static int map_config_map(struct mapper *m, const struct config_map *c, struct e
         const char *key;
         json_t *value;
 
-        if (r < 0 || is_marked(m, object, READDRESS_ANNOTATION))
+        if (r < 0)
                 return r == -ENOENT ? 0 : r;
+        if (is_marked(m, object, READDRESS_ANNOTATION))
+                return 0;
         json_object_foreach(json_object_get(object, "data"), key, value) {
                 if (c->colon)
                         map_name(m, key, value, c->colon, data);
                 else
                         map_field(m, json_object_get(object, "data"), key, data);
         }
-        if (m->failed ||
-            json_object_set(patch = new_patch(m, object, READDRESS_ANNOTATION), "data", data) < 0)
+        patch = new_patch(m, object, READDRESS_ANNOTATION);
+        if (m->failed || json_object_set(patch, "data", data) < 0)
                 return error_memory(e);
         return json_object_size(data) || c->always
                        ? kube_patch(m->kube, &ref, KUBE_PATCH_MERGE, patch, NULL, e)
@@ -198,8 +202,10 @@ static int map_daemon(struct mapper *m, const struct daemon *d, struct error *e)
         const json_t *containers = json_at(json_at(object, "spec", "template"), "spec", "containers");
         bool changes = false;
 
-        if (r < 0 || is_marked(m, object, READDRESS_ANNOTATION))
+        if (r < 0)
                 return r == -ENOENT ? 0 : r;
+        if (is_marked(m, object, READDRESS_ANNOTATION))
+                return 0;
         for (size_t i = 0; i < json_array_size(containers); i++)
                 changes |= map_field(m, json_array_get(containers, i), "env", json_array_get(containers, i));
         patch = new_patch(m, object, READDRESS_ANNOTATION);
@@ -247,8 +253,12 @@ static int update_daemon(struct mapper *m, const struct daemon *d, struct error 
         snprintf(annotation, sizeof annotation, READDRESS_ANNOTATION "-%s", d->name);
         if (is_marked(m, m->progress, annotation))
                 return 0;
-        if ((r = try_pod(m->kube, d, e)) < 0 || (r = map_daemon(m, d, e)) < 0 ||
-            (r = delete_pods(m->kube, d, e)) < 0)
+        /* First, so that no pod is deleted that could not be replaced. */
+        if ((r = try_pod(m->kube, d, e)) < 0)
+                return r;
+        if ((r = map_daemon(m, d, e)) < 0)
+                return r;
+        if ((r = delete_pods(m->kube, d, e)) < 0)
                 return r;
         return record(m, annotation, m->journal->id, e);
 }
@@ -293,8 +303,10 @@ static int map_objects(const struct readdress_journal *j, struct kube *k, struct
         int r = kube_get(k, &completion, &progress, e);
         struct mapper m = { .journal = j, .kube = k, .progress = progress };
 
-        if ((r < 0 && r != -ENOENT) || is_marked(&m, progress, READDRESS_ANNOTATION))
+        if (r < 0 && r != -ENOENT)
                 return r;
+        if (is_marked(&m, progress, READDRESS_ANNOTATION))
+                return READDRESS_COMPLETE;
         if (j->stage == READDRESS_DONE &&
             strcmp(json_text(json_at(progress, "metadata", "annotations"), READDRESS_ANNOTATION),
                    j->previous) != 0)
@@ -331,7 +343,7 @@ int readdress_objects(const struct readdress *x, struct error *e) {
         do
                 r = map_objects(&x->journal, k, e);
         while (is_temporary(r, e) && wait_more(&w));
-        if (r != 0 && admission_webhook_is_down(e))
+        if (r != READDRESS_COMPLETE && admission_webhook_is_down(e))
                 text_append(e->message, sizeof e->message,
                             ". Set `failurePolicy: Ignore` for that webhook until its pods run");
         return r;
@@ -356,13 +368,18 @@ void readdress_warn_of_services(const struct readdress *x) {
 
 int readdress_restored(struct error *e) {
         CLEANUP(readdress_done) struct readdress x = { 0 };
-        int r = readdress_journal_load(&x.journal, e);
+        int r;
 
-        if (r < 0 || x.journal.stage != READDRESS_DONE || x.journal.witness ||
-            (r = readdress_machine_read(&x, e)) < 0 || !x.config)
+        if ((r = readdress_journal_load(&x.journal, e)) < 0)
                 return r;
+        if (x.journal.stage != READDRESS_DONE || x.journal.witness)
+                return 0;
+        if ((r = readdress_machine_read(&x, e)) < 0)
+                return r;
+        if (!x.config)
+                return 0;
         r = readdress_objects(&x, e);
-        if (r == 0)
+        if (r == READDRESS_COMPLETE)
                 readdress_warn_of_services(&x);
         return r == READDRESS_INCOMPLETE ? -EIO : r;
 }

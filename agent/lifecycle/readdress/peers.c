@@ -23,7 +23,7 @@ static void read_peer(const struct readdress *x, const struct vrrp_ip *old, cons
         bool same;
 
         if (!answer->certificate) {
-                snprintf(ret->why, sizeof ret->why, "%s", answer->failure);
+                snprintf(ret->why, sizeof ret->why, "%.*s", (int)sizeof ret->why - 1, answer->failure);
                 return;
         }
         if (answer->text && readdress_journal_parse(answer->text, answer->size, &j) < 0) {
@@ -82,8 +82,8 @@ int readdress_check_included(const struct readdress_journal *j, const struct rea
         for (const struct readdress_peer *p = peers; p < peers + j->n_masters; p++)
                 for (size_t i = 0; i < j->n_masters; i++)
                         if (is_left_out(p->lost, i) && is_self(j, i))
-                                return error_file(
-                                        e, -EINPROGRESS, NULL,
+                                return error_set(
+                                        e, EXIT_FAILED,
                                         "%s has left this master out of the move with --lost. Complete the "
                                         "move on the other masters, and run `triarch master remove %s` "
                                         "there. Then run `triarch reset` here, and join again",
@@ -99,54 +99,74 @@ static bool has_arrived(const struct readdress_journal *j, const struct readdres
 /* The service outlasts such a problem, because the operator fixes it on the other master. */
 static int check_peer(const struct readdress_peer *p, struct error *e) {
         if (p->differs)
-                return error_file(e, -EINPROGRESS, NULL,
-                                  "%s has another mapping. Run `triarch cluster readdress --cancel` where "
-                                  "the mapping is wrong",
-                                  p->name);
+                return error_set(e, EXIT_FAILED,
+                                 "%s has another mapping. Run `triarch cluster readdress --cancel` where "
+                                 "the mapping is wrong",
+                                 p->name);
         if (p->verified && *p->why)
-                return error_file(
-                        e, -EINPROGRESS, NULL,
+                return error_set(
+                        e, EXIT_FAILED,
                         "the move failed on %.64s: %.800s. Fix the cause, then run the command again there",
                         p->name, p->why);
         return 0;
 }
 
-int readdress_barrier(const struct readdress *x, unsigned timeout_s, struct error *e) {
-        struct waiting w = wait_begin(timeout_s * UINT64_C(1000000), PAUSE_MS);
+struct awaited {
+        char names[512]; /* "for A, B"; "" if all masters have arrived */
+        char remedy[192];
+        const char *why; /* borrowed from a peer, or NULL */
+};
+
+/* Fills a zeroed *ret. Fails if waiting would not help. */
+static int find_awaited(const struct readdress *x, const struct readdress_peer *peers, struct awaited *ret,
+                        struct error *e) {
         const struct readdress_journal *j = &x->journal;
-        struct progress progress = { .phase = "readdress" };
-        struct readdress_peer peers[ETCD_MAX_MEMBERS];
         int r;
 
-        while (j->n_masters > 0) {
-                const char *why = NULL;
-                char what[512] = "", remedy[192] = "";
+        if ((r = readdress_check_included(j, peers, e)) < 0)
+                return r;
+        for (size_t i = 0; i < j->n_masters; i++) {
+                const struct readdress_peer *p = &peers[i];
+
+                if (is_left_out(j->lost, i) || has_arrived(j, p))
+                        continue;
+                if (!x->service) {
+                        if ((r = check_peer(p, e)) < 0)
+                                return r;
+                }
+                text_append(ret->names, sizeof ret->names, "%s%s", *ret->names ? ", " : "for ", p->name);
+                if (*p->why)
+                        ret->why = p->why;
+                if (!p->verified)
+                        snprintf(ret->remedy, sizeof ret->remedy,
+                                 ". If a master is broken, repeat the command with --lost %s on the others",
+                                 vrrp_ip_text(&j->masters[i]).v);
+        }
+        return 0;
+}
+
+enum barrier_result readdress_barrier(const struct readdress *x, unsigned timeout_s, struct error *e) {
+        struct waiting w = wait_begin(timeout_s * UINT64_C(1000000), PAUSE_MS);
+        struct progress progress = { .phase = "readdress" };
+        struct readdress_peer peers[ETCD_MAX_MEMBERS];
+
+        if (x->journal.n_masters == 0)
+                return BARRIER_PASSED;
+        for (;;) {
+                struct awaited a = { 0 };
 
                 readdress_peers(x, peers);
-                if ((r = readdress_check_included(j, peers, e)) < 0)
-                        return r;
-                for (const struct readdress_peer *p = peers; p < peers + j->n_masters; p++) {
-                        if ((j->lost >> (p - peers) & 1) || has_arrived(j, p))
-                                continue;
-                        if (!x->service && (r = check_peer(p, e)) < 0)
-                                return r;
-                        text_append(what, sizeof what, "%s%s", *what ? ", " : "for ", p->name);
-                        why = *p->why ? p->why : why;
-                        if (!p->verified)
-                                snprintf(remedy, sizeof remedy,
-                                         ". If a master is broken, repeat the command with --lost %s on the "
-                                         "others",
-                                         vrrp_ip_text(&j->masters[p - peers]).v);
+                if (find_awaited(x, peers, &a, e) < 0)
+                        return BARRIER_BLOCKED;
+                if (!*a.names)
+                        return publishes(&x->journal, peers) ? BARRIER_PASSED_AS_PUBLISHER : BARRIER_PASSED;
+                if (!x->service && wait_is_over(&w)) {
+                        error_set(e, EXIT_FAILED, "this master is waiting %s. Run the same command there%s",
+                                  a.names, a.remedy);
+                        return BARRIER_TIMED_OUT;
                 }
-                if (!*what)
-                        break;
-                if (!x->service && wait_is_over(&w))
-                        return error_file(e, -ETIME, NULL,
-                                          "this master is waiting %s. Run the same command there%s", what,
-                                          remedy);
-                text_append(what, sizeof what, "%s", remedy);
-                progress_update(&progress, &w, what, why);
+                text_append(a.names, sizeof a.names, "%s", a.remedy);
+                progress_update(&progress, &w, a.names, a.why);
                 wait_pause(wait_seconds(&w) < SLOW_AFTER_S ? PAUSE_MS : SLOW_PAUSE_MS);
         }
-        return publishes(j, peers);
 }

@@ -252,6 +252,44 @@ static int find_peers(struct readdress *x, struct error *e) {
         return x->old_site ? 0 : r;
 }
 
+static int check_idle(const struct readdress *x, const struct readdress_inventory *inv, struct error *e) {
+        if (!inv->in_rollout && !repair_is_open())
+                return 0;
+        return error_set(e, EXIT_PREFLIGHT, "%s is in progress. %s",
+                         inv->in_rollout ? "a rollout" : "a repair of etcd",
+                         vrrp_address_is_here(&x->journal.address)
+                                 ? "Complete it while all masters have their old addresses"
+                                 : "Restore the old addresses, and complete it first");
+}
+
+static int check_new_move(struct readdress *x, const struct readdress_inventory *inv, const char *config,
+                          struct error *e) {
+        int r;
+
+        if ((r = check_idle(x, inv, e)) < 0)
+                return r;
+        if ((r = check_lost(x, inv->members.n, e)) < 0)
+                return r;
+        if ((r = readdress_check_local(x, e)) < 0)
+                return r;
+        if ((r = check_pairs(x, inv, config, e)) < 0)
+                return r;
+        if ((r = check_complete(x, inv, e)) < 0)
+                return r;
+        if ((r = find_peers(x, e)) < 0)
+                return r;
+        /* Only now is x->old_site known, which decides whether the new network can be probed. */
+        if ((r = readdress_check_config(x, inv, config, e)) < 0)
+                return r;
+        warn_of_other_family(&x->journal.mapping, inv);
+        return readdress_warn_of_objects(x, inv, e);
+}
+
+static bool repeats(const struct readdress *x, const struct readdress_journal *last) {
+        return last->stage == READDRESS_DONE && readdress_id_has(last->id, &x->journal.mapping) &&
+               !a_master_has_moved(x);
+}
+
 int readdress_plan_master(struct readdress *x, const struct readdress_journal *last, struct error *e) {
         CLEANUP(readdress_inventory_done) struct readdress_inventory inv = { 0 };
         CLEANUP(secret_freep) char *config = NULL;
@@ -262,29 +300,21 @@ int readdress_plan_master(struct readdress *x, const struct readdress_journal *l
         snprintf(j->node, sizeof j->node, "%s", x->config->node_name);
         j->witness = x->config->witness;
         readdress_add_prefixes(&j->mapping, x->config);
-        if ((r = config_read_file(TRIARCH_CONFIG_FILE, &config, &size, e)) < 0 ||
-            (r = inventory_read(x->config, x->etcd.data, &inv, e)) < 0 ||
-            (r = list_masters(x, &inv.members, e)) < 0 || (r = identify(x, &inv.members, e)) < 0)
+        if ((r = config_read_file(TRIARCH_CONFIG_FILE, &config, &size, e)) < 0)
                 return r;
-        if (last->stage == READDRESS_DONE && readdress_id_has(last->id, &j->mapping) &&
-            !a_master_has_moved(x))
-                return !mapping_find_stale(&j->mapping, config)
-                               ? READDRESS_ALREADY
-                               : error_set(e, EXIT_PREFLIGHT,
-                                           "this mapping was already applied, and the configuration has "
-                                           "changed since. Use `triarch config apply` to change it again");
-        if (inv.in_rollout || repair_is_open())
-                return error_set(e, EXIT_PREFLIGHT, "%s is in progress. %s",
-                                 inv.in_rollout ? "a rollout" : "a repair of etcd",
-                                 vrrp_address_is_here(&j->address)
-                                         ? "Complete it while all masters have their old addresses"
-                                         : "Restore the old addresses, and complete it first");
-        if ((r = check_lost(x, inv.members.n, e)) < 0 || (r = readdress_check_local(x, e)) < 0 ||
-            (r = check_pairs(x, &inv, config, e)) < 0 || (r = check_complete(x, &inv, e)) < 0 ||
-            (r = find_peers(x, e)) < 0 || (r = readdress_check_config(x, &inv, config, e)) < 0)
+        if ((r = inventory_read(x->config, x->etcd.data, &inv, e)) < 0)
                 return r;
-        warn_of_other_family(&j->mapping, &inv);
-        return readdress_warn_of_objects(x, &inv, e);
+        if ((r = list_masters(x, &inv.members, e)) < 0)
+                return r;
+        if ((r = identify(x, &inv.members, e)) < 0)
+                return r;
+        if (!repeats(x, last))
+                return check_new_move(x, &inv, config, e);
+        if (mapping_find_stale(&j->mapping, config))
+                return error_set(e, EXIT_PREFLIGHT,
+                                 "this mapping was already applied, and the configuration has "
+                                 "changed since. Use `triarch config apply` to change it again");
+        return READDRESS_ALREADY;
 }
 
 int readdress_check_unchanged(const struct readdress *x, struct error *e) {

@@ -23,15 +23,24 @@ static bool pool_is_mapped(const struct mapping *m, const struct pool *old, cons
         return old->n == new->n;
 }
 
+struct pool_check {
+        struct error *e;
+        bool failed;
+};
+
 static void on_pool_finding(void *userdata, bool error, const char *text) {
+        struct pool_check *check = userdata;
+
+        check->failed |= error;
         if (error)
-                error_set(userdata, EXIT_PREFLIGHT, "%s", text);
+                error_set(check->e, EXIT_PREFLIGHT, "%s", text);
         else
                 readdress_log("warning: %s", text);
 }
 
 static int check_unused(const struct config *old, const struct config *new, struct error *e) {
         const struct vip_config *vip = config_vip(new);
+        struct pool_check check = { .e = e };
         uint8_t mac[6];
 
         for (size_t i = 0; vip && i < vip->n_addresses; i++) {
@@ -43,11 +52,10 @@ static int check_unused(const struct config *old, const struct config *new, stru
                                          "the new VIP %s is already in use on %s. Choose an unused address",
                                          vrrp_ip_text(ip).v, vip->interface);
         }
-        *e->message = '\0';
         if (vip)
                 pool_check_network(vip, &old->pool, &new->pool,
-                                   &(struct pool_findings){ on_pool_finding, e });
-        return *e->message ? -EADDRINUSE : 0;
+                                   &(struct pool_findings){ on_pool_finding, &check });
+        return check.failed ? -EADDRINUSE : 0;
 }
 
 static bool networks_hold(const char *text, const struct vrrp_ip *ip) {

@@ -142,7 +142,9 @@ int readdress_check_local(struct readdress *x, struct error *e) {
 
         node_ip_warnings(&use, readdress_warn, NULL);
         r = vrrp_ip_none(old) ? 0 : check_address(x, "node IP", old, e);
-        if (r < 0 || (r = check_kubelet(x, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = check_kubelet(x, e)) < 0)
                 return r;
         return x->config ? check_listeners(x, e) : 0;
 }

@@ -18,7 +18,7 @@
         "safe place, give this machine its old address, run `triarch reset`, and then `triarch recover "     \
         "--from SNAPSHOT`"
 
-enum { READDRESS_ALREADY = 1, READDRESS_INCOMPLETE, READDRESS_WAIT_S = 300 };
+enum { READDRESS_WAIT_S = 300 };
 
 struct readdress {
         struct readdress_journal journal;
@@ -27,7 +27,8 @@ struct readdress {
         const char *file;        /* of the mapping, for messages */
         const char *lost;        /* old addresses of masters that take no part, or NULL */
         bool service, dry_run;
-        bool old_site; /* a dry run has found that the machines still have their old addresses */
+        bool publishes; /* the last barrier has chosen this master to change etcd's keys and the objects */
+        bool old_site;  /* a dry run has found that the machines still have their old addresses */
 };
 void readdress_done(struct readdress *x);
 
@@ -60,7 +61,8 @@ int readdress_warn_of_objects(const struct readdress *x, const struct readdress_
                               struct error *e);
 
 /* plan.c, worker.c: check x->journal.mapping, and fill in the rest of the journal. They change nothing. They
- * return READDRESS_ALREADY if `last` is this move. */
+ * return a negative errno or one of these results. */
+enum readdress_plan_result { READDRESS_PLANNED, READDRESS_ALREADY /* `last` is this move */ };
 int readdress_plan_master(struct readdress *x, const struct readdress_journal *last, struct error *e);
 int readdress_plan_worker(struct readdress *x, const struct readdress_journal *last, struct error *e);
 /* Adds the masters in x->lost to those that a resumed move leaves out. The caller stores the journal. */
@@ -97,19 +99,25 @@ struct readdress_peer {
 /* Asks all masters that are not left out. ret[i] belongs to x->journal.masters[i], which may be this machine.
  */
 void readdress_peers(const struct readdress *x, struct readdress_peer ret[ETCD_MAX_MEMBERS]);
-/* Fails with -EINPROGRESS if another master continues the move without this one. */
+/* Fails if another master continues the move without this one. */
 int readdress_check_included(const struct readdress_journal *j, const struct readdress_peer *peers,
                              struct error *e);
-/* Waits until all masters have reached this machine's stage and leave out the same masters. Returns -ETIME at
- * the timeout, -EINPROGRESS if another master needs the operator, and 1 if this is the master that publishes.
- */
-int readdress_barrier(const struct readdress *x, unsigned timeout_s, struct error *e);
+enum barrier_result {
+        BARRIER_PASSED,
+        BARRIER_PASSED_AS_PUBLISHER, /* this is the first master that is neither a witness nor left out */
+        BARRIER_TIMED_OUT,           /* *e names the missing masters */
+        BARRIER_BLOCKED,             /* *e says what the operator must do on another master */
+};
+/* Waits until all masters have reached this machine's stage and leave out the same masters. A worker passes
+ * at once, and the service has no timeout. */
+enum barrier_result readdress_barrier(const struct readdress *x, unsigned timeout_s, struct error *e);
 
 /* steps.c: completes the move. All masters must have proposed it, and the caller holds phase_lock(). */
 int readdress_steps(struct readdress *x, struct error *e);
 
 /* keys.c, objects.c */
 int readdress_keys(struct readdress *x, struct error *e);
+enum readdress_objects_result { READDRESS_COMPLETE, READDRESS_INCOMPLETE };
 /* Maps every object that the API server allows. Returns READDRESS_INCOMPLETE, with the first failure in *e,
  * if objects remain, but triarch's services and the workers do not depend on them. */
 int readdress_objects(const struct readdress *x, struct error *e);

@@ -23,48 +23,58 @@ static int get(const char *server, const struct kube_ref *ref, json_t **ret, str
         return kube_get(k, ref, ret, e);
 }
 
-/* Reads the ID of the cluster's last move into the journal. Returns READDRESS_INCOMPLETE if the cluster's
- * configuration still has an old address. */
-static int read_id(struct readdress_journal *j, const char *server, struct error *e) {
+enum cluster_state {
+        CLUSTER_SILENT,   /* see *e */
+        CLUSTER_UNMAPPED, /* its configuration still has an old address */
+        CLUSTER_MAPPED,
+};
+
+/* Reads the ID of the cluster's last move into the journal. */
+static enum cluster_state read_id(struct readdress_journal *j, const char *server, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         int r = get(server, &(struct kube_ref){ "v1", "ConfigMap", "kube-system", "kubeadm-config" }, &o, e);
 
         snprintf(j->id, sizeof j->id, "%s",
                  json_text(json_at(o, "metadata", "annotations"), READDRESS_ANNOTATION));
         if (r < 0)
-                return r;
+                return CLUSTER_SILENT;
         return mapping_find_stale(&j->mapping, json_text(json_object_get(o, "data"), "ClusterConfiguration"))
-                       ? READDRESS_INCOMPLETE
-                       : 0;
+                       ? CLUSTER_UNMAPPED
+                       : CLUSTER_MAPPED;
 }
 
 /* The endpoint may be a name that still resolves to the old VIP. Then any master in the mapping will do. */
-static int ask_cluster(struct readdress_journal *j, const char *server, unsigned port,
-                       const struct waiting *w, struct error *e) {
+static enum cluster_state ask_cluster(struct readdress_journal *j, const char *server, unsigned port,
+                                      const struct waiting *w, struct error *e) {
         CLEANUP(freep) char *mapped = mapping_apply(&j->mapping, server);
         char url[CONFIG_URL_SIZE];
         struct error unused;
-        int r;
+        enum cluster_state state;
 
-        if (!mapped)
-                return error_memory(e);
-        r = read_id(j, mapped, e);
-        for (size_t i = 0; r < 0 && !strcmp(mapped, server) && i < j->mapping.n && !wait_is_over(w); i++)
-                r = read_id(j, config_url(vrrp_ip_text(&j->mapping.v[i].to).v, port, url), &unused);
-        return r;
+        if (!mapped) {
+                error_memory(e);
+                return CLUSTER_SILENT;
+        }
+        state = read_id(j, mapped, e);
+        if (strcmp(mapped, server) != 0)
+                return state;
+        for (size_t i = 0; state == CLUSTER_SILENT && i < j->mapping.n && !wait_is_over(w); i++)
+                state = read_id(j, config_url(vrrp_ip_text(&j->mapping.v[i].to).v, port, url), &unused);
+        return state;
 }
 
 /* The masters serve the VIP before they write the move's ID. */
-static int await_id(struct readdress_journal *j, const char *server, unsigned port, struct error *e) {
+static enum cluster_state await_id(struct readdress_journal *j, const char *server, unsigned port,
+                                   struct error *e) {
         const struct waiting w = wait_begin(PUBLISH_S * UINT64_C(1000000), PAUSE_MS);
         struct progress progress = { .phase = "readdress" };
-        int r = 0;
+        enum cluster_state state = CLUSTER_MAPPED;
 
         while (!readdress_id_has(j->id, &j->mapping) && wait_more(&w)) {
                 progress_update(&progress, &w, "for the masters to complete their move", NULL);
-                r = ask_cluster(j, server, port, &w, e);
+                state = ask_cluster(j, server, port, &w, e);
         }
-        return r;
+        return state;
 }
 
 static int await_cluster(struct readdress *x, unsigned port, struct error *e) {
@@ -72,6 +82,7 @@ static int await_cluster(struct readdress *x, unsigned port, struct error *e) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         CLEANUP(secret_freep) char *text = NULL;
         struct progress progress = { .phase = "readdress" };
+        enum cluster_state state;
         bool was_down = false;
         struct error why;
         size_t size;
@@ -80,17 +91,20 @@ static int await_cluster(struct readdress *x, unsigned port, struct error *e) {
         if ((r = file_read(KUBE_KUBELET_CONF, KUBECONFIG_MAX, &text, &size)) < 0 ||
             (r = pki_kubeconfig_parse(text, size, &k, why.message)) < 0)
                 return error_errno(e, r, KUBE_KUBELET_CONF, "failed to read");
-        while ((r = ask_cluster(&x->journal, k.server, port, &w, &why)) < 0 && wait_more(&w)) {
+        while ((state = ask_cluster(&x->journal, k.server, port, &w, &why)) == CLUSTER_SILENT) {
+                if (!wait_more(&w))
+                        break;
                 progress_update(&progress, &w, "for the masters, which must move first", why.message);
                 was_down = true;
         }
-        if (r == READDRESS_INCOMPLETE || (r == 0 && was_down))
-                r = await_id(&x->journal, k.server, port, &why);
-        return r < 0 ? error_set(e, EXIT_PREFLIGHT,
-                                 "the cluster does not answer at its new address: %.800s. Check the mapping, "
-                                 "and move the masters first",
-                                 why.message)
-                     : 0;
+        if (state == CLUSTER_UNMAPPED || (state == CLUSTER_MAPPED && was_down))
+                state = await_id(&x->journal, k.server, port, &why);
+        if (state != CLUSTER_SILENT)
+                return 0;
+        return error_set(e, EXIT_PREFLIGHT,
+                         "the cluster does not answer at its new address: %.800s. Check the mapping, "
+                         "and move the masters first",
+                         why.message);
 }
 
 /* Reads the node's name, and the API servers' port. */
@@ -112,10 +126,20 @@ int readdress_plan_worker(struct readdress *x, const struct readdress_journal *l
         unsigned port = API_PORT;
         int r;
 
-        if (repeats && read_id(j, NULL, e) >= 0 && !strcmp(j->id, last->id))
-                return READDRESS_ALREADY;
-        if ((r = read_worker(j, &port, e)) < 0 || (r = readdress_check_local(x, e)) < 0 || x->dry_run ||
-            (r = await_cluster(x, port, e)) < 0)
+        if (repeats) {
+                const enum cluster_state state = read_id(j, NULL, e);
+
+                if (state != CLUSTER_SILENT && !strcmp(j->id, last->id))
+                        return READDRESS_ALREADY;
+        }
+        if ((r = read_worker(j, &port, e)) < 0)
+                return r;
+        if ((r = readdress_check_local(x, e)) < 0)
+                return r;
+        /* A dry run must also work before the masters have moved. */
+        if (x->dry_run)
+                return READDRESS_PLANNED;
+        if ((r = await_cluster(x, port, e)) < 0)
                 return r;
         if (repeats && !strcmp(j->id, last->id))
                 return READDRESS_ALREADY;
@@ -124,7 +148,7 @@ int readdress_plan_worker(struct readdress *x, const struct readdress_journal *l
                         e, x->file, 0, 0,
                         "the masters have not moved with this mapping. Move the masters first, and use the "
                         "same file here. A worker that has missed two moves must be reset and join again");
-        return 0;
+        return READDRESS_PLANNED;
 }
 
 static int check_node(const struct readdress *x, struct error *e) {
@@ -152,7 +176,10 @@ int readdress_verify_node(const struct readdress *x, struct error *e) {
         struct progress progress = { .phase = "readdress" };
         int r;
 
-        while ((r = check_node(x, e)) < 0 && wait_more(&w))
+        while ((r = check_node(x, e)) < 0) {
+                if (!wait_more(&w))
+                        return r;
                 progress_update(&progress, &w, "for the kubelet to report its address", e->message);
-        return r;
+        }
+        return 0;
 }

@@ -1,4 +1,4 @@
-/* The start of the control plane on the recovered data. */
+/* The restart of the control plane with the recovered data. */
 #include "agent/base/clients/etcd_snapshot.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
@@ -8,6 +8,11 @@
 #include "agent/setup/init/phase.h"
 
 enum { PAUSE_MS = 100, KUBELET_S = 120 };
+
+/* All pods must restart, because their caches may be newer than the restored data. */
+int recover_pods_stop(struct recover *x, struct error *e) {
+        return control_pods_park(x->root, x->config, x->data_dir, e);
+}
 
 /* Checks that etcd is ready. No member can join before the cluster version is decided. Deciding it is a
  * write, so it also proves that etcd has a quorum. */

@@ -54,6 +54,7 @@ int recover_data_swap(struct recover *x, struct error *e);
 
 /* pods.c: until they start, the pods are parked. Their manifests then have their full paths below
  * RECOVER_DIR. */
+int recover_pods_stop(struct recover *x, struct error *e);
 int recover_etcd_start(struct recover *x, struct error *e);
 int recover_pods_start(struct recover *x, struct error *e);
 

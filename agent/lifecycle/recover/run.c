@@ -114,8 +114,7 @@ static int remove_lost(struct recover *x, struct error *e) {
 static int change_data(struct recover *x, struct error *e) {
         int r;
 
-        /* All pods must restart, because their caches may be newer than the restored data. */
-        if ((r = control_pods_park(x->root, x->config, x->data_dir, e)) < 0)
+        if ((r = recover_pods_stop(x, e)) < 0)
                 return r;
         /* Only now, because it edits the parked manifest of the API server. */
         if ((r = recover_ring_apply(x, e)) < 0)

@@ -163,16 +163,17 @@ int control_pod_unpark(const char *root, enum control_pod p, struct error *e) {
 /* ---- retired ---- */
 
 /* Copies and deletes, because the manifests directory may be a separate mount. Earlier copies are kept. */
-static int move_to_unused_name(const char *root, const struct places *at) {
+static int move_to_unused_name(const char *root, enum control_pod p) {
+        const struct places at = places_of(p);
         CLEANUP(freep) char *text = NULL;
-        char name[2 * PATH_SIZE], from[PATH_MAX], to[PATH_MAX];
+        char name[PATH_SIZE], from[PATH_MAX], to[PATH_MAX];
         size_t size;
         int r;
 
-        snprintf(name, sizeof name, "%s", at->retired);
+        memcpy(name, at.retired, sizeof name);
         for (unsigned n = 1; root_has(root, name); n++)
-                snprintf(name, sizeof name, "%s.%u", at->retired, n);
-        if (root_path(from, root, at->shown) < 0 || root_path(to, root, name) < 0)
+                snprintf(name, sizeof name, KUBE_RETIRED_DIR "/%s.%u", pods[p].file, n);
+        if (root_path(from, root, at.shown) < 0 || root_path(to, root, name) < 0)
                 return -ENAMETOOLONG;
         if ((r = file_read(from, MANIFEST_MAX, &text, &size)) < 0)
                 return r;
@@ -192,7 +193,7 @@ int control_pod_retire(const char *root, enum control_pod p, struct error *e) {
                 return r;
         if (!root_has(root, at.shown))
                 return 0;
-        if ((r = move_to_unused_name(root, &at)) < 0)
+        if ((r = move_to_unused_name(root, p)) < 0)
                 return error_errno(e, r, at.shown, "failed to move to " KUBE_RETIRED_DIR);
         printf("[retire] moved %s to " KUBE_RETIRED_DIR "\n", at.shown);
         return 0;

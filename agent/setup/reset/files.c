@@ -310,8 +310,7 @@ static int remove_kubernetes(struct reset *r, struct error *e) {
                 return k;
         if ((k = remove_pki(r, e)) < 0)
                 return k;
-        /* Last, because it deletes the manifest that tells a repeated reset that these files are triarch's.
-         */
+        /* Last, because it deletes the manifest by which a repeated reset recognizes these files. */
         return reset_etcd_data(r, e);
 }
 

@@ -41,8 +41,7 @@ static void test_positions_are_consecutive(void **state) {
         }
 }
 
-/* Otherwise a timer or a reboot would start them in the middle of the move. The enrollment service has no
- * such condition. */
+/* Otherwise a timer or a reboot would start them in the middle of the move. */
 static void test_units_that_a_move_stops_obey_its_hold(void **state) {
         const char *unit;
 
@@ -50,8 +49,7 @@ static void test_units_that_a_move_stops_obey_its_hold(void **state) {
         for (size_t i = 0; (unit = unit_in_sequence(UNITS_READDRESS_STOP, i)); i++) {
                 CLEANUP(freep) char *text = unit_file(unit);
 
-                if (strcmp(unit, UNIT_ENROLL) != 0 && strcmp(unit, UNIT_ENROLL_SOCKET) != 0)
-                        assert_contains(text, "!/var/lib/triarch/readdress/hold\n");
+                assert_contains(text, "!/var/lib/triarch/readdress/hold\n");
         }
 }
 

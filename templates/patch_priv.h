@@ -15,10 +15,9 @@ struct tmpl_patching {
 /* Sets the error to "FILE:LINE: PATH: ..." and returns -EINVAL. */
 int tmpl_patch_fail(struct tmpl_patching *p, const struct ynode *at, const char *fmt, ...) PRINTF_LIKE(3, 4);
 
-/* Apply a patch. The two merge functions consume it: nodes that move into the target become NULL in the
+/* Apply a patch. The strategic merge consumes it: nodes that move into the target become NULL in the
  * patch. */
 int tmpl_patch_strategic(struct tmpl_patching *p, struct ynode *target, struct ynode *patch);
-int tmpl_patch_merge(struct tmpl_patching *p, struct ynode **target, struct ynode *patch);
 int tmpl_patch_json(struct tmpl_patching *p, struct ynode **target, const struct ynode *patch);
 
 #endif

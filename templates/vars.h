@@ -43,9 +43,6 @@ void tmpl_vars_done(struct tmpl_vars *vars);
  * unknown name. */
 int tmpl_var(const struct tmpl_vars *vars, const char *name, size_t size, const char **ret);
 
-/* Compute the etcd variables of the etcd and kube-apiserver pods, for tmpl_vars_init() (vars_etcd.c). */
-int tmpl_vars_etcd(struct tmpl_vars *vars);
-int tmpl_vars_etcd_client(struct tmpl_vars *vars);
 bool tmpl_is_ipv6(const char *address);
 /* Returns true if the configured version and feature gates have the trait. */
 bool tmpl_vars_has(const struct tmpl_vars *vars, enum tmpl_trait trait);

@@ -195,9 +195,6 @@ int config_check_vips(struct config_reader *r);
 int config_check_networks(struct config_reader *r);
 int config_check_pool(struct config_reader *r);
 int config_check_kubeadm(struct config_reader *r);
-int config_check_arguments(struct config_reader *r);
-/* Rejects the flags and feature gates that would stop a component. Stored configurations are exempt. */
-int config_check_components(struct config_reader *r);
 /* Returns the reason and remedy if two groups conflict on the same interface, or NULL. Two interfaces that
  * are both unresolved count as the same. */
 const char *config_conflict(const struct vip_config *a, const struct vip_config *b);

@@ -10,7 +10,6 @@ struct warner {
 };
 
 void config_warn(const struct warner *w, const char *fmt, ...) PRINTF_LIKE(2, 3);
-void config_warn_cluster(const struct warner *w, const struct config *c);
 void config_warn_ports(const struct warner *w, const struct config *c);
 
 #endif

@@ -77,8 +77,7 @@ int check_readings_parse(const char *text, struct check_probe *v, size_t n);
 /* Derives a CHECK_FSYNC reading from two copies of etcd's metrics. Pure. */
 struct check_reading check_fsync_reading(const char *before, const char *after);
 
-/* The parts of check_probes_run() in ping.c and metrics.c. */
-void check_ping(struct check_probe *p);
+/* The parts of check_probes_run() in metrics.c. */
 void check_session(struct check_probe *p);
 void check_fsync(struct check_probe *p);
 

@@ -1,6 +1,11 @@
 /* The glue that feeds probe results into the health state and passes the health status to the routers. */
 #include "agent/base/common/monotonic.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/util/file.h"
 #include "agent/failover/daemon/links.h"
+#include "agent/failover/daemon/priv.h"
+#include "agent/failover/daemon/services.h"
+#include "agent/failover/health/kubelet_probe.h"
 
 enum {
         ACCURACY_US = 1,
@@ -9,6 +14,121 @@ enum {
         API_SERVER_BODY = 16384, /* one line for each of about 40 checks, plus those of add-on API servers */
         WITHHELD_US = 5000000,
 };
+
+/* ---- the cluster's identity ---- */
+
+/* The agent's side of the cluster identity check. A fault fails this master and takes all addresses from it.
+ * The health status alone would not do that, because a failed master holds the VIP if no other can. */
+
+enum { IDENTITY_EVERY_US = 250000, IDENTITY_ACCURACY_US = 100000 };
+
+static void apply_identity(struct agent *a) {
+        const bool fault = identity_is_fault(a->identity.state);
+        char text[HEALTH_REASON] = "the cluster identity check no longer fails";
+
+        if (fault)
+                snprintf(text, sizeof text,
+                         "the cluster identity check fails, so this master holds no address: %s",
+                         a->identity.reason);
+        agent_note(a, fault ? LOG_ERR : LOG_NOTICE, "notice", text);
+        for (size_t i = 0; i < a->n_groups; i++)
+                agent_group_standby(&a->groups[i], a->groups[i].standby);
+        if (a->services)
+                services_place(a->services);
+}
+
+/* The last result stands while triarch-watch.service restarts and has none. */
+static int on_identity_timer(sd_event_source *s, uint64_t usec, void *userdata) {
+        struct agent *a = userdata;
+        const bool had_fault = identity_is_fault(a->identity.state);
+        struct identity latest;
+
+        (void)usec;
+        sd_event_source_set_time_relative(s, IDENTITY_EVERY_US);
+        sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
+        if (!identity_read("", &latest) || latest.state == IDENTITY_UNVERIFIED)
+                return 0;
+        a->identity = latest;
+        if (identity_is_fault(latest.state) != had_fault)
+                apply_identity(a);
+        return 0;
+}
+
+static int identity_init(struct agent *a) {
+        if (!a->config->cluster)
+                return 0;
+        if (access(TRIARCH_CLUSTER_UID, F_OK) == 0)
+                a->identity.state = IDENTITY_UNVERIFIED;
+        return sd_event_add_time_relative(a->loop, &a->identity_timer, CLOCK_MONOTONIC, 0,
+                                          IDENTITY_ACCURACY_US, on_identity_timer, a);
+}
+
+/* The health reports have no room for another check, so the result is part of the etcd check, or of the API
+ * server's if that is disabled. An unverified identity always affects the latter, which recovers faster. */
+static void identity_amend(const struct agent *a, enum health_check c, struct health_result *r) {
+        const enum health_check carrier =
+                a->health.params.enabled[HEALTH_ETCD] ? HEALTH_ETCD : HEALTH_API_SERVER;
+
+        if (c == carrier && identity_is_fault(a->identity.state)) {
+                r->outcome = HEALTH_DOWN;
+                r->detail = a->identity.reason;
+        } else if (c == HEALTH_API_SERVER && r->outcome == HEALTH_OK &&
+                   a->identity.state == IDENTITY_UNVERIFIED) {
+                r->outcome = HEALTH_UNKNOWN;
+                r->detail = "the cluster's identity is not verified yet. If this lasts, check etcd and "
+                            "triarch-watch.service";
+        }
+}
+
+/* ---- the kubelet's probes ---- */
+
+/* The reader of KUBELET_PROBE_FILE. While that file exists, the API server check fails with its text. */
+
+enum { PROBE_FAULT_EVERY_US = 5000000 };
+
+struct reading {
+        struct agent *a;
+        char text[HEALTH_REASON];
+};
+
+static int probe_fault_work(void *arg) {
+        CLEANUP(freep) char *text = NULL;
+        struct reading *x = arg;
+
+        if (file_read(KUBELET_PROBE_FILE, sizeof x->text, &text, NULL) == 0)
+                snprintf(x->text, sizeof x->text, "%s", text);
+        return 0;
+}
+
+static void probe_fault_done(void *arg, int r) {
+        CLEANUP(freep) struct reading *x = arg;
+
+        (void)r;
+        memcpy(x->a->probe_fault, x->text, sizeof x->text);
+}
+
+static int on_probe_fault_timer(sd_event_source *s, uint64_t usec, void *userdata) {
+        struct reading *x = calloc(1, sizeof *x);
+        struct agent *a = userdata;
+
+        sd_event_source_set_time(s, usec + PROBE_FAULT_EVERY_US);
+        sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
+        if (!x)
+                return 0;
+        x->a = a;
+        if (worker_run(a->worker, &(struct worker_job){ probe_fault_work, probe_fault_done, free, x }) < 0)
+                free(x);
+        return 0;
+}
+
+static int probe_fault_init(struct agent *a) {
+        if (!a->config->cluster)
+                return 0;
+        return sd_event_add_time_relative(a->loop, &a->probe_fault_timer, CLOCK_MONOTONIC,
+                                          PROBE_FAULT_EVERY_US, 0, on_probe_fault_timer, a);
+}
+
+/* ---- the health state and its probes ---- */
 
 void agent_health_arm(struct agent *a) {
         bool at_once = a->role_changed || a->asked != 0;
@@ -80,7 +200,7 @@ static void on_report(void *userdata, enum health_check c, const struct health_r
                 result.outcome = HEALTH_ERROR;
                 result.detail = a->probe_fault;
         }
-        agent_identity_amend(a, c, &result);
+        identity_amend(a, c, &result);
         if (c == HEALTH_CLOCK)
                 health_node_clock(&a->node, clock_probe_state(a->clock));
         health_node_result(&a->node, c, &result, now);
@@ -143,7 +263,7 @@ int agent_health_init(struct agent *a) {
         };
         int r;
 
-        if ((r = open_http(a)) < 0 || (r = agent_identity_init(a)) < 0)
+        if ((r = open_http(a)) < 0 || (r = identity_init(a)) < 0)
                 return r;
         health_node_init(&a->node, &a->health, &p, &ops, a, agent_health_now());
         r = sd_event_add_time(a->loop, &a->health_timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US,
@@ -172,8 +292,7 @@ static int open_api_server(struct agent *a, const struct probe_env *env, struct 
 
         if (!h->enabled || a->config->witness)
                 return 0;
-        if ((r = check_url(h->endpoint, "health.apiServer.endpoint", e)) < 0 ||
-            (r = agent_probe_fault_init(a)) < 0)
+        if ((r = check_url(h->endpoint, "health.apiServer.endpoint", e)) < 0 || (r = probe_fault_init(a)) < 0)
                 return r;
         return http_probe_new(env, HEALTH_API_SERVER, &q, h->interval_us, true, &a->api_server);
 }

@@ -196,17 +196,12 @@ void agent_move_done(struct agent *a);
 /* health.c: derives the health status from the checks and passes it to the routers */
 int agent_health_init(struct agent *a);
 int agent_probes_open(struct agent *a, struct error *e);
-int agent_probe_fault_init(struct agent *a);
 void agent_probes_close(struct agent *a);
 /* Updates the link check (links.h). */
 void agent_health_link(struct agent *a);
 
 /* Arms the timer for the next deadline. */
 void agent_health_arm(struct agent *a);
-
-/* identity.c: the result of the cluster identity check */
-int agent_identity_init(struct agent *a);
-void agent_identity_amend(const struct agent *a, enum health_check c, struct health_result *r);
 
 /* disk.c: fails the etcd check before etcd's disk is full */
 int agent_disk_init(struct agent *a);

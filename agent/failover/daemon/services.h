@@ -77,7 +77,4 @@ void services_tick_within(struct agent_services *s, uint64_t us);
 void agent_services_reload(struct agent *a); /* reads the table in the worker */
 void services_inputs_done(struct agent_services *s);
 
-/* services_report.c. Returns `ret`, or NULL without a pool. */
-const struct report_services *agent_services_report(const struct agent *a, struct report_services *ret);
-
 #endif

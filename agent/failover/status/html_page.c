@@ -84,6 +84,105 @@ static void banner(FILE *f, const struct html_view *v, struct status_verdict *ve
         html(f, "</div></section>\n");
 }
 
+/* ---- nodes that are unreachable or not ready ---- */
+
+static void node_failure(FILE *f, const struct html_view *v, const struct loss_entry *x) {
+        const struct node_description d = report_node_describe(v->report->nodes, x);
+
+        html(f, "<li><span><b>%s</b></span><span><span class=\"reason bad\">%s</span>", x->name, d.state);
+        if (x->since) {
+                html(f, "<br>since ");
+                html_time(f, x->since, v->now_s);
+        }
+        html(f, "</span><span>%s</span><span>%s</span></li>\n", d.evidence, d.action);
+}
+
+static void node_card(FILE *f, const struct html_view *v, const struct loss_state *s) {
+        if (s->n > 0) {
+                html(f, "<ul class=\"services nodes\">\n<li "
+                        "class=\"headings\"><span>Node</span><span>State</span>"
+                        "<span>Evidence</span><span>Action</span></li>\n");
+                for (size_t i = 0; i < s->n; i++)
+                        node_failure(f, v, &s->v[i]);
+                html(f, "</ul>");
+        }
+        html(f, "<p class=\"more\">Nodes: %d. Not ready: %d. Unreachable: %d. ", (int)s->nodes,
+             (int)s->not_ready, (int)s->unreachable);
+        html_prose(f, report_nodes_limitation(s) ?: "nodeFailover is `enabled`");
+        html(f, ".</p>");
+}
+
+static void html_nodes(FILE *f, const struct html_view *v) {
+        if (!v->report->config->cluster)
+                return;
+        html_section(f, "nodes", "Nodes");
+        html(f, "<div class=\"card\">");
+        if (v->report->nodes)
+                node_card(f, v, v->report->nodes);
+        else
+                html(f, "<p class=\"more\">Unknown: <code>triarch-dns.service</code> is not running, or "
+                        "cannot reach the API.</p>");
+        html(f, "</div></section>\n");
+}
+
+/* ---- the addresses of Services ---- */
+
+static enum html_tone address_tone(const struct report_service_address *a) {
+        if (placement_drops_traffic(a->reason))
+                return HTML_BAD;
+        return a->reason == PLACED_ON_DEGRADED ? HTML_WARNING : HTML_NEUTRAL;
+}
+
+static void address(FILE *f, const struct report_services *s, const struct report_service_address *a) {
+        html(f, "<li><span class=\"ip\">%s</span><span>", vrrp_ip_text(&a->ip).v);
+        if (*a->service)
+                html(f, "<b>%s</b> %s", a->service, a->policy);
+        else
+                html(f, "%s", s->table ? "unassigned" : "Service unknown");
+        for (size_t i = 0; s->table && i < s->table->n_shared; i++)
+                if (vrrp_ip_equal(&s->table->shared[i].ip, &a->ip))
+                        html(f, "<br><b>%s</b>", s->table->shared[i].service);
+        html(f, "</span><span>%s</span><span class=\"reason %s\">%s</span></li>\n",
+             *a->owner ? a->owner : "no owner", html_tone(address_tone(a)), placement_reason_text(a->reason));
+}
+
+static void refusals(FILE *f, const struct service_table *t) {
+        char text[REFUSAL_TEXT_SIZE];
+
+        for (size_t i = 0; i < t->n_refusals; i++) {
+                html(f, "<p class=\"message warning\"><b>%s</b>: ", t->refusals[i].service);
+                html_prose(f, refusal_text(&t->refusals[i].refusal, text));
+                html(f, "</p>\n");
+        }
+        if (t->refused > t->n_refusals)
+                html(f, "<p class=\"more\">%d more Services were refused. See their events.</p>\n",
+                     (int)(t->refused - t->n_refusals));
+}
+
+static void html_services(FILE *f, const struct html_view *v) {
+        const struct report_services *s = v->report->services;
+
+        if (!s)
+                return;
+        html_section(f, "services", "Service addresses");
+        html(f, "<div class=\"card\"><ul class=\"services\">\n"
+                "<li class=\"headings\"><span>Address</span><span>Service and traffic policy</span>"
+                "<span>Held by</span><span>Reason</span></li>\n");
+        for (size_t i = 0; i < s->n; i++)
+                address(f, s, &s->v[i]);
+        html(f, "</ul>");
+        if (s->table)
+                refusals(f, s->table);
+        if (*s->problem) {
+                html(f, "<p class=\"message bad\">This master: ");
+                html_prose(f, s->problem);
+                html(f, "</p>\n");
+        }
+        html(f, "</div></section>\n");
+}
+
+/* ---- the events, and the whole page ---- */
+
 static void event(FILE *f, const struct html_view *v, const struct history_event *e) {
         static const char *const kinds[][2] = {
                 { "state", "VIP" },

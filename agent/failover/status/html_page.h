@@ -23,8 +23,6 @@ struct html_view {
 };
 void html_vips(FILE *f, const struct html_view *v); /* html_masters.c */
 void html_masters(FILE *f, const struct html_view *v);
-void html_nodes(FILE *f, const struct html_view *v);    /* html_nodes.c */
-void html_services(FILE *f, const struct html_view *v); /* html_services.c */
 void html_rollout(FILE *f, const struct html_view *v);  /* html_rollout.c */
 void html_timeline(FILE *f, const struct html_view *v); /* html_timeline.c */
 

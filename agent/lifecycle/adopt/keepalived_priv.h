@@ -89,14 +89,8 @@ extern const size_t keepalived_n_words;
  * an instance that has no addresses. */
 int keepalived_finish_instance(struct keepalived_parsing *p, const struct kstatement *s);
 
-/* keepalived_address.c, keepalived_priority.c */
+/* keepalived_address.c */
 int keepalived_take_addresses(struct keepalived_parsing *p, const struct kstatement *s);
-int keepalived_take_state(struct keepalived_parsing *p, const struct kstatement *s);
-int keepalived_take_priority(struct keepalived_parsing *p, const struct kstatement *s);
-int keepalived_take_nopreempt(struct keepalived_parsing *p, const struct kstatement *s);
-int keepalived_take_preempt(struct keepalived_parsing *p, const struct kstatement *s);
-int keepalived_take_preempt_delay(struct keepalived_parsing *p, const struct kstatement *s);
-void keepalived_finish_election(struct keepalived_parsing *p, const struct kstatement *s);
 
 /* keepalived_packet.c */
 int keepalived_take_authentication(struct keepalived_parsing *p, const struct kstatement *s);

@@ -3,15 +3,17 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/snapshot/pack.h"
-#include "agent/lifecycle/snapshot/volumes.h"
 #include "agent/state/render/encryption.h"
 #include "agent/state/render/hidden_manifest.h"
 #include "agent/state/render/named_files.h"
 #include "agent/state/render/references.h"
 #include "agent/state/render/resolver.h"
+#include "agent/state/render/static_pod.h"
 #include "pki/kubelet.h"
+#include "templates/render.h"
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <sys/stat.h>
 
@@ -24,6 +26,74 @@ struct find {
         bool in_volume; /* logs are skipped, and the limits apply to the two counters */
         size_t files, bytes;
 };
+
+/* ---- which volumes belong in a snapshot ---- */
+
+enum volume_content {
+        VOLUME_SYSTEM,        /* the operating system, the kubelet or the database provides it */
+        VOLUME_TRANSIENT,     /* logs, sockets and temporary files: only the directory is needed */
+        VOLUME_DATA,          /* the pod writes its state there, so a copy would be inconsistent */
+        VOLUME_CONFIGURATION, /* saved */
+};
+
+/* The first match wins. */
+static const struct {
+        const char *pattern;
+        enum volume_content content;
+} places[] = {
+        { "/", VOLUME_SYSTEM },
+        { "/etc", VOLUME_SYSTEM },
+        { "/etc/hostname", VOLUME_SYSTEM },
+        { "/etc/hosts", VOLUME_SYSTEM },
+        { "/etc/localtime", VOLUME_SYSTEM },
+        { "/etc/machine-id", VOLUME_SYSTEM },
+        { "/etc/os-release", VOLUME_SYSTEM },
+        { "/etc/resolv.conf", VOLUME_SYSTEM },
+        { "/etc/ssl", VOLUME_SYSTEM },
+        { "/etc/ssl/certs", VOLUME_SYSTEM },
+        { "/dev", VOLUME_SYSTEM },
+        { "/dev/*", VOLUME_SYSTEM },
+        { "/proc", VOLUME_SYSTEM },
+        { "/proc/*", VOLUME_SYSTEM },
+        { "/sys", VOLUME_SYSTEM },
+        { "/sys/*", VOLUME_SYSTEM },
+        { "/lib/modules*", VOLUME_SYSTEM },
+        { "/usr/lib*", VOLUME_SYSTEM },
+        { "/usr/share/*", VOLUME_SYSTEM },
+        { "/var/lib/kubelet*", VOLUME_SYSTEM },
+        { "/run", VOLUME_SYSTEM },
+        { "/tmp", VOLUME_SYSTEM },
+        { "/var/log", VOLUME_SYSTEM },
+        { "/var/run", VOLUME_SYSTEM },
+        { "/run/*", VOLUME_TRANSIENT },
+        { "/tmp/*", VOLUME_TRANSIENT },
+        { "/var/log/*", VOLUME_TRANSIENT },
+        { "/var/run/*", VOLUME_TRANSIENT },
+};
+
+/* Classifies a volume. `path` is the normalized v->host_path. `of_etcd` is true if the pod is the
+ * cluster's etcd. */
+static enum volume_content classify_volume(const struct pod_volume *v, const char *path, bool of_etcd) {
+        const char *dir;
+
+        if ((of_etcd && v->writable) || !strcmp(v->name, "flexvolume-dir"))
+                return VOLUME_SYSTEM;
+        for (size_t i = 0; (dir = tmpl_ca_dir(i)); i++)
+                if (!strcmp(dir, path))
+                        return VOLUME_SYSTEM;
+        for (size_t i = 0; i < ARRAY_SIZE(places); i++)
+                if (fnmatch(places[i].pattern, path, 0) == 0)
+                        return places[i].content;
+        /* Outside /var, a writable mount is usually configuration whose readOnly was omitted. */
+        return v->writable && !strncmp(path, "/var/", 5) ? VOLUME_DATA : VOLUME_CONFIGURATION;
+}
+
+/* Tells whether a file in a saved volume is a log, such as a rotated audit log. */
+static bool is_log(const char *name) {
+        return fnmatch("*.log", name, 0) == 0 || fnmatch("*.log.*", name, 0) == 0;
+}
+
+/* ---- files and directory trees ---- */
 
 void snapshot_files_done(struct snapshot_files *f) {
         for (size_t i = 0; i < f->n; i++)
@@ -62,7 +132,7 @@ static int add_file(struct find *x, const char *path) {
 
         if (has(x->to, path))
                 return 1;
-        if (x->in_volume && snapshot_volume_is_log(path))
+        if (x->in_volume && is_log(path))
                 return 0;
         if (root_path(real, x->root, path) < 0 || stat(real, &st) < 0 || !S_ISREG(st.st_mode))
                 return 0;
@@ -253,7 +323,7 @@ static int add_volume(struct find *x, const struct pod_volume *v, bool of_etcd) 
 
         if (!*v->host_path || !reference_resolve("/", v->host_path, path))
                 return 0;
-        if ((content = snapshot_volume_content(v, path, of_etcd)) == VOLUME_CONFIGURATION)
+        if ((content = classify_volume(v, path, of_etcd)) == VOLUME_CONFIGURATION)
                 r = add_volume_files(x, path);
         if (content == VOLUME_DATA)
                 x->warn(path, "is a writable volume of a static pod. The snapshot contains only those of its "

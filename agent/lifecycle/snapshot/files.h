@@ -1,7 +1,7 @@
 /* The list of a master's files that a snapshot contains in addition to the etcd database: /etc/kubernetes
  * and /etc/triarch, the certificates directory, the kubelet's configuration, patches, the files that flags
  * and fields refer to (agent/state/render/named_files.h), most importantly the encryption keys, and the
- * configuration in the volumes of all static pods (volumes.h). The kubelet's own certificates
+ * configuration in the volumes of all static pods. The kubelet's own certificates
  * (/var/lib/kubelet/pki) are excluded: they belong to this machine only and are issued again. */
 #ifndef AGENT_SNAPSHOT_FILES_H
 #define AGENT_SNAPSHOT_FILES_H

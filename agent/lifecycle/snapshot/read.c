@@ -1,13 +1,154 @@
 #include "agent/lifecycle/snapshot/read.h"
 #include "agent/base/common/archive_lib.h"
-#include "agent/lifecycle/snapshot/source.h"
+#include "agent/base/common/error.h"
+#include "agent/base/util/file.h"
+#include "pki/seal.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <stdarg.h>
+#include <sys/stat.h>
 
 enum { BLOCK = 1 << 16 };
 /* Larger than any etcd database. Without a limit, a small malicious file could decompress to zeroes for
  * days. */
 static const uint64_t max_bytes = UINT64_C(64) << 30;
+
+/* ---- the input stream ---- */
+
+/* The input stream of a snapshot, which decrypts the file if it is encrypted. */
+struct snapshot_source {
+        const char *name; /* for messages */
+        int fd;           /* -1: read from `memory` */
+        const uint8_t *memory;
+        size_t size;
+        uint8_t head[PKI_SEAL_HEAD]; /* bytes that were read ahead */
+        size_t n_head, used;
+        uint8_t to[PKI_X25519_SIZE];
+        bool sealed;
+        struct pki_opener *opener;
+        uint8_t *block;
+        int failed; /* the first errno */
+};
+
+static ssize_t read_raw(struct snapshot_source *s, void *to, size_t room) {
+        ssize_t n;
+
+        if (s->fd < 0) {
+                size_t k = room < s->size ? room : s->size;
+
+                if (k)
+                        memcpy(to, s->memory, k);
+                s->memory += k;
+                s->size -= k;
+                return (ssize_t)k;
+        }
+        do
+                n = read(s->fd, to, room);
+        while (n < 0 && errno == EINTR);
+        return n < 0 ? -errno : n;
+}
+
+/* Reads the next bytes, starting with those that were read ahead. */
+static ssize_t read_next(void *userdata, void *to, size_t room) {
+        struct snapshot_source *s = userdata;
+        size_t left = s->n_head - s->used, n = left < room ? left : room;
+
+        if (!left)
+                return read_raw(s, to, room);
+        memcpy(to, s->head + s->used, n);
+        s->used += n;
+        return (ssize_t)n;
+}
+
+static int open_file(struct snapshot_source *s, struct error *e) {
+        struct stat st;
+
+        s->fd = open(s->name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+        if (s->fd < 0 || fstat(s->fd, &st) < 0)
+                return error_errno(e, -errno, s->name, "failed to read");
+        return S_ISREG(st.st_mode) ? 0 : error_file(e, -EINVAL, s->name, "not a regular file");
+}
+
+/* Describes the errno in `failed`. */
+static int source_error(const struct snapshot_source *s, struct error *e) {
+        if (s->failed == -EBADMSG)
+                return error_file(
+                        e, -EBADMSG, s->name,
+                        "the snapshot is truncated or was modified after it was encrypted. Use another copy");
+        return error_errno(e, s->failed, s->name, "failed to read");
+}
+
+/* Opens the file `name`, or reads from `memory` if it is not NULL. */
+static int source_open(struct snapshot_source *s, const char *name, const void *memory, size_t size,
+                       struct error *e) {
+        int r;
+
+        *s = (struct snapshot_source){ .name = name, .fd = -1, .memory = memory, .size = size };
+        if (!(s->block = malloc(BLOCK)))
+                return error_memory(e);
+        if (!memory && (r = open_file(s, e)) < 0)
+                return r;
+        while (s->n_head < sizeof s->head) {
+                ssize_t n = read_raw(s, s->head + s->n_head, sizeof s->head - s->n_head);
+
+                if (n < 0)
+                        return error_errno(e, (int)n, name, "failed to read");
+                if (n == 0)
+                        break;
+                s->n_head += (size_t)n;
+        }
+        s->sealed = s->n_head == sizeof s->head && pki_seal_to(s->head, s->to);
+        return 0;
+}
+
+/* Starts decrypting an encrypted snapshot. Returns -EACCES if `key` is NULL or does not match. */
+static int source_unseal(struct snapshot_source *s, const uint8_t *key, struct error *e) {
+        char to[PKI_SEAL_TEXT];
+        int r;
+
+        pki_seal_key_text(s->to, true, to);
+        if (!key) {
+                error_at(e, s->name, 0, 0,
+                         "the snapshot is encrypted with the public key %s. Pass the file with the private "
+                         "key to --key",
+                         to);
+                return -EACCES;
+        }
+        r = pki_opener_new(key, read_next, s, &s->opener);
+        if (r == -EACCES) {
+                error_at(e, s->name, 0, 0,
+                         "the snapshot is encrypted with the public key %s, and the given private key does "
+                         "not match it",
+                         to);
+                return r;
+        }
+        s->failed = r;
+        return r < 0 ? source_error(s, e) : 0;
+}
+
+/* Reads the next block and returns its size, or 0 at the end. *ret is valid until the next call. */
+static ssize_t source_next(struct snapshot_source *s, const void **ret) {
+        ssize_t n;
+
+        if (s->opener)
+                n = pki_opener_read(s->opener, ret);
+        else {
+                n = read_next(s, s->block, BLOCK);
+                *ret = s->block;
+        }
+        if (n < 0 && s->failed == 0)
+                s->failed = (int)n;
+        return n;
+}
+
+static void source_done(struct snapshot_source *s) {
+        pki_opener_free(s->opener);
+        closep(&s->fd);
+        secret_free_bytes(s->block, BLOCK);
+        *s = (struct snapshot_source){ .fd = -1 };
+}
+
+/* ---- the archive ---- */
 
 struct reader {
         struct snapshot_source source;
@@ -28,7 +169,7 @@ static void reader_done(struct reader *x) {
         archive_lib_unload(&x->lib);
         snapshot_sums_free(x->sums);
         free(x->kept);
-        snapshot_source_done(&x->source);
+        source_done(&x->source);
 }
 
 static int PRINTF_LIKE(3, 4) bad(const struct reader *x, struct error *e, const char *fmt, ...) {
@@ -36,7 +177,7 @@ static int PRINTF_LIKE(3, 4) bad(const struct reader *x, struct error *e, const 
         va_list ap;
 
         if (x->source.failed < 0)
-                return snapshot_source_error(&x->source, e);
+                return source_error(&x->source, e);
         va_start(ap, fmt);
         vsnprintf(text, sizeof text, fmt, ap);
         va_end(ap);
@@ -64,14 +205,14 @@ static la_ssize_t on_read(struct archive *a, void *userdata, const void **ret) {
         struct reader *x = userdata;
 
         (void)a;
-        return snapshot_source_next(&x->source, ret);
+        return source_next(&x->source, ret);
 }
 
 static int begin(struct reader *x, const char *name, const void *memory, size_t size, const uint8_t *key,
                  struct error *e) {
-        int r = snapshot_source_open(&x->source, name, memory, size, e);
+        int r = source_open(&x->source, name, memory, size, e);
 
-        if (r < 0 || (x->source.sealed && (r = snapshot_source_unseal(&x->source, key, e)) < 0) ||
+        if (r < 0 || (x->source.sealed && (r = source_unseal(&x->source, key, e)) < 0) ||
             (r = archive_lib_load(&x->lib, e)) < 0)
                 return r;
         if (snapshot_sums_new(&x->sums) < 0 || !(x->a = x->lib.archive_read_new()))
@@ -241,19 +382,19 @@ int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_vi
 
 int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE], struct snapshot_out *out,
                     struct error *e) {
-        CLEANUP(snapshot_source_done) struct snapshot_source s = { .fd = -1 };
+        CLEANUP(source_done) struct snapshot_source s = { .fd = -1 };
         const void *data;
         ssize_t n;
-        int r = snapshot_source_open(&s, path, NULL, 0, e);
+        int r = source_open(&s, path, NULL, 0, e);
 
         if (r < 0)
                 return r;
         if (!s.sealed)
                 return error_at(e, path, 0, 0, "the file is not encrypted");
-        if ((r = snapshot_source_unseal(&s, key, e)) < 0)
+        if ((r = source_unseal(&s, key, e)) < 0)
                 return r;
-        while ((n = snapshot_source_next(&s, &data)) > 0)
+        while ((n = source_next(&s, &data)) > 0)
                 if (snapshot_out_write(out, data, (size_t)n) < 0)
                         return snapshot_out_error(out, e);
-        return n < 0 ? snapshot_source_error(&s, e) : 0;
+        return n < 0 ? source_error(&s, e) : 0;
 }

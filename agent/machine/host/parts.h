@@ -92,9 +92,6 @@ int host_swap_undo(void *userdata, const char *key, const char *before, struct e
 int host_firewall_undo(void *userdata, const char *key, const char *before, struct error *why);
 int host_selinux_undo(void *userdata, const char *key, const char *before, struct error *why);
 
-/* Warns about each service or script that enables swap at boot. Returns true if there is one. */
-bool host_swap_warn_of_boot(const char *root);
-
 /* Returns NULL if br_netfilter is or can be loaded, or else a static text with the reason and a remedy. */
 #define HOST_BRIDGE_CHECK "KernelModule-br_netfilter"
 const char *host_bridge_filter_problem(const char *root);

@@ -125,10 +125,6 @@ int join_check_keys(struct join *j, struct error *e);
 int join_check_election(struct join *j, struct error *e);
 /* Writes the patches of the current generation to this machine, and adds them to its configuration. */
 int join_patches(struct join *j, struct error *e);
-/* Stores the shared files of the bundle, and checks the files that flags name. */
-int join_files(struct join *j, struct error *e);
-/* Runs join_patches(), and checks the files that the patched manifests name. */
-int join_patches_checked(struct join *j, struct error *e);
 /* Loads JOIN_CONFIG into j->config. */
 int join_load_config(struct join *j, struct error *e);
 

@@ -2,12 +2,38 @@
 #include "agent/setup/join/first_start.h"
 #include "agent/setup/join/run.h"
 #include "agent/setup/preflight/checks.h"
+#include <errno.h>
+
+/* Stores the shared files of the bundle, and checks the files that flags name. This precedes any
+ * change of etcd's members. */
+static int store_files(struct join *j, struct error *e) {
+        CLEANUP(enroll_payload_done) struct enroll_payload b = { 0 };
+        const struct key_state keys = key_state_of(j->config);
+        int r = join_payload_load(j, &b, e);
+
+        if ((r < 0 && r != -ENOENT) || (r = ring_store(j->root, j->config->cert_dir, &b.keys, e)) < 0 ||
+            (r = ring_install(j->root, j->config->cert_dir, &keys, e)) < 0 ||
+            (r = file_set_store(j->root, &b.files, e)) < 0)
+                return r;
+        if (r > 0)
+                printf("[join] stored %zu shared file%s in %s\n", b.files.n, b.files.n == 1 ? "" : "s",
+                       b.files.dir);
+        host_identity_check(j->root, b.machine);
+        return preflight_run_files(&j->ctx, b.digests, e);
+}
+
+/* Runs join_patches(), and checks the files that the patched manifests name. */
+static int step_patches(struct join *j, struct error *e) {
+        int r = join_patches(j, e);
+
+        return r < 0 || !j->config->patches_dir ? r : preflight_run_files(&j->ctx, NULL, e);
+}
 
 static int step_host(struct join *j, struct error *e) {
         int r;
 
         if ((r = join_install(j, e)) < 0 || (r = preflight_run_joined(&j->ctx, e)) < 0 ||
-            (r = join_files(j, e)) < 0)
+            (r = store_files(j, e)) < 0)
                 return r;
         return phase_run(&j->ctx, "host", e);
 }
@@ -44,7 +70,7 @@ static int step_etcd_add(struct join *j, struct error *e) {
 
         if ((!external || join_has(j->root, JOIN_REPLACES)) &&
             ((r = join_check_election(j, e)) < 0 || (r = join_check_generation(j, e)) < 0 ||
-             (r = join_patches_checked(j, e)) < 0))
+             (r = step_patches(j, e)) < 0))
                 return r;
         if ((r = join_replace_and_add(j, e)) < 0)
                 return r;

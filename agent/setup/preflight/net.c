@@ -1,6 +1,7 @@
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/config/node_ip.h"
+#include "agent/failover/services/availability.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/addon.h"
 #include "vrrp/link/neighbour.h"
@@ -8,6 +9,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>
+#include <netdb.h>
 
 /* Three default advertisement intervals of other vendors' routers take 3 s, but triarch and most other
  * routers advertise at least once per second. */
@@ -245,4 +247,64 @@ void preflight_vrid(struct preflight *p, const struct preflight_check *c) {
                 preflight_add(p, PREFLIGHT_WARNING, c->name,
                               "failed to check whether the virtual router ID %u is in use on %s: %s",
                               vip->vrid, vip->interface, strerror(-r));
+}
+
+/* Checks that controlPlaneEndpoint resolves to the VIP, because kubeconfigs, kubelets and kube-proxy
+ * connect to that name. If the name does not resolve at all, the phase host adds it to /etc/hosts. */
+void preflight_endpoint(struct preflight *p, const struct preflight_check *c) {
+        const struct config *config = p->ctx->config;
+        const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+        const struct vip_config *v = config_vip(config);
+        struct addrinfo *list = NULL;
+        struct vrrp_ip ip;
+
+        if (!v || !config->endpoint_host || vrrp_ip_parse(config->endpoint_host, &ip) == 0 ||
+            getaddrinfo(config->endpoint_host, NULL, &hints, &list) != 0)
+                return;
+        for (const struct addrinfo *a = list; a; a = a->ai_next) {
+                struct sockaddr_storage sa = { 0 };
+
+                memcpy(&sa, a->ai_addr, a->ai_addrlen);
+                ip = vrrp_ip_of_sockaddr(&sa);
+                if (vrrp_ip_none(&ip) || config_is_vip(v, &ip))
+                        continue;
+                preflight_add(p, c->level, c->name,
+                              "%s (controlPlaneEndpoint) resolves to %s, not to the VIP %s, so clients would "
+                              "not connect to the VIP. Correct DNS or /etc/hosts, or ignore this check if "
+                              "your own proxy forwards that address to the VIP",
+                              config->endpoint_host, vrrp_ip_text(&ip).v,
+                              vrrp_ip_text(&v->addresses[0].ip).v);
+                break;
+        }
+        freeaddrinfo(list);
+}
+
+/* ---- serviceAddresses ---- */
+
+struct run {
+        struct preflight *p;
+        const struct preflight_check *check;
+};
+
+static void add_pool_finding(void *userdata, bool error, const char *text) {
+        const struct run *r = userdata;
+
+        preflight_add(r->p, error ? r->check->level : PREFLIGHT_WARNING, r->check->name, "%s", text);
+}
+
+void preflight_pool_library(struct preflight *p, const struct preflight_check *c) {
+        struct run run = { p, c };
+
+        if (p->ctx->config->pool.n > 0 && !p->ctx->worker && !p->ctx->config->witness)
+                pool_check_machine(&(struct pool_findings){ add_pool_finding, &run });
+}
+
+void preflight_pool(struct preflight *p, const struct preflight_check *c) {
+        const struct config *config = p->ctx->config;
+        const struct vip_config *vip = config_vip(config);
+        struct run run = { p, c };
+
+        if (!p->rerun && vip && vip->interface && if_nametoindex(vip->interface))
+                pool_check_network(vip, &(struct pool){ 0 }, &config->pool,
+                                   &(struct pool_findings){ add_pool_finding, &run });
 }

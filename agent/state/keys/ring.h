@@ -55,7 +55,7 @@ int ring_store(const char *root, const char *cert_dir, const struct ring *r, str
  * if it exists or encryption is off, and -ENOKEY if a key is missing. */
 int ring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e);
 
-/* ---- signers (ring_signers.c). A ring needs both signers of each record in `to` that differs from the
+/* ---- signers. A ring needs both signers of each record in `to` that differs from the
  * record in `from`, or of every record if `from` is NULL ---- */
 
 /* Returns the signer with this ID, or NULL. Borrowed. */

@@ -40,7 +40,7 @@ int reconcile_settle(struct reconcile *x, const struct vip_record *record, struc
  * reconcile_ask_others() does. */
 int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e);
 
-/* reconcile_reserve.c: returns 1 if the entry with this address is reserved. */
+/* reconcile.c: returns 1 if the entry with this address is reserved. */
 int reconcile_is_reserved(struct reconcile *x, const struct vrrp_ip *address, struct error *e);
 
 /* reconcile_lost.c: synchronizes the list of lost machines between etcd and the disk, and rotates the VIP

@@ -1,12 +1,18 @@
 /* Validation before the first file is written. It renders everything and checks that the final files are
  * consistent with everything else that is derived from the configuration. */
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/effective.h"
-#include "agent/state/render/anonymous.h"
+#include "agent/base/util/file.h"
+#include "agent/state/render/addon.h"
+#include "agent/state/render/file_set.h"
+#include "agent/state/render/pod_probe.h"
 #include "agent/state/render/profile.h"
-#include "agent/state/render/startable.h"
+#include "agent/state/render/static_pod.h"
 #include "agent/state/render/values.h"
 #include "templates/command.h"
+#include "templates/gates.h"
 #include "vrrp/link/address.h"
+#include <strings.h>
 
 static const struct {
         const char *name;
@@ -17,6 +23,161 @@ static const struct {
         { "kube-controller-manager", PART_CONTROLLER_MANAGER },
         { "kube-scheduler", PART_SCHEDULER },
 };
+
+/* ---- anonymous access ---- */
+
+/* The check that the API server's authentication configuration admits the kubelet's probes, which carry no
+ * credentials. Otherwise they fail with HTTP 401, and the kubelet kills the API server again and again. */
+
+static bool is_anonymous(const struct static_pod *pod, const struct pod_probe *p) {
+        const char *port = static_pod_flag(pod, "secure-port");
+        const struct ynode *header;
+
+        for (size_t i = 0; (header = ynode_item(p->headers, i)); i++)
+                if (!strcasecmp(ynode_text(header, "name"), "authorization"))
+                        return false;
+        return p->type == POD_PROBE_HTTP && port && p->port == strtoul(port, NULL, 10);
+}
+
+/* A missing `enabled` means false. YAML 1.1 also spells true as "yes", "y" and "on". */
+static bool is_enabled(const struct ynode *anonymous) {
+        const char *value = ynode_text(anonymous, "enabled");
+
+        return !strcasecmp(value, "true") || !strcasecmp(value, "yes") || !strcasecmp(value, "y") ||
+               !strcasecmp(value, "on");
+}
+
+/* Conditions match the whole path without its query. An empty list admits every path. */
+static bool admits(const struct ynode *conditions, const char *path) {
+        const struct ynode *condition;
+        size_t n, i;
+
+        path += *path == '/';
+        n = strcspn(path, "?");
+        for (i = 0; (condition = ynode_item(conditions, i)); i++) {
+                const char *allowed = ynode_text(condition, "path");
+
+                if (*allowed == '/' && strlen(allowed + 1) == n && !strncmp(allowed + 1, path, n))
+                        return true;
+        }
+        return i == 0;
+}
+
+static int check_authentication(const struct static_pod *pod, const char *file, const char *text, size_t size,
+                                struct error *e) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+        struct pod_probe probes[POD_PROBES_MAX];
+        size_t n = pod_probes(pod, "", probes);
+        const struct ynode *anonymous;
+
+        if (ydocs_parse(text, size, file, &docs, NULL) < 0 || docs.n == 0 ||
+            !(anonymous = ynode_get(docs.items[0], "anonymous")) || anonymous->kind != YNODE_MAP)
+                return 0;
+        for (const struct pod_probe *p = probes; p < probes + n; p++) {
+                const struct ynode *conditions = ynode_get(anonymous, "conditions");
+
+                if (!is_anonymous(pod, p))
+                        continue;
+                if (!is_enabled(anonymous))
+                        return error_at(e, file, anonymous->line, anonymous->column,
+                                        "anonymous.enabled is false, so the kubelet's %s of kube-apiserver "
+                                        "(%s) would fail with HTTP 401. "
+                                        "Allow only the probes instead: `anonymous: {enabled: true, "
+                                        "conditions: [{path: /livez}, {path: /readyz}]}`",
+                                        p->field, p->path);
+                if (!admits(conditions, p->path))
+                        return error_at(e, file, conditions->line, conditions->column,
+                                        "anonymous.conditions does not list %.*s, so the kubelet's %s of "
+                                        "kube-apiserver would fail with HTTP 401. Add this path",
+                                        (int)strcspn(p->path, "?"), p->path, p->field);
+        }
+        return 0;
+}
+
+/* Checks the file behind --authentication-config against the pod's probes, if it is in `shared` (may be NULL)
+ * or below `root`. Text that cannot be parsed passes: the API server reports that itself. */
+static int check_anonymous(const char *root, const struct file_set *shared, const struct static_pod *pod,
+                           struct error *e) {
+        const char *path = static_pod_flag(pod, "authentication-config");
+        CLEANUP(secret_freep) char *text = NULL;
+        char file[PATH_MAX];
+        const char *given = path && shared ? file_set_text_at(shared, path) : NULL;
+        size_t size;
+
+        if (given)
+                return check_authentication(pod, path, given, strlen(given), e);
+        if (!path || static_pod_host_path(pod, path, file) < POD_MOUNT_FILE ||
+            root_load(root, file, YAML_MAX_SIZE, &text, &size) < 0)
+                return 0;
+        return check_authentication(pod, file, text, size, e);
+}
+
+/* ---- whether a component would start ---- */
+
+/* Checks that a component would start with its rendered files. Unlike the checks in agent/base/config, these
+ * see the default arguments and the patches, too. Each returns 0, or a negative errno with *e filled. */
+
+enum { FLAG_SIZE = 64 };
+
+static int startable_pod(const struct config *c, const char *name, const struct static_pod *pod,
+                         struct error *e) {
+        const struct ynode *words = ynode_get(pod->container, "command");
+        size_t n = words ? words->n : 0;
+        CLEANUP(freep) struct tmpl_pair *args = calloc(n + 1, sizeof *args);
+        CLEANUP(freep) char *names = calloc(n + 1, FLAG_SIZE);
+        struct tmpl_command command = { .component = name, .version = c->kubernetes_version, .args = args };
+        char why[TMPL_REASON_SIZE];
+        struct static_pod_image image;
+        const char *value;
+
+        if (!args || !names)
+                return error_memory(e);
+        if (!strcmp(name, "etcd"))
+                command.version = static_pod_image(pod, &image) == 0 ? image.tag : "";
+        for (size_t i = 0; i < n && (value = static_pod_nth(pod, i, names + i * FLAG_SIZE)); i++) {
+                const char *flag = names + i * FLAG_SIZE;
+
+                if (*flag)
+                        args[command.n_args++] = (struct tmpl_pair){ flag, value };
+                else if (!strncmp(value, "--", 2))
+                        args[command.n_args++] = (struct tmpl_pair){ value + 2, NULL };
+        }
+        return tmpl_command_refused(&command, why, sizeof why) ? error_set(e, EXIT_INPUT, "%s: %s", name, why)
+                                                               : 0;
+}
+
+static int startable_kubelet(const struct config *c, const struct ynode *configuration, struct error *e) {
+        char why[TMPL_REASON_SIZE];
+
+        if (tmpl_gate_map_refused(c->kubernetes_version, ynode_get(configuration, "featureGates"), why,
+                                  sizeof why))
+                return error_set(e, EXIT_INPUT, "KubeletConfiguration.featureGates: %s", why);
+        return 0;
+}
+
+/* Applies the patches of the add-ons, which init would otherwise try only in its last phase. */
+static int startable_addons(const struct config *c, const struct render_values *v, struct error *e) {
+        static const char *const patched[] = { "coredns", "kube-proxy" };
+        const struct addon_source from = {
+                .config = c, .values = v, .dns_replicas = ADDON_DNS_REPLICAS, .cni_bin_dir = ""
+        };
+        const struct addon_part *part;
+        int r = 0;
+
+        if (!render_values_get(v)->n_patches || !c->endpoint_host)
+                return 0;
+        for (size_t a = 0; a < ARRAY_SIZE(patched); a++)
+                for (size_t i = 0;
+                     r == 0 && !addon_unwanted(c, patched[a]) && (part = addon_part(patched[a], i)); i++) {
+                        CLEANUP(freep) char *text = NULL;
+                        size_t size;
+
+                        r = addon_render(&from, part, &text, &size, e);
+                }
+        return r;
+}
+
+/* ---- consistency ---- */
 
 /* Checks that every address in "https://ADDRESS:PORT,..." or a plain address belongs to this machine.
  * Otherwise the component cannot listen on it. */
@@ -109,7 +270,7 @@ static int check_pod(const struct phase_ctx *ctx, size_t i, const char *text, si
         if (r == 0 && pods[i].part == PART_ETCD)
                 r = check_metrics(ctx, &pod, e);
         if (r == 0 && pods[i].part == PART_API_SERVER)
-                r = anonymous_check(ctx->root, ctx->files, &pod, e);
+                r = check_anonymous(ctx->root, ctx->files, &pod, e);
         return r < 0 || ctx->join ? r : check_probes(pods[i].name, &pod, e);
 }
 

@@ -62,6 +62,8 @@ int image_archive_check_arch(const struct image_archive *a, struct error *e);
 void image_archive_free(struct image_archive *a);
 DEFINE_CLEANUP(struct image_archive *, image_archive_free)
 struct archive_blob *image_archive_blob(const struct image_archive *a, const char *digest);
+/* Returns true if the archive has an image of exactly this name. */
+bool image_archive_has(const struct image_archive *a, const char *name);
 /* Returns the image's manifest, configuration and layers in turn, and then NULL. */
 const struct oci_blob *archive_image_blob(const struct archive_image *image, size_t i);
 /* Marks the images in `names` as wanted, or all if it is empty. Returns -ENOENT if one is missing. */
@@ -78,18 +80,5 @@ typedef int (*archive_take_fn)(void *userdata, const struct archive_blob *blob, 
 int image_archive_each(const struct image_archive *a, archive_take_fn take, void *userdata, struct error *e);
 /* Returns the number of bytes stored in `to`, 0 at the end of the blob, or a negative errno. */
 ssize_t image_archive_data(struct archive_stream *s, void *to, size_t room);
-
-/* An archive being written. It has a temporary name until it is complete, and never overwrites an existing
- * file. */
-struct archive_writer;
-int archive_writer_new(const char *file, struct archive_writer **ret, struct error *e); /* -EEXIST */
-void archive_writer_free(struct archive_writer *w); /* removes an unfinished archive */
-DEFINE_CLEANUP(struct archive_writer *, archive_writer_free)
-int archive_writer_document(struct archive_writer *w, const char *path, const char *text, struct error *e);
-int archive_writer_blob(struct archive_writer *w, const struct oci_blob *blob, struct error *e);
-int archive_writer_data(struct archive_writer *w, const void *data, size_t size, struct error *e);
-int archive_writer_end(struct archive_writer *w, struct error *e);
-/* Returns true if the archive has an image of exactly this name. */
-bool image_archive_has(const struct image_archive *a, const char *name);
 
 #endif

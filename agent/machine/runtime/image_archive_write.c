@@ -1,5 +1,5 @@
+#include "agent/machine/runtime/image_archive_write.h"
 #include "agent/base/common/archive_lib.h"
-#include "agent/machine/runtime/image_archive.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>

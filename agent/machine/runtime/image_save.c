@@ -1,6 +1,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/machine/runtime/containerd.h"
 #include "agent/machine/runtime/image_archive.h"
+#include "agent/machine/runtime/image_archive_write.h"
 #include "agent/machine/runtime/images.h"
 #include <errno.h>
 #include <jansson.h>

@@ -1,6 +1,7 @@
 /* Names of images, indexes and manifests; archives of images, whole and damaged. */
 #include "agent/base/common/archive_lib.h"
 #include "agent/machine/runtime/image_archive.h"
+#include "agent/machine/runtime/image_archive_write.h"
 #include "agent/machine/runtime/registry_auth.h"
 #include "tests/unit/seed.h"
 #include "tests/unit/tmpdir.h"

@@ -12,3 +12,7 @@ int kube_get_raw(struct kube *k, const char *path, char **ret, struct error *e) 
                 return kube_status_error(k->server, path, &reply, e);
         return (*ret = reply.body ? TAKE_PTR(reply.body) : strdup("")) ? 0 : error_memory(e);
 }
+
+bool kube_response_timed_out(const struct kube *k) {
+        return k->too_slow;
+}

@@ -192,6 +192,14 @@ static int run_probes(struct run *run, struct error *e) {
         return 0;
 }
 
+/* Shortens an API error for display, by skipping the request's path and the HTTP status. */
+static const char *without_request(const char *message) {
+        const char *status = strstr(message, "(HTTP ");
+        const char *reason = strstr(status ? status : message, ": ");
+
+        return reason ? reason + 2 : message;
+}
+
 /* Sends the request of `kubectl logs`. It runs in a thread, because a blocked port costs a timeout. */
 static void *read_log(void *userdata) {
         const struct log_reader *reader = userdata;
@@ -207,12 +215,9 @@ static void *read_log(void *userdata) {
         if (connect_api(s->config, &k, &e) < 0)
                 return NULL;
         if (kube_get_raw(k, path, &text, &e) < 0) {
-                const char *response = strstr(e.message, "(HTTP "),
-                           *reason = strstr(response ? response : e.message, ": ");
-
-                n->logs = !response && strstr(e.message, "timed out") ? CHECK_TIMEOUT : CHECK_ERROR;
+                n->logs = kube_response_timed_out(k) ? CHECK_TIMEOUT : CHECK_ERROR;
                 snprintf(n->logs_error, sizeof n->logs_error, "%.*s", CHECK_REASON_SIZE - 1,
-                         reason ? reason + 2 : e.message);
+                         without_request(e.message));
                 return NULL;
         }
         /* The kubelet reports an unreadable log file in the body, with status 200. */

@@ -6,8 +6,6 @@
 #include <openssl/err.h>
 #include <sys/stat.h>
 
-#define CURRENT_TIME "the current time is"
-
 enum { NAME_TEXT = 200, TIME_TEXT = 32 };
 
 static const char remove_leaf[] = "remove the file so that triarch can recreate it";
@@ -81,15 +79,19 @@ static int check_validity(const struct pki_check *c, struct pki_error *e) {
             !pki_cert_time(X509_get0_notAfter(c->crt), &to))
                 return pki_fail(e, -EINVAL, c->path, remedy_for(c),
                                 "failed to parse the certificate's validity period");
+        if (from <= c->now && c->now <= to)
+                return 0;
         if (c->now < from)
-                return pki_fail(e, -EINVAL, c->path, "check this machine's clock",
-                                "the certificate is not valid until %s, and " CURRENT_TIME " %s",
-                                time_text(from, a), time_text(c->now, b));
-        if (c->now > to)
-                return pki_fail(e, -EINVAL, c->path, remedy_for(c),
-                                "the certificate expired at %s, and " CURRENT_TIME " %s", time_text(to, a),
-                                time_text(c->now, b));
-        return 0;
+                pki_fail(e, -EINVAL, c->path, "check this machine's clock",
+                         "the certificate is not valid until %s, and the current time is %s",
+                         time_text(from, a), time_text(c->now, b));
+        else
+                pki_fail(e, -EINVAL, c->path, remedy_for(c),
+                         "the certificate expired at %s, and the current time is %s", time_text(to, a),
+                         time_text(c->now, b));
+        if (e)
+                e->outside_validity = true;
+        return -EINVAL;
 }
 
 static bool has_attribute(const X509_NAME *name, int nid, const char *value) {
@@ -224,8 +226,4 @@ int pki_check_private(const char *path, mode_t mode, struct pki_error *e) {
         return pki_fail(e, -EINVAL, path, remedy,
                         "the file contains a private key but has the insecure mode %04o",
                         (unsigned)st.st_mode & 07777);
-}
-
-bool pki_check_failed_on_time(const struct pki_error *e) {
-        return strstr(e->reason, CURRENT_TIME) != NULL;
 }

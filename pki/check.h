@@ -28,7 +28,5 @@ enum { PKI_ANY_MODE = 07777 };
 /* Returns -EINVAL if the file has permissions beyond `mode`, or if its owner is neither root nor the
  * current user. PKI_ANY_MODE skips both checks. */
 int pki_check_private(const char *path, mode_t mode, struct pki_error *e);
-/* Tests whether a certificate was rejected because it has expired or is not valid yet. */
-bool pki_check_failed_on_time(const struct pki_error *e);
 
 #endif

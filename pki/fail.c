@@ -11,6 +11,7 @@ int pki_fail(struct pki_error *e, int r, const char *file, const char *remedy, c
                 return r;
         snprintf(e->file, sizeof e->file, "%s", file ? file : "");
         snprintf(e->remedy, sizeof e->remedy, "%s", remedy ? remedy : "");
+        e->outside_validity = false;
         va_start(ap, fmt);
         vsnprintf(e->reason, sizeof e->reason, fmt, ap);
         va_end(ap);

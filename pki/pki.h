@@ -20,9 +20,10 @@
 #include <time.h>
 
 struct pki_error {
-        char file[PATH_MAX]; /* "" if the error is not about a file */
-        char reason[512];    /* what is wrong, with the value */
-        char remedy[256];    /* how to fix it; "" if obvious */
+        char file[PATH_MAX];   /* "" if the error is not about a file */
+        char reason[512];      /* what is wrong, with the value */
+        char remedy[256];      /* how to fix it; "" if obvious */
+        bool outside_validity; /* a certificate has expired, or is not valid yet */
 };
 
 enum pki_alg { PKI_ECDSA_P256, PKI_ECDSA_P384, PKI_RSA_2048, PKI_RSA_3072, PKI_RSA_4096 };

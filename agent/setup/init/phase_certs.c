@@ -5,7 +5,6 @@
 #include "agent/machine/host/parts.h"
 #include "agent/setup/init/phase.h"
 #include "agent/setup/init/provided.h"
-#include "pki/check.h"
 #include "pki/install.h"
 #include "pki/kubelet.h"
 #include "pki/pair.h"
@@ -191,7 +190,7 @@ int phase_certs_check(const struct phase_ctx *ctx, struct error *e) {
                 r = pki_triarch_ensure(&p, (gid_t)-1, report_nothing, NULL, &pe);
         if (r >= 0 && runs_completely(ctx->config, "kubeconfig"))
                 r = pki_kubeconfig_ensure(&p, "all", report_nothing, NULL, &pe);
-        if (r >= 0 || (!*ctx->root && pki_check_failed_on_time(&pe))) /* host/time may correct the clock */
+        if (r >= 0 || (!*ctx->root && pe.outside_validity)) /* host/time may correct the clock */
                 return 0;
         return error_from_pki(e, EXIT_FAILED, &pe);
 }

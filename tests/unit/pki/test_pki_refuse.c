@@ -313,6 +313,21 @@ static void test_misfits_are_named_and_left_alone(void **state) {
         assert_all_refused(refusals, ARRAY_SIZE(refusals));
 }
 
+static void test_validity_errors_are_marked(void **state) {
+        struct pki_params p = fixture_params(*state);
+        struct fixture_log log;
+        struct pki_error e = { 0 };
+
+        assert_int_equal(fixture_all(&p, &log, &e), 0);
+        spoil_clock_early(*state, &p);
+        assert_int_equal(fixture_all(&p, &log, &e), -EINVAL);
+        assert_true(e.outside_validity);
+        p = fixture_params(*state);
+        spoil_crt_garbage(*state, &p);
+        assert_int_equal(fixture_all(&p, &log, &e), -EINVAL);
+        assert_false(e.outside_validity);
+}
+
 /* The forger itself: what it changes nothing in is kept. */
 static void test_a_good_certificate_from_elsewhere_is_kept(void **state) {
         struct pki_params p = fixture_params(*state);
@@ -437,6 +452,7 @@ int main(void) {
                 cmocka_unit_test(test_misfits_are_named_and_left_alone),
                 tmp_test(test_a_good_certificate_from_elsewhere_is_kept),
                 tmp_test(test_a_ca_with_one_above_it),
+                tmp_test(test_validity_errors_are_marked),
                 tmp_test(test_a_bundle_is_no_ca_to_begin_with),
                 tmp_test(test_names_that_are_none),
                 tmp_test(test_node_names_that_are_none),

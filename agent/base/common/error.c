@@ -43,15 +43,19 @@ static void hide_secrets(char *text) {
         hide_passwords(text);
 }
 
+/* A message may quote an earlier one, which arrives here only as text. */
+static bool has_lookalike_hint(const char *message) {
+        return strstr(message, "(U+") || strstr(message, " a U+");
+}
+
 /* Appends a hint if the invalid input, which is in the message or is the option's name, has a lookalike
  * character. */
 static void add_lookalike_hint(struct error *e) {
         size_t n = strlen(e->message);
         char what[80];
 
-        if (!strstr(e->message, "(U+") && !strstr(e->message, " a U+") &&
-            (lookalike_find(e->message, n, what, sizeof what) ||
-             lookalike_find(e->file, strlen(e->file), what, sizeof what)))
+        if (!has_lookalike_hint(e->message) && (lookalike_find(e->message, n, what, sizeof what) ||
+                                                lookalike_find(e->file, strlen(e->file), what, sizeof what)))
                 snprintf(e->message + n, sizeof e->message - n, " (%s; retype it)", what);
 }
 

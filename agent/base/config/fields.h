@@ -106,7 +106,12 @@ struct config_reader {
         bool empty_is_default; /* in kubeadm's kinds, an empty string is the same as an omitted field */
         struct config_place *places;
         size_t n_places;
+        bool needs_cluster; /* the error is a cluster's field in a file without a ClusterConfiguration */
 };
+
+/* Works like config_parse(), and also returns the reader's `needs_cluster`. */
+int config_parse_detailed(const char *text, size_t size, const char *name, const struct config_flags *flags,
+                          struct config **ret, bool *ret_needs_cluster, struct error *e);
 
 /* Declares the functions behind the ops. value*.c and read.c implement the readers, and emit.c the
  * writers. */

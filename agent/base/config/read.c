@@ -2,7 +2,6 @@
  * and free memory. */
 #include "agent/base/common/suggest.h"
 #include "agent/base/config/fields.h"
-#include "agent/base/config/validate.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -146,8 +145,11 @@ static int read_key(struct config_reader *r, const struct field *table, const st
         len = path_push(r, "%s%s", *r->path ? "." : "", f->key);
         if (!f->ops)
                 return config_fail(r, key, "this field is not supported: %s", f->refused);
-        if (f->cluster && !r->c->cluster)
-                return config_fail(r, key, CONFIG_NEEDS_CLUSTER);
+        if (f->cluster && !r->c->cluster) {
+                r->needs_cluster = true;
+                return config_fail(
+                        r, key, "this field applies only to a cluster, but there is no ClusterConfiguration");
+        }
         k = config_read_value(r, f, value, base);
         if (k == 0)
                 r->path[len] = 0;

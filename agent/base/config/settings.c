@@ -78,21 +78,31 @@ static int read_all(struct config_reader *r, const struct ydocs *docs, const str
         return config_check(r);
 }
 
-int config_parse(const char *text, size_t size, const char *name, const struct config_flags *flags,
-                 struct config **ret, struct error *e) {
+int config_parse_detailed(const char *text, size_t size, const char *name, const struct config_flags *flags,
+                          struct config **ret, bool *ret_needs_cluster, struct error *e) {
         CLEANUP(reader_done) struct config_reader r = { .file = name, .e = e };
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         int k = ydocs_parse(text, size, name, &docs, e);
 
+        *ret_needs_cluster = false;
         if (k < 0)
                 return k;
         r.c = calloc(1, sizeof *r.c);
         if (!r.c)
                 return config_no_memory(&r);
-        if ((k = read_all(&r, &docs, flags)) < 0)
+        if ((k = read_all(&r, &docs, flags)) < 0) {
+                *ret_needs_cluster = r.needs_cluster;
                 return k;
+        }
         *ret = TAKE_PTR(r.c);
         return 0;
+}
+
+int config_parse(const char *text, size_t size, const char *name, const struct config_flags *flags,
+                 struct config **ret, struct error *e) {
+        bool unused;
+
+        return config_parse_detailed(text, size, name, flags, ret, &unused, e);
 }
 
 /* Recognizes the machine's own configuration file, also in a tree under --root. */

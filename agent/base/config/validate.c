@@ -1,4 +1,5 @@
 #include "agent/base/config/validate.h"
+#include "agent/base/config/fields.h"
 #include "agent/base/config/warner.h"
 #include <errno.h>
 
@@ -10,11 +11,12 @@ int config_parse_any(const char *text, size_t size, const char *name,
         const struct warner w = { warn, userdata };
         CLEANUP(config_freep) struct config *cluster = NULL;
         struct error agent_error;
+        bool needs_cluster;
         int r = config_parse(text, size, name, &init, &cluster, e);
 
         if (cluster && cluster->witness)
                 config_warn(&w, "this file is for a witness, so " CONFIG_INIT_REJECTS);
-        if (config_parse(text, size, name, &agent, ret, &agent_error) == 0) {
+        if (config_parse_detailed(text, size, name, &agent, ret, &needs_cluster, &agent_error) == 0) {
                 if (r == -EINVAL && (*ret)->vips.n > 0)
                         config_warn(
                                 &w,
@@ -31,8 +33,7 @@ int config_parse_any(const char *text, size_t size, const char *name,
                             "reject it: %s",
                             agent_error.message);
                 *ret = TAKE_PTR(cluster);
-        } else if (strcmp(e->message, agent_error.message) != 0 &&
-                   !strstr(agent_error.message, CONFIG_NEEDS_CLUSTER))
+        } else if (strcmp(e->message, agent_error.message) != 0 && !needs_cluster)
                 config_warn(&w,
                             "the error below applies to `triarch init`. An agent without a cluster would "
                             "report: %s",

@@ -5,7 +5,6 @@
 
 #include "agent/base/config/settings.h"
 
-#define CONFIG_NEEDS_CLUSTER "this field applies only to a cluster, but there is no ClusterConfiguration"
 /* Each warning that predicts a failure of init contains one of these phrases. */
 #define CONFIG_INIT_REJECTS "`triarch init` would reject it"
 #define CONFIG_NEEDS_VIP    "init will need --vip"

@@ -27,6 +27,7 @@ const char *status_health_name(enum status_health h) {
         return names[h];
 }
 
+/* A master's status names its failing check only in the reason, as "CHECK: ...". */
 static bool names_check(const char *reason, const char *check) {
         return !strncmp(reason, check, strlen(check)) && reason[strlen(check)] == ':';
 }

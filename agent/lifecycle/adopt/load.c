@@ -213,16 +213,23 @@ static size_t group_at(const char *vip, unsigned line) {
         return n ? n - 1 : 0;
 }
 
+/* Returns the message from the name of the VIP's field on, or "". The checks between fields name their field
+ * only in the message. Without a match, the error points to the instance instead of its statement. */
+static const char *vip_field_of(const struct error *e) {
+        const char *path = strstr(e->message, "vip");
+        const char *dot = path ? strchr(path, '.') : NULL;
+
+        return dot ? dot + 1 : "";
+}
+
 /* Maps an error in the combined text back to its source: keepalived.conf, or a ConfigMap with its own line
  * numbers. `before` is the number of lines that precede `vip`. */
 static void blame(const struct adopt *a, const struct adopt_vip *v, const char *vip, unsigned before,
                   struct error *e) {
-        const char *at = strstr(e->message, "vip"), *dot = at ? strchr(at, '.') : NULL;
-
         if (e->line > before)
                 blame_keepalived(a,
                                  adopt_instance(a->keepalived, v->endpoint, group_at(vip, e->line - before)),
-                                 dot ? dot + 1 : "", e);
+                                 vip_field_of(e), e);
         else if (a->proxy_line && e->line >= a->proxy_line) {
                 e->line = e->column = 0; /* the text was reduced, so its lines are not the ConfigMap's */
                 snprintf(e->file, sizeof e->file, "ConfigMap kube-system/kube-proxy");

@@ -40,20 +40,26 @@ static const char *place_of(const struct digests *d, const char *component, cons
 /* Explains why a mirror alone is not enough. *e has the failure of the original host. */
 static int no_digest(const struct download *d, const char *name, int r, struct error *e) {
         const struct error cause = *e;
-        const char *remedy = strstr(cause.message, ". ");
-        bool keep_remedy = !remedy || !strstr(remedy, "--mirror");
 
         return error_file(
                 e, r, NULL,
                 "failed to get the digest of %s from its original host, and a mirror is not trusted "
-                "for digests (%.200s: %.*s). Set https_proxy, or %s --digests %s%s",
-                name, cause.file, keep_remedy ? 400 : (int)(remedy - cause.message), cause.message,
+                "for digests (%.200s: %.400s). Set https_proxy, or %s --digests %s%s",
+                name, cause.file, cause.message,
                 d->digests->file ? "add the missing line for this name to" : "give the digest with",
                 d->digests->file ? d->digests->file : "FILE",
                 strstr(name, "/flannel")
                         ? ", or choose a registry that you trust with flannel.imageRepository"
                 : strchr(name, '/') ? ", or choose a registry that you trust with --image-repository"
                                     : "");
+}
+
+/* Gets the document with the digest of `name` from the original host, although a mirror is in use. */
+static int get_despite_mirror(const struct download *d, const char *url, const char *name, char **ret,
+                              struct error *e) {
+        int r = web_get_original(d->web, url, ret, e);
+
+        return r < 0 && r != -ENOENT ? no_digest(d, name, r, e) : r;
 }
 
 static int ask_origin(const struct download *d, const char *place, const char *name, char ret[OCI_DIGEST],
@@ -64,8 +70,9 @@ static int ask_origin(const struct download *d, const char *place, const char *n
         int r;
 
         snprintf(url, sizeof url, "https://%s.sha256", place);
-        if ((r = web_get(d->web, url, &text, e)) < 0)
-                return *d->mirror->url && r != -ENOENT ? no_digest(d, name, r, e) : r;
+        r = *d->mirror->url ? get_despite_mirror(d, url, name, &text, e) : web_get(d->web, url, &text, e);
+        if (r < 0)
+                return r;
         if (digests_parse(text, url, &digests, e) < 0 || !digests_find(&digests, name, ret))
                 return error_file(e, -EBADMSG, url, "the server did not send a SHA-256 digest for %s", name);
         return 0;
@@ -134,8 +141,9 @@ static int get_document(const struct download *d, const char *source, const char
                 snprintf(digest, sizeof digest, "%s", at + 1);
         else if (!digests_find(d->digests, image, digest)) {
                 snprintf(url, sizeof url, "%s/manifests/%s", origin, strrchr(image, ':') + 1);
-                r = web_get(d->web, url, ret, e);
-                return r < 0 && r != -ENOENT && strcmp(origin, mirror) != 0 ? no_digest(d, image, r, e) : r;
+                if (strcmp(origin, mirror) != 0)
+                        return get_despite_mirror(d, url, image, ret, e);
+                return web_get(d->web, url, ret, e);
         }
         snprintf(url, sizeof url, "%s/manifests/%s", mirror, digest);
         if ((r = web_get(d->web, url, ret, e)) == -ENOENT && !at)

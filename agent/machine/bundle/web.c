@@ -38,6 +38,7 @@ struct transfer {
         const char *ca_file;  /* for hosts that have none of their own, or "" */
         const char *username; /* for messages */
         bool https_only;
+        bool origin_only; /* as in struct web_failure */
         struct store_part *part;
         char *text;
         uint64_t size, max, offset;
@@ -186,6 +187,7 @@ static int outcome(const struct transfer *t, CURLcode code) {
                 return 0; /* 416: nothing is left to send */
         /* The query of a redirect may have a signature. */
         snprintf(shown, sizeof shown, "%.*s", (int)strcspn(current_url(t), "?"), current_url(t));
+        f.origin_only = t->origin_only;
         f.detail = *t->web->why ? t->web->why : curl_easy_strerror(code);
         curl_easy_getinfo(t->web->easy, CURLINFO_HTTP_CONNECTCODE, &f.proxy_status);
         curl_easy_getinfo(t->web->easy, CURLINFO_SSL_VERIFYRESULT, &f.verify_result);
@@ -284,6 +286,7 @@ static int get_token(const struct transfer *t, const struct challenge *c, const 
                                 .ca_file = t->ca_file,
                                 .username = t->username,
                                 .https_only = basic && is_https(current_url(t)),
+                                .origin_only = t->origin_only,
                                 .max = MAX_TOKEN,
                                 .e = t->e,
                                 .since = t->since };
@@ -393,12 +396,13 @@ static int perform(struct transfer *t) {
         }
 }
 
-int web_get(struct web *h, const char *url, char **ret, struct error *e) {
+static int get_document(struct web *h, const char *url, bool origin_only, char **ret, struct error *e) {
         CLEANUP(transfer_done)
         struct transfer t = { .web = h,
                               .url = url,
                               .label = url,
                               .https_only = is_https(url),
+                              .origin_only = origin_only,
                               .max = OCI_MAX_DOCUMENT,
                               .e = e };
         int r = perform(&t);
@@ -407,6 +411,14 @@ int web_get(struct web *h, const char *url, char **ret, struct error *e) {
                 return r;
         *ret = t.size ? TAKE_PTR(t.text) : strdup("");
         return *ret ? 0 : error_memory(e);
+}
+
+int web_get(struct web *h, const char *url, char **ret, struct error *e) {
+        return get_document(h, url, false, ret, e);
+}
+
+int web_get_original(struct web *h, const char *url, char **ret, struct error *e) {
+        return get_document(h, url, true, ret, e);
 }
 
 int web_download(struct web *h, const struct web_file *f, const struct store *into, struct error *e) {

@@ -17,6 +17,8 @@ DEFINE_CLEANUP(struct web *, web_free)
 /* Downloads a document of at most OCI_MAX_DOCUMENT bytes. *ret is malloc'ed and NUL-terminated. A request for
  * an https URL is never redirected to http. */
 int web_get(struct web *h, const char *url, char **ret, struct error *e);
+/* Does the same for a document that must not come from the operator's mirror. *e never suggests --mirror. */
+int web_get_original(struct web *h, const char *url, char **ret, struct error *e);
 
 struct web_file {
         const char *url, *digest;

@@ -1,4 +1,5 @@
 #include "agent/machine/bundle/web_failure.h"
+#include "agent/base/util/text.h"
 #include <errno.h>
 #include <openssl/x509_vfy.h>
 
@@ -17,18 +18,31 @@ static const char *certificate_remedy(const struct web_failure *f) {
                "need the package ca-certificates";
 }
 
+/* Returns a remedy that suggests --mirror, or NULL if that cannot help. */
+static const char *mirror_remedy(const struct web_failure *f, const char *remedy) {
+        return f->origin_only ? NULL : remedy;
+}
+
+static int add_remedy(int r, const char *remedy, struct error *e) {
+        if (e && remedy)
+                text_append(e->message, sizeof e->message, ". %s", remedy);
+        return r;
+}
+
 static int failed(const struct web_failure *f, int r, const char *remedy, struct error *e) {
-        return error_file(e, r, f->url, "the download failed: %s. %s", f->detail, remedy);
+        error_file(e, r, f->url, "the download failed: %s", f->detail);
+        return add_remedy(r, remedy, e);
 }
 
 static int explain_transport(const struct web_failure *f, struct error *e) {
-        static const char network[] = "Check the network and https_proxy, or use --mirror";
+        const char *network = mirror_remedy(f, "Check the network and https_proxy, or use --mirror");
 
         if (strstr(f->detail, "wrong version number"))
-                return failed(f, -EPROTO,
-                              "The server or proxy does not use TLS. Write http:// in --mirror, "
-                              "registryMirrors or https_proxy",
-                              e);
+                return failed(
+                        f, -EPROTO,
+                        mirror_remedy(f, "The server or proxy does not use TLS. Write http:// in --mirror, "
+                                         "registryMirrors or https_proxy"),
+                        e);
         switch (f->code) {
         case CURLE_PEER_FAILED_VERIFICATION:
                 return failed(f, -EKEYREJECTED, certificate_remedy(f), e);
@@ -61,11 +75,16 @@ static int explain_transport(const struct web_failure *f, struct error *e) {
 }
 
 static int answered(const struct web_failure *f, int r, const char *remedy, struct error *e) {
-        return error_file(e, r, f->url, "the server answered with HTTP status %ld%s%s. %s", f->status,
-                          f->username ? " to the user " : "", f->username ? f->username : "", remedy);
+        error_file(e, r, f->url, "the server answered with HTTP status %ld%s%s", f->status,
+                   f->username ? " to the user " : "", f->username ? f->username : "");
+        return add_remedy(r, remedy, e);
 }
 
 static int explain_status(const struct web_failure *f, struct error *e) {
+        static const char denied[] =
+                "It denies access. If it blocks your network or region, use https_proxy, "
+                "--mirror or --image-repository. If it requires a login, " LOG_IN;
+
         switch (f->status) {
         case 401:
                 return answered(
@@ -77,13 +96,10 @@ static int explain_status(const struct web_failure *f, struct error *e) {
                         e);
         case 403:
         case 451:
-                return answered(
-                        f, -EACCES,
-                        f->username
-                                ? "Give this user permission to pull the repository"
-                                : "It denies access. If it blocks your network or region, use https_proxy, "
-                                  "--mirror or --image-repository. If it requires a login, " LOG_IN,
-                        e);
+                return answered(f, -EACCES,
+                                f->username ? "Give this user permission to pull the repository"
+                                            : mirror_remedy(f, denied),
+                                e);
         case 404:
                 return answered(f, -ENOENT, "Check the version; a mirror may also lack a recent release", e);
         case 429:
@@ -95,15 +111,21 @@ static int explain_status(const struct web_failure *f, struct error *e) {
         }
 }
 
+static int explain_proxy(const struct web_failure *f, struct error *e) {
+        const char *remedy =
+                mirror_remedy(f, "Allow this host on the proxy, add it to no_proxy, or use --mirror");
+        int r = f->proxy_status >= 500 ? -EAGAIN : -EACCES;
+
+        error_file(e, r, f->url, "the proxy answered with HTTP status %ld", f->proxy_status);
+        return add_remedy(r, remedy, e);
+}
+
 int web_failure_explain(const struct web_failure *f, struct error *e) {
         if (f->proxy_status == 407 || f->status == 407)
                 return error_file(e, -EACCES, f->url,
                                   "the proxy requires authentication (HTTP status 407). Put the correct user "
                                   "name and password into the URL in https_proxy or http_proxy");
         if (f->proxy_status >= 400)
-                return error_file(e, f->proxy_status >= 500 ? -EAGAIN : -EACCES, f->url,
-                                  "the proxy answered with HTTP status %ld. Allow this host on the proxy, "
-                                  "add it to no_proxy, or use --mirror",
-                                  f->proxy_status);
+                return explain_proxy(f, e);
         return f->code == CURLE_OK ? explain_status(f, e) : explain_transport(f, e);
 }

@@ -12,6 +12,7 @@ struct web_failure {
         long status, proxy_status; /* of the server and of CONNECT; 0: none */
         long verify_result;        /* X509_V_* */
         const char *username;      /* of the credentials that were sent, or NULL */
+        bool origin_only; /* a mirror cannot replace this server, so no remedy may suggest --mirror */
 };
 /* Fills *e. Returns -EAGAIN if another attempt may succeed, -ETIMEDOUT if the server did not answer, -ENOENT
  * if it lacks the file, -EKEYREJECTED for its certificate, or another negative errno. */

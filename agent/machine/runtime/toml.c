@@ -19,6 +19,9 @@ static size_t path_length(const char *const *path) {
         return n;
 }
 
+/* A statement that prevents adding a setting. */
+enum obstacle { OBSTACLE_NONE, OBSTACLE_ARRAY, OBSTACLE_INLINE_TABLE, OBSTACLE_VALUE, OBSTACLE_DOTTED_KEYS };
+
 /* The result of searching the whole text for a setting. */
 struct found {
         size_t value, value_size;      /* size 0: the setting is absent */
@@ -26,9 +29,20 @@ struct found {
         unsigned below;                /* first line with content below the path; 0: none */
         size_t table_end, table_begin; /* offsets of its table's header line; both 0: none */
         bool under;                    /* the path is a table, explicitly or implicitly */
-        unsigned obstacle;             /* line that prevents adding the setting; 0: none */
-        const char *why;
+        enum obstacle obstacle;
+        unsigned obstacle_line;
 };
+
+static int refuse_obstacle(const struct found *f, struct toml_error *e) {
+        static const char *const texts[] = {
+                [OBSTACLE_ARRAY] = "the setting is in an array of tables",
+                [OBSTACLE_INLINE_TABLE] = "the setting is in an inline table; rewrite it as a [table]",
+                [OBSTACLE_VALUE] = "this key holds a value, not a table",
+                [OBSTACLE_DOTTED_KEYS] = "the setting's table uses dotted keys; rewrite it as a [table]",
+        };
+
+        return refuse(e, f->obstacle_line, texts[f->obstacle]);
+}
 
 static int see_pair(struct found *f, const struct toml_place *p, const struct toml_statement *s,
                     const char *const *path, const char *text, struct toml_error *e) {
@@ -36,8 +50,8 @@ static int see_pair(struct found *f, const struct toml_place *p, const struct to
 
         if (p->array) {
                 if (toml_common(&p->table, path) == p->table.n && p->table.n < n) {
-                        f->obstacle = s->line;
-                        f->why = "the setting is in an array of tables";
+                        f->obstacle_line = s->line;
+                        f->obstacle = OBSTACLE_ARRAY;
                 }
                 return 0;
         }
@@ -46,12 +60,11 @@ static int see_pair(struct found *f, const struct toml_place *p, const struct to
                 f->below = f->below ? f->below : s->line;
         }
         if (k == p->full.n && k < n) {
-                f->obstacle = s->line;
-                f->why = text[s->value] == '{' ? "the setting is in an inline table; rewrite it as a [table]"
-                                               : "this key holds a value, not a table";
+                f->obstacle_line = s->line;
+                f->obstacle = text[s->value] == '{' ? OBSTACLE_INLINE_TABLE : OBSTACLE_VALUE;
         } else if (s->dotted && n - 1 > p->table.n && p->full.n >= n && k >= n - 1) {
-                f->obstacle = s->line;
-                f->why = "the setting's table uses dotted keys; rewrite it as a [table]";
+                f->obstacle_line = s->line;
+                f->obstacle = OBSTACLE_DOTTED_KEYS;
         }
         if (k != n || p->full.n != n)
                 return 0;
@@ -75,8 +88,8 @@ static void see_table(struct found *f, const struct toml_statement *s, const cha
                 f->table_end = s->end;
         }
         if (s->kind == TOML_ARRAY_TABLE && k == s->key.n && k < n) {
-                f->obstacle = s->line;
-                f->why = "the setting is in an array of tables";
+                f->obstacle_line = s->line;
+                f->obstacle = OBSTACLE_ARRAY;
         }
 }
 
@@ -109,7 +122,7 @@ int toml_get(const char *text, size_t size, const char *const *path, const char 
         if (r < 0)
                 return r;
         if (!f.value_size)
-                return f.obstacle && strstr(f.why, "inline table") ? refuse(e, f.obstacle, f.why) : 0;
+                return f.obstacle == OBSTACLE_INLINE_TABLE ? refuse_obstacle(&f, e) : 0;
         *ret = text + f.value;
         *ret_size = f.value_size;
         e->line = f.line;
@@ -131,8 +144,8 @@ int toml_below(const char *text, size_t size, const char *const *path, struct to
 
         if (r < 0)
                 return r;
-        if (!f.below && f.obstacle && strstr(f.why, "inline table"))
-                return refuse(e, f.obstacle, f.why);
+        if (!f.below && f.obstacle == OBSTACLE_INLINE_TABLE)
+                return refuse_obstacle(&f, e);
         if (!f.below && f.value_size && !is_empty_table(text + f.value, f.value_size))
                 f.below = f.line;
         e->line = f.below;
@@ -295,8 +308,8 @@ int toml_set(char **text, size_t *size, const char *const *path, const char *val
         }
         if (f.under)
                 return refuse(e, 0, "the setting is defined as a table");
-        if (f.obstacle)
-                return refuse(e, f.obstacle, f.why);
+        if (f.obstacle != OBSTACLE_NONE)
+                return refuse_obstacle(&f, e);
         if (f.table_end || path_length(path) == 1)
                 return add_to_table(text, size, &f, path, value);
         return add_table(text, size, path, value);

@@ -31,8 +31,13 @@ static void load_known(const struct reconcile *x, struct known *ret) {
                 (void)members_id_load(path, &ret->id);
 }
 
-static int retire(const struct reconcile *x, const struct etcd_client *by, const char *reason,
+enum removal { REMOVAL_NONE, REMOVAL_BY_RECOVERY, REMOVAL_BY_OPERATOR };
+
+/* Returns -EOWNERDEAD once the retirement is recorded, or the error that prevented it. */
+static int retire(const struct reconcile *x, const struct etcd_client *by, enum removal removal,
                   struct error *e) {
+        const char *reason = removal == REMOVAL_BY_RECOVERY ? "the cluster was recovered without it"
+                                                            : "it was removed from the masters";
         struct retired note = { 0 };
         int r;
 
@@ -50,23 +55,24 @@ int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error
         return (r = etcd_get(client, key, &v, e)) < 0 ? r : v.revision > 0;
 }
 
-/* Retires this machine if a recovery has removed it. A new machine at a lost machine's address has no
+/* Sets *ret if a recovery has removed this machine. A new machine at a lost machine's address has no
  * list, or a list from after the recovery. */
 static int check_lost(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
-                      struct error *e) {
+                      enum removal *ret, struct error *e) {
         struct lost l;
         int r = lost_read(client, &l, NULL, e);
 
         if (r < 0 || k->list.gen == 0 || k->list.gen >= l.since ||
             lost_find(&l, vrrp_ip_text(&x->self).v) < 0)
                 return r;
-        return retire(x, client, "the cluster was recovered without it", e);
+        *ret = REMOVAL_BY_RECOVERY;
+        return 0;
 }
 
-/* Retires this machine if the operator has removed it. It keeps running while it is still a member,
+/* Sets *ret if the operator has removed this machine. It keeps running while it is still a member,
  * because the quorum may depend on it. */
 static int check_removed(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
-                         struct error *e) {
+                         enum removal *ret, struct error *e) {
         struct etcd_members members;
         int r = k->id ? reconcile_marked(client, k->id, e) : 0;
 
@@ -75,14 +81,26 @@ static int check_removed(const struct reconcile *x, const struct etcd_client *cl
         for (size_t i = 0; i < members.n; i++)
                 if (members.v[i].id == k->id)
                         return 0;
-        return retire(x, client, "it was removed from the masters", e);
+        *ret = REMOVAL_BY_OPERATOR;
+        return 0;
 }
 
-static int check(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
-                 struct error *e) {
-        int r = check_lost(x, client, k, e);
+static int find_removal(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
+                        enum removal *ret, struct error *e) {
+        int r;
 
-        return r < 0 ? r : check_removed(x, client, k, e);
+        *ret = REMOVAL_NONE;
+        if ((r = check_lost(x, client, k, ret, e)) < 0)
+                return r;
+        return *ret == REMOVAL_NONE ? check_removed(x, client, k, ret, e) : 0;
+}
+
+static int retire_if_removed(const struct reconcile *x, const struct etcd_client *client,
+                             const struct known *k, struct error *e) {
+        enum removal removal;
+        int r = find_removal(x, client, k, &removal, e);
+
+        return removal == REMOVAL_NONE ? r : retire(x, client, removal, e);
 }
 
 /* Adds the lost machines to those that are asked, but only if the agent's list is newer than the one on
@@ -105,6 +123,7 @@ int reconcile_ask_others(struct reconcile *x, struct error *e) {
         struct etcd_client other = etcd_client_with(&x->files, url, OTHER_TIMEOUT_MS);
         int r = retired_refuse(x->root, e);
         bool silent = false;
+        enum removal removal;
         struct known k;
 
         if (r < 0 || x->config->etcd_external.endpoints.n)
@@ -116,9 +135,9 @@ int reconcile_ask_others(struct reconcile *x, struct error *e) {
                 if (vrrp_ip_equal(&k.list.v[i].address, &x->self))
                         continue;
                 config_url(vrrp_ip_text(&k.list.v[i].address).v, PORT_ETCD_CLIENTS, url);
-                r = check(x, &other, &k, e);
-                if (r == -EOWNERDEAD || (r < 0 && !strcmp(e->file, TRIARCH_RETIRED_FILE)))
-                        return r;
+                r = find_removal(x, &other, &k, &removal, e);
+                if (removal != REMOVAL_NONE)
+                        return retire(x, &other, removal, e);
                 silent |= r < 0;
         }
         return silent;
@@ -152,7 +171,7 @@ int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error
         /* The order matters: the mark is written before the entry is removed. A missing entry without a
          * mark means that etcd has lost its latest changes. */
         if (!vip_record_voter(ret, &x->self) &&
-            ((r = check(x, &x->client, &k, e)) < 0 || (r = enlist(x, &k, e)) < 0 ||
+            ((r = retire_if_removed(x, &x->client, &k, e)) < 0 || (r = enlist(x, &k, e)) < 0 ||
              (r = reconcile_masters(x, ret, e)) < 0))
                 return r;
         masters_note_owner(&x->client);

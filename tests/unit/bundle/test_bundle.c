@@ -535,6 +535,7 @@ static void test_download_remedies(void **state) {
                   -EKEYREJECTED,
                   "clock" },
                 { { .code = CURLE_RECV_ERROR, .proxy_status = 407 }, -EACCES, "password" },
+                { { .code = CURLE_RECV_ERROR, .proxy_status = 403 }, -EACCES, "403. Allow this host" },
                 { { .status = 403 }, -EACCES, "--image-repository" },
                 { { .status = 403, .username = "robot" }, -EACCES, "permission" },
                 { { .status = 429 }, -EAGAIN, "rate limit" },
@@ -543,8 +544,15 @@ static void test_download_remedies(void **state) {
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-                assert_int_equal(web_failure_explain(&cases[i].failure, &e), cases[i].r);
+                struct web_failure failure = cases[i].failure;
+                bool suggests_mirror;
+
+                assert_int_equal(web_failure_explain(&failure, &e), cases[i].r);
                 assert_non_null(strstr(e.message, cases[i].remedy));
+                suggests_mirror = strstr(e.message, "--mirror");
+                failure.origin_only = true;
+                assert_int_equal(web_failure_explain(&failure, &e), cases[i].r);
+                assert_int_equal(strstr(e.message, cases[i].remedy) == NULL, suggests_mirror);
         }
 }
 

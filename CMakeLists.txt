@@ -74,6 +74,10 @@ endif()
 function(triarch_library dir)
   string(REGEX REPLACE "/(.*/)?" "-" name triarch-${dir}) # without the group: triarch-agent-config
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${dir}/*.c)
+  if(dir MATCHES "^agent/cli/") # one library, because the command tree and the commands refer to each other
+    target_sources(triarch-agent-cli PRIVATE ${sources})
+    return()
+  endif()
   add_library(${name} STATIC ${sources})
   get_property(above GLOBAL PROPERTY triarch_above)
   if(dir MATCHES "^(vrrp|templates)")
@@ -161,6 +165,17 @@ triarch_library(agent/lifecycle/readdress)
 
 # cli: the commands
 triarch_library(agent/cli)
+triarch_library(agent/cli/tree)
+triarch_library(agent/cli/common)
+triarch_library(agent/cli/change)
+triarch_library(agent/cli/status)
+triarch_library(agent/cli/setup)
+triarch_library(agent/cli/operate)
+triarch_library(agent/cli/config)
+triarch_library(agent/cli/applications)
+triarch_library(agent/cli/certs)
+triarch_library(agent/cli/backup)
+triarch_library(agent/cli/diagnose)
 # The only upward reference: the rollout engine reads feature_list (agent/lifecycle/rollout/core/feature.h).
 target_link_libraries(triarch-agent-core INTERFACE $<LINK_ONLY:triarch-agent-features>)
 

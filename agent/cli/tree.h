@@ -1,6 +1,6 @@
 /* The command tree: every command with its options, description and examples. The parser, the help, shell
- * completion, triarch(8) and docs/reference/commands.md all read these tables. The tables are in the files
- * tree_*.c; tests/unit/cli/test_manual.c regenerates the documents. */
+ * completion, triarch(8) and docs/reference/commands.md all read these tables. The tables are in the folder
+ * tree/; tests/unit/cli/test_manual.c regenerates the documents. */
 #ifndef AGENT_CLI_TREE_H
 #define AGENT_CLI_TREE_H
 

@@ -19,7 +19,7 @@ former_spellings() { # FILE...
 	grep -Pzo '(triarch["\s]+|`)(upkeep["\s]+[a-z]+|config["\s]+adopt)' "$@" | tr '\0' '\n' || true
 }
 is "no hint, help or alert uses a former spelling" "" \
-	"$(former_spellings "${sources[@]}" "$top"/agent/cli/*.h "$top"/packaging/{triarch.8,monitoring/*.*} "$top/docs/reference/commands.md")"
+	"$(former_spellings "${sources[@]}" "$top"/agent/cli/{,*/}*.h "$top"/packaging/{triarch.8,monitoring/*.*} "$top/docs/reference/commands.md")"
 is "a split hint is found" $'triarch "\n"upkeep resume' "$(former_spellings <<<$'"Run triarch "\n"upkeep resume"')"
 
 cd "$dir"

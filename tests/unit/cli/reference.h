@@ -138,7 +138,7 @@ static void markdown_command(FILE *f, const struct command *c) {
 }
 
 static void reference_markdown(FILE *f) {
-        fputs("<!-- Generated from agent/cli/tree_*.c; tests/unit/cli/test_manual.c explains how to update "
+        fputs("<!-- Generated from agent/cli/tree/; tests/unit/cli/test_manual.c explains how to update "
               "it. -->\n"
               "# Command reference\n\n"
               "`triarch help COMMAND` prints the same information as this page. Every command accepts `-h` "

@@ -2,7 +2,7 @@
  * field, where kubeadm has them. */
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
-#include "agent/cli/expiration.h"
+#include "agent/cli/certs/expiration.h"
 #include "tests/unit/pki_fixture.h"
 #include "tests/unit/program.h"
 #include <time.h>

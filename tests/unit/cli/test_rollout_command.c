@@ -1,5 +1,5 @@
 /* `triarch rollout retry` and `undo` choose the right action for each kind and state of a rollout. */
-#include "agent/cli/rollout.h"
+#include "agent/cli/config/rollout.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

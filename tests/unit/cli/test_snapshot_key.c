@@ -1,5 +1,5 @@
 /* A snapshot key is found in text that went through a wiki, a mail program or a password manager. */
-#include "agent/cli/snapshot_text.h"
+#include "agent/cli/common/snapshot_text.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 

@@ -1,6 +1,6 @@
 /* Sizes and ages for people, and what status says of the last snapshot. */
-#include "agent/cli/snapshot_text.h"
-#include "agent/cli/status_snapshot.h"
+#include "agent/cli/common/snapshot_text.h"
+#include "agent/cli/status/snapshot.h"
 #include "tests/unit/tmpdir.h"
 #include <time.h>
 

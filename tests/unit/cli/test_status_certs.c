@@ -1,6 +1,6 @@
 /* How long certificates are still good for, as status tells it. */
 #include "agent/base/common/jread.h"
-#include "agent/cli/status_certs.h"
+#include "agent/cli/status/certs.h"
 #include "pki/expiry.h"
 #include "tests/unit/pki_fixture.h"
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* The path of a node's failure from the published state to `triarch status`, the page and the metrics. */
 #include "agent/base/common/jread.h"
-#include "agent/cli/status_text.h"
+#include "agent/cli/status/text.h"
 #include "agent/failover/status/html_page.h"
 #include "tests/unit/report_world.h"
 #include "tests/unit/tree_file.h"

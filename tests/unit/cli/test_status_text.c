@@ -1,6 +1,6 @@
 /* What `triarch status` prints of an agent's report, and of one that is hostile or broken. */
-#include "agent/cli/status_capacity.h"
-#include "agent/cli/status_text.h"
+#include "agent/cli/status/capacity.h"
+#include "agent/cli/status/text.h"
 #include "tests/unit/report_world.h"
 
 /* Literals of several parts, which inside a list would look like a forgotten comma. */

@@ -1,5 +1,5 @@
 /* The table printer aligns its columns, whatever the cells contain. */
-#include "agent/cli/table.h"
+#include "agent/cli/common/table.h"
 #include <setjmp.h>
 #include <stdint.h>
 

@@ -1,0 +1,49 @@
+#include "agent/cli/command.h"
+#include "agent/base/config/settings.h"
+#include "agent/cli/parse.h"
+
+int cmd_config(int argc, char **argv) {
+        const char *old_file = NULL, *new_file = NULL;
+        const struct binding table[] = {
+                { "old-config", &old_file },
+                { "new-config", &new_file },
+                { 0 },
+        };
+        struct common common;
+        struct error e;
+        int n, r;
+
+        if (argc > 1 && !strcmp(argv[1], "images"))
+                return cmd_images(argc - 1, argv + 1);
+        if (argc > 1 && config_change_has(argv[1]))
+                return cmd_config_change(argc - 1, argv + 1);
+        r = command_parse(argc, argv, "config", table, &common, &e);
+        if (r)
+                return r < 0 ? error_print(&e) : EXIT_DONE;
+        n = common.n_args;
+        if (*common.root)
+                command_warn_unused("config", common.args[0], "root");
+        if (n == 1 && !strcmp(common.args[0], "migrate") && !common.json)
+                return cmd_config_migrate(old_file, new_file);
+        if (n == 2 && !strcmp(common.args[0], "migrate")) {
+                error_set(&e, EXIT_INPUT,
+                          "config migrate takes no arguments. Specify the files with --old-config and "
+                          "--new-config");
+                return error_print(&e);
+        }
+        if (old_file || new_file) {
+                error_set(&e, EXIT_INPUT,
+                          "--old-config and --new-config can only be used with `config migrate`");
+                return error_print(&e);
+        }
+        if (n == 1 && !strcmp(common.args[0], "print-defaults") && !common.json) {
+                fputs(config_defaults_text(), stdout);
+                return EXIT_DONE;
+        }
+        if (n == 2 && !strcmp(common.args[0], "validate"))
+                return cmd_config_validate(common.args[1], common.json);
+        error_set(&e, EXIT_INPUT,
+                  "config %s: unexpected or missing argument or option. See `triarch config %s --help`",
+                  common.args[0], common.args[0]);
+        return error_print(&e);
+}

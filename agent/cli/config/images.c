@@ -1,0 +1,238 @@
+#include "agent/machine/runtime/images.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
+#include "agent/cli/command.h"
+#include "agent/cli/common/bundle_keys.h"
+#include "agent/cli/common/print_json.h"
+#include "agent/cli/parse.h"
+#include "agent/machine/bundle/signature.h"
+#include "agent/machine/bundle/source.h"
+#include "agent/machine/bundle/tar.h"
+#include "agent/machine/runtime/oci.h"
+#include "agent/setup/preflight/checks.h"
+#include "agent/state/render/live_config.h"
+#include <errno.h>
+
+/* The parsed command line. The strings point into argv. */
+struct images {
+        struct common common;
+        struct config_flags flags;
+        const char *config_file, *auth_file;
+        char default_config[PATH_MAX];
+};
+
+static int parse(int argc, char **argv, struct images *in, struct error *e) {
+        struct config_flags *f = &in->flags;
+        const struct binding table[] = {
+                { "config", &in->config_file },
+                { "kubernetes-version", &f->kubernetes_version },
+                { "image-repository", &f->image_repository },
+                { "cri-socket", &f->cri_socket },
+                { "auth-file", &in->auth_file },
+                { 0 },
+        };
+
+        return command_parse(argc, argv, "config images", table, &in->common, e);
+}
+
+/* Decides whether to read this machine's configuration. The default images are never a silent substitute for
+ * a configuration that only root can read. */
+static int find_own_config(struct images *in, const char **ret, struct error *e) {
+        snprintf(in->default_config, sizeof in->default_config, "%.*s%s", PATH_MAX - 64, in->common.root,
+                 TRIARCH_CONFIG_FILE);
+        if (access(in->default_config, R_OK) == 0) {
+                *ret = in->default_config;
+                return 0;
+        }
+        if (errno != EACCES)
+                return 0;
+        if (!in->flags.kubernetes_version)
+                return error_set(e, EXIT_INPUT,
+                                 "cannot read %s: permission denied. Run the command as root for this "
+                                 "cluster's images, or specify --config or --kubernetes-version",
+                                 in->default_config);
+        clean_line(stderr,
+                   "triarch: warning: cannot read %s: permission denied. This cluster's image settings are "
+                   "ignored",
+                   in->default_config);
+        return 0;
+}
+
+/* Loads the file given with --config, or else the configuration of this machine's cluster. */
+static int load_config(struct images *in, struct config **ret, struct error *e) {
+        CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
+        struct config_flags flags = in->flags;
+        const char *file = in->config_file;
+        char kubelet[TMPL_VERSION_SIZE];
+        int r;
+
+        if (!file && (r = find_own_config(in, &file, e)) < 0)
+                return r;
+        flags.cluster = true;
+        flags.any_address = true; /* the images do not depend on the VIP, so none is required */
+        flags.runs = file == in->default_config;
+        if (!flags.runs && !flags.kubernetes_version &&
+            !*in->common.root) /* the version that init will use */
+                flags.kubelet_version = preflight_kubelet_fallback(kubelet);
+        if ((r = config_load(file, &flags, &c, e)) < 0)
+                return r;
+        preflight_kubelet_print_fallback(c);
+        if (file == in->default_config && !in->flags.kubernetes_version &&
+            (r = live_config(c, in->common.root, false, &now, e)) < 0)
+                return r;
+        *ret = now ? TAKE_PTR(now) : TAKE_PTR(c);
+        return 0;
+}
+
+static int list(const struct str_list *images, bool json) {
+        struct error e;
+        json_t *o;
+
+        if (!json) {
+                for (size_t i = 0; i < images->n; i++)
+                        clean_line(stdout, "%s", images->items[i]);
+                return EXIT_DONE;
+        }
+        o = json_pack("{s:[]}", "images");
+        for (size_t i = 0; i < images->n; i++)
+                json_array_append_new(json_object_get(o, "images"), json_string(images->items[i]));
+        return print_json(o, &e) < 0 ? error_print(&e) : EXIT_DONE;
+}
+
+static int pull(const struct config *c, const struct str_list *images, const char *auth_file) {
+        CLEANUP(freep) struct image_result *results = calloc(images->n + 1, sizeof *results);
+        /* An explicit pull overrides the policy Never, which applies only to automatic pulls. */
+        struct images_pull q = { .config = c,
+                                 .thorough = true,
+                                 .policy = c->image_pull_policy == IMAGE_PULL_ALWAYS
+                                                   ? IMAGE_PULL_ALWAYS
+                                                   : IMAGE_PULL_IF_NOT_PRESENT,
+                                 .parallel = IMAGES_PARALLEL,
+                                 .auth_file = auth_file };
+        struct error e;
+        int r;
+
+        if (!results) {
+                fputs("triarch: out of memory\n", stderr);
+                return EXIT_FAILED;
+        }
+        r = images_pull(&q, images, results, &e);
+        if (r == 0)
+                return EXIT_DONE;
+        fflush(stdout);
+        for (size_t i = 0; i < images->n; i++)
+                if (results[i].outcome == IMAGE_FAILED)
+                        error_print(&results[i].error);
+        return error_print(&e);
+}
+
+/* Collects the images named on the command line, starting at argument i. If there are none, returns the
+ * cluster's images if or_all is set, and otherwise an empty list. */
+static int take_names(const struct images *in, int i, const struct config *c, bool or_all,
+                      struct str_list *ret, struct error *e) {
+        char full[OCI_NAME];
+
+        *ret = (struct str_list){ 0 };
+        if (i >= in->common.n_args)
+                return or_all ? images_list(c, ret, e) : 0;
+        if (!(ret->items = calloc((size_t)in->common.n_args + 1, sizeof *ret->items)))
+                return error_memory(e);
+        for (; i < in->common.n_args; i++) {
+                if (!oci_name_full(in->common.args[i], full))
+                        return error_set(e, EXIT_INPUT, "\"%s\" is not a valid image name",
+                                         in->common.args[i]);
+                if (!(ret->items[ret->n++] = strdup(full)))
+                        return error_memory(e);
+        }
+        return 0;
+}
+
+static void warn_ignored(const struct images *in, const char *verb, bool named) {
+        if (in->auth_file && strcmp(verb, "pull") != 0)
+                clean_line(
+                        stderr,
+                        "triarch: warning: --auth-file is ignored, because only `pull` contacts a registry");
+        else if (in->auth_file && access(in->auth_file, F_OK) < 0 && errno == ENOENT)
+                clean_line(stderr, "triarch: warning: --auth-file is ignored, because %s does not exist",
+                           in->auth_file);
+        if (!strcmp(verb, "load")) {
+                if (in->flags.image_repository)
+                        clean_line(
+                                stderr,
+                                "triarch: warning: --image-repository does not rename the archive's images");
+        } else if (named && (in->flags.image_repository || in->flags.kubernetes_version))
+                clean_line(stderr, "triarch: warning: %s is ignored, because the images are given by name",
+                           in->flags.image_repository ? "--image-repository" : "--kubernetes-version");
+}
+
+/* Loads an image archive, or else a bundle. */
+static int load(const struct images *in, const struct config *c, const struct str_list *images,
+                struct error *e) {
+        CLEANUP(config_freep) struct config *cluster = NULL;
+        CLEANUP(bundle_done) struct bundle b = { 0 };
+        const char *file = in->common.args[1];
+        int r = images_load(c, images, file, e);
+        struct error unused;
+
+        if (r != -EBADMSG || bundle_tar_manifest(file, &b, &unused) < 0)
+                return r;
+        if ((r = bundle_keys_config(in->common.root, &cluster, e)) < 0 ||
+            (cluster && (r = bundle_verify(&b, &cluster->bundle_keys, file, e)) < 0))
+                return r;
+        return bundle_images_load(c, images, file, &b, e);
+}
+
+static int act(const struct images *in, const struct config *c, const char *verb, int first,
+               struct error *e) {
+        CLEANUP(str_list_done) struct str_list images = { 0 };
+        int r = take_names(in, first, c, strcmp(verb, "load") != 0, &images, e);
+
+        if (r < 0)
+                return error_print(e);
+        warn_ignored(in, verb, first < in->common.n_args);
+        if (!strcmp(verb, "list"))
+                return list(&images, in->common.json);
+        if (!strcmp(verb, "pull"))
+                return pull(c, &images, in->auth_file);
+        r = !strcmp(verb, "save") ? images_save(c, &images, in->common.args[1], e) : load(in, c, &images, e);
+        fflush(stdout);
+        return r < 0 ? error_print(e) : EXIT_DONE;
+}
+
+/* The arguments of each verb: whether it requires a file, and whether it accepts image names. */
+static const struct {
+        const char *name;
+        bool file, names;
+} verbs[] = {
+        { "list", false, false }, { "pull", false, true }, { "save", true, true }, { "load", true, true }
+};
+
+static int check_usage(const struct images *in, int *ret_first, struct error *e) {
+        for (size_t i = 0; in->common.n_args && i < ARRAY_SIZE(verbs); i++) {
+                if (strcmp(verbs[i].name, in->common.args[0]) != 0)
+                        continue;
+                *ret_first = verbs[i].file ? 2 : 1;
+                if (in->common.n_args < *ret_first)
+                        return error_set(e, EXIT_INPUT, "expected `config images %s FILE [IMAGE...]`",
+                                         verbs[i].name);
+                if (!verbs[i].names && in->common.n_args > *ret_first)
+                        return error_set(e, EXIT_INPUT, "unexpected argument \"%s\"",
+                                         in->common.args[*ret_first]);
+                return command_check_options("config images", NULL, &in->common, e);
+        }
+        return error_set(e, EXIT_INPUT,
+                         "expected `config images list`, `pull`, `save FILE` or `load FILE`; see --help");
+}
+
+int cmd_images(int argc, char **argv) {
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct images in = { 0 };
+        struct error e;
+        int first = 0, r = parse(argc, argv, &in, &e);
+
+        if (r)
+                return r < 0 ? error_print(&e) : EXIT_DONE;
+        if (check_usage(&in, &first, &e) < 0 || load_config(&in, &c, &e) < 0)
+                return error_print(&e);
+        return act(&in, c, in.common.args[0], first, &e);
+}

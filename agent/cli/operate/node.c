@@ -1,0 +1,205 @@
+/* `triarch node`. */
+#include "agent/base/clients/curl.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/common/duration.h"
+#include "agent/base/common/paths.h"
+#include "agent/cli/change/workers_follow.h"
+#include "agent/cli/change/workflow.h"
+#include "agent/cli/command.h"
+#include "agent/cli/common/maintenance.h"
+#include "agent/cli/common/print_json.h"
+#include "agent/cli/operate/node_approve.h"
+#include "agent/cli/operate/node_list.h"
+#include "agent/cli/parse.h"
+#include "agent/failover/nodes/out_of_service.h"
+#include "agent/lifecycle/node/sync.h"
+#include "agent/lifecycle/node/workers/run.h"
+
+struct input {
+        struct common common;
+        struct workers_request request;
+        const char *timeout;
+        bool wait, no_wait, all, yes;
+};
+
+/* ---- on a master ---- */
+
+static int list(const struct input *in, struct error *e) {
+        CLEANUP(session_done) struct session s = { 0 };
+        CLEANUP(node_list_done) struct node_list l = { 0 };
+        int r;
+
+        if ((r = change_open(&s, e)) < 0 || (r = node_list_load(&s, &l, e)) < 0)
+                return r;
+        if (in->common.json)
+                return print_json(node_list_json(&l), e);
+        node_list_text(&l, stdout);
+        fflush(stdout);
+        node_list_warn_clones(&l.nodes, stderr);
+        return 0;
+}
+
+static int remove_worker(const struct input *in, struct error *e) {
+        struct node_removal q = { .name = in->common.args[1], .no_eviction = in->request.no_eviction };
+        CLEANUP(config_freep) struct config *own = NULL;
+        int r;
+
+        if (duration_parse(in->timeout ? in->timeout : "5m", &q.timeout_us) < 0 || q.timeout_us == 0 ||
+            q.timeout_us > INT64_MAX / 2)
+                return error_set(e, EXIT_INPUT,
+                                 "--timeout: invalid duration \"%s\": expected a value such as 10m",
+                                 in->timeout);
+        if ((r = maintenance_config(&own, e)) < 0 || (r = node_remove(own, &q, e)) < 0)
+                return r;
+        clean_line(stdout,
+                   "%s was removed. Run `triarch reset` on it, or its kubelet registers it again when it "
+                   "restarts.",
+                   q.name);
+        return 0;
+}
+
+static int out_of_service(const struct input *in, struct error *e) {
+        CLEANUP(config_freep) struct config *own = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        const char *name = in->common.args[1];
+        int r;
+
+        if ((r = maintenance_config(&own, e)) < 0 || (r = kube_open_local(own, &k, e)) < 0 ||
+            (r = out_of_service_check(k, name, e)) < 0)
+                return r;
+        if (r > 0) {
+                clean_line(stdout, "%s is already out of service; nothing was changed.", name);
+                return 0;
+        }
+        if (!in->yes)
+                clean_line(stdout,
+                           "%s does not answer. Make sure that it is powered off: if it is only "
+                           "disconnected, two pods may write to one volume.",
+                           name);
+        fflush(stdout);
+        if ((r = change_confirm(&(struct change_flags){ .yes = in->yes }, e)) < 0 ||
+            (r = out_of_service_set(k, name, own->node_name, e)) < 0)
+                return r;
+        clean_line(stdout,
+                   "%s is out of service. Kubernetes deletes its pods and detaches their volumes. triarch "
+                   "removes the taint when the node is back.",
+                   name);
+        return 0;
+}
+
+static int rollout(const struct input *in, struct error *e) {
+        struct reporter reporter = { .out = stdout, .json = in->common.json };
+        struct workers_options unused = WORKERS_DEFAULTS;
+        CLEANUP(session_done) struct session s = { 0 };
+        int r;
+
+        if ((in->request.max_unavailable &&
+             (r = workers_parse_max_unavailable(in->request.max_unavailable, &unused, e)) < 0) ||
+            (r = change_open(&s, e)) < 0)
+                return r;
+        /* A downgrade waits for the workers, so their rollout must be open to a retry. */
+        if (!workers_goal_of(&s.record, &unused).applies && (r = rollout_check_idle(&s, e)) < 0)
+                return r;
+        return workers_continue_and_follow(&s, &in->request, in->no_wait, &reporter, e);
+}
+
+static int approve(const struct input *in, struct error *e) {
+        return node_approve(in->common.args + 1, (size_t)in->common.n_args - 1, in->all, in->yes, e);
+}
+
+static int coordinate(const struct input *in, struct error *e) {
+        CLEANUP(session_done) struct session s = { 0 };
+        int r = maintenance_config(&s.own, e);
+
+        (void)in;
+        return r < 0 ? r : workers_run(&s, e);
+}
+
+/* ---- on a worker ---- */
+
+static int run_sync(const struct input *in, struct error *e) {
+        return node_sync(in->common.root, in->wait ? SYNC_WAIT : SYNC_ONCE, e);
+}
+
+static int watch_images(const struct input *in, struct error *e) {
+        (void)in;
+        return node_watch_images("", e);
+}
+
+static int enable(const struct input *in, struct error *e) {
+        int r = node_sync_enable(e);
+
+        (void)in;
+        if (r == 0)
+                puts("This worker now follows the cluster's upgrades and settings. To check it, run `triarch "
+                     "node list` on a master.");
+        return r;
+}
+
+static int disable(const struct input *in, struct error *e) {
+        int r = node_sync_disable(e);
+
+        (void)in;
+        if (r == 0)
+                puts("This worker no longer follows the cluster. Rollouts now print the commands that you "
+                     "must run on it.");
+        return r;
+}
+
+static const struct verb {
+        const char *name;
+        int (*run)(const struct input *in, struct error *e);
+        const char *argument; /* NULL: none */
+        bool on_master;
+} verbs[] = {
+        { "list", list, NULL, true },
+        { "remove", remove_worker, "the name of one worker", true },
+        { "out-of-service", out_of_service, "the name of one node", true },
+        { "rollout", rollout, NULL, true },
+        { "approve", approve, NULL, true },
+        { "coordinate", coordinate, NULL, true },
+        { "sync", run_sync, NULL, false },
+        { "watch-images", watch_images, NULL, false },
+        { "enable", enable, NULL, false },
+        { "disable", disable, NULL, false },
+};
+
+static int run(const struct input *in, const struct binding *table, struct error *e) {
+        const struct common *c = &in->common;
+        const struct verb *v = verbs;
+        int r;
+
+        while (v + 1 < verbs + ARRAY_SIZE(verbs) &&
+               strcmp(v->name, c->args[0]) != 0) /* the parser has checked it */
+                v++;
+        if (v->run != approve && c->n_args != (v->argument ? 2 : 1))
+                return error_set(e, EXIT_INPUT, "node %s expects %s", v->name,
+                                 v->argument ? v->argument : "no arguments");
+        if ((r = command_check_options("node", table, c, e)) < 0)
+                return r;
+        if (v->on_master && geteuid() == 0 && access(TRIARCH_CONFIG_FILE, F_OK) < 0)
+                return error_set(e, EXIT_FAILED, "this machine is not a master. Run the command on a master");
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        return v->run(in, e);
+}
+
+int cmd_node(int argc, char **argv) {
+        struct error e = { .status = EXIT_FAILED };
+        struct input in = { 0 };
+        const struct binding table[] = {
+                { "max-unavailable", &in.request.max_unavailable },
+                { "disable-eviction", &in.request.no_eviction },
+                { "again", &in.request.again },
+                { "no-wait", &in.no_wait },
+                { "timeout", &in.timeout },
+                { "wait", &in.wait },
+                { "all", &in.all },
+                { "yes", &in.yes },
+                { 0 },
+        };
+        int r = command_parse(argc, argv, "node", table, &in.common, &e);
+
+        if (r == 0)
+                r = run(&in, table, &e);
+        return r < 0 ? error_print(&e) : EXIT_DONE;
+}

@@ -32,16 +32,12 @@ int cmd_services(int argc, char **argv);
 int cmd_maintenance(int argc, char **argv);
 int cmd_maintenance_units(int argc, char **argv);
 int cmd_cluster(int argc, char **argv);
-int cluster_shutdown(int argc, char **argv);
-int cluster_readdress(int argc, char **argv);
 int cmd_agent(int argc, char **argv);
 int cmd_reconcile(int argc, char **argv);
 
 /* config/ */
 int cmd_config(int argc, char **argv);
 int cmd_config_validate(const char *file, bool json);
-/* Runs `config migrate`. A NULL file means standard input or standard output. */
-int cmd_config_migrate(const char *old_file, const char *new_file);
 /* Returns true if cmd_config_change() handles the verb: show, diff, apply, undo or accept. That function
  * expects the verb in argv[0]. */
 bool config_change_has(const char *verb);

@@ -15,9 +15,5 @@ struct preview_style {
 void preview_print(const struct preview *p, const struct preview_style *style, FILE *f);
 /* Prints the commands for the workers that need action. */
 void preview_print_workers(const struct preview_workers *all, FILE *f);
-/* Prints the diffs of the masters and of the add-ons. */
-void preview_print_diffs(const struct preview *p, FILE *f);
-/* Prints "all masters", or the names of those in `mask`, which has a bit for each index in p->masters. */
-void preview_print_masters(const struct preview *p, uint64_t mask, FILE *f);
 
 #endif

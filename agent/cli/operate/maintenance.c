@@ -1,18 +1,133 @@
+/* `triarch maintenance`. */
 #include "agent/cli/common/maintenance.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/config/settings.h"
+#include "agent/cli/change/follow.h"
+#include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/reporter.h"
-#include "agent/cli/operate/maintenance_defragment.h"
 #include "agent/cli/operate/maintenance_status.h"
-#include "agent/cli/operate/maintenance_watch.h"
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/maintenance/command.h"
 #include "agent/lifecycle/maintenance/control.h"
+#include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/loop.h"
+#include "agent/lifecycle/maintenance/runner_text.h"
 #include "agent/lifecycle/rollout/apply/step.h"
 #include "agent/lifecycle/rollout/apply/vacate.h"
 #include <errno.h>
+#include <time.h>
+
+/* ---- defragment ---- */
+
+/* Returns whether this machine has done its part to clear a NOSPACE alarm. Its triarch-upkeep.service may
+ * have done the work. */
+static bool has_freed_space(const struct runner *r, const struct lock_action *a) {
+        const struct master_probe *self = probe_self(&r->probe);
+
+        return self && etcd_space_has_room(&self->space) && !r->lock_state.journal.rescue &&
+               (!r->facts.full || (a->what == LOCK_WAIT && a->why == LOCK_WHY_FULL));
+}
+
+static int check_done(struct runner *r, const struct lock_action *a, enum lock_result result,
+                      struct error *e) {
+        bool *was_full = r->userdata;
+        char text[1024];
+
+        *was_full |= r->facts.full;
+        if (result == LOCK_OK && runner_text_action(r, a, text, sizeof text)) {
+                clean_line(stdout, "%s", text);
+                return a->what == LOCK_FREE_SPACE ? LOOP_CONTINUE : LOOP_DONE;
+        }
+        if (result == LOCK_IN_DOUBT && (a->what == LOCK_ACT || a->what == LOCK_FREE_SPACE))
+                return -EIO;
+        if (a->what == LOCK_WAIT && (a->why == LOCK_WHY_DISK || a->why == LOCK_WHY_FULL_DATA)) {
+                runner_text_why(r, a, text, sizeof text);
+                return error_set(e, EXIT_FAILED, "%s", text);
+        }
+        if (!*was_full || !has_freed_space(r, a))
+                return LOOP_CONTINUE;
+        if (r->facts.full)
+                clean_line(stdout, "this etcd member has enough free space; %s is next", a->whom);
+        else
+                puts("etcd accepts writes again");
+        return LOOP_DONE;
+}
+
+/* Defragments the local etcd member under the maintenance lock. With `force`, if etcd is full, it does not
+ * wait for members that are down. */
+static int maintenance_defragment(const struct config *c, bool force, struct error *e) {
+        bool was_full = false;
+        CLEANUP(runner_done) struct runner r = { .lock = -1, .config = c, .userdata = &was_full };
+        struct error later;
+        int k;
+
+        if (c->etcd_external.endpoints.n)
+                return error_set(e, EXIT_FAILED,
+                                 "etcd is external, so triarch does not defragment it. Ask its administrator "
+                                 "to run `etcdctl defrag`");
+        r.request = defrag_step(time(NULL));
+        r.request.by_command = r.request.again = true;
+        r.force = force;
+        if ((k = maintenance_runner(&r, e)) < 0 || (k = loop_request(&r, check_done, e)) < 0)
+                return k;
+        if (!was_full)
+                puts("the next master can start after this one has been healthy for two minutes");
+        if (maintenance_start_service(&later) < 0)
+                clean_line(stderr, "triarch: %s", later.message);
+        return 0;
+}
+
+/* ---- status --watch ---- */
+
+enum { PAUSE_MS = 1000 };
+
+/* Returns 1 while a master holds the lock, or while etcd does not say so. */
+static int report_holder(struct session *s, struct reporter *r, struct error *e) {
+        struct step_progress progress;
+        struct lock_record record;
+        struct node_state state;
+        uint64_t revision;
+        enum lock_read read = facts_record(&s->etcd, &record, &revision);
+
+        if (read == LOCK_RECORD_NEWER)
+                return error_set(e, EXIT_FAILED, "this version of triarch cannot parse the etcd key %s",
+                                 LOCK_KEY);
+        if (read == LOCK_RECORD_UNREAD)
+                return 1;
+        if (record.held)
+                return error_set(e, EXIT_FAILED,
+                                 "%s is halted because a step failed. Fix the cause there, then run `triarch "
+                                 "maintenance end`",
+                                 record.node);
+        if (*record.node && node_state_load(&s->etcd.client, record.node, &state, e) == 0) {
+                node_state_progress(&state, record.node, time(NULL), &progress);
+                reporter_progress(r, &progress);
+        }
+        return *record.node != '\0';
+}
+
+/* Reports the progress of a rollout, or else that of the master that holds the maintenance lock, until it
+ * is over. Fails if the rollout fails, or if the holder is halted. */
+static int maintenance_status_watch(bool json, struct error *e) {
+        CLEANUP(session_done) struct session s = { 0 };
+        struct reporter r = { .out = stdout, .json = json };
+        int k = change_open(&s, e);
+
+        if (k == 0 && record_desired(&s.record))
+                return change_follow(&s, &r, e);
+        if (k < 0)
+                return k;
+        while ((k = report_holder(&s, &r, e)) > 0)
+                wait_pause(PAUSE_MS);
+        if (k == 0)
+                reporter_say(&r, "note", "no node holds the maintenance lock");
+        reporter_event(&r, "result", json_pack("{s:b}", "ok", k == 0));
+        return k;
+}
+
+/* ---- the other subcommands ---- */
 
 struct maintenance {
         const struct config *config;

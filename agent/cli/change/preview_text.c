@@ -118,8 +118,6 @@ static void preview_print_diffs(const struct preview *p, FILE *f) {
         print_objects("manifests, applied afterwards", p->objects, f);
 }
 
-/* ---- findings and versions ---- */
-
 enum { NAMED = 50, NAMED_BRIEFLY = 5 }; /* workers; `-o json` has all */
 
 /* ---- findings ---- */

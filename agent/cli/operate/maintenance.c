@@ -127,7 +127,7 @@ static int maintenance_status_watch(bool json, struct error *e) {
         return k;
 }
 
-/* ---- the other subcommands ---- */
+/* ---- work under the lock ---- */
 
 struct maintenance {
         const struct config *config;

@@ -5,7 +5,7 @@
 #include "agent/base/common/time_text.h"
 #include "agent/cli/change/follow.h"
 #include "agent/cli/common/print_json.h"
-#include "agent/cli/status/space.h"
+#include "agent/cli/status/text.h"
 #include "agent/lifecycle/certs/peer_status.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/maintenance/node_state.h"
@@ -225,9 +225,11 @@ static void print_master(FILE *f, const json_t *m) {
 static void print_text(FILE *f, const json_t *status) {
         const json_t *lock = json_object_get(status, "turn"),
                      *rollout = json_object_get(status, "configuration"), *o;
+        const json_t *alarm = json_object_get(status, "etcdFull");
         size_t i;
 
-        status_space_text(f, status, false);
+        if (json_is_object(alarm))
+                status_nospace_text(f, json_text(alarm, "why"));
         if (json_flag(status, "paused"))
                 fputs("paused: automatic maintenance is paused; manual commands still run. Run `triarch "
                       "maintenance resume` to resume it\n",

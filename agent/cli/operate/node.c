@@ -80,8 +80,6 @@ static int node_approve(char *const *names, size_t n_names, bool all, bool yes, 
         return 0;
 }
 
-/* ---- the other subcommands ---- */
-
 struct input {
         struct common common;
         struct workers_request request;

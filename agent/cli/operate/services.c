@@ -1,13 +1,27 @@
 /* `triarch services`, and the internal commands of triarch-services.service. */
-#include "agent/cli/status/services.h"
 #include "agent/base/clients/agent.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/parse.h"
+#include "agent/cli/status/text.h"
 #include "agent/failover/services/allocator.h"
 #include "agent/failover/services/supervisor.h"
+
+static int print_text(json_t *response, struct error *e) {
+        CLEANUP(status_report_done) struct status_report report = { 0 };
+        const int r = status_report_read(response, STATUS_SANITIZED, &report, e);
+
+        if (r < 0)
+                return r;
+        if (report.services.configured)
+                status_services_table(stdout, &report.services);
+        else
+                puts("No addresses are configured for Services of type LoadBalancer. To add some, set "
+                     "serviceAddresses with `triarch config apply`.");
+        return 0;
+}
 
 static int show(const char *socket_path, bool json, struct error *e) {
         CLEANUP(jread_decref) json_t *report = NULL;
@@ -18,12 +32,7 @@ static int show(const char *socket_path, bool json, struct error *e) {
                 return r;
         if (json)
                 return print_json(services ? json_incref(services) : json_null(), e);
-        if (json_is_object(services))
-                status_services_table(stdout, services);
-        else
-                puts("No addresses are configured for Services of type LoadBalancer. To add some, set "
-                     "serviceAddresses with `triarch config apply`.");
-        return 0;
+        return print_text(report, e);
 }
 
 static int dispatch(const struct common *common, const char *socket_path, struct error *e) {

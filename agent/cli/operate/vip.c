@@ -104,7 +104,7 @@ static int run_rotation(const struct rotate_options *o, struct error *e) {
         return vip_rotate(step, path, o->socket_path ? o->socket_path : c->socket_path, e);
 }
 
-/* ---- the subcommands ---- */
+/* ---- status ---- */
 
 enum { FOLLOW_MS = 3000, PAUSE_MS = 20 };
 
@@ -130,6 +130,16 @@ static int print_report(const struct vip *v, const json_t *report, struct error 
         return print_json(o, e);
 }
 
+static int print_text(json_t *response, struct error *e) {
+        CLEANUP(status_report_done) struct status_report report = { 0 };
+        const int r = status_report_read(response, STATUS_SANITIZED, &report, e);
+
+        if (r < 0)
+                return r;
+        status_text_vip(stdout, &report);
+        return 0;
+}
+
 static int status(const struct vip *v, const char *arg, struct error *e) {
         json_t *report = NULL;
         int r = agent_status(socket_of(v), &report, e);
@@ -140,7 +150,7 @@ static int status(const struct vip *v, const char *arg, struct error *e) {
         if (v->common.json)
                 r = print_report(v, report, e);
         else
-                status_text_vip(stdout, report);
+                r = print_text(report, e);
         json_decref(report);
         return r;
 }

@@ -1,23 +1,21 @@
-#include "agent/cli/status/addons.h"
+/* The health of the add-ons and of the operator's manifests. */
+#include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
-#include "agent/base/config/settings.h"
-#include "agent/setup/init/addon_health.h"
+#include "agent/cli/status/priv.h"
 #include "agent/state/manifests/apply.h"
 
 enum { CALL_MS = 2000 };
 
-#define MANIFESTS           "manifests"
 #define ENFORCER_ANNOTATION "triarch.dev/enforces-network-policies"
 
 /* A log line need not be valid UTF-8, which JSON requires. */
-static json_t *cause_json(char *cause) {
-        json_t *valid = json_string(cause);
+static void make_valid_utf8(char *cause) {
+        CLEANUP(jread_decref) json_t *valid = json_string(cause);
 
         for (char *s = cause; !valid && *s; s++)
                 if ((unsigned char)*s > 127)
                         *s = '?';
-        return valid ?: json_string(cause);
 }
 
 /* Looks at the containers, because a controller may also be part of flannel's own DaemonSet. */
@@ -41,101 +39,104 @@ static bool enforces_policies(const json_t *daemon_set) {
         return false;
 }
 
-/* Counts the NetworkPolicies that no controller enforces. Returns NULL if a request fails. */
-static json_t *ignored_policies_json(struct kube *k) {
+/* Counts the NetworkPolicies that no controller enforces. Does nothing if a request fails. */
+static void count_ignored_policies(struct kube *k, struct status_addon *flannel) {
+        static const struct kube_ref policies = { "networking.k8s.io/v1", "NetworkPolicy", NULL, NULL };
+        static const struct kube_ref controllers = { "apps/v1", "DaemonSet", NULL, NULL };
         CLEANUP(jread_decref) json_t *daemon_sets = NULL;
         struct error e;
-        size_t n;
+        size_t n = 0;
 
-        if (kube_count(k, &(struct kube_ref){ "networking.k8s.io/v1", "NetworkPolicy", NULL, NULL }, &n, &e) <
-                    0 ||
-            (n > 0 &&
-             kube_list(k, &(struct kube_ref){ "apps/v1", "DaemonSet", NULL, NULL }, &daemon_sets, &e) < 0))
-                return NULL;
+        if (kube_count(k, &policies, &n, &e) < 0)
+                return;
+        if (n > 0 && kube_list(k, &controllers, &daemon_sets, &e) < 0)
+                return;
+        flannel->policies_counted = true;
         for (size_t i = 0; i < json_array_size(daemon_sets); i++)
                 if (enforces_policies(json_array_get(daemon_sets, i)))
-                        return json_integer(0);
-        return json_integer((json_int_t)n);
+                        return;
+        flannel->ignored_policies = n;
 }
 
-/* The manifests appear as one more add-on, with objects in the place of pods. */
-static void add_manifests(struct kube *k, const struct config *c, json_t *list) {
-        CLEANUP(inventory_done) struct inventory x = { 0 };
-        struct error why = { 0 };
-        enum addon_state state;
+static struct status_addon *add(struct status_addons *addons, const struct addon_health *health) {
+        struct status_addon *a = &addons->v[addons->n++];
 
-        if ((!c->manifests.n && !c->bundle.manifests) || inventory_load(k, &x, &why) < 0)
+        a->health = *health;
+        make_valid_utf8(a->health.cause);
+        return a;
+}
+
+static void add_manifests(struct kube *k, const struct config *c, struct status_addons *addons) {
+        CLEANUP(inventory_done) struct inventory x = { 0 };
+        struct addon_health h = { .name = "manifests" };
+        struct error why = { 0 };
+
+        if (inventory_load(k, &x, &why) < 0)
                 return;
         *why.message = '\0';
-        state = manifests_failure(&x, &why)    ? ADDON_FAILING
-                : inventory_is_complete(&x, c) ? ADDON_READY
-                                               : ADDON_STARTING;
-        json_array_append_new(list, json_pack("{s:s, s:s, s:i, s:i, s:o}", "name", MANIFESTS, "state",
-                                              addon_state_name(state), "ready",
-                                              (int)inventory_count(&x, INVENTORY_APPLIED), "desired",
-                                              (int)(x.n - inventory_count(&x, INVENTORY_KEPT)), "cause",
-                                              cause_json(why.message)));
+        if (manifests_failure(&x, &why))
+                h.state = ADDON_FAILING;
+        else
+                h.state = inventory_is_complete(&x, c) ? ADDON_READY : ADDON_STARTING;
+        h.ready = (int)inventory_count(&x, INVENTORY_APPLIED);
+        h.desired = (int)(x.n - inventory_count(&x, INVENTORY_KEPT));
+        snprintf(h.cause, sizeof h.cause, "%s", why.message);
+        add(addons, &h)->manifests = true;
 }
 
-json_t *status_addons_json(const json_t *report, const struct config *c) {
+void status_addons_collect(const struct config *c, struct status_addons *ret) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         char server[CONFIG_URL_SIZE];
         struct addon_healths all;
         struct error e;
-        json_t *list;
 
-        if (!json_is_object(json_object_get(report, "capacity")) ||
-            kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &k, &e) < 0)
-                return json_null();
+        if (kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &k, &e) < 0)
+                return;
         kube_limits(k, CALL_MS, 0);
         if (addon_health_read(&(struct addon_query){ k, "", c->node_name, time(NULL) }, &all, &e) < 0)
-                return json_null();
-        list = json_array();
-        for (struct addon_health *h = all.v; h < all.v + all.n; h++)
-                json_array_append_new(
-                        list, json_pack("{s:s, s:s, s:i, s:i, s:o, s:o*}", "name", h->name, "state",
-                                        addon_state_name(h->state), "ready", h->ready, "desired", h->desired,
-                                        "cause", cause_json(h->cause), "ignoredPolicies",
-                                        strcmp(h->name, "flannel") ? NULL : ignored_policies_json(k)));
-        add_manifests(k, c, list);
-        return list;
+                return;
+        ret->known = true;
+        for (size_t i = 0; i < all.n; i++) {
+                struct status_addon *a = add(ret, &all.v[i]);
+
+                if (!strcmp(a->health.name, "flannel"))
+                        count_ignored_policies(k, a);
+        }
+        if (c->manifests.n || c->bundle.manifests)
+                add_manifests(k, c, ret);
 }
 
-static bool has_state(const json_t *addon, enum addon_state state) {
-        return !strcmp(json_text(addon, "state"), addon_state_name(state));
-}
-
-const char *status_addons_warning(const json_t *addons) {
+const char *status_addons_warning(const struct status_addons *addons) {
         size_t failing = 0;
 
-        for (size_t i = 0; i < json_array_size(addons); i++)
-                failing += has_state(json_array_get(addons, i), ADDON_FAILING);
+        for (size_t i = 0; i < addons->n; i++)
+                failing += addons->v[i].health.state == ADDON_FAILING;
         return failing > 1 ? "add-ons are failing" : failing ? "an add-on is failing" : NULL;
 }
 
-int status_addons_ignored_policies(const json_t *addons) {
-        int n = 0;
+size_t status_addons_ignored_policies(const struct status_addons *addons) {
+        size_t n = 0;
 
-        for (size_t i = 0; i < json_array_size(addons); i++)
-                n += (int)json_int(json_array_get(addons, i), "ignoredPolicies");
+        for (size_t i = 0; i < addons->n; i++)
+                n += addons->v[i].ignored_policies;
         return n;
 }
 
-void status_addons_text(FILE *f, const json_t *addons, bool always) {
-        const int ignored = status_addons_ignored_policies(addons);
-        const json_t *a;
-        size_t i;
+void status_addons_text(FILE *f, const struct status_addons *addons, bool always) {
+        const size_t ignored = status_addons_ignored_policies(addons);
 
-        json_array_foreach(addons, i, a) {
-                if (always || !has_state(a, ADDON_READY))
-                        fprintf(f, "add-on   %s is %s (%d of %d %s)%s%s\n", json_text(a, "name"),
-                                json_text(a, "state"), (int)json_int(a, "ready"), (int)json_int(a, "desired"),
-                                strcmp(json_text(a, "name"), MANIFESTS) ? "pods ready" : "objects applied",
-                                *json_text(a, "cause") ? ": " : "", json_text(a, "cause"));
+        for (const struct status_addon *a = addons->v; a < addons->v + addons->n; a++) {
+                const struct addon_health *h = &a->health;
+
+                if (always || h->state != ADDON_READY)
+                        clean_line(f, "add-on   %s is %s (%d of %d %s)%s%s", h->name,
+                                   addon_state_name(h->state), h->ready, h->desired,
+                                   a->manifests ? "objects applied" : "pods ready", *h->cause ? ": " : "",
+                                   h->cause);
         }
         if (ignored > 0)
                 fprintf(f,
-                        "warning  %d %s no effect, because flannel allows all traffic. Install a policy "
+                        "warning  %zu %s no effect, because flannel allows all traffic. Install a policy "
                         "controller, such as kube-network-policies (docs/getting-started/cni.md)\n",
                         ignored, ignored == 1 ? "NetworkPolicy has" : "NetworkPolicies have");
 }

@@ -1,102 +1,92 @@
 #include "agent/cli/status/certs.h"
-#include "agent/base/common/jread.h"
-#include "agent/base/common/time_text.h"
-#include "pki/leaf.h"
+#include "agent/base/common/clean.h"
 
 enum { DAY_S = 86400, SOON_DAYS = 30, CA_SOON_DAYS = 365 };
 
-static json_int_t days_left(const json_t *cert) {
-        return json_int(cert, "daysLeft");
+/* Among certificates with the same number of days left, CAs come last. */
+static bool comes_before(const struct status_cert *a, const struct status_cert *b) {
+        if (a->days_left != b->days_left)
+                return a->days_left < b->days_left;
+        return !a->authority && b->authority;
 }
 
-static bool is_authority(const json_t *cert) {
-        return json_flag(cert, "authority");
+static void add(struct status_certs *certs, const struct pki_leaf *leaf, time_t now) {
+        const time_t left_s = leaf->ends - now;
+        const struct status_cert cert = { *leaf, !leaf->signer, left_s / DAY_S - (left_s % DAY_S < 0) };
+        size_t at;
+
+        if (!ARRAY_RESIZE(certs->v, certs->n + 1))
+                return;
+        for (at = certs->n++; at > 0 && comes_before(&cert, &certs->v[at - 1]); at--)
+                certs->v[at] = certs->v[at - 1];
+        certs->v[at] = cert;
 }
 
-/* Inserts a certificate in order of expiration. Among those with the same number of days left, CAs come
- * last. */
-static void add(json_t *list, const struct pki_leaf *leaf, time_t now) {
-        json_int_t days = (leaf->ends - now) / DAY_S - ((leaf->ends - now) % DAY_S < 0);
-        char text[TIME_TEXT_SIZE];
-        size_t at = 0;
-
-        time_text((struct timespec){ .tv_sec = leaf->ends }, text);
-        for (; at < json_array_size(list); at++) {
-                const json_t *other = json_array_get(list, at);
-
-                if (days_left(other) > days ||
-                    (days_left(other) == days && is_authority(other) && leaf->signer))
-                        break;
-        }
-        json_array_insert_new(list, at,
-                              json_pack("{s:s, s:s, s:b, s:s, s:I}", "name", leaf->name, "file", leaf->path,
-                                        "authority", !leaf->signer, "notAfter", text, "daysLeft", days));
-}
-
-json_t *status_certs_json(const struct pki_params *p) {
-        json_t *list = json_array();
+struct status_certs status_certs_read(const struct pki_params *p) {
+        struct status_certs certs = { .known = true };
         struct pki_leaf leaf;
         int r;
 
         for (size_t i = 0; (r = pki_leaf_at(p, i, &leaf, NULL)) != 0; i++)
                 if (r > 0 && !leaf.missing)
-                        add(list, &leaf, p->now);
-        return list;
+                        add(&certs, &leaf, p->now);
+        return certs;
 }
 
 /* Prints when a certificate expires. The line begins with "FILE" or "the CA FILE and 2 others". */
-static void print(FILE *f, const json_t *cert, size_t others) {
-        json_int_t days = days_left(cert);
+static void print(FILE *f, const struct status_cert *cert, size_t others) {
+        long long days = cert->days_left;
         bool several = others > 0;
 
-        fprintf(f, "%s%s", is_authority(cert) ? "the CA " : "", json_text(cert, "file"));
+        fputs(cert->authority ? "the CA " : "", f);
+        clean_print(f, cert->leaf.path, false);
         if (several)
                 fprintf(f, " and %zu other%s", others, others == 1 ? "" : "s");
         if (days == -1)
                 fprintf(f, " expired less than a day ago\n");
         else if (days < 0)
-                fprintf(f, " expired %lld day%s ago\n", -(long long)days - 1, days == -2 ? "" : "s");
+                fprintf(f, " expired %lld day%s ago\n", -days - 1, days == -2 ? "" : "s");
         else
-                fprintf(f, " expire%s in %lld day%s\n", several ? "" : "s", (long long)days,
-                        days == 1 ? "" : "s");
+                fprintf(f, " expire%s in %lld day%s\n", several ? "" : "s", days, days == 1 ? "" : "s");
 }
 
-static size_t count_same_day(const json_t *certs, size_t i) {
-        const json_t *cert = json_array_get(certs, i);
+static size_t count_same_day(const struct status_certs *certs, size_t i) {
+        const struct status_cert *cert = &certs->v[i];
         size_t n = 0;
 
-        for (const json_t *next; (next = json_array_get(certs, i + n + 1)); n++)
-                if (days_left(next) != days_left(cert) || is_authority(next) != is_authority(cert))
+        for (const struct status_cert *next = cert + 1; next < certs->v + certs->n; next++, n++)
+                if (next->days_left != cert->days_left || next->authority != cert->authority)
                         break;
         return n;
 }
 
-bool status_certs_expire_soon(const json_t *certs) {
-        return json_array_size(certs) > 0 && days_left(json_array_get(certs, 0)) < SOON_DAYS;
+bool status_certs_expire_soon(const struct status_certs *certs) {
+        return certs->n > 0 && certs->v[0].days_left < SOON_DAYS;
 }
 
-static bool is_expiring_ca(const json_t *cert) {
-        return is_authority(cert) && days_left(cert) < CA_SOON_DAYS;
+static bool is_expiring_ca(const struct status_cert *cert) {
+        return cert->authority && cert->days_left < CA_SOON_DAYS;
 }
 
-bool status_certs_ca_expires(const json_t *certs) {
-        for (size_t i = 0; i < json_array_size(certs); i++)
-                if (is_expiring_ca(json_array_get(certs, i)))
+bool status_certs_ca_expires(const struct status_certs *certs) {
+        for (size_t i = 0; i < certs->n; i++)
+                if (is_expiring_ca(&certs->v[i]))
                         return true;
         return false;
 }
 
-void status_certs_text(FILE *f, const json_t *certs) {
+void status_certs_text(FILE *f, const struct status_certs *certs) {
         bool expired = false;
-        const json_t *cert;
 
-        for (size_t i = 0, others; (cert = json_array_get(certs, i)); i += 1 + others) {
+        for (size_t i = 0, others; i < certs->n; i += 1 + others) {
+                const struct status_cert *cert = &certs->v[i];
+
                 others = count_same_day(certs, i);
-                if (i > 0 && days_left(cert) >= SOON_DAYS && !is_expiring_ca(cert))
+                if (i > 0 && cert->days_left >= SOON_DAYS && !is_expiring_ca(cert))
                         continue;
                 fputs(i ? "         " : "certs    ", f);
                 print(f, cert, others);
-                expired |= is_authority(cert) && days_left(cert) < 0;
+                expired |= cert->authority && cert->days_left < 0;
         }
         if (expired)
                 fputs("         follow docs/operations/ca-rotation.md to extend the CAs manually\n", f);

@@ -1,19 +1,9 @@
-#include "agent/cli/status/masters.h"
-#include "agent/base/common/jread.h"
+/* The input of the verdict, and the table of masters. */
 #include "agent/base/util/text.h"
 #include "agent/cli/common/table.h"
-#include "agent/cli/status/addons.h"
-#include "agent/cli/status/capacity.h"
-#include "agent/cli/status/certs.h"
-#include "agent/cli/status/nodes.h"
-#include "agent/cli/status/snapshot.h"
-#include "agent/cli/status/space.h"
-#include "agent/cli/status/voters.h"
+#include "agent/cli/status/priv.h"
+#include "agent/failover/status/report_nodes.h"
 #include "agent/state/members/vip_record.h"
-
-static bool has(const json_t *o, const char *key, const char *value) {
-        return !strcmp(json_text(o, key), value);
-}
 
 /* ---- masters ---- */
 
@@ -38,212 +28,208 @@ static struct status_master *find_or_add(struct status_cluster *c, const char *n
         return m;
 }
 
-static bool missing_check(const json_t *checks, const char *name) {
-        for (size_t i = 0; i < json_array_size(checks); i++)
-                if (has(json_array_get(checks, i), "name", name))
+static bool missing_check(const struct status_node_health *h, const char *name) {
+        for (size_t i = 0; i < h->checks.n; i++)
+                if (!strcmp(h->checks.v[i].name, name))
                         return false;
-        return json_array_size(checks) > 0; /* older agents do not list the checks of a member */
+        return h->checks.n > 0; /* older agents do not list the checks of a member */
 }
 
-/* Reads "class", "reason" and "checks", of the report or of a member. */
-static void read_health(const json_t *o, struct status_master *m) {
-        status_master_health(m, json_text(o, "class"), json_text(o, "reason"));
-        m->api_unchecked = missing_check(json_object_get(o, "checks"), "apiServer");
-        m->etcd_unchecked = missing_check(json_object_get(o, "checks"), "etcd");
+static void read_health(const struct status_node_health *h, struct status_master *m) {
+        status_master_health(m, h->class, h->reason);
+        m->api_unchecked = missing_check(h, "apiServer");
+        m->etcd_unchecked = missing_check(h, "etcd");
 }
 
-static void read_vip_member(const json_t *o, struct status_cluster *c) {
-        struct status_master *m = find_or_add(c, json_text(o, "name"), json_text(o, "address"));
+static void read_vip_member(const struct status_member *member, struct status_cluster *c) {
+        struct status_master *m = find_or_add(c, member->name, member->address);
 
         if (!m || m->vip_member) /* a member is listed once for each interface */
                 return;
         m->vip_member = true;
-        m->self = json_flag(o, "self");
-        m->witness = json_flag(o, "witness");
-        if (!m->self && !json_flag(o, "session")) {
+        m->self = member->self;
+        m->witness = member->witness;
+        if (!m->self && !member->session) {
                 m->health = STATUS_UNREACHABLE;
                 return;
         }
-        m->standby = json_flag(o, "standby");
-        m->maintenance = json_flag(o, "upkeep");
-        read_health(o, m);
+        m->standby = member->standby;
+        m->maintenance = member->maintenance;
+        read_health(&member->health, m);
 }
 
 /* Adds this node if there is no member list, as with plain VRRP. Backups send no advertisements there, so
  * the health of the other nodes stays unknown. */
-static void read_without_members(const json_t *report, struct status_cluster *c) {
-        const json_t *vip = json_object_get(report, "vip"), *peer;
-        const char *address = json_text(json_object_get(report, "cluster"), "advertiseAddress");
+static void read_without_members(const struct status_report *r, struct status_cluster *c) {
         struct status_master *m =
-                find_or_add(c, json_text(report, "node"), *address ? address : json_text(vip, "self"));
-        size_t i;
+                find_or_add(c, r->node, *r->advertise_address ? r->advertise_address : r->vip_self);
 
         m->self = true;
-        m->standby = json_flag(vip, "standby");
-        read_health(report, m);
-        json_array_foreach(json_object_get(report, "peers"), i, peer)
-                find_or_add(c, json_text(peer, "name"), json_text(peer, "address"));
+        m->standby = r->vip_standby;
+        read_health(&r->health, m);
+        for (size_t i = 0; i < r->peers.n; i++)
+                find_or_add(c, r->peers.v[i].name, r->peers.v[i].address);
 }
 
-static void read_etcd_member(const json_t *o, struct status_cluster *c) {
-        struct etcd_member member = { 0 };
+static void read_etcd_member(const struct etcd_member *member, enum status_flag responds,
+                             struct status_cluster *c) {
         struct vrrp_ip ip = { 0 };
-        struct status_master *m;
-        bool has_ip;
+        const bool has_ip = vip_record_address(member, &ip) == 0;
+        struct status_master *m = find_or_add(c, member->name, has_ip ? vrrp_ip_text(&ip).v : "");
 
-        snprintf(member.peer_url, sizeof member.peer_url, "%s", json_text(o, "peerURL"));
-        has_ip = vip_record_address(&member, &ip) == 0;
-        if (!(m = find_or_add(c, json_text(o, "name"), has_ip ? vrrp_ip_text(&ip).v : "")))
+        if (!m)
                 return;
-        m->etcd = has(o, "role", "learner") ? STATUS_ETCD_LEARNER : STATUS_ETCD_VOTER;
-        m->etcd_down = json_is_false(json_object_get(o, "responds"));
-        m->etcd_unchecked &= !json_object_get(o, "responds");
+        m->etcd = member->learner ? STATUS_ETCD_LEARNER : STATUS_ETCD_VOTER;
+        m->etcd_down = responds == STATUS_FLAG_NO;
+        m->etcd_unchecked &= responds == STATUS_FLAG_ABSENT;
 }
 
-static void read_etcd(const json_t *report, struct status_cluster *c) {
-        const json_t *members = json_at(report, "etcdMembers", "members"), *o;
-        const json_t *local = json_object_get(report, "etcd");
-        size_t i;
-
+static void read_etcd(const struct status_report *r, const struct status_etcd *etcd,
+                      struct status_cluster *c) {
         if (!c->kubernetes || c->external_etcd)
                 return;
-        for (i = 0; members && i < c->n; i++)
+        for (size_t i = 0; etcd->listing == STATUS_MEMBERS_LISTED && i < c->n; i++)
                 c->masters[i].etcd = STATUS_ETCD_NONE;
-        json_array_foreach(members, i, o) read_etcd_member(o, c);
-        c->complete |= json_array_size(members) > 0;
+        for (size_t i = 0; i < etcd->members.n; i++)
+                read_etcd_member(&etcd->members.v[i], etcd->responds[i], c);
+        c->complete |= etcd->members.n > 0;
         for (struct status_master *m = c->masters; m < c->masters + c->n; m++)
-                if (m->self && json_flag(local, "isLeader"))
+                if (m->self && r->etcd.is_leader == STATUS_FLAG_YES)
                         m->etcd = STATUS_ETCD_LEADER;
-                else if (m->self && json_flag(local, "isLearner"))
+                else if (m->self && r->etcd.is_learner)
                         m->etcd = STATUS_ETCD_LEARNER;
 }
 
 /* ---- the cluster ---- */
 
-/* Returns the i-th VIP group, or NULL. Older agents report only "vip". */
-static const json_t *group_at(const json_t *report, size_t i) {
-        const json_t *vips = json_object_get(report, "vips"), *vip = json_object_get(report, "vip");
-
-        if (json_array_size(vips))
-                return json_array_get(vips, i);
-        return i == 0 && json_is_object(vip) ? vip : NULL;
+static void read_vip(const struct status_router *vip, struct status_cluster *c) {
+        c->has_vip = true;
+        c->majority_election |= vip->majority_election;
+        if (*vip->obstacle)
+                c->vip_problem = vip->obstacle;
+        if (*vip->problem)
+                c->vip_problem = vip->problem;
+        else if (!*vip->owner && !*vip->owner_name)
+                c->unowned_vip = vip->address;
 }
 
-static void read_vips(const json_t *report, struct status_cluster *c) {
-        const json_t *vip;
-
-        for (size_t i = 0; (vip = group_at(report, i)); i++) {
-                c->has_vip = true;
-                c->majority_election |= has(vip, "election", "majority");
-                if (*json_text(vip, "obstacle"))
-                        c->vip_problem = json_text(vip, "obstacle");
-                if (*json_text(vip, "problem"))
-                        c->vip_problem = json_text(vip, "problem");
-                else if (!*json_text(vip, "owner") && !*json_text(vip, "ownerName"))
-                        c->unowned_vip = json_text(vip, "address");
-        }
-}
-
-static void read_certificates(const json_t *report, struct status_cluster *c) {
-        const json_t *cert;
-        size_t i;
-
-        json_array_foreach(json_object_get(report, "certificates"), i, cert) {
-                bool expired = json_int(cert, "daysLeft") < 0;
-
-                c->ca_expired |= expired && json_flag(cert, "authority");
-                c->cert_expired |= expired;
-        }
-}
-
-static void read_takeover(const json_t *list, struct takeover_problems *ret) {
-        for (; ret->n < json_array_size(list) && ret->n < TAKEOVER_PROBLEMS_MAX; ret->n++) {
-                const json_t *o = json_array_get(list, ret->n);
-                struct takeover_problem *p = &ret->v[ret->n];
-
-                p->kind = takeover_kind_parse(json_text(o, "kind"));
-                snprintf(p->node, sizeof p->node, "%s", json_text(o, "node"));
-                snprintf(p->seen_by, sizeof p->seen_by, "%s", json_text(o, "seenBy"));
-                snprintf(p->message, sizeof p->message, "%s", json_text(o, "message"));
-        }
-}
-
-static bool any(const json_t *list, const char *key, const char *except) {
-        for (size_t i = 0; i < json_array_size(list); i++)
-                if (*json_text(json_array_get(list, i), key) && !has(json_array_get(list, i), key, except))
+static bool has_failing_check(const struct status_node_health *h) {
+        for (size_t i = 0; i < h->checks.n; i++)
+                if (*h->checks.v[i].class && strcmp(h->checks.v[i].class, "healthy") != 0)
                         return true;
         return false;
 }
 
-static const char *find_warning(const json_t *report) {
-        const json_t *etcd = json_object_get(report, "etcdMembers"),
-                     *differ = json_object_get(etcd, "differ");
+static bool has_keys_problem(const struct status_report *r) {
+        for (size_t i = 0; i < r->transports.n; i++)
+                if (*r->transports.v[i].keys_problem)
+                        return true;
+        return false;
+}
 
-        if (*json_text(etcd, "error"))
+static const char *find_warning(const struct status *s) {
+        const struct status_findings *found = &s->found;
+        const struct status_report *r = s->report;
+
+        if (found->etcd.listing == STATUS_MEMBERS_FAILED)
                 return "etcd's members cannot be listed";
-        if (any(json_object_get(report, "checks"), "class", "healthy"))
+        if (has_failing_check(&r->health))
                 return "a health check is failing on this node";
-        if (json_array_size(json_object_get(differ, "etcdOnly")) ||
-            json_array_size(json_object_get(differ, "addressOnly")))
+        if (found->etcd.voters.etcd_only.n || found->etcd.voters.vip_only.n)
                 return "etcd and the VIP have different members";
-        if (status_space_is_low(report))
+        if (status_space_is_low(s))
                 return "etcd is close to its quota";
-        if (status_addons_warning(json_object_get(report, "addons")))
-                return status_addons_warning(json_object_get(report, "addons"));
-        if (status_certs_expire_soon(json_object_get(report, "certificates")))
+        if (status_addons_warning(&found->addons))
+                return status_addons_warning(&found->addons);
+        if (status_certs_expire_soon(&found->certs))
                 return "a certificate expires soon";
-        if (any(json_object_get(report, "transports"), "keysProblem", ""))
+        if (has_keys_problem(r))
                 return "the VIP keys cannot be loaded";
-        if (*json_text(json_object_get(report, "loadBalancing"), "problem"))
+        if (*r->balance.problem)
                 return "connections are not load-balanced";
-        if (status_snapshot_is_overdue(json_object_get(report, "snapshot")))
+        if (status_snapshot_is_overdue(&found->snapshot))
                 return "the daily snapshot is overdue";
-        if (*json_text(json_object_get(report, "services"), "warning"))
-                return json_text(json_object_get(report, "services"), "warning");
-        if (status_capacity_warning(json_object_get(report, "capacity")))
-                return status_capacity_warning(json_object_get(report, "capacity"));
-        if (status_certs_ca_expires(json_object_get(report, "certificates")))
+        if (*r->services.warning)
+                return r->services.warning;
+        if (status_capacity_warning(&found->capacity))
+                return status_capacity_warning(&found->capacity);
+        if (status_certs_ca_expires(&found->certs))
                 return "a CA expires within a year";
-        return status_addons_ignored_policies(json_object_get(report, "addons")) > 0
-                       ? "NetworkPolicies are not enforced"
-                       : NULL;
+        return status_addons_ignored_policies(&found->addons) > 0 ? "NetworkPolicies are not enforced" : NULL;
 }
 
 static int by_name(const void *a, const void *b) {
         return strcmp(status_master_name(a), status_master_name(b));
 }
 
-void status_masters_read(const json_t *report, bool external_etcd, struct status_cluster *ret) {
-        const json_t *members = json_object_get(report, "members"), *o;
-        const json_t *rollout = json_object_get(report, "configuration");
-        size_t i;
+/* Without a local etcd member, only a majority election needs a quorum of masters. */
+static bool misses_quorum(const struct status_report *r, const struct status_cluster *c) {
+        if (!status_quorum_lost(r))
+                return false;
+        return c->recoverable || (c->majority_election && status_reachable(r) <= r->members.n / 2);
+}
 
+static void read_report(const struct status_report *r, struct status_cluster *c) {
+        c->complete = r->members.n > 0;
+        c->kubernetes = r->kubernetes;
+        c->recoverable = !c->external_etcd && r->etcd.present;
+        c->local_fault |= r->etcd.has_leader == STATUS_FLAG_UNKNOWN;
+        c->takeover = r->takeover;
+        for (size_t i = 0; i < r->members.n; i++)
+                read_vip_member(&r->members.v[i], c);
+        if (c->n == 0)
+                read_without_members(r, c);
+        for (size_t i = 0; i < r->routers.n; i++)
+                read_vip(&r->routers.v[i], c);
+        if (r->has_nodes || r->nodes_unknown)
+                report_nodes_warning(r->has_nodes ? &r->nodes : NULL, c->nodes, sizeof c->nodes);
+        c->quorum_lost = misses_quorum(r, c);
+}
+
+static void read_findings(const struct status_findings *found, struct status_cluster *c) {
+        c->unprivileged = !c->external_etcd && found->etcd.listing == STATUS_MEMBERS_NO_ACCESS;
+        c->nospace = found->etcd.nospace;
+        c->rollout_halted = found->rollout.halted;
+        c->rollout_running = found->rollout.running;
+        for (size_t i = 0; i < found->certs.n; i++) {
+                const bool expired = found->certs.v[i].days_left < 0;
+
+                c->ca_expired |= expired && found->certs.v[i].authority;
+                c->cert_expired |= expired;
+        }
+}
+
+void status_masters_read(const struct status *s, struct status_cluster *ret) {
         *ret = (struct status_cluster){
-                .complete = json_array_size(members) > 0,
-                .kubernetes = json_is_object(json_object_get(report, "cluster")),
-                .external_etcd = external_etcd,
-                .recoverable = !external_etcd && json_is_object(json_object_get(report, "etcd")),
-                .local_fault = json_is_null(json_at(report, "etcd", "hasLeader")),
-                .unprivileged = !external_etcd && !json_is_object(json_object_get(report, "etcdMembers")),
-                .nospace = json_is_object(json_object_get(report, "etcdFull")),
-                .rollout_halted = has(rollout, "stage", "halted"),
-                .rollout_running = json_is_integer(json_object_get(rollout, "wanted")),
-                .warning = find_warning(report),
+                .no_agent = !s->report,
+                .retired = s->options.retired,
+                .lock_holder = s->options.lock_holder,
+                .lock_halted = s->options.lock_halted,
+                .local_fault = s->options.address_changed || s->options.no_etcd_data,
         };
-        json_array_foreach(members, i, o) read_vip_member(o, ret);
-        if (ret->n == 0)
-                read_without_members(report, ret);
-        read_etcd(report, ret);
-        read_vips(report, ret);
-        read_certificates(report, ret);
-        read_takeover(json_object_get(report, "takeoverProblems"), &ret->takeover);
-        status_nodes_warning(report, ret->nodes, sizeof ret->nodes);
-        /* Without a local etcd member, only a majority election needs a quorum of masters. */
-        ret->quorum_lost =
-                status_quorum_lost(report) &&
-                (ret->recoverable ||
-                 (ret->majority_election && status_voters_reachable(report) <= json_array_size(members) / 2));
+        if (!s->report)
+                return;
+        ret->external_etcd = s->options.external_etcd;
+        ret->warning = find_warning(s);
+        read_report(s->report, ret);
+        read_findings(&s->found, ret);
+        read_etcd(s->report, &s->found.etcd, ret);
         qsort(ret->masters, ret->n, sizeof *ret->masters, by_name);
+}
+
+enum status_check status_check(const struct status *s, struct status_verdict *ret) {
+        struct status_cluster cluster;
+
+        status_masters_read(s, &cluster);
+        status_verdict(&cluster, ret);
+        if (ret->unavailable)
+                return STATUS_CHECK_UNAVAILABLE;
+        /* These have lines of their own beside the verdict. */
+        if (s->options.address_changed || s->found.shutdown.state != SHUTDOWN_NONE || s->found.repair.state)
+                return STATUS_CHECK_DEGRADED;
+        if (ret->unknown)
+                return STATUS_CHECK_UNKNOWN;
+        return ret->healthy ? STATUS_CHECK_HEALTHY : STATUS_CHECK_DEGRADED;
 }
 
 /* ---- the table ---- */
@@ -255,17 +241,18 @@ static void add(char cell[CELL_SIZE], const char *separator, const char *text) {
                 text_append(cell, CELL_SIZE, "%s%s", *cell ? separator : "", text);
 }
 
-static void add_row(const struct status_cluster *c, const struct status_master *m, const json_t *report,
-                    struct table *t) {
+static void add_row(const struct status_cluster *c, const struct status_master *m,
+                    const struct status_report *r, struct table *t) {
         static const char *const roles[] = { "unknown", "", "learner", "voter", "leader" };
-        const json_t *vip;
         const char *etcd = c->external_etcd ? "external" : roles[m->etcd];
         char vips[CELL_SIZE] = "", notes[CELL_SIZE] = "";
 
-        for (size_t i = 0; (vip = group_at(report, i)); i++)
-                if (m->self ? has(vip, "state", "active")
-                            : matches(m, json_text(vip, "ownerName"), json_text(vip, "owner")))
-                        add(vips, ",", json_text(vip, "address"));
+        for (size_t i = 0; i < r->routers.n; i++) {
+                const struct status_router *vip = &r->routers.v[i];
+
+                if (m->self ? vip->active : matches(m, vip->owner_name, vip->owner))
+                        add(vips, ",", vip->address);
+        }
         add(notes, ", ", m->self ? "this node" : "");
         add(notes, ", ", m->witness ? "witness" : m->standby ? "in standby" : "");
         add(notes, ", ", m->maintenance ? "in maintenance" : "");
@@ -275,11 +262,11 @@ static void add_row(const struct status_cluster *c, const struct status_master *
                     notes);
 }
 
-void status_masters_text(FILE *f, const struct status_cluster *c, const json_t *report) {
+void status_masters_text(FILE *f, const struct status_cluster *c, const struct status_report *r) {
         struct table t = { .columns = 6 };
 
         TABLE_CELLS(&t, "NAME", "NODE IP", "HEALTH", "VIP", "ETCD", "NOTES");
         for (size_t i = 0; i < c->n; i++)
-                add_row(c, &c->masters[i], report, &t);
+                add_row(c, &c->masters[i], r, &t);
         table_flush(&t, f);
 }

@@ -1,22 +1,20 @@
-#include "agent/cli/status/repair.h"
-#include "agent/base/common/clean.h"
-#include "agent/base/common/jread.h"
+/* The diagnosis of damaged etcd data. */
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/context.h"
 #include "agent/base/util/text.h"
 #include "agent/cli/common/snapshot_text.h"
-#include "agent/cli/status/masters.h"
+#include "agent/cli/status/priv.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/repair/job.h"
 #include "agent/state/members/list.h"
 #include <ctype.h>
 
-enum { MEMBER_MS = 1000 };
-
-static json_t *describe(const char *state, const char *node, json_t *problem, const char *advice) {
-        return json_pack("{s:s, s:s, s:o, s:o}", "state", state, "node", node, "problem", problem, "advice",
-                         json_sprintf("%c%s", toupper((unsigned char)*advice), advice + (*advice != '\0')));
+static void describe(struct status_repair *r, const char *state, const char *node, const char *advice) {
+        r->state = state;
+        r->node = node;
+        snprintf(r->advice, sizeof r->advice, "%s", advice);
+        *r->advice = (char)toupper((unsigned char)*advice);
 }
 
 static bool is_running(void) {
@@ -56,71 +54,85 @@ static void advise_snapshot(bool restore, struct error *advice) {
                             "FILE`");
 }
 
-static json_t *own_member(struct config *c, const struct repair_facts *seen) {
+static void own_member(struct config *c, const struct repair_facts *seen, struct status_repair *ret) {
         struct repair x = { .config = c };
         const char *node = c->node_name;
         enum repair_verdict verdict = REPAIR_BLOCKED;
         struct error why = { 0 };
 
-        if (seen->journal.open && is_running())
-                return describe("repairing", node,
-                                json_sprintf("The etcd member of %s is being repaired", node),
-                                "wait for the repair to finish");
+        ret->local = true;
+        if (seen->journal.open && is_running()) {
+                describe(ret, "repairing", node, "wait for the repair to finish");
+                text_append(ret->problem, sizeof ret->problem, "The etcd member of %s is being repaired",
+                            node);
+                return;
+        }
         if (config_resolve(c, &why) >= 0 && repair_probe(&x, &why) == 0) {
                 x.facts.damaged = seen->damaged; /* etcd may just have been restarted */
                 if ((verdict = repair_decide(&x.facts, REPAIR_AUTOMATIC, &why)) == REPAIR_HEALTHY)
-                        return json_null();
+                        return;
                 if (verdict == REPAIR_ALLOWED)
                         error_set(&why, EXIT_FAILED,
                                   "the automatic repair starts within a minute. To start it now, run "
                                   "`triarch master repair`");
         }
-        if (seen->journal.open)
-                return describe("interrupted", node,
-                                json_sprintf("The repair of the etcd member of %s is not complete", node),
-                                why.message);
+        if (seen->journal.open) {
+                describe(ret, "interrupted", node, why.message);
+                text_append(ret->problem, sizeof ret->problem,
+                            "The repair of the etcd member of %s is not complete", node);
+                return;
+        }
         if (!x.facts.members.agreed && (seen->missing || seen->other_cluster))
                 advise_snapshot(verdict == REPAIR_NO_MAJORITY && is_only_master(), &why);
-        return describe(repair_damage_name(seen), node,
-                        json_sprintf("The etcd data of %s is %s (%s)", node, repair_damage_name(seen),
-                                     seen->last_error),
-                        why.message);
+        describe(ret, repair_damage_name(seen), node, why.message);
+        text_append(ret->problem, sizeof ret->problem, "The etcd data of %s is %s (%s)", node, ret->state,
+                    seen->last_error);
+}
+
+static const char *client_url(const struct etcd_members *members, const char *name) {
+        for (size_t i = 0; i < members->n; i++)
+                if (!strcmp(members->v[i].name, name))
+                        return members->v[i].client_url;
+        return "";
+}
+
+static bool is_suspect(const struct status_master *m) {
+        return (m->health == STATUS_FAILED || m->health == STATUS_DEGRADED) && !m->self && !m->maintenance;
 }
 
 /* Only the failed master can read its etcd's log. */
-static json_t *other_member(const json_t *report, const struct config *c) {
+static void other_member(const struct status *s, const struct config *c, struct status_repair *ret) {
         struct status_cluster cluster;
         struct etcd_status unused;
         struct facts_etcd etcd;
         struct error e;
 
         if (facts_etcd_init(&etcd, c, &e) < 0)
-                return json_null();
-        status_masters_read(report, false, &cluster);
+                return;
+        status_masters_read(s, &cluster);
         for (const struct status_master *m = cluster.masters; m < cluster.masters + cluster.n; m++) {
-                const json_t *member = json_find(json_at(report, "etcdMembers", "members"), "name", m->name);
+                const char *url = client_url(&s->found.etcd.members, m->name);
 
-                etcd.client = etcd_client_with(&etcd.files, json_text(member, "clientURL"), MEMBER_MS);
-                if ((m->health == STATUS_FAILED || m->health == STATUS_DEGRADED) && !m->self &&
-                    !m->maintenance && *etcd.client.endpoint && etcd_status(&etcd.client, &unused, &e) < 0)
-                        return describe("unknown", m->name,
-                                        json_sprintf("The etcd member of %s does not respond", m->name),
-                                        "run `triarch status` there to see whether it needs a repair");
+                if (!is_suspect(m) || !*url)
+                        continue;
+                etcd.client = etcd_client_with(&etcd.files, url, STATUS_MEMBER_MS);
+                if (etcd_status(&etcd.client, &unused, &e) >= 0)
+                        continue;
+                describe(ret, "unknown", m->name,
+                         "run `triarch status` there to see whether it needs a repair");
+                text_append(ret->problem, sizeof ret->problem, "The etcd member of %s does not respond",
+                            m->name);
+                return;
         }
-        return json_null();
 }
 
-json_t *status_repair_json(const json_t *report, struct config *c) {
+void status_repair_collect(struct status *s, struct config *c) {
         struct repair_facts seen;
 
         if (c->etcd_external.endpoints.n || root_has("", TRIARCH_RETIRED_FILE))
-                return json_null();
-        return repair_is_needed(&seen) ? own_member(c, &seen) : other_member(report, c);
-}
-
-bool status_repair_text(FILE *f, const json_t *repair) {
-        if (!json_is_object(repair))
-                return false;
-        clean_line(f, "%s. %s.", json_text(repair, "problem"), json_text(repair, "advice"));
-        return strcmp(json_text(repair, "state"), "unknown") != 0;
+                return;
+        if (repair_is_needed(&seen))
+                own_member(c, &seen, &s->found.repair);
+        else
+                other_member(s, c, &s->found.repair);
 }

@@ -1,224 +1,217 @@
-#include "agent/cli/status/text.h"
-#include "agent/base/common/clean.h"
-#include "agent/base/common/jread.h"
 #include "agent/cli/change/follow.h"
+#include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/common/table.h"
-#include "agent/cli/status/addons.h"
-#include "agent/cli/status/capacity.h"
-#include "agent/cli/status/certs.h"
-#include "agent/cli/status/masters.h"
-#include "agent/cli/status/nodes.h"
-#include "agent/cli/status/repair.h"
-#include "agent/cli/status/services.h"
-#include "agent/cli/status/snapshot.h"
-#include "agent/cli/status/space.h"
-#include "agent/cli/status/vip.h"
-#include "agent/cli/status/voters.h"
-#include <string.h>
+#include "agent/cli/status/priv.h"
+#include "agent/failover/status/html.h"
+#include "agent/failover/status/report_nodes.h"
+#include "agent/lifecycle/shutdown/resume.h"
 
-static json_t *clean_string(const char *s) {
-        CLEANUP(freep) char *text = NULL;
-        size_t size;
-        FILE *f = open_memstream(&text, &size);
+#define MANUAL    "/usr/share/doc/triarch/docs/operations/"
+#define TO_RESUME "To resume now, run `triarch cluster shutdown --cancel`.\n"
 
-        if (!f)
-                return NULL;
-        clean_print(f, s, false);
-        fclose(f);
-        return json_string(text);
-}
-
-/* Returns a deep copy with sanitized strings. Names and reasons come from other machines, and must not be
- * able to inject lines into the output. */
-static json_t *clean_copy(const json_t *o) {
-        json_t *copy;
-        const char *key;
-        json_t *value;
-        size_t i;
-
-        if (json_is_string(o))
-                return clean_string(json_string_value(o));
-        copy = json_copy((json_t *)o);
-        if (json_is_object(o))
-                json_object_foreach((json_t *)o, key, value)
-                        json_object_set_new(copy, key, clean_copy(value));
-        else
-                json_array_foreach(o, i, value) json_array_set_new(copy, i, clean_copy(value));
-        return copy;
-}
-
-void status_text_vip(FILE *f, const json_t *report) {
-        CLEANUP(jread_decref) json_t *clean = clean_copy(report);
-
-        status_vip_text(f, clean);
-        status_vip_keys_text(f, clean, true);
-}
+/* ---- from the report ---- */
 
 /* Prints the checks of this node: all of them, or only those that fail. */
-static void print_checks(FILE *f, const json_t *report, bool all) {
+static void print_checks(FILE *f, const struct status_node_health *h, bool all) {
         struct table t = { .columns = 3, .indent = 2 };
-        const json_t *c;
-        size_t i;
 
         if (all)
-                fprintf(f, "health   %s: %s\n", json_text(report, "class"), json_text(report, "reason"));
-        json_array_foreach(json_object_get(report, "checks"), i, c) {
-                const char *now = json_text(c, "lastDetail");
+                fprintf(f, "health   %s: %s\n", h->class, h->reason);
+        for (size_t i = 0; i < h->checks.n; i++) {
+                const struct status_health_check *c = &h->checks.v[i];
+                const char *now = c->last_detail;
 
-                if (!all && !strcmp(json_text(c, "class"), "healthy"))
+                if (!all && !strcmp(c->class, "healthy"))
                         continue;
-                TABLE_CELLS(&t, json_text(c, "name"), json_text(c, "class"));
-                table_cell(&t, "%s%s%s%s", json_text(c, "reason"), *now ? " (now: " : "", now,
-                           *now ? ")" : "");
+                TABLE_CELLS(&t, c->name, c->class);
+                table_cell(&t, "%s%s%s%s", c->reason, *now ? " (now: " : "", now, *now ? ")" : "");
         }
         if (!all && t.n > 0)
                 fputs("checks   failing on this node\n", f);
         table_flush(&t, f);
 }
 
-static void print_clock(FILE *f, const json_t *clock) {
-        if (json_is_object(clock) && strcmp(json_text(clock, "verdict"), "good") != 0)
-                fprintf(f, "clock    %s\n", json_text(clock, "times"));
+static void print_failure(FILE *f, const struct loss_state *s, const struct loss_entry *x) {
+        const struct node_description d = report_node_describe(s, x);
+        const time_t age_s = time(NULL) - x->since;
+
+        fprintf(f, "node     %s is %s", x->name, d.state);
+        if (x->since && age_s >= 0)
+                fprintf(f, " (%s)", html_duration(age_s).v);
+        fprintf(f, ": %s\n         action: %s\n", d.evidence, d.action);
 }
 
-static const char *leader_text(const json_t *etcd) {
-        const json_t *leader = json_object_get(etcd, "hasLeader");
-
-        return json_is_true(leader)    ? "has a leader"
-               : json_is_false(leader) ? "has no leader"
-                                       : "leader status unknown";
+static void print_advice(FILE *f, const struct loss_state *s) {
+        if (s->n == LOSS_STATE_NODES)
+                fprintf(f, "         %u of %u nodes are not ready. `triarch node list` shows all of them\n",
+                        s->not_ready, s->nodes);
+        if (s->n == 1 && s->v[0].lease_stale && !s->v[0].out_of_service)
+                fprintf(f,
+                        "         If it is powered off, free its stateful pods with `triarch node "
+                        "out-of-service %s`\n",
+                        s->v[0].name);
+        if (s->n > 0)
+                fputs("         See " MANUAL "node-failures.md\n", f);
 }
 
-static void print_etcd(FILE *f, const json_t *etcd, const json_t *members) {
-        struct table t = { .columns = 3, .indent = 2 };
-        const json_t *m;
-        size_t i;
+static void print_nodes(FILE *f, const struct status_report *r, bool verbose) {
+        const struct loss_state *s = &r->nodes;
 
-        if (json_is_object(etcd))
-                fprintf(f, "etcd     %s; this member is %s\n", leader_text(etcd),
-                        json_flag(etcd, "isLearner")                       ? "a learner"
-                        : json_flag(etcd, "isLeader")                      ? "the leader"
-                        : json_is_false(json_object_get(etcd, "isLeader")) ? "a follower"
-                                                                           : "unknown");
-        json_array_foreach(json_object_get(members, "members"), i, m) TABLE_CELLS(
-                &t, json_text(m, "name"), json_flag(m, "started") ? json_text(m, "role") : "starting",
-                json_text(m, "peerURL"));
-        table_flush(&t, f);
+        if (r->nodes_unknown)
+                fputs("nodes    unknown: triarch-dns.service is not running, or cannot reach the API. Check "
+                      "`journalctl -u triarch-dns`\n",
+                      f);
+        if (!r->has_nodes)
+                return;
+        for (size_t i = 0; i < s->n; i++)
+                print_failure(f, s, &s->v[i]);
+        print_advice(f, s);
+        if (verbose || report_nodes_limitation(s))
+                fprintf(f, "failover %s\n", report_nodes_limitation(s) ?: "nodeFailover is `enabled`");
 }
 
-static void print_balance(FILE *f, const json_t *o, bool verbose) {
-        const char *problem = json_string_value(json_object_get(o, "problem"));
-        const json_t *target;
-        size_t i;
-
-        if (problem && *problem)
-                fprintf(f, "balance  connections are not load-balanced: %s\n", problem);
-        if (!verbose || !json_flag(o, "spreads"))
+static void print_balance(FILE *f, const struct status_report *r, bool verbose) {
+        if (*r->balance.problem)
+                fprintf(f, "balance  connections are not load-balanced: %s\n", r->balance.problem);
+        if (!verbose || !r->balance.spreads)
                 return;
         fputs("balance  new connections are load-balanced across", f);
-        json_array_foreach(json_object_get(o, "targets"), i, target)
-                fprintf(f, "%s %s", i ? "," : "", json_string_value(target));
+        for (size_t i = 0; i < r->balance.targets.n; i++)
+                fprintf(f, "%s %s", i ? "," : "", r->balance.targets.v[i]);
         fputc('\n', f);
 }
 
-static void print_history(FILE *f, const json_t *history) {
-        const json_t *e;
-        size_t i;
-
+static void print_history(FILE *f, const struct status_report *r) {
         fputs("history\n", f);
-        json_array_foreach(history, i, e) {
-                const char *what = json_text(e, "what");
+        for (size_t i = 0; i < r->history.n; i++) {
+                const struct status_event *e = &r->history.v[i];
 
-                fprintf(f, "  %s  %-6s ", json_text(e, "time"), strcmp(what, "class") ? what : "health");
-                if (*json_text(e, "to"))
-                        fprintf(f, "%s -> %s: ", json_text(e, "from"), json_text(e, "to"));
-                fprintf(f, "%s\n", json_text(e, "reason"));
+                fprintf(f, "  %s  %-6s ", e->time, strcmp(e->what, "class") ? e->what : "health");
+                if (*e->to)
+                        fprintf(f, "%s -> %s: ", e->from, e->to);
+                fprintf(f, "%s\n", e->reason);
         }
 }
 
-static void print_rollout(FILE *f, const json_t *rollout, bool verbose) {
-        const json_t *workers = json_object_get(rollout, "workerRollout");
-        bool behind = !json_equal(json_object_get(workers, "updated"), json_object_get(workers, "total"));
+/* ---- from the findings ---- */
 
-        if (verbose || (json_is_object(workers) && behind) ||
-            json_is_integer(json_object_get(rollout, "wanted")) ||
-            json_is_object(json_object_get(rollout, "refuted")))
-                change_status_text(f, "config   ", rollout);
+static void print_capacity(FILE *f, const struct capacity *capacity, bool always) {
+        const long long nodes = (long long)capacity->nodes;
+        const long long most = capacity->max_nodes == UINT_MAX ? 0 : capacity->max_nodes;
+
+        if (!always && !status_capacity_warning(capacity))
+                return;
+        fprintf(f, "nodes    %lld", nodes);
+        if (most)
+                fprintf(f, "; the pod network has ranges for %lld", most);
+        fputc('\n', f);
+        if (capacity->pod_network_low) {
+                if (nodes < most)
+                        fprintf(f, "warning  only %lld more node%s can get a pod CIDR", most - nodes,
+                                most - nodes == 1 ? "" : "s");
+                else
+                        fputs("warning  no further node can get a pod CIDR", f);
+                fputs(", and the pod network cannot be enlarged. Delete unused Node objects, or plan a new "
+                      "cluster\n",
+                      f);
+        }
+        for (size_t i = 0; i < capacity->n_defaults; i++)
+                fprintf(f, "%s%s", i ? ", " : "warning  default limits are in use for ",
+                        capacity->defaults[i]);
+        if (capacity->n_defaults)
+                fputs(". Raise them with `triarch config apply`\n", f);
+        if (status_capacity_warning(capacity))
+                fputs("         See " MANUAL "large-clusters.md\n", f);
+}
+
+void status_snapshot_text(FILE *f, const struct status_snapshot *snapshot) {
+        char text[SNAPSHOT_TEXT];
+
+        if (!snapshot->expected)
+                return;
+        if (!snapshot->exists)
+                fputs("snapshot none yet; triarch-snapshot.timer takes one every day\n", f);
+        else
+                fprintf(f, "snapshot %s old%s\n", snapshot_age_text(time(NULL) - snapshot->age_s, text),
+                        status_snapshot_is_overdue(snapshot)
+                                ? "; the daily snapshot is overdue. See: journalctl -u triarch-snapshot"
+                                : "");
+}
+
+static void print_shutdown(FILE *f, const struct status_shutdown *shutdown) {
+        if (shutdown->state == SHUTDOWN_RESUMING)
+                fputs("Cluster is resuming after a shutdown, on each node that is ready. Start or remove any "
+                      "other node. If all are ready, see `journalctl -u triarch-watch`.\n",
+                      f);
+        else if (shutdown->restarted > 0)
+                fprintf(f,
+                        "Cluster is starting after a shutdown: %d of %d nodes have restarted. The "
+                        "applications start within %d minutes after the first node that can run them.\n",
+                        shutdown->restarted, shutdown->nodes, SHUTDOWN_WAIT_S / 60);
+        else if (shutdown->state == SHUTDOWN_STOPPED)
+                fputs("Cluster is shut down, and resumes when the machines have restarted. " TO_RESUME, f);
+        else if (shutdown->state != SHUTDOWN_NONE)
+                fputs("Cluster is shutting down, and applications may still be running. " TO_RESUME, f);
+}
+
+static void print_rollout(FILE *f, const struct status_rollout *rollout, bool verbose) {
+        if (verbose || rollout->running || rollout->failed || rollout->workers_behind)
+                change_status_text(f, "config   ", rollout->status);
+}
+
+/* ---- the whole text ---- */
+
+/* The advice for this master's damaged member replaces any other. */
+static void print_verdict(FILE *f, const struct status_verdict *verdict, const struct status_repair *repair) {
+        const bool damaged_here = repair->state && repair->local;
+
+        clean_line(f, "%s", verdict->line);
+        if (repair->state)
+                clean_line(f, "%s. %s.", repair->problem, repair->advice);
+        if (*verdict->note && !damaged_here)
+                clean_line(f, "%s", verdict->note);
 }
 
 /* Prints everything below the table. Rejected datagrams are only of interest while something is wrong. */
-static void print_details(FILE *f, const json_t *report, bool verbose, bool healthy) {
-        const json_t *members = json_object_get(report, "etcdMembers");
+static void print_details(FILE *f, const struct status *s, bool healthy) {
+        const struct status_findings *found = &s->found;
+        const struct status_report *r = s->report;
+        const bool verbose = s->options.verbose;
 
-        if (verbose) {
-                status_vip_node_text(f, report);
-                status_vip_text(f, report);
-        }
-        status_vip_keys_text(f, report, verbose || !healthy);
-        print_checks(f, report, verbose);
-        print_clock(f, json_object_get(report, "clock"));
+        for (size_t i = 0; i < r->takeover.n; i++)
+                fprintf(f, "takeover %s\n", r->takeover.v[i].message);
         if (verbose)
-                print_etcd(f, json_object_get(report, "etcd"), members);
-        status_voters_text(f, json_object_get(members, "differ"));
-        if (*json_text(members, "error"))
-                fprintf(f, "etcd     failed to list the members: %s\n", json_text(members, "error"));
-        status_space_text(f, report, verbose);
-        status_nodes_text(f, report, verbose);
-        status_addons_text(f, json_object_get(report, "addons"), verbose);
-        status_capacity_text(f, json_object_get(report, "capacity"), verbose);
-        status_certs_text(f, json_object_get(report, "certificates"));
-        status_snapshot_text(f, json_object_get(report, "snapshot"));
-        print_rollout(f, json_object_get(report, "configuration"), verbose);
-        print_balance(f, json_object_get(report, "loadBalancing"), verbose);
-        status_services_text(f, json_object_get(report, "services"), verbose);
+                status_vip_details(f, r);
+        status_vip_keys_text(f, r, verbose || !healthy);
+        print_checks(f, &r->health, verbose);
+        if (r->clock_faulty)
+                fprintf(f, "clock    %s\n", r->clock_times);
+        status_etcd_text(f, s, verbose);
+        print_nodes(f, r, verbose);
+        status_addons_text(f, &found->addons, verbose);
+        if (found->has_capacity)
+                print_capacity(f, &found->capacity, verbose);
+        status_certs_text(f, &found->certs);
+        status_snapshot_text(f, &found->snapshot);
+        print_rollout(f, &found->rollout, verbose);
+        print_balance(f, r, verbose);
+        status_services_text(f, &r->services, verbose);
         if (verbose)
-                print_history(f, json_object_get(report, "history"));
+                print_history(f, r);
 }
 
-static void read_cluster(const json_t *report, const struct status_options *options,
-                         struct status_cluster *ret) {
-        *ret = (struct status_cluster){ .no_agent = true };
-        if (report)
-                status_masters_read(report, options->external_etcd, ret);
-        ret->retired = options->retired;
-        ret->lock_holder = options->lock_holder;
-        ret->lock_halted = options->lock_halted;
-        ret->local_fault |= options->address_changed || options->no_etcd_data;
-}
-
-enum status_check status_check(const json_t *report, const struct status_options *options,
-                               struct status_verdict *ret) {
-        struct status_cluster cluster;
-
-        read_cluster(report, options, &cluster);
-        status_verdict(&cluster, ret);
-        if (ret->unavailable)
-                return STATUS_CHECK_UNAVAILABLE;
-        /* These have lines of their own beside the verdict. */
-        if (options->address_changed || json_is_object(json_object_get(report, "shutdown")) ||
-            json_is_object(json_object_get(report, "etcdRepair")))
-                return STATUS_CHECK_DEGRADED;
-        if (ret->unknown)
-                return STATUS_CHECK_UNKNOWN;
-        return ret->healthy ? STATUS_CHECK_HEALTHY : STATUS_CHECK_DEGRADED;
-}
-
-void status_text(FILE *f, const json_t *report, const struct status_options *options) {
-        CLEANUP(jread_decref) json_t *clean = report ? clean_copy(report) : NULL;
+void status_text(FILE *f, const struct status *s) {
         struct status_cluster cluster;
         struct status_verdict verdict;
 
-        read_cluster(clean, options, &cluster);
+        status_masters_read(s, &cluster);
         status_verdict(&cluster, &verdict);
-        clean_line(f, "%s", verdict.line);
-        if (!status_repair_text(f, json_object_get(clean, "etcdRepair")) && *verdict.note)
-                clean_line(f, "%s", verdict.note);
-        if (!report)
+        print_shutdown(f, &s->found.shutdown);
+        print_verdict(f, &verdict, &s->found.repair);
+        if (!s->report)
                 return;
         fputc('\n', f);
-        status_masters_text(f, &cluster, clean);
+        status_masters_text(f, &cluster, s->report);
         fputc('\n', f);
-        for (size_t i = 0; i < cluster.takeover.n; i++)
-                fprintf(f, "takeover %s\n", cluster.takeover.v[i].message);
-        print_details(f, clean, options->verbose, verdict.healthy);
+        print_details(f, s, verdict.healthy);
 }

@@ -1,6 +1,6 @@
 /* Sizes and ages for people, and what status says of the last snapshot. */
 #include "agent/cli/common/snapshot_text.h"
-#include "agent/cli/status/snapshot.h"
+#include "agent/cli/status/text.h"
 #include "tests/unit/tmpdir.h"
 #include <time.h>
 
@@ -31,26 +31,25 @@ static void test_sizes_and_ages(void **state) {
                 assert_string_equal(snapshot_age_text(time(NULL) - ages[i].age, text), ages[i].text);
 }
 
-static void expect_status(json_t *o, const char *want) {
+static void expect_status(struct status_snapshot snapshot, const char *want) {
         char *text = NULL;
         size_t size;
         FILE *f = open_memstream(&text, &size);
 
         assert_non_null(f);
-        status_snapshot_text(f, o);
+        status_snapshot_text(f, &snapshot);
         fclose(f);
         if (*want ? !strstr(text, want) : *text != '\0')
                 fail_msg("no \"%s\" in \"%s\"", want, text);
         free(text);
-        json_decref(o);
 }
 
 static void test_status(void **state) {
         (void)state;
-        expect_status(json_null(), "");
-        expect_status(json_pack("{s:n, s:n}", "file", "ageSeconds"), "none yet");
-        expect_status(json_pack("{s:s, s:i}", "file", "x", "ageSeconds", 5 * HOUR), "snapshot 5 hours old\n");
-        expect_status(json_pack("{s:s, s:i}", "file", "x", "ageSeconds", 5 * DAY),
+        expect_status((struct status_snapshot){ 0 }, "");
+        expect_status((struct status_snapshot){ .expected = true }, "none yet");
+        expect_status((struct status_snapshot){ true, true, "x", 5LL * HOUR }, "snapshot 5 hours old\n");
+        expect_status((struct status_snapshot){ true, true, "x", 5LL * DAY },
                       "5 days old; the daily snapshot is overdue");
 }
 

@@ -1,5 +1,4 @@
 /* How long certificates are still good for, as status tells it. */
-#include "agent/base/common/jread.h"
 #include "agent/cli/status/certs.h"
 #include "pki/expiry.h"
 #include "tests/unit/pki_fixture.h"
@@ -7,74 +6,69 @@
 
 enum { DAY = 86400 };
 
-static json_int_t days_of(const json_t *list, size_t i) {
-        return json_integer_value(json_object_get(json_array_get(list, i), "daysLeft"));
-}
-
 static void test_in_the_order_of_their_ends(void **state) {
         struct pki_params p = fixture_params(*state);
         struct fixture_log log;
         struct pki_error e;
         char path[PATH_MAX];
-        json_t *list, *first;
+        struct status_certs list;
 
         assert_int_equal(fixture_all(&p, &log, &e), 0);
         assert_int_equal(unlink(tmp_path(*state, CERT_DIR "/front-proxy-client.crt", path)), 0);
         p.leaf_s = 20 * DAY;
         assert_int_equal(fixture_all(&p, &log, &e), 0);
         p.now += 5 * DAY - 60;
-        list = status_certs_json(&p);
-        assert_int_equal(json_array_size(list), 17); /* kubeconfigs, too; no kubelet has run here */
-        first = json_array_get(list, 0);
-        assert_string_equal(json_text(first, "file"), CERT_DIR "/front-proxy-client.crt");
-        assert_string_equal(json_text(first, "name"), "front-proxy-client");
-        assert_int_equal(days_of(list, 0), 15);
-        assert_int_equal(days_of(list, 1), 360);
-        assert_true(json_is_false(json_object_get(json_array_get(list, 13), "authority")));
-        assert_true(json_is_true(json_object_get(json_array_get(list, 14), "authority")));
-        json_decref(list);
+        list = status_certs_read(&p);
+        assert_int_equal(list.n, 17); /* kubeconfigs, too; no kubelet has run here */
+        assert_string_equal(list.v[0].leaf.path, CERT_DIR "/front-proxy-client.crt");
+        assert_string_equal(list.v[0].leaf.name, "front-proxy-client");
+        assert_int_equal(list.v[0].days_left, 15);
+        assert_int_equal(list.v[1].days_left, 360);
+        assert_false(list.v[13].authority);
+        assert_true(list.v[14].authority);
+        free(list.v);
         p.now += 16 * DAY + 60;
-        list = status_certs_json(&p);
-        assert_int_equal(days_of(list, 0), -1);
-        json_decref(list);
+        list = status_certs_read(&p);
+        assert_int_equal(list.v[0].days_left, -1);
+        free(list.v);
 }
 
-static void expect_text(const char *certs, const char *want) {
-        CLEANUP(jread_decref) json_t *list = json_loads(certs, 0, NULL);
+static void expect_text(struct status_certs certs, const char *want) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         FILE *f = open_memstream(&text, &size);
 
         assert_non_null(f);
-        status_certs_text(f, list);
+        status_certs_text(f, &certs);
         fclose(f);
         assert_string_equal(text, want);
 }
 
+// clang-format off
+#define LEAF(file, days) { .leaf.path = { file }, .days_left = (days) }
+#define CA(file, days)   { .leaf.path = { file }, .days_left = (days), .authority = true }
+#define CERTS(n, ...)    (struct status_certs){ true, (struct status_cert[n]){ __VA_ARGS__ }, n }
+// clang-format on
 #define EXTEND "         run `triarch certs rotate-ca --same-key` to extend the CAs\n"
 
 static void test_text(void **state) {
         (void)state;
-        expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": -2}, {\"file\": \"/b.crt\", \"daysLeft\": 29},"
-                    " {\"file\": \"/c.crt\", \"daysLeft\": 30}]",
+        expect_text(CERTS(3, LEAF("/a.crt", -2), LEAF("/b.crt", 29), LEAF("/c.crt", 30)),
                     "certs    /a.crt expired 1 day ago\n         /b.crt expires in 29 days\n");
-        expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": 1}, {\"file\": \"/b.conf\", \"daysLeft\": 1},"
-                    " {\"file\": \"/ca.crt\", \"daysLeft\": 1, \"authority\": true}]",
+        expect_text(CERTS(3, LEAF("/a.crt", 1), LEAF("/b.conf", 1), CA("/ca.crt", 1)),
                     "certs    /a.crt and 1 other expire in 1 day\n         the CA /ca.crt expires in 1 "
                     "day\n" EXTEND);
         expect_text(
-                "[{\"file\": \"/a.crt\", \"daysLeft\": 200}, {\"file\": \"/b.crt\", \"daysLeft\": 201},"
-                " {\"file\": \"/ca.crt\", \"daysLeft\": 364, \"authority\": true},"
-                " {\"file\": \"/etcd/ca.crt\", \"daysLeft\": 365, \"authority\": true}]",
+                CERTS(4, LEAF("/a.crt", 200), LEAF("/b.crt", 201), CA("/ca.crt", 364),
+                      CA("/etcd/ca.crt", 365)),
                 "certs    /a.crt expires in 200 days\n         the CA /ca.crt expires in 364 days\n" EXTEND);
-        expect_text("[{\"file\": \"/ca.crt\", \"daysLeft\": -2, \"authority\": true}]",
+        expect_text(CERTS(1, CA("/ca.crt", -2)),
                     "certs    the CA /ca.crt expired 1 day ago\n"
                     "         follow docs/operations/ca-rotation.md to extend the CAs manually\n");
-        expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": 300}, {\"file\": \"/b.crt\", \"daysLeft\": 301}]",
+        expect_text(CERTS(2, LEAF("/a.crt", 300), LEAF("/b.crt", 301)),
                     "certs    /a.crt expires in 300 days\n");
-        expect_text("[{\"file\": \"/a.crt\", \"daysLeft\": -1}]",
-                    "certs    /a.crt expired less than a day ago\n");
-        expect_text("null", "");
+        expect_text(CERTS(1, LEAF("/a.crt", -1)), "certs    /a.crt expired less than a day ago\n");
+        expect_text((struct status_certs){ 0 }, "");
 }
 
 static void test_no_certificate(void **state) {

@@ -1,7 +1,7 @@
 /* The path of a node's failure from the published state to `triarch status`, the page and the metrics. */
 #include "agent/base/common/jread.h"
-#include "agent/cli/status/text.h"
 #include "agent/failover/status/html_page.h"
+#include "tests/unit/cli/status_print.h"
 #include "tests/unit/report_world.h"
 #include "tests/unit/tree_file.h"
 #include <errno.h>
@@ -35,7 +35,7 @@ static struct outputs outputs_of(const struct loss_state *nodes) {
         assert_int_equal(report_json(&w->report, &o.json, &size), 0);
         report = jread_parse(o.json, size);
         assert_non_null(f = open_memstream(&o.status, &size));
-        status_text(f, report, &(struct status_options){ 0 });
+        print_status(f, report, (struct status){ 0 });
         fclose(f);
         return o;
 }

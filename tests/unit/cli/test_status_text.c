@@ -1,6 +1,5 @@
 /* What `triarch status` prints of an agent's report, and of one that is hostile or broken. */
-#include "agent/cli/status/capacity.h"
-#include "agent/cli/status/text.h"
+#include "tests/unit/cli/status_print.h"
 #include "tests/unit/report_world.h"
 
 /* Literals of several parts, which inside a list would look like a forgotten comma. */
@@ -17,7 +16,7 @@ static void has_lines(const struct report *r, const char *const *want, size_t n_
         FILE *f = open_memstream(&text, &n);
 
         assert_non_null(f);
-        status_text(f, o, &verbose);
+        print_status(f, o, (struct status){ .options = verbose });
         fclose(f);
         json_decref(o);
         for (size_t i = 0; i < n_want; i++)
@@ -85,7 +84,7 @@ static char *text_of_lone_master(const char *etcd, const struct status_options *
                          "{\"name\": \"n2\", \"session\": false}, {\"name\": \"n3\", \"session\": false}]}",
                          etcd) > 0);
         o = json_loads(input, 0, NULL);
-        status_text(f, o, options);
+        print_status(f, o, (struct status){ .options = *options });
         fclose(f);
         json_decref(o);
         return text;
@@ -126,41 +125,48 @@ static void test_faulty_master_does_not_mention_recovery(void **state) {
         }
 }
 
+static struct status_findings healthy_findings(void) {
+        static struct status_cert cert = { .leaf.path = "/a.crt", .days_left = 300 };
+
+        return (struct status_findings){
+                .etcd.listing = STATUS_MEMBERS_LISTED,
+                .etcd.members.v = { { .name = "n1", .peer_url = "https://10.0.0.1:2380" },
+                                    { .name = "n2", .peer_url = "https://10.0.0.2:2380" },
+                                    { .name = "n3", .peer_url = "https://10.0.0.3:2380" } },
+                .etcd.members.n = 3,
+                .certs = { true, &cert, 1 },
+        };
+}
+
 /* Returns the default output for three healthy masters, after merging the JSON object `changes` into the
  * report. In `changes`, single quotes stand for double quotes. */
-static char *summary_with(const char *changes) {
+static char *summary_with(const char *changes, struct status_findings found) {
         static const char *const names[] = { "n1", "n2", "n3" };
         CLEANUP(freep) char *quoted = strdup(changes);
-        json_t *members = json_array(), *etcd = json_array(), *o;
+        json_t *members = json_array(), *o;
         char *text = NULL;
         size_t n;
         FILE *f = open_memstream(&text, &n);
 
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 3; i++)
                 json_array_append_new(members, json_pack("{s:s, s:o, s:b, s:b, s:s}", "name", names[i],
                                                          "address", json_sprintf("10.0.0.%d", i + 1), "self",
                                                          i == 0, "session", true, "class", "healthy"));
-                json_array_append_new(etcd,
-                                      json_pack("{s:s, s:s, s:o}", "name", names[i], "role", "voter",
-                                                "peerURL", json_sprintf("https://10.0.0.%d:2380", i + 1)));
-        }
-        o = json_pack(
-                "{s:s, s:s, s:{}, s:o, s:{s:o}, s:{s:s, s:s, s:s}, s:[{s:s, s:s}], s:[{s:s, s:i}], s:{s:i}}",
-                "node", "n1", "class", "healthy", "cluster", "members", members, "etcdMembers", "members",
-                etcd, "vip", "address", "10.0.0.9", "election", "majority", "owner", "10.0.0.2", "checks",
-                "name", "etcd", "class", "healthy", "certificates", "file", "/a.crt", "daysLeft", 300,
-                "configuration", "proven", 1);
+        o = json_pack("{s:s, s:s, s:{}, s:o, s:{s:s, s:s, s:s}, s:[{s:s, s:s}]}", "node", "n1", "class",
+                      "healthy", "cluster", "members", members, "vip", "address", "10.0.0.9", "election",
+                      "majority", "owner", "10.0.0.2", "checks", "name", "etcd", "class", "healthy");
         for (char *p = quoted; (p = strchr(p, '\''));)
                 *p = '"';
         assert_int_equal(json_object_update_new(o, json_loads(quoted, 0, NULL)), 0);
-        status_text(f, o, &(struct status_options){ 0 });
+        print_status(f, o, (struct status){ .found = found });
         fclose(f);
         json_decref(o);
         return text;
 }
 
 static void test_healthy_summary(void **state) {
-        CLEANUP(freep) char *text = summary_with("{'etcd': {'hasLeader': true, 'isLeader': true}}");
+        CLEANUP(freep)
+        char *text = summary_with("{'etcd': {'hasLeader': true, 'isLeader': true}}", healthy_findings());
 
         (void)state;
         assert_string_equal(
@@ -175,33 +181,75 @@ static void test_healthy_summary(void **state) {
                 "certs    /a.crt expires in 300 days\n");
 }
 
+static void expect_summary(const char *changes, struct status_findings found, const char *verdict,
+                           const char *detail) {
+        CLEANUP(freep) char *text = summary_with(changes, found);
+
+        if (!strstr(text, verdict) || !strstr(text, detail))
+                fail_msg("expected \"%s\" and \"%s\" in:\n%s", verdict, detail, text);
+}
+
+/* Returns the healthy findings with one field replaced. */
+#define WITH(field, ...)                                                                                     \
+        ({                                                                                                   \
+                struct status_findings found_ = healthy_findings();                                          \
+                found_.field = (__typeof__(found_.field)){ __VA_ARGS__ };                                    \
+                found_;                                                                                      \
+        })
+
+static void test_etcd_reaches_the_summary(void **state) {
+        (void)state;
+        expect_summary("{}", WITH(etcd.nospace, true), "is read-only", "alarm    NOSPACE");
+        expect_summary("{}", WITH(etcd, STATUS_MEMBERS_FAILED, .error.message = "time\nout"),
+                       "cannot be listed", "list the members: time\\x0aout");
+        expect_summary("{}", WITH(etcd, .listing = STATUS_MEMBERS_NO_ACCESS), "Run as root",
+                       "10.0.0.9  unknown");
+        expect_summary("{'members': []}",
+                       WITH(etcd, STATUS_MEMBERS_LISTED, .members = { .v[0].name = "n1", .n = 1 },
+                            .responds = { STATUS_FLAG_NO }),
+                       "n1 is without a working etcd member", "etcd does not respond");
+        expect_summary(
+                "{}",
+                WITH(etcd.members, .v[0] = { .peer_url = "https://10.0.0.4:2380", .learner = true }, .n = 1),
+                "10.0.0.4 is not voting", "learner\n");
+}
+
+static void test_findings_reach_the_summary(void **state) {
+        struct status_cert expired = { .leaf.path = "/a.crt", .days_left = -3 };
+        json_t *halted = json_pack("{s:i, s:s}", "wanted", 2, "stage", "halted");
+        struct status_findings found = WITH(has_capacity, true);
+
+        (void)state;
+        expect_summary("{}", WITH(certs, true, &expired, 1), "has expired", "expired 2 days ago");
+        expect_summary("{}", WITH(snapshot, true, true, .age_s = 999999), "is overdue. See below",
+                       "\nsnapshot ");
+        expect_summary("{}", WITH(rollout, halted, .running = true, .halted = true), "a rollout is halted",
+                       "rollout undo");
+        found.capacity = (struct capacity){ .nodes = 4, .max_nodes = 5, .pod_network_low = true };
+        expect_summary("{}", found, "running out of node ranges", "only 1 more node can");
+        found.capacity = (struct capacity){ 300, UINT_MAX, .defaults = { "a", "b" }, .n_defaults = 2 };
+        expect_summary("{}", found, "runs with default limits",
+                       "nodes    300\nwarning  default limits are in use for a, b. ");
+        expect_summary("{}",
+                       WITH(addons,
+                            .v[0].health = { "flannel", ADDON_FAILING, .desired = 3, .cause = "why\n" },
+                            .n = 1),
+                       "an add-on is failing", "flannel is failing (0 of 3 pods ready): why\\x0a");
+        expect_summary("{}", WITH(addons, .v[0].health = { "CoreDNS", .state = ADDON_WAITING }, .n = 1),
+                       "is healthy", "CoreDNS is waiting");
+        expect_summary("{}",
+                       WITH(addons, .v[0] = { .health.name = "flannel", .ignored_policies = 2 }, .n = 1),
+                       "NetworkPolicies are not enforced", "2 NetworkPolicies have no effect");
+        json_decref(halted);
+}
+
 static void test_problems_reach_the_summary(void **state) {
         static const char *const examples[][3] = {
-                { "{'etcdFull': {'why': 'x'}}", "is read-only", "alarm    NOSPACE" },
                 { "{'etcdSpace': [{'name': 'n2', 'warning': 'data'}]}", "close to its quota", "\nspace " },
-                { "{'certificates': [{'file': '/a.crt', 'daysLeft': -3}]}", "has expired",
-                  "expired 2 days ago" },
-                { "{'snapshot': {'ageSeconds': 999999}}", "is overdue. See below", "\nsnapshot " },
-                { "{'configuration': {'wanted': 2, 'stage': 'halted'}}", "a rollout is halted",
-                  "rollout undo" },
                 { "{'checks': [{'name': 'etcd', 'class': 'degraded'}]}", "check is failing",
                   "  etcd  degraded" },
-                { "{'etcdMembers': {'error': 'timeout'}}", "cannot be listed", "list the members: timeout" },
-                { "{'etcdMembers': null}", "Run as root", "10.0.0.9  unknown" },
                 { "{'vip': {'address': '10.0.0.9', 'owner': ''}}", "is unavailable",
                   "hold the VIP 10.0.0.9" },
-                { "{'members': [], 'etcdMembers': {'members': [{'name': 'n1', 'responds': false}]}}",
-                  "n1 is without a working etcd member", "etcd does not respond" },
-                { "{'capacity': {'nodes': 4, 'maxNodes': 5, 'podNetworkLow': true}}",
-                  "running out of node ranges", "only 1 more node can" },
-                { "{'capacity': {'nodes': 300, 'defaultLimits': ['a', 'b']}}", "runs with default limits",
-                  "nodes    300\nwarning  default limits are in use for a, b. " },
-                { "{'addons': [{'name': 'flannel', 'state': 'failing', 'desired': 3, 'cause': 'why'}]}",
-                  "an add-on is failing", "flannel is failing (0 of 3 pods ready): why" },
-                { "{'addons': [{'name': 'CoreDNS', 'state': 'waiting'}]}", "is healthy",
-                  "CoreDNS is waiting" },
-                { "{'addons': [{'name': 'flannel', 'state': 'ready', 'ignoredPolicies': 2}]}",
-                  "NetworkPolicies are not enforced", "2 NetworkPolicies have no effect" },
                 { "{'nodes': null}", "1 master. The state of the nodes is unknown. See below.\n",
                   "journalctl -u triarch-dns" },
                 { "{'nodes': {'updated': 1, 'failover': 'disabled', 'members': 3, 'total': 4, 'notReady': 1, "
@@ -211,26 +259,22 @@ static void test_problems_reach_the_summary(void **state) {
                 { "{'members': []}", "the health of n2, n3 is unknown", "10.0.0.2  unknown  10.0.0.9" },
                 { "{'members': [], 'reason': 'etcd: slow (withheld)'}", "n1 is degraded",
                   "this node, etcd: slow" },
-                { "{'etcdMembers': {'members': [{'role': 'learner', 'peerURL': 'https://10.0.0.4:2380'}]}}",
-                  "10.0.0.4 is not voting", "learner\n" },
         };
 
         (void)state;
-        for (size_t i = 0; i < ARRAY_SIZE(examples); i++) {
-                CLEANUP(freep) char *text = summary_with(examples[i][0]);
-
-                if (!strstr(text, examples[i][1]) || !strstr(text, examples[i][2]))
-                        fail_msg("with %s:\n%s", examples[i][0], text);
-        }
+        for (size_t i = 0; i < ARRAY_SIZE(examples); i++)
+                expect_summary(examples[i][0], healthy_findings(), examples[i][1], examples[i][2]);
 }
 
 static void test_old_rejections_are_not_shown(void **state) {
         CLEANUP(freep)
-        char *recent = summary_with("{'etcdFull': {}, 'transports': [{'refused': {'stranger': 4, 'key': 5}, "
-                                    "'unknownSenderAgeMs': 900, 'unauthenticatedAgeMs': 900}]}");
+        char *recent = summary_with("{'nodes': null, 'transports': [{'refused': {'stranger': 4, 'key': 5}, "
+                                    "'unknownSenderAgeMs': 900, 'unauthenticatedAgeMs': 900}]}",
+                                    healthy_findings());
         CLEANUP(freep)
-        char *old = summary_with("{'etcdFull': {}, 'transports': [{'refused': {'stranger': 4, 'key': 5}, "
-                                 "'unknownSenderAgeMs': 31000, 'unauthenticatedAgeMs': 31000}]}");
+        char *old = summary_with("{'nodes': null, 'transports': [{'refused': {'stranger': 4, 'key': 5}, "
+                                 "'unknownSenderAgeMs': 31000, 'unauthenticatedAgeMs': 31000}]}",
+                                 healthy_findings());
 
         (void)state;
         assert_non_null(strstr(recent, "refused  4 datagrams"));
@@ -250,7 +294,7 @@ static void test_text_of_hostile_names(void **state) {
         (void)state;
         assert_non_null(o);
         assert_non_null(f);
-        status_text(f, o, &verbose);
+        print_status(f, o, (struct status){ .options = verbose });
         fclose(f);
         json_decref(o);
         assert_non_null(strstr(text, "  x\\x0aclass    healthy\\x1b[A\\xe2\\x80\\xae "));
@@ -272,8 +316,7 @@ static void test_text_of_anything(void **state) {
 
                 assert_non_null(o);
                 assert_non_null(f);
-                json_object_set_new(o, "etcdMembers", json_deep_copy(o));
-                status_text(f, o, &verbose);
+                print_status(f, o, (struct status){ .options = verbose });
                 fclose(f);
                 json_decref(o);
         }
@@ -281,10 +324,11 @@ static void test_text_of_anything(void **state) {
 
 static void test_no_request_to_a_failing_api_server(void **state) {
         json_t *report = json_pack("{s:[{s:s, s:s}]}", "checks", "name", "apiServer", "last", "timeout");
+        CLEANUP(status_report_done) struct status_report r = { 0 };
 
         (void)state;
-        /* A request would need the configuration. */
-        assert_ptr_equal(status_capacity_json(report, NULL), json_null());
+        assert_int_equal(status_report_read(report, STATUS_VERBATIM, &r, NULL), 0);
+        assert_false(status_api_may_respond(&r));
         json_decref(report);
 }
 
@@ -296,6 +340,8 @@ int main(void) {
                 cmocka_unit_test(test_lost_quorum),
                 cmocka_unit_test(test_faulty_master_does_not_mention_recovery),
                 cmocka_unit_test(test_healthy_summary),
+                cmocka_unit_test(test_etcd_reaches_the_summary),
+                cmocka_unit_test(test_findings_reach_the_summary),
                 cmocka_unit_test(test_problems_reach_the_summary),
                 cmocka_unit_test(test_old_rejections_are_not_shown),
                 cmocka_unit_test(test_text_of_hostile_names),

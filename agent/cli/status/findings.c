@@ -1,0 +1,116 @@
+#include "agent/base/common/jread.h"
+#include "agent/base/common/paths.h"
+#include "agent/cli/status/priv.h"
+#include "agent/failover/health/summary.h"
+#include "agent/lifecycle/maintenance/facts.h"
+#include "agent/lifecycle/rollout/control/rollout_status.h"
+#include "agent/lifecycle/shutdown/resume.h"
+#include "agent/lifecycle/snapshot/store.h"
+
+static struct status_certs read_certs(const struct config *c) {
+        struct pki_params p = { .root = "", .kube_dir = KUBE_DIR, .now = time(NULL) };
+
+        p.cert_dir = c->cert_dir;
+        p.external_etcd = c->etcd_external.endpoints.n > 0;
+        return status_certs_read(&p);
+}
+
+static void read_snapshot(const struct config *c, struct status_snapshot *ret) {
+        const struct snapshot_store store = { .dir = TRIARCH_SNAPSHOT_DIR };
+        CLEANUP(snapshot_list_done) struct snapshot_list list = { 0 };
+        struct error unused;
+
+        if (!c->cluster || c->witness || c->etcd_external.endpoints.n)
+                return;
+        if (access(TRIARCH_STATE_DIR, R_OK | X_OK) < 0 || snapshot_store_list(&store, &list, &unused) < 0)
+                return;
+        ret->expected = true;
+        if (list.n == 0)
+                return;
+        ret->exists = true;
+        ret->age_s = time(NULL) - list.v[0].time_s;
+        snprintf(ret->file, sizeof ret->file, "%s/%s", store.dir, list.v[0].name);
+}
+
+bool status_snapshot_is_overdue(const struct status_snapshot *snapshot) {
+        return snapshot->age_s > SUMMARY_SNAPSHOT_LATE_S;
+}
+
+static struct status_rollout read_rollout(const struct config *c) {
+        json_t *o = rollout_status_of(c);
+        const json_t *workers = json_object_get(o, "workerRollout");
+
+        return (struct status_rollout){
+                .status = o,
+                .running = json_is_integer(json_object_get(o, "wanted")),
+                .halted = !strcmp(json_text(o, "stage"), record_stage_word(RECORD_HALTED)),
+                .failed = json_is_object(json_object_get(o, "refuted")),
+                .workers_behind = json_int(workers, "updated") != json_int(workers, "total"),
+                .kubernetes_version = json_is_object(o) ? c->kubernetes_version : NULL,
+        };
+}
+
+/* `status` must stay fast in an outage, so it sends no request that is likely to time out. */
+static void ask_api_server(struct status *s, struct config *c) {
+        struct capacity capacity;
+        struct error e;
+
+        if (config_resolve(c, &e) < 0)
+                return;
+        if (c->witness || !status_api_may_respond(s->report))
+                return;
+        if (capacity_read(c, &capacity, &e) < 0)
+                return;
+        s->found.has_capacity = true;
+        s->found.capacity = capacity;
+        status_addons_collect(c, &s->found.addons);
+}
+
+const char *status_capacity_warning(const struct capacity *capacity) {
+        if (capacity->pod_network_low)
+                return "the pod network is running out of node ranges";
+        return capacity->n_defaults ? "a large cluster runs with default limits" : NULL;
+}
+
+static void read_shutdown(const struct config *c, struct status_shutdown *ret) {
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        CLEANUP(jread_decref) json_t *nodes = NULL;
+        struct shutdown_census census = { 0 };
+        struct shutdown_record record;
+        struct facts_etcd etcd;
+        struct error e;
+
+        if (facts_etcd_init(&etcd, c, &e) < 0 || shutdown_record_load(&etcd.client, &record, &e) < 0)
+                return;
+        if (record.state == SHUTDOWN_NONE)
+                return;
+        if (kube_open_local(c, &k, &e) == 0 && shutdown_nodes_list(k, &nodes, &e) == 0)
+                census = shutdown_census_of(nodes);
+        *ret = (struct status_shutdown){ record.state, (int)census.expected, (int)census.returned };
+}
+
+void status_collect(struct status *s, struct config *c) {
+        struct status_findings *found = &s->found;
+        bool etcd_responds;
+
+        if (c->cluster)
+                status_members_collect(s, c);
+        if (found->etcd.listing != STATUS_MEMBERS_NO_ACCESS)
+                status_repair_collect(s, c);
+        /* If the first request to etcd has failed, each further one would add its timeout. */
+        etcd_responds = found->etcd.listing == STATUS_MEMBERS_LISTED;
+        if (etcd_responds)
+                status_space_collect(s, c);
+        found->certs = read_certs(c);
+        read_snapshot(c, &found->snapshot);
+        if (etcd_responds)
+                found->rollout = read_rollout(c);
+        ask_api_server(s, c);
+        if (etcd_responds && !status_quorum_lost(s->report))
+                read_shutdown(c, &found->shutdown);
+}
+
+void status_done(struct status *s) {
+        free(s->found.certs.v);
+        json_decref(s->found.rollout.status);
+}

@@ -1,0 +1,110 @@
+/* What `triarch status` finds out itself, because the agent has no access to it. Most of it needs root. A
+ * part that is unavailable stays zero. Its strings are not sanitized. */
+#ifndef AGENT_CLI_STATUS_FINDINGS_H
+#define AGENT_CLI_STATUS_FINDINGS_H
+
+#include "agent/base/clients/etcd.h"
+#include "agent/cli/status/certs.h"
+#include "agent/cli/status/report.h"
+#include "agent/failover/health/verdict.h"
+#include "agent/lifecycle/maintenance/capacity.h"
+#include "agent/lifecycle/shutdown/record.h"
+#include "agent/setup/init/addon_health.h"
+
+struct status_names {
+        const char *v[STATUS_MASTERS_MAX]; /* borrowed */
+        size_t n;
+};
+/* The VIP's members and etcd's voters should be equal, except for a few seconds during a membership change.
+ * Otherwise, a single failure can cost one of them its quorum but not the other. */
+struct status_voters {
+        bool compared;
+        struct status_names etcd_only, vip_only;
+        bool minority; /* the local etcd is the suspect */
+};
+
+struct status_etcd {
+        enum { STATUS_MEMBERS_NO_ACCESS, STATUS_MEMBERS_FAILED, STATUS_MEMBERS_LISTED } listing;
+        struct error error;
+        struct etcd_members members;
+        enum status_flag responds[ETCD_MAX_MEMBERS]; /* absent unless the member was asked */
+        struct status_voters voters;
+        struct status_space space[ETCD_MAX_MEMBERS]; /* of the members that the report lacks */
+        size_t n_space;
+        bool nospace;
+        char nospace_why[STATUS_LINE_SIZE]; /* why automatic maintenance is waiting, or "" */
+};
+
+/* This master's damaged etcd member, or else the member of a failed master that does not respond. */
+struct status_repair {
+        const char *state, *node; /* NULL: there is neither */
+        bool local;
+        char problem[STATUS_LINE_SIZE], advice[STATUS_LINE_SIZE];
+};
+
+struct status_snapshot {
+        bool expected, exists; /* a daily snapshot */
+        char file[PATH_MAX];
+        long long age_s;
+};
+
+struct status_rollout {
+        json_t *status; /* owned; from rollout_status_of(), whose text other commands print too */
+        bool running, halted, failed, workers_behind;
+        const char *kubernetes_version; /* of the current configuration, or NULL */
+};
+
+struct status_addon {
+        struct addon_health health;
+        bool manifests; /* the operator's manifests, with objects in the place of pods */
+        bool policies_counted;
+        size_t ignored_policies; /* NetworkPolicies that have no effect with flannel */
+};
+struct status_addons {
+        bool known;
+        struct status_addon v[ADDONS_MAX + 1];
+        size_t n;
+};
+
+struct status_shutdown {
+        enum shutdown_state state;
+        int nodes, restarted; /* 0 if the API server does not respond */
+};
+
+struct status_findings {
+        struct status_etcd etcd;
+        struct status_repair repair;
+        struct status_certs certs;
+        struct status_snapshot snapshot;
+        struct status_rollout rollout;
+        bool has_capacity;
+        struct capacity capacity;
+        struct status_addons addons;
+        struct status_shutdown shutdown;
+};
+
+struct status_options {
+        bool verbose; /* also print protocol details, passing checks and the history */
+        bool external_etcd;
+        const char *retired;     /* why this master is retired, or NULL */
+        const char *lock_holder; /* as in struct status_cluster */
+        bool lock_halted;
+        bool address_changed, no_etcd_data; /* on this master */
+};
+
+/* Everything that the verdict, the text and the JSON follow from. */
+struct status {
+        const struct status_report *report; /* NULL: the agent is not running */
+        struct status_findings found;
+        struct status_options options;
+};
+
+/* Fills the zeroed s->found, which then borrows from s->report and `c`. Blocks for a few seconds in an
+ * outage. */
+void status_collect(struct status *s, struct config *c);
+void status_done(struct status *s);
+
+/* Compares the two lists by IP address, and borrows their names. Pure. */
+struct status_voters status_voters_compare(const struct etcd_members *members, const struct status_report *r);
+
+#endif

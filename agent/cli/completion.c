@@ -54,7 +54,8 @@ static void complete_option(const struct command *c, const char *current) {
                 return;
         }
         for (; table && table->name; table++)
-                offer_option(current, table);
+                if (!tree_option_is_hidden(c, table->name))
+                        offer_option(current, table);
         offer_option(current, &tree_help_option);
 }
 
@@ -82,17 +83,17 @@ static void complete_argument(const struct tree_position *at, const char *curren
                 puts(":files");
         else if (c->args == ARGS_PHASE)
                 complete_phase(at, current);
-        else if (at->n_args == 0 && c->choices)
-                offer_words(current, c->choices);
-        else if (at->n_args == 0)
+        else if (at->n_args == 0) {
                 complete_subcommand(c, current);
+                offer_words(current, c->choices ?: "");
+        }
 }
 
 int cmd_complete(int argc, char **argv) {
         const char *current = argc > 1 ? argv[argc - 1] : "";
         struct tree_position at = tree_walk(&tree_root, argv + 1, argc - 2);
 
-        if (at.command->args == ARGS_COMMAND) { /* `triarch help WORD...` */
+        if (at.command->args == ARGS_COMMAND && *current != '-') { /* `triarch help WORD...` */
                 at = tree_walk(&tree_root, argv + 2, argc - 3);
                 if (at.n_args == 0)
                         complete_subcommand(at.command, current);

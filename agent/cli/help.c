@@ -99,7 +99,7 @@ static int aligned_label(const struct command_option *o, char out[HELP_LABEL_SIZ
                         help_option_label(o, label));
 }
 
-static void print_options(FILE *f, const struct command_option *table) {
+static int options_width(const struct command_option *table) {
         char label[HELP_LABEL_SIZE + 4];
         int width = aligned_label(&tree_help_option, label);
 
@@ -109,30 +109,64 @@ static void print_options(FILE *f, const struct command_option *table) {
                 if (n > width && n <= LABEL_MAX)
                         width = n;
         }
-        fputs("\nOptions:\n", f);
-        for (const struct command_option *o = table; o && o->name; o++) {
-                aligned_label(o, label);
-                print_row(f, width, label, o->help);
-        }
-        aligned_label(&tree_help_option, label);
-        print_row(f, width, label, tree_help_option.help);
+        return width;
 }
 
-static void print_overview(FILE *f) {
-        print_description(f, tree_root.description);
-        fputs("Usage: triarch COMMAND [OPTIONS]\n", f);
+static void print_option(FILE *f, int width, const struct command_option *o) {
+        char label[HELP_LABEL_SIZE + 4];
+
+        aligned_label(o, label);
+        print_row(f, width, label, o->help);
+}
+
+static void print_options(FILE *f, const struct command *c, bool all) {
+        const int width = options_width(c->options);
+        const struct command_option *o;
+        size_t i = 0;
+
+        fputs("\nOptions:\n", f);
+        for (; c->common && c->common[i]; i++)
+                print_option(f, width, tree_option_at(c, i));
+        if (c->common)
+                fputs("\nMore options:\n", f);
+        for (; (o = tree_option_at(c, i)); i++)
+                if (all || !tree_option_is_hidden(c, o->name))
+                        print_option(f, width, o);
+        print_option(f, width, &tree_help_option);
+}
+
+static void print_common_commands(FILE *f) {
+        for (const struct command_selection *s = tree_overview; s->title; s++) {
+                fprintf(f, "\n%s:\n", s->title);
+                for (const char *const *path = s->paths; *path; path++)
+                        print_row(f, (int)strlen("maintenance"), *path, tree_find(*path)->summary);
+        }
+        fputs("\nRun `triarch help --all` for the other commands: the VIP, certificates, bundles and more.",
+              f);
+}
+
+static void print_all_commands(FILE *f) {
         for (const struct command_group *g = tree_groups; g->title; g++) {
                 fprintf(f, "\n%s:\n", g->title);
                 for (const struct command *c = g->commands; c->path; c++)
                         if (tree_lists(&tree_root, c))
                                 print_row(f, (int)strlen("secrets-encrypt"), c->path, c->summary);
         }
+}
+
+static void print_overview(FILE *f, bool all) {
+        print_description(f, tree_root.description);
+        fputs("Usage: triarch COMMAND [OPTIONS]\n", f);
+        if (all)
+                print_all_commands(f);
+        else
+                print_common_commands(f);
         fputs("\nRun `triarch help COMMAND` for a command's options and examples. See also triarch(8).\n", f);
 }
 
-void help_print(FILE *f, const struct command *c) {
+static void print_help(FILE *f, const struct command *c, bool all) {
         if (c == &tree_root) {
-                print_overview(f);
+                print_overview(f, all);
                 return;
         }
         print_description(f, c->description);
@@ -144,10 +178,22 @@ void help_print(FILE *f, const struct command *c) {
         if (c->examples)
                 print_examples(f, c->examples);
         if (c->usage)
-                print_options(f, c->options);
+                print_options(f, c, all);
         else
                 fprintf(f, "\nRun `triarch help %s COMMAND` for a command's options and examples.\n",
                         c->path);
+}
+
+void help_print(FILE *f, const struct command *c) {
+        print_help(f, c, false);
+}
+
+/* `help` ignores other options, so that it can precede any command line. */
+static bool wants_all(int argc, char **argv) {
+        for (int i = 1; i < argc; i++)
+                if (!strcmp(argv[i], "--all") || !strcmp(argv[i], "--all=true"))
+                        return true;
+        return false;
 }
 
 /* An unknown topic is not a failure, as in kubectl: the closest help is printed, and then the suggestion. */
@@ -157,7 +203,7 @@ int cmd_help(int argc, char **argv) {
 
         if (at.command->run == cmd_maintenance_units) /* the former name */
                 at = tree_walk(tree_find("maintenance"), argv + 2, argc - 2);
-        help_print(stdout, at.command);
+        print_help(stdout, at.command, wants_all(argc, argv));
         if (!at.command->usage && at.first_arg) {
                 fflush(stdout);
                 tree_unknown(at.command, at.first_arg, &e);

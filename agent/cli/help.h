@@ -6,7 +6,7 @@
 
 enum { HELP_LABEL_SIZE = 64 };
 
-/* Prints the help of one command, or the list of all commands for &tree_root. */
+/* Prints the help of one command, or the most common commands for &tree_root. */
 void help_print(FILE *f, const struct command *c);
 /* Prints one line for each form of the command: `prefix`, then "triarch snapshot save FILE [OPTIONS]". */
 void help_print_usage(FILE *f, const char *prefix, const struct command *c);

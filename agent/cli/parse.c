@@ -6,12 +6,21 @@
 
 enum { OPTIONS_MAX = 48 };
 
+static bool is_yes(const char *name) {
+        return !strcmp(name, tree_yes_option.name);
+}
+
+static bool is_listed(const struct command *c, const char *name) {
+        return tree_option(c, name) && !tree_option_is_hidden(c, name);
+}
+
 /* Builds the parser's table. Related subcommands share their bindings and reject each other's options
  * themselves, so an option may be defined anywhere below the top-level command. Only those of `selected` are
  * suggested for a misspelled option. */
-static void bind_options(const struct command *selected, const struct binding *table,
+static void bind_options(const struct command *selected, const struct binding *table, bool *unused_yes,
                          struct opt out[OPTIONS_MAX]) {
         const struct command *top;
+        bool has_yes = false;
         char name[32];
         size_t n = 0;
 
@@ -20,10 +29,15 @@ static void bind_options(const struct command *selected, const struct binding *t
         for (; table && table[n].name; n++) {
                 const struct command_option *o = tree_option(top, table[n].name);
 
-                assert(o && n + 1 < OPTIONS_MAX);
+                assert(o && n + 2 < OPTIONS_MAX);
                 out[n] = (struct opt){ o->name, o->short_name, o->type, table[n].target,
-                                       .unlisted = !tree_option(selected, o->name) };
+                                       .unlisted = !is_listed(selected, o->name) };
+                has_yes |= is_yes(o->name);
         }
+        /* A script should not have to know which commands ask for confirmation. */
+        if (!has_yes)
+                out[n++] = (struct opt){ tree_yes_option.name, tree_yes_option.short_name, OPT_FLAG,
+                                         unused_yes, .unlisted = true };
         out[n] = (struct opt){ 0 };
 }
 
@@ -65,12 +79,13 @@ int command_parse(int argc, char **argv, const char *path, const struct binding 
         const struct command *base = tree_find(path), *command;
         struct opt options[OPTIONS_MAX];
         struct tree_position at;
+        bool unused_yes = false;
         const char *rest;
         int r;
 
         assert(base);
         at = tree_walk(base, argv + 1, argc - 1); /* only for messages: opt_parse() decides what is valid */
-        bind_options(at.command, table, options);
+        bind_options(at.command, table, &unused_yes, options);
         r = opt_parse(argc, argv, at.command->path, options, c, e);
         if (r < 0) /* in `config aply -f FILE`, the mistake is the subcommand and not -f */
                 return !at.command->usage && at.first_arg && !at.unknown_option
@@ -81,7 +96,7 @@ int command_parse(int argc, char **argv, const char *path, const struct binding 
                 help_print(stdout, command);
                 return 1;
         }
-        if (!command->usage || (rest && has_subcommands(command)))
+        if (!command->usage || (rest && has_subcommands(command) && !command->choices))
                 return tree_unknown(command, rest, e);
         for (size_t i = 0; i < c->n_dropped; i++)
                 warn_of_dropped(&c->dropped[i]);
@@ -108,7 +123,7 @@ int command_check_options(const char *path, const struct binding *table, const s
                 bool given = tree_option(base, b->name)->type == OPT_FLAG ? *(bool *)b->target
                                                                           : *(const char **)b->target != NULL;
 
-                if (given && !tree_option(verb, b->name))
+                if (given && !is_yes(b->name) && !tree_option(verb, b->name))
                         return error_set(e, EXIT_INPUT, "%s does not accept --%s", verb->path, b->name);
         }
         return opt_refuse(c,

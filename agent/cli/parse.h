@@ -11,9 +11,9 @@ struct binding {
 };
 
 /* Parses argv[1..] for the command `path`, such as "config images", and overwrites *c. `table` ends with a
- * NULL name, and may be NULL. Subcommands stay in c->args. Returns 0; 1 if help was printed and the program
- * should exit with 0; or -EINVAL with *e (EXIT_INPUT) for an invalid option, or for a missing or unknown
- * subcommand. */
+ * NULL name, and may be NULL. --yes is accepted even without a binding. Subcommands stay in c->args. Returns
+ * 0; 1 if help was printed and the program should exit with 0; or -EINVAL with *e (EXIT_INPUT) for an invalid
+ * option, or for a missing or unknown subcommand. */
 int command_parse(int argc, char **argv, const char *path, const struct binding *table, struct common *c,
                   struct error *e);
 

@@ -25,9 +25,11 @@ struct command {
         const char *description; /* one paragraph per line, with literal text in backticks */
         const char *examples;    /* command lines, each after a line "# comment" */
         const struct command_option *options; /* only those that it uses; ends with a NULL name; or NULL */
-        enum command_args args;               /* how its arguments are completed */
-        const char *choices;                  /* the values of its first argument, "on|off"; or NULL */
-        bool internal;                        /* for systemd units: unlisted, without summary or examples */
+        const char *const *common; /* in a long list, the options that come first; ends with NULL; or NULL */
+        const char *unit_option;   /* an option that only a systemd unit passes, or NULL */
+        enum command_args args;    /* how its arguments are completed */
+        const char *choices;       /* the values of its first argument, "on|off"; or NULL */
+        bool internal; /* for systemd units: unlisted. The reference has it only if it has a summary */
 };
 
 struct command_group {
@@ -35,10 +37,18 @@ struct command_group {
         const struct command *commands; /* each is followed by its subcommands; ends with a NULL path */
 };
 
+/* A section of the first help screen. */
+struct command_selection {
+        const char *title;
+        const char *const *paths; /* ends with NULL */
+};
+
 extern const struct command tree_root;
-extern const struct command_group tree_groups[];     /* ends with a NULL title */
-extern const struct command_option tree_common[];    /* the options that may precede any command */
-extern const struct command_option tree_help_option; /* every command has it */
+extern const struct command_selection tree_overview[]; /* ends with a NULL title */
+extern const struct command_group tree_groups[];       /* ends with a NULL title */
+extern const struct command_option tree_common[];      /* the options that may precede any command */
+extern const struct command_option tree_help_option;   /* every command has it */
+extern const struct command_option tree_yes_option;    /* every command accepts it; those that ask list it */
 
 /* Returns the command after `c` in the order of the help, or NULL. The sequence starts at &tree_root. */
 const struct command *tree_next(const struct command *c);
@@ -53,6 +63,10 @@ const struct command *tree_child(const struct command *parent, const char *name)
 const struct command_option *tree_option_in(const struct command_option *table, const char *name);
 /* Finds an option of `c` or of any command below it. */
 const struct command_option *tree_option(const struct command *c, const char *name);
+/* Returns the i-th option of `c` in the order of the help, the common ones first, or NULL. */
+const struct command_option *tree_option_at(const struct command *c, size_t i);
+bool tree_option_is_common(const struct command *c, const char *name);
+bool tree_option_is_hidden(const struct command *c, const char *name);
 /* Fills *e (EXIT_INPUT) for an unknown subcommand, with a suggestion if one is similar, or for a missing one
  * if `word` is NULL. Returns -EINVAL. */
 int tree_unknown(const struct command *parent, const char *word, struct error *e);

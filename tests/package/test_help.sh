@@ -1,5 +1,5 @@
 #!/bin/bash
-# Every command has its own help, and accepts every option that its help lists. The commands really run, because most refusals
+# Every command has its own help, and accepts --yes and every option that its help lists. The commands really run, because most refusals
 # come after parsing. They run as nobody, without a network and with an empty /run, so they cannot reach or change anything.
 # Level: ci, untimed
 # shellcheck source=tests/package/lib.sh
@@ -16,7 +16,7 @@ cd "$dir"
 
 # The messages with which the commands refuse an option.
 refusal='unknown option|does not (accept|support)|its own options|only the (arguments and )?options|only [a-z]+ accepts'
-refusal+='|can only be used with|takes no|missing argument or option|requires a value|unexpected argument|too many arguments'
+refusal+='|can only be used with|takes no|missing argument or option|requires a value|unexpected argument|too many arguments|accepts only'
 
 declare -A arguments=(
 	["token delete"]=abcdef ["master remove"]=cp3 ["master replace"]=cp3 ["vip standby"]=on ["upgrade apply"]=v1.34.3
@@ -57,9 +57,10 @@ check_command() { # COMMAND [internal|former]
 	read -ra words <<<"$1"
 	help=$(./triarch "${words[@]}" --help)
 	[ "$1" = help ] || [ "$help" = "$(./triarch help "${words[@]}")" ] || holds "$1: \`help\` and --help are the same" false
-	help=$(./triarch help "${words[@]}")
+	help=$(./triarch help "${words[@]}" --all)
 	[ "${2:-}" = former ] || { grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; }; } ||
 		holds "$1 has its own help with examples" false
+	! grep -qx Options: <<<"$help" || ! refuses "$1" --yes || holds "$1 accepts --yes" false
 	while IFS=';' read -r short long value; do
 		for option in $short $long; do
 			checked=$((checked + 1))
@@ -74,7 +75,10 @@ check_command() { # COMMAND [internal|former]
 
 while read -r command; do
 	check_command "$command"
-done < <(./triarch --help | sed -En 's/^  ([a-z-]+)  .*/\1/p')
+done < <(./triarch help --all | sed -En 's/^  ([a-z-]+)  .*/\1/p')
+for command in agent "vip flush" "node sync"; do
+	check_command "$command"
+done
 for command in enroll check-probe log-server reconcile "bundle serve" "node "{coordinate,watch-images} "services "{run,allocate} "upkeep "{run,watch,dns,approver}; do
 	check_command "$command" internal
 done

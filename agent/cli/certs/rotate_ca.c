@@ -145,7 +145,7 @@ static int check_options(const struct input *in, struct error *e) {
 
         if ((q->same_key || q->crt_file || q->key_file) && (in->status || q->verb != ROTATION_DO_START))
                 return error_set(e, EXIT_INPUT, "--same-key, --cert and --key apply only to a new rotation");
-        if (in->status && (f->yes || f->no_wait || f->again || f->settle || f->overwrite || f->diff ||
+        if (in->status && (f->no_wait || f->again || f->settle || f->overwrite || f->diff ||
                            f->max_unavailable || f->skip_workers || in->without || in->force))
                 return error_set(e, EXIT_INPUT,
                                  "certs rotate-ca status is read-only, and accepts only --output");

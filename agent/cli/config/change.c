@@ -217,11 +217,10 @@ static int run(const struct verb *v, const struct common *common, struct input *
                 return error_set(e, EXIT_INPUT, "config %s %s", v->name,
                                  v->takes_file ? "expects its file as -f FILE, and takes no other arguments"
                                                : "takes no file or other arguments");
-        if (!v->changes &&
-            (f->yes || f->no_wait || f->again || f->settle || (f->overwrite && v->run == show)))
+        if (!v->changes && (f->no_wait || f->again || f->settle || (f->overwrite && v->run == show)))
                 return error_set(e, EXIT_INPUT,
-                                 "config %s is read-only and does not accept --yes, --no-wait, --again%s",
-                                 v->name, v->run == show ? ", --settle or --overwrite" : " or --settle");
+                                 "config %s is read-only and does not accept --no-wait, --again%s", v->name,
+                                 v->run == show ? ", --settle or --overwrite" : " or --settle");
         if (!v->changes && (f->max_unavailable || f->skip_workers))
                 return error_set(
                         e, EXIT_INPUT,

@@ -253,7 +253,7 @@ static int run(const struct common *common, struct input *in, struct error *e) {
         while (request < ARRAY_SIZE(verbs) && strcmp(verbs[request], common->args[0]) != 0)
                 request++;
         if (request == ARRAY_SIZE(verbs) &&
-            (f->yes || f->no_wait || f->again || f->settle || f->overwrite || f->diff || in->hold))
+            (f->no_wait || f->again || f->settle || f->overwrite || f->diff || in->hold))
                 return error_set(e, EXIT_INPUT,
                                  "secrets-encrypt status is read-only, and accepts only -v and --output");
         in->flags.json = common->json;

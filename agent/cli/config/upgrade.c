@@ -212,9 +212,9 @@ static int run(const struct common *common, struct input *in, struct error *e) {
                 return r;
         if (!plans && !applies && (strcmp(verb, "undo") != 0 || common->n_args != 1))
                 return error_set(e, EXIT_INPUT, "upgrade: expected plan [VERSION], apply VERSION or undo");
-        if (plans && (f->yes || f->no_wait || f->again || f->settle || f->hold || f->no_eviction))
+        if (plans && (f->no_wait || f->again || f->settle || f->hold || f->no_eviction))
                 return error_set(e, EXIT_INPUT,
-                                 "upgrade plan changes nothing, so it does not accept --yes, --no-wait, "
+                                 "upgrade plan changes nothing, so it does not accept --no-wait, "
                                  "--again, --settle, --hold or --disable-eviction");
         if (!applies && (f->skip_workers || (plans && f->max_unavailable)))
                 return error_set(

@@ -14,14 +14,14 @@
 #include "pki/kubelet.h"
 
 /* Asks for confirmation. Returns 0 to continue, or a negative value with *e set. Without a terminal,
- * --force is required. */
+ * --yes is required. */
 static int confirm(const struct reset *r, struct error *e) {
         char answer[16] = "";
 
         if (!isatty(STDIN_FILENO))
                 return error_set(e, EXIT_INPUT,
                                  "reset deletes keys and data, and there is no terminal to ask for "
-                                 "confirmation. Use --force to continue");
+                                 "confirmation. Use --yes to continue");
         if (r->keep_kubernetes)
                 printf("This stops triarch on this machine%s%s and deletes its files.\n",
                        *r->root ? " under " : "", r->root);
@@ -155,12 +155,12 @@ static void print_key_advice(const struct reset *r) {
                      "secrets-encrypt rotate` on another master.");
 }
 
-static int reset_run(const struct common *common, const char *cert_dir, bool force, struct error *e) {
+static int reset_run(const struct common *common, const char *cert_dir, bool yes, struct error *e) {
         CLEANUP(reset_done) struct reset r;
         CLEANUP(closep) int lock = -1;
         int k = reset_load(common->root, cert_dir, &r, e);
 
-        if (k < 0 || (!force && (k = confirm(&r, e)) < 0))
+        if (k < 0 || (!yes && (k = confirm(&r, e)) < 0))
                 return k;
         if ((!*common->root && (k = readdress_abandon(e)) < 0) ||
             (k = phase_lock(common->root, &lock, e)) < 0)
@@ -182,9 +182,10 @@ static int reset_run(const struct common *common, const char *cert_dir, bool for
 int cmd_reset(int argc, char **argv) {
         const char *cert_dir = NULL;
         struct common common = { .without = OPT_NO_JSON };
-        bool force = false;
+        bool yes = false;
         const struct binding table[] = {
-                { "force", &force },
+                { "yes", &yes },
+                { "force", &yes },
                 { "cert-dir", &cert_dir },
                 { 0 },
         };
@@ -196,6 +197,6 @@ int cmd_reset(int argc, char **argv) {
         if (r == 0 && cert_dir && *cert_dir != '/')
                 r = error_at(&e, "--cert-dir", 0, 0, "\"%s\" is not an absolute path", cert_dir);
         if (r == 0)
-                r = reset_run(&common, cert_dir, force, &e);
+                r = reset_run(&common, cert_dir, yes, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -5,6 +5,11 @@
 // clang-format off
 #define FORCE { "force", 'f', OPT_FLAG, NULL, "replace an existing regular file" }
 // clang-format on
+#define KINDS "all|cluster|etcd|front-proxy|service-account"
+#define ROTATION_OPTIONS                                                                                     \
+        LIST("without", "NODE,...", "continue without these workers, which must then join again"),           \
+                FLAG("force", "continue although pods, tokens or webhooks depend on the old keys"),          \
+                FLAG("diff", "also show the changes to files"), ROLLOUT_OPTIONS, WORKER_OPTIONS
 
 const struct command tree_backup[] = {
         { .path = "certs",
@@ -28,22 +33,24 @@ const struct command tree_backup[] = {
         { .path = "certs renew",
           .summary = "renew this master's certificates",
           .usage = "[all | NAME] [OPTIONS]",
-          .description = "Renews this master's certificates with the local CA. It needs neither etcd nor the "
-                         "API server. NAME is a name that `triarch certs check-expiration` lists, such as "
-                         "apiserver, etcd-server or admin.conf. For an external CA, the command writes a CSR "
-                         "to FILE.csr instead.\n"
-                         "Subjects, SANs and key files are preserved, and the SANs in the configuration are "
-                         "added. A kubeconfig gets a new key and the current CA certificate. The previous "
-                         "files are saved in /var/lib/triarch/certs. A deleted kubelet client certificate is "
-                         "issued again. The command fails if any other certificate is missing, or expires "
-                         "within two weeks and cannot be renewed here.\n"
-                         "triarch-certs.service runs the command with `--due` every day. Before the kubelet "
-                         "starts, it renews the certificates that expire within two days. If a server does "
-                         "not serve its new certificate within 75 seconds, the renewal is rolled back (exit "
-                         "status 1), and the other masters postpone theirs. All masters retry two weeks "
-                         "before the old certificate expires.",
+          .description =
+                  "Renews this master's certificates with the local CA. It needs neither etcd nor the "
+                  "API server. NAME is a name that `triarch certs check-expiration` lists, such as "
+                  "apiserver, etcd-server or admin.conf. For an external CA, the command writes a CSR "
+                  "to FILE.csr instead.\n"
+                  "Subjects, SANs and key files are preserved, and the SANs in the configuration are "
+                  "added. A kubeconfig gets a new key and the current CA certificate. The previous "
+                  "files are saved in /var/lib/triarch/certs. A deleted kubelet client certificate is "
+                  "issued again. The command fails if any other certificate is missing, or expires "
+                  "within two weeks and cannot be renewed here.\n"
+                  "triarch-certs.service renews the certificates that are due every day. Before the kubelet "
+                  "starts, it renews the certificates that expire within two days. If a server does "
+                  "not serve its new certificate within 75 seconds, the renewal is rolled back (exit "
+                  "status 1), and the other masters postpone theirs. All masters retry two weeks "
+                  "before the old certificate expires.",
           .examples = "# Renew all certificates\ntriarch certs renew all\n# Renew only the API server's "
                       "serving certificate\ntriarch certs renew apiserver",
+          .unit_option = "due",
           .options = OPTIONS(
                   FLAG("due", "renew only certificates that have passed two thirds of their lifetime"),
                   CONFIG, OUTPUT, ROOT),
@@ -68,28 +75,48 @@ const struct command tree_backup[] = {
                           CONFIG, ROOT) },
         { .path = "certs rotate-ca",
           .summary = "replace or extend the CAs and the service account key",
-          .usage = "[status|finish|undo] [all|cluster|etcd|front-proxy|service-account] [OPTIONS]",
-          .description =
-                  "Creates new keys, and rolls them out in two stages: first all masters accept them, then "
-                  "they issue. The old keys stay accepted, so clients, workers and pods keep working. The "
-                  "default is all keys.\n"
-                  "`status` shows the stage of each key, and what still depends on the old keys.\n"
-                  "`finish` drops the old keys. It refuses while something depends on them (exit status 2). "
-                  "Kubeconfigs from before the rotation then stop working.\n"
-                  "`undo` lets the old keys issue again, and `finish` then drops the new keys. After "
-                  "`finish`, `undo all` or `undo` with a key's name accepts the old keys again, but they "
-                  "never issue again.",
+          .usage = "[" KINDS "] [OPTIONS]",
+          .description = "Creates new keys, and rolls them out in two stages: first all masters accept them, "
+                         "then they issue. The default is all keys.\n"
+                         "The old keys stay accepted until you run `triarch certs rotate-ca finish`, so "
+                         "clients, workers and pods keep working.",
           .examples = "# Replace all keys\ntriarch certs rotate-ca\n"
-                      "# An hour later, drop the old keys\ntriarch certs rotate-ca finish\n"
                       "# Give all CAs ten more years\ntriarch certs rotate-ca --same-key",
-          .options = OPTIONS(
-                  FLAG("same-key", "keep the keys, and only extend the CA certificates"),
-                  VALUE("cert", "FILE", "use this certificate as the new CA"),
-                  VALUE("key", "FILE", "the key for --cert; omit it for an external CA"),
-                  LIST("without", "NODE,...", "continue without these workers, which must then join again"),
-                  FLAG("force", "continue although pods, tokens or webhooks depend on the old keys"),
-                  FLAG("diff", "also show the changes to files"), ROLLOUT_OPTIONS, WORKER_OPTIONS),
-          .choices = "status|finish|undo|all|cluster|etcd|front-proxy|service-account" },
+          .common = NAMES("same-key", "yes"),
+          .options = OPTIONS(FLAG("same-key", "keep the keys, and only extend the CA certificates"),
+                             VALUE("cert", "FILE", "use this certificate as the new CA"),
+                             VALUE("key", "FILE", "the key for --cert; omit it for an external CA"),
+                             ROTATION_OPTIONS),
+          .choices = KINDS },
+        { .path = "certs rotate-ca status",
+          .summary = "show the stage of each key, and what depends on the old keys",
+          .usage = "[OPTIONS]",
+          .description =
+                  "Shows the stage of each key, what still depends on the old keys, and the next step.",
+          .examples = "# Check whether the old keys can be dropped\ntriarch certs rotate-ca status",
+          .options = OPTIONS(OUTPUT) },
+        { .path = "certs rotate-ca finish",
+          .summary = "drop the old keys",
+          .usage = "[" KINDS "] [OPTIONS]",
+          .description =
+                  "Drops the old keys, or after `undo` the new ones. It refuses while something depends on "
+                  "them (exit status 2). Kubeconfigs that the dropped CA issued then stop working.",
+          .examples = "# An hour after the rotation, drop the old keys\ntriarch certs rotate-ca finish",
+          .common = NAMES("yes", "without"),
+          .options = OPTIONS(ROTATION_OPTIONS),
+          .choices = KINDS },
+        { .path = "certs rotate-ca undo",
+          .summary = "return to the old keys",
+          .usage = "[" KINDS "] [OPTIONS]",
+          .description = "Lets the old keys issue again; `finish` then drops the new keys. To roll back only "
+                         "a stage that is in progress or has halted, use `triarch rollout undo`.\n"
+                         "After `finish`, `undo all` or `undo` with a key's name accepts the old keys again, "
+                         "but they never issue again.",
+          .examples = "# Let the old keys issue again\ntriarch certs rotate-ca undo\n"
+                      "# Accept the old cluster CA again after finish\ntriarch certs rotate-ca undo cluster",
+          .common = NAMES("yes", "no-wait"),
+          .options = OPTIONS(ROTATION_OPTIONS),
+          .choices = KINDS },
         { .path = "certs generate-csr",
           .summary = "generate keys and certificate signing requests for an external CA",
           .usage = "[OPTIONS]",

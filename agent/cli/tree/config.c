@@ -67,8 +67,8 @@ const struct command tree_config[] = {
         { .path = "config undo",
           .summary = "roll back the last configuration change",
           .usage = "[OPTIONS]",
-          .description = "Rolls back the change in progress, or else returns to the previous generation. To "
-                         "roll back a version change, use `triarch upgrade undo`.",
+          .description = "Rolls back the change in progress, or else returns to the previous generation. It "
+                         "refuses a version change. `triarch rollout undo` handles both.",
           .examples = "# Return to the previous configuration\ntriarch config undo",
           .options = OPTIONS(WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config accept",
@@ -206,6 +206,7 @@ const struct command tree_config[] = {
                          "release that triarch knows. The cluster is not changed.",
           .examples = "# Show the available upgrades\ntriarch upgrade plan\n# Check one version, including "
                       "its images\ntriarch upgrade plan v1.34.3 --pull",
+          .common = NAMES("download", "bundle", "pull", "diff"),
           .options = OPTIONS(TARGET_OPTIONS, PREVIEW_OVERWRITE, DIFF,
                              VERBOSE("also show the steps, the notes and the commands for manual workers"),
                              OUTPUT) },
@@ -225,6 +226,7 @@ const struct command tree_config[] = {
           .examples = "# Upgrade the cluster\ntriarch upgrade apply v1.34.3\n# Upgrade an air-gapped "
                       "cluster, and stop while a rollback is still possible\ntriarch upgrade apply v1.34.3 "
                       "--images /root/images.tar --hold",
+          .common = NAMES("download", "bundle", "hold", "yes"),
           .options =
                   OPTIONS(TARGET_OPTIONS, FLAG("hold", "stop at the last point where a rollback is possible"),
                           DISABLE_EVICTION, DIFF, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
@@ -232,8 +234,10 @@ const struct command tree_config[] = {
           .summary = "roll back an upgrade",
           .usage = "[OPTIONS]",
           .description = "Rolls back the upgrade in progress, or else the last upgrade. A rollback is "
-                         "possible until the last etcd member runs its new minor version.",
+                         "possible until the last etcd member runs its new minor version. `triarch rollout "
+                         "undo` does the same with fewer options.",
           .examples = "# Return to the previous Kubernetes version\ntriarch upgrade undo",
+          .common = NAMES("download", "bundle", "yes"),
           .options = OPTIONS(ARCHIVE, BUNDLES, DISABLE_EVICTION, DIFF, MAX_UNAVAILABLE, ROLLOUT_OPTIONS) },
         { .path = "rollout",
           .run = cmd_rollout,

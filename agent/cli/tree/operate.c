@@ -67,6 +67,7 @@ const struct command tree_operate[] = {
                          "the data of the other members, which must be healthy. Run it on the damaged master "
                          "or witness. The old data is kept. Run it again to complete an interrupted repair.",
           .examples = "# Repair this master after a power cut\ntriarch master repair",
+          .unit_option = "automatic",
           .options =
                   OPTIONS(FLAG("force", "repair a failed member even without a known sign of damaged data"),
                           VALUE("via", "IP", "the node IP of a healthy master, if this machine knows none"),
@@ -74,9 +75,9 @@ const struct command tree_operate[] = {
         { .path = "node",
           .run = cmd_node,
           .summary = "list the nodes, and update or remove workers",
-          .description = "Lists the nodes, and updates or removes workers. A worker follows the cluster's "
-                         "upgrades and settings through a timer that runs `triarch node sync`. `triarch "
-                         "join` enables that timer.",
+          .description =
+                  "Lists the nodes, and updates or removes workers. A worker follows the cluster's "
+                  "upgrades and settings through triarch-node-sync.timer, which `triarch join` enables.",
           .examples = "# Show the version and the state of every node\ntriarch node list" },
         { .path = "node list",
           .summary = "show the role, versions, generation and state of every node",
@@ -110,8 +111,9 @@ const struct command tree_operate[] = {
           .summary = "continue or follow the rollout over the workers",
           .usage = "[OPTIONS]",
           .description = "Updates the workers that do not have the current generation, and follows the "
-                         "progress. Run it on a master after `--skip-workers`, after a failure, or to change "
-                         "the options of a rollout in progress. It exits with status 1 if a worker fails, or "
+                         "progress. Run it on a master after `--skip-workers`, or to change the options of a "
+                         "rollout in progress. After a failure, use `triarch rollout retry`. It exits with "
+                         "status 1 if a worker fails, or "
                          "is Ready but left behind.",
           .examples = "# Update the workers that were skipped, five at a time\ntriarch node rollout "
                       "--max-unavailable 5",
@@ -143,6 +145,7 @@ const struct command tree_operate[] = {
                          "worker alone, and print the commands that you must run on it.",
           .examples = "# Update this worker with other tools from now on\ntriarch node disable" },
         { .path = "node sync",
+          .internal = true,
           .summary = "check now whether this worker has to change",
           .usage = "[OPTIONS]",
           .description = "Reads what the masters have published, with the kubelet's credentials, and fetches "
@@ -199,6 +202,7 @@ const struct command tree_operate[] = {
                              VIP_FORCE, SOCKET),
           .choices = "on|off" },
         { .path = "vip flush",
+          .internal = true,
           .summary = "remove the VIPs from this machine's interfaces",
           .usage = "[OPTIONS]",
           .description = "Removes the VIPs from this machine's interfaces, and succeeds if there are none. "

@@ -53,7 +53,8 @@ const struct command tree_diagnose[] = {
                   "machine.\n"
                   "A COMPONENT is `triarch` or one of its units, `kubelet`, `containerd`, `crio`, `chrony`, "
                   "`kernel`, `etcd`, `kube-apiserver`, `kube-controller-manager` or `kube-scheduler`. The "
-                  "default is all of them. The prefixes `kube-` and `triarch-` are optional.\n"
+                  "default is all of them. The prefixes `kube-` and `triarch-` are optional. `node-failover` "
+                  "stands for `triarch-dns`.\n"
                   "A TIME is a duration before now (`10m`, `2h`, `1d`), a local time (`14:05`, `yesterday`, "
                   "`yesterday 14:05`, `2026-11-23 14:05`), or an RFC 3339 timestamp.\n"
                   "Notes about what is missing go to standard error. The exit status is 1 if a master did "
@@ -62,7 +63,8 @@ const struct command tree_diagnose[] = {
                       "kube-apiserver\n# Show what all components logged during one minute\ntriarch logs "
                       "--since 14:05 --until 14:06\n# Search the etcd log of one master\ntriarch logs "
                       "--since yesterday --node cp2 --grep leader etcd",
-          .choices = "triarch|triarch-agent|triarch-upkeep|kubelet|containerd|crio|chrony|kernel|etcd|kube-"
+          .choices = "triarch|triarch-agent|triarch-upkeep|node-failover|kubelet|containerd|crio|chrony|"
+                     "kernel|etcd|kube-"
                      "apiserver|kube-controller-manager|kube-scheduler",
           .options = OPTIONS(
                   VALUE("since", "TIME", "beginning of the window; default: 10 minutes before its end"),
@@ -118,10 +120,13 @@ const struct command tree_other[] = {
         { .path = "help",
           .run = cmd_help,
           .summary = "show the help of a command",
-          .usage = "[COMMAND [SUBCOMMAND...]]",
+          .usage = "[COMMAND [SUBCOMMAND...]] [--all]",
           .description = "Shows a command's description, examples and options. Without a COMMAND, it lists "
-                         "all commands.",
-          .examples = "# Show the help of a subcommand\ntriarch help snapshot save",
+                         "the most common commands.",
+          .examples = "# Show the help of a subcommand\ntriarch help snapshot save\n# List all "
+                      "commands\ntriarch help --all",
+          .options = OPTIONS(
+                  FLAG("all", "list all commands; with a COMMAND, also the options for systemd units")),
           .args = ARGS_COMMAND },
         { .path = "version",
           .run = cmd_version,
@@ -132,6 +137,7 @@ const struct command tree_other[] = {
           .options = OPTIONS(OUTPUT) },
         { .path = "agent",
           .run = cmd_agent,
+          .internal = true,
           .summary = "run the node agent, which manages the VIP and checks health",
           .usage = "[OPTIONS]",
           .description = "Runs the node agent until it receives SIGTERM. The agent takes part in the VIP "

@@ -8,6 +8,7 @@
 
 // clang-format off
 #define OPTIONS(...)           ((const struct command_option[]){ __VA_ARGS__, { 0 } })
+#define NAMES(...)             ((const char *const[]){ __VA_ARGS__, NULL })
 #define FLAG(name, help)       { name, 0, OPT_FLAG, NULL, help }
 #define VALUE(name, arg, help) { name, 0, OPT_STRING, arg, help }
 #define LIST(name, arg, help)  { name, 0, OPT_LIST, arg, help }
@@ -41,7 +42,10 @@
                 FLAG("overwrite",                                                                            \
                      "overwrite files that were changed outside triarch (drift), and keep backup copies"),   \
                 EVENTS
-#define ROLLOUT_OPTIONS FLAG("again", "retry a change that failed or is being rolled back"), CONTROL_OPTIONS
+#define ROLLOUT_OPTIONS                                                                                      \
+        FLAG("again",                                                                                        \
+             "retry a change that failed or is being rolled back; see also `triarch rollout retry`"),        \
+                CONTROL_OPTIONS
 #define WORKER_OPTIONS                                                                                       \
         MAX_UNAVAILABLE,                                                                                     \
                 FLAG("skip-workers", "leave the workers out; `triarch node rollout` updates them later")

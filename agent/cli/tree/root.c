@@ -8,6 +8,13 @@ const struct command tree_root = {
                 "triarch sets up and operates a highly available Kubernetes control plane on three machines.",
 };
 
+const struct command_selection tree_overview[] = {
+        { "Create a cluster", NAMES("init", "join", "status", "token") },
+        { "Operate it", NAMES("master", "node", "maintenance", "config", "upgrade", "rollout", "snapshot") },
+        { "Find and fix problems", NAMES("check", "logs", "recover", "reset") },
+        { 0 },
+};
+
 const struct command_group tree_groups[] = {
         { "Cluster setup", tree_setup },
         { "Operations", tree_operate },
@@ -25,6 +32,7 @@ const struct command_option tree_common[] = {
 };
 
 const struct command_option tree_help_option = { "help", 'h', OPT_FLAG, NULL, "show this help" };
+const struct command_option tree_yes_option = YES;
 
 const struct command *tree_next(const struct command *c) {
         if (c == &tree_root)
@@ -87,6 +95,30 @@ const struct command_option *tree_option(const struct command *c, const char *na
         for (const struct command *sub = tree_next(c); !o && sub && is_below(c, sub); sub = tree_next(sub))
                 o = tree_option_in(sub->options, name);
         return o;
+}
+
+bool tree_option_is_common(const struct command *c, const char *name) {
+        for (const char *const *common = c->common; common && *common; common++)
+                if (!strcmp(*common, name))
+                        return true;
+        return false;
+}
+
+bool tree_option_is_hidden(const struct command *c, const char *name) {
+        return c->unit_option && !strcmp(c->unit_option, name);
+}
+
+const struct command_option *tree_option_at(const struct command *c, size_t i) {
+        for (const char *const *common = c->common; common && *common; common++)
+                if (i-- == 0)
+                        return tree_option_in(c->options, *common);
+        for (const struct command_option *o = c->options; o && o->name; o++) {
+                if (tree_option_is_common(c, o->name))
+                        continue;
+                if (i-- == 0)
+                        return o;
+        }
+        return NULL;
 }
 
 /* Returns the subcommand that `word` most likely means: a misspelling, or else an abbreviation. */

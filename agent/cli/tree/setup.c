@@ -54,11 +54,13 @@ const struct command tree_setup[] = {
                          "nothing, except that it replaces expired certificates. To reuse the options of the "
                          "first run, specify `--config " TRIARCH_CONFIG_FILE "`.",
           .examples = "# Create a cluster whose API is reachable at 192.0.2.10\n"
-                      "triarch init --vip 192.0.2.10/24 --pod-network-cidr 10.244.0.0/16\n"
+                      "triarch init --vip 192.0.2.10/24\n"
                       "# Install Kubernetes on a bare, air-gapped machine, for a cluster without workers\n"
                       "triarch init --vip 192.0.2.10/24 --bundle bundle.tar --schedule-on-masters\n"
                       "# Preview what a configuration file would create\n"
                       "triarch init --config cluster.yaml --dry-run",
+          .common = NAMES("vip", "download", "bundle", "kubernetes-version", "schedule-on-masters", "config",
+                          "dry-run"),
           .options = init_options },
         { .path = "init phase",
           .summary = "list the phases of init, or run one of them",
@@ -70,6 +72,7 @@ const struct command tree_setup[] = {
                       "triarch init phase preflight --vip 192.0.2.10/24\n"
                       "# Re-create a deleted admin.conf on a master\n"
                       "triarch init phase kubeconfig admin",
+          .common = NAMES("config", "vip", "dry-run"),
           .options = init_options,
           .args = ARGS_PHASE },
         { .path = "join",
@@ -105,6 +108,7 @@ const struct command tree_setup[] = {
                   "triarch join --worker --config join.yaml\n"
                   "# Roll back an unfinished join\n"
                   "triarch join --undo",
+          .common = NAMES("token-file", "discovery-token-ca-cert-hash", "worker", "witness", "undo"),
           .options = OPTIONS(
                   VALUE("token-file", "FILE",
                         "read the first token in the first 4096 bytes of FILE, or - for standard input; "
@@ -192,6 +196,7 @@ const struct command tree_setup[] = {
                       "--image-repository registry.aliyuncs.com/google_containers bundle.tar\n"
                       "# Use your own programs and images, and download nothing\ntriarch bundle create "
                       "--from programs --images images.tar bundle.tar",
+          .common = NAMES("kubernetes-version", "config", "mirror"),
           .options = OPTIONS(
                   KUBERNETES_VERSION, IMAGE_REPOSITORY,
                   VALUE("config", "FILE", "configuration file that determines the version and the images"),
@@ -261,6 +266,8 @@ const struct command tree_setup[] = {
           .examples = "# Check this master and print the resulting configuration\ntriarch adopt --dry-run\n"
                       "# Take over this master\ntriarch adopt\n"
                       "# Complete the adoption after the last master\ntriarch adopt --finish",
+          .common = NAMES("dry-run", "finish", "undo"),
+          .unit_option = "service",
           .options = OPTIONS(
                   VALUE("kubeadm-config", "FILE",
                         "read kubeadm's configuration from FILE instead of the cluster's ConfigMaps"),
@@ -292,8 +299,8 @@ const struct command tree_setup[] = {
                   "deletes everything that triarch created here, including keys and data.\n"
                   "Snapshots are deleted if the cluster continues without this machine. They are kept on the "
                   "last master.",
-          .examples = "# Reset this machine without asking for confirmation\ntriarch reset --force",
-          .options = OPTIONS({ "force", 'f', OPT_FLAG, NULL, "do not ask for confirmation" },
+          .examples = "# Reset this machine without asking for confirmation\ntriarch reset --yes",
+          .options = OPTIONS(YES, { "force", 'f', OPT_FLAG, NULL, "same as --yes, as in kubeadm" },
                              VALUE("cert-dir", "DIR", "certificate directory, if it cannot be detected"),
                              ROOT) },
         { 0 },

@@ -35,6 +35,7 @@ const struct command tree_site[] = {
                          "the command again. A cluster with an external etcd cannot be moved.",
           .examples = "# Check the mapping, and show the changes on this machine\ntriarch cluster readdress "
                       "addresses.txt --dry-run\n# Move this machine\ntriarch cluster readdress addresses.txt",
+          .unit_option = "service",
           .options = OPTIONS(
                   FLAG("dry-run", "check the mapping and show the changes, but change nothing"),
                   LIST("lost", "ADDRS",

@@ -57,7 +57,7 @@ static size_t count_uses(const struct command_option *o) {
         for (const struct command *c = &tree_root; c; c = tree_next(c)) {
                 const struct command_option *same = tree_option_in(c->options, o->name);
 
-                n += !c->internal && same && !strcmp(same->help, o->help);
+                n += c->summary && same && !strcmp(same->help, o->help);
         }
         return n;
 }
@@ -96,17 +96,18 @@ static void markdown_shared_options(FILE *f) {
                                 markdown_row(f, help_option_label(o, label), o->help);
 }
 
-static void markdown_options(FILE *f, const struct command_option *table) {
+static void markdown_options(FILE *f, const struct command *c) {
+        const struct command_option *o;
         char label[HELP_LABEL_SIZE];
         size_t own = 0, shared = 0;
 
-        for (const struct command_option *o = table; o && o->name; o++)
-                if (!is_shared(o)) {
+        for (size_t i = 0; (o = tree_option_at(c, i)); i++)
+                if (tree_option_is_common(c, o->name) || !is_shared(o)) {
                         fputs(own++ ? "" : option_heading, f);
                         markdown_row(f, help_option_label(o, label), o->help);
                 }
-        for (const struct command_option *o = table; o && o->name; o++)
-                if (is_shared(o))
+        for (size_t i = 0; (o = tree_option_at(c, i)); i++)
+                if (!tree_option_is_common(c, o->name) && is_shared(o))
                         fprintf(f, "%s `--%s`",
                                 shared++ ? "," : "\n[Shared options](#shared-options):", o->name);
         if (shared)
@@ -132,7 +133,7 @@ static void markdown_command(FILE *f, const struct command *c) {
         }
         if (c->args == ARGS_PHASE)
                 markdown_phases(f);
-        markdown_options(f, c->options);
+        markdown_options(f, c);
         if (has_useful_examples(c))
                 fprintf(f, "\n```sh\n%s\n```\n", c->examples);
 }
@@ -141,10 +142,13 @@ static void reference_markdown(FILE *f) {
         fputs("<!-- Generated from agent/cli/tree/; tests/unit/cli/test_manual.c explains how to update "
               "it. -->\n"
               "# Command reference\n\n"
-              "`triarch help COMMAND` prints the same information as this page. Every command accepts `-h` "
+              "`triarch help COMMAND --all` prints the same information as this page. Every command accepts "
+              "`-h` "
               "and\n"
               "`--help`. The options `--root` (alias `--rootfs`), `-o` and `-v` may also precede the "
               "command.\n\n"
+              "Every command also accepts `-y` and `--yes`. They answer its confirmation prompt, if it has "
+              "one, and override no check.\n\n"
               "The exit status is 0 for success, 1 for a failure, 2 for a failed preflight check, and 3 for\n"
               "invalid options or an invalid configuration.\n",
               f);
@@ -156,7 +160,7 @@ static void reference_markdown(FILE *f) {
         }
         markdown_shared_options(f);
         for (const struct command *c = tree_next(&tree_root); c; c = tree_next(c))
-                if (!c->internal)
+                if (c->summary)
                         markdown_command(f, c);
 }
 
@@ -202,6 +206,7 @@ static void roff_usage(FILE *f, const struct command *c) {
 
 static void roff_command(FILE *f, const struct command *c) {
         char label[HELP_LABEL_SIZE];
+        const struct command_option *o;
         const struct phase *p;
 
         fputs(".SS triarch ", f);
@@ -210,7 +215,7 @@ static void roff_command(FILE *f, const struct command *c) {
         roff_text(f, c->description, "\n.PP\n");
         for (size_t i = 0; c->args == ARGS_PHASE && (p = phase_at(i)); i++)
                 roff_item(f, p->name, p->help);
-        for (const struct command_option *o = c->options; o && o->name; o++)
+        for (size_t i = 0; (o = tree_option_at(c, i)); i++)
                 roff_item(f, help_option_label(o, label), o->help);
         fputs(".PP\nExamples:\n.RS 4\n", f);
         roff_text(f, c->examples, "\n.br\n");
@@ -225,7 +230,7 @@ static void reference_roff(FILE *f) {
                         fputc(*p >= 'a' && *p <= 'z' ? *p - 'a' + 'A' : *p, f);
                 fputc('\n', f);
                 for (const struct command *c = g->commands; c->path; c++)
-                        if (!c->internal)
+                        if (c->summary)
                                 roff_command(f, c);
         }
 }

@@ -130,7 +130,16 @@ static void test_statuses(void **state) {
         } t[] = {
                 { { NULL }, 3, "", "Usage: triarch COMMAND" },
                 { { "--help" }, 0, "Usage: triarch COMMAND", "" },
-                { { "help" }, 0, "version", "" },
+                { { "help" }, 0, "`triarch help --all`", "" },
+                { { "help", "--all" }, 0, "\n  version ", "" },
+                { { "help", "certs", "renew", "--all" }, 0, "  --due ", "" },
+                { { "__complete", "certs", "renew", "--d" }, 0, "", "" },
+                { { "__complete", "certs", "rotate-ca", "f" },
+                  0,
+                  "finish\tdrop the old keys\nfront-proxy\n",
+                  "" },
+                { { "certs", "rotate-ca", "finish", "-h" }, 0, "  triarch certs rotate-ca finish [all|", "" },
+                { { "certs", "rotate-ca", "etcd", "--key", "x" }, 3, "", "--key requires --cert" },
                 { { "bogus" }, 3, "", "triarch: unknown command \"bogus\"" },
                 { { "stauts" }, 3, "", "unknown command \"stauts\". Did you mean `triarch status`?" },
                 { { "maint" }, 3, "", "Did you mean `triarch maintenance`?" },
@@ -220,7 +229,7 @@ static void test_statuses(void **state) {
                 { { "vip" },
                   3,
                   "",
-                  "vip: missing subcommand: expected one of status, move, standby, flush, reload, "
+                  "vip: missing subcommand: expected one of status, move, standby, reload, "
                   "rotate-key" },
                 { { "vip", "status", "--config", good }, 3, "", "not accept --config" },
                 { { "vip", "status", "--root", "." }, 3, "", "not support --root" },

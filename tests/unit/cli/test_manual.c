@@ -130,8 +130,8 @@ static void test_every_command_has_valid_examples(void **state) {
                 char copy[1024], *rest = copy;
                 const char *comment;
 
-                if (c->internal) {
-                        assert_true(c->description && !c->summary && !c->examples);
+                if (c->internal && !c->summary) {
+                        assert_true(c->description && !c->examples);
                         continue;
                 }
                 if (!c->summary || !c->description || !c->examples)

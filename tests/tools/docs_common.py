@@ -6,6 +6,7 @@ import subprocess
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 EXAMPLES = TOP / "docs/examples"
+PROMPT = re.compile(r"\s*([\w@.-]+#|[\w@.-]*\$) ")
 NODE = ["--node-name", "host1", "--apiserver-advertise-address", "172.18.0.154", "--interface", "eth0"]
 
 

@@ -4,10 +4,13 @@
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/maintenance.h"
+#include "agent/cli/operate/lost_names.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/verbs.h"
 #include "agent/lifecycle/readdress/job.h"
+#include "agent/lifecycle/readdress/journal.h"
 #include "agent/lifecycle/shutdown/stop.h"
+#include "agent/state/members/list.h"
 #include <signal.h>
 
 /* ---- shutdown ---- */
@@ -65,6 +68,25 @@ static int cluster_shutdown(int argc, char **argv) {
 
 /* ---- readdress ---- */
 
+static int move_machine(const char *file, const char *lost, bool dry_run, struct error *e) {
+        CLEANUP(readdress_journal_done) struct readdress_journal j = { 0 };
+        CLEANUP(freep) char *addresses = NULL;
+        struct vrrp_list masters;
+        bool files_change;
+        int r;
+
+        /* A worker has no member list, and ignores --lost. */
+        if (!lost || members_load(TRIARCH_MEMBERS_FILE, &masters, NULL) < 0)
+                return readdress_run(file, lost, dry_run, e);
+        /* After the list: the service may commit the move in the meantime. */
+        if ((r = readdress_journal_load(&j, e)) < 0)
+                return r;
+        files_change = readdress_is_open(&j) && j.stage >= READDRESS_COMMITTED;
+        if ((r = lost_names_resolve(lost, &masters, files_change ? &j.mapping : NULL, &addresses, e)) < 0)
+                return r;
+        return readdress_run(file, addresses, dry_run, e);
+}
+
 static int cluster_readdress(int argc, char **argv) {
         struct common common = { .without = OPT_NO_ROOT | OPT_NO_JSON };
         bool dry_run = false, cancel = false, service = false;
@@ -89,7 +111,7 @@ static int cluster_readdress(int argc, char **argv) {
         else
                 r = cancel    ? readdress_cancel(&e)
                     : service ? readdress_serve(&e)
-                              : readdress_run(common.args[0], lost, dry_run, &e);
+                              : move_machine(common.args[0], lost, dry_run, &e);
         progress_clear();
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

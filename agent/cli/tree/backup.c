@@ -196,7 +196,7 @@ const struct command tree_backup[] = {
         { .path = "recover",
           .run = cmd_recover,
           .summary = "recover the cluster on this machine alone after most masters are lost",
-          .usage = "--lost NAMES [--disk DIRS]\n--lost NAMES --from FILE [--key FILE] [--go-back]\n--check "
+          .usage = "--lost NODES [--disk DIRS]\n--lost NODES --from FILE [--key FILE] [--go-back]\n--check "
                    "[OPTIONS]",
           .description =
                   "Recovers a cluster that has permanently lost a majority of its masters. This machine "
@@ -212,8 +212,9 @@ const struct command tree_backup[] = {
                       "--lost cp2,cp3\n# Test a snapshot without changing the cluster\ntriarch recover "
                       "--check --from backup.tar.zst",
           .options = OPTIONS(
-                  LIST("lost", "NAMES",
-                       "all other masters, separated by commas; each must be wiped or disconnected"),
+                  LIST("lost", "NODES",
+                       "all other masters, by name or node IP, separated by commas; each must be wiped or "
+                       "disconnected"),
                   VALUE("from", "FILE",
                         "a triarch or etcdctl snapshot, or a copy of member/snap/db; it may be compressed"),
                   KEY, LIST("disk", "DIRS", "etcd data directories of lost masters; the newest data is used"),

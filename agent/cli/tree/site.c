@@ -23,7 +23,7 @@ const struct command tree_site[] = {
                              FLAG("cancel", "cancel a running or completed shutdown")) },
         { .path = "cluster readdress",
           .summary = "move the cluster to the new IP addresses of its machines",
-          .usage = "FILE [--dry-run] [--lost ADDRS]\n--cancel",
+          .usage = "FILE [--dry-run] [--lost NODES]\n--cancel",
           .description = "Moves a cluster whose machines already have their new addresses. The old network "
                          "is not needed. Run the command with the same FILE on each master and witness, and "
                          "then on each worker.\n"
@@ -38,8 +38,8 @@ const struct command tree_site[] = {
           .unit_option = "service",
           .options = OPTIONS(
                   FLAG("dry-run", "check the mapping and show the changes, but change nothing"),
-                  LIST("lost", "ADDRS",
-                       "move without the broken masters that had these node IPs; replace them afterwards"),
+                  LIST("lost", "NODES",
+                       "move without these broken masters, by name or old node IP; replace them afterwards"),
                   FLAG("cancel", "withdraw the mapping from a master that is waiting for the others"),
                   FLAG("service", "continue an accepted move; used by triarch-readdress.service")) },
         { 0 },

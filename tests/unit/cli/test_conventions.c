@@ -111,6 +111,16 @@ static void test_synonyms_point_to_rollout(void **state) {
         }
 }
 
+static void test_lost_takes_names_and_addresses(void **state) {
+        (void)state;
+        for (const struct command *c = &tree_root; c; c = tree_next(c)) {
+                const struct command_option *o = tree_option_in(c->options, "lost");
+
+                expect(!o || (o->type == OPT_LIST && !strcmp(o->arg, "NODES")), c,
+                       "take a list of NODES in --lost");
+        }
+}
+
 static void test_verbs_have_their_own_help(void **state) {
         (void)state;
         for (const struct command *c = &tree_root; c; c = tree_next(c))
@@ -127,6 +137,7 @@ int main(void) {
                 cmocka_unit_test(test_only_yes_confirms),
                 cmocka_unit_test(test_yes_is_not_force),
                 cmocka_unit_test(test_synonyms_point_to_rollout),
+                cmocka_unit_test(test_lost_takes_names_and_addresses),
                 cmocka_unit_test(test_verbs_have_their_own_help),
         };
 

@@ -88,7 +88,7 @@ static int move_machine(const char *file, const char *lost, bool dry_run, struct
 }
 
 static int cluster_readdress(int argc, char **argv) {
-        struct common common = { .without = OPT_NO_ROOT | OPT_NO_JSON };
+        struct common common;
         bool dry_run = false, cancel = false, service = false;
         const char *lost = NULL;
         const struct binding table[] = {
@@ -101,8 +101,12 @@ static int cluster_readdress(int argc, char **argv) {
         struct error e = { .status = EXIT_FAILED };
         int r = command_parse(argc, argv, "cluster readdress", table, &common, &e);
 
-        if (r != 0 || (r = opt_refuse(&common, common.without, "cluster readdress", &e)) < 0)
+        if (r != 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
+        if (*common.root)
+                command_warn_unused("cluster", "readdress", "root");
+        if (common.json)
+                command_warn_unused("cluster", "readdress", "output");
         signal(SIGPIPE, SIG_IGN);
         if (common.n_args + cancel + service != 1 || ((dry_run || lost) && !common.n_args))
                 r = error_set(

@@ -1,6 +1,6 @@
 /* Databases of etcd, from any disk: what is accepted can be written anew, and then has the same keys. And the
  * journal of a recovery, an encryption configuration, the start of a WAL file, and a key file. */
-#include "agent/cli/snapshot_text.h"
+#include "agent/cli/common/snapshot_text.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/journal.h"
 #include <sys/mman.h>

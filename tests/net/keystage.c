@@ -6,7 +6,7 @@
  *                       Secrets and seconds, and the peak memory in KiB
  * keystage publish      does what `recover` does to kubeadm-config, which it skips with --root */
 #include "agent/base/common/wait.h"
-#include "agent/cli/change.h"
+#include "agent/cli/change/workflow.h"
 #include "agent/lifecycle/features/encryption/feature.h"
 #include "agent/lifecycle/features/encryption/purge.h"
 #include "agent/lifecycle/features/list.h"

@@ -5,7 +5,7 @@
  * rotatestage back        rolls that back, and ends the rollout
  * rotatestage verify      checks the servers
  * rotatestage publish     updates the cluster's objects, and makes the stage the current generation */
-#include "agent/cli/change.h"
+#include "agent/cli/change/workflow.h"
 #include "agent/lifecycle/features/list.h"
 #include "agent/lifecycle/features/rotation/publish.h"
 #include "agent/state/generation/keys.h"

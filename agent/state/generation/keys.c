@@ -136,7 +136,7 @@ int generation_signers_fetch(const struct etcd_client *c, const struct config *o
                 return ring_store_signers("", own->cert_dir, &t.ring, e);
         return error_file(e, -ENOKEY, NULL,
                           "waiting for the signing key %s from another master. If the master that began this "
-                          "change is lost, roll back with `triarch certs rotate-ca undo`",
+                          "change is lost, roll back with `triarch rollout undo`",
                           missing->v);
 }
 

@@ -34,11 +34,4 @@ int vip_rotate_keys(enum vip_rotate_step step, const struct vip_rotate_view *vie
  * creates the first key. */
 int vip_rotate(enum vip_rotate_step step, const char *path, const char *socket_path, struct error *e);
 
-/* The command (cli/vip_rotate.c). */
-struct vip_rotate_options {
-        const char *root, *config_file, *socket_path; /* socket_path NULL: the configuration's */
-        bool new_key, send, drop_old;
-};
-int vip_rotate_command(const struct vip_rotate_options *o, struct error *e);
-
 #endif

@@ -1,7 +1,7 @@
 /* Lists of members of the virtual address: the file, and the record in etcd with its rules (lease rule 12).
  */
 #include "agent/base/util/file.h"
-#include "agent/cli/status_voters.h"
+#include "agent/cli/status/findings.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/vip_record.h"
 #include "tests/unit/lease_look.h"
@@ -235,16 +235,18 @@ static void test_status_tells_who_differs(void **state) {
                                   .v = { voter(7, "host1", "https://172.18.0.154:2380"),
                                          voter(8, "host2", "https://[fd00::2]:2380"),
                                          voter(9, "host3", "https://172.18.0.156:2380") } };
-        json_t *listed = json_pack("[{s:s, s:s}, {s:s, s:s}]", "name", "host1", "address", "172.18.0.154",
-                                   "name", "host4", "address", "172.18.0.157");
-        json_t *differ = status_voters_json(&m, listed);
-        CLEANUP(freep) char *text = json_dumps(differ, JSON_SORT_KEYS | JSON_COMPACT);
+        struct status_member listed[] = { { .name = "host1", .address = "172.18.0.154" },
+                                          { .name = "host4", .address = "172.18.0.157" } };
+        const struct status_voters differ =
+                status_voters_compare(&m, &(struct status_report){ .members = { listed, 2 } });
 
         (void)state;
-        assert_string_equal(
-                text, "{\"addressOnly\":[\"host4\"],\"etcdOnly\":[\"host2\",\"host3\"],\"minority\":false}");
-        json_decref(differ);
-        json_decref(listed);
+        assert_int_equal(differ.vip_only.n, 1);
+        assert_string_equal(differ.vip_only.v[0], "host4");
+        assert_int_equal(differ.etcd_only.n, 2);
+        assert_string_equal(differ.etcd_only.v[0], "host2");
+        assert_string_equal(differ.etcd_only.v[1], "host3");
+        assert_false(differ.minority);
 }
 
 /* The rest is no majority of the list before. */

@@ -1,6 +1,6 @@
 /* Preflight and the phase host on machines that are used, hardened or offline. */
 #include "agent/base/common/jread.h"
-#include "agent/cli/node_list.h"
+#include "agent/cli/operate/node_list.h"
 #include "agent/machine/host/identity.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/resolver.h"

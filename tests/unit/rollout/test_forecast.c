@@ -1,7 +1,7 @@
 /* What the operator sees of a rollout: its steps and times, the preview, and the progress lines. */
 #include "agent/base/common/progress.h"
-#include "agent/cli/preview_text.h"
-#include "agent/cli/reporter.h"
+#include "agent/cli/change/preview_text.h"
+#include "agent/cli/common/reporter.h"
 #include "agent/lifecycle/rollout/control/rollout_status.h"
 #include <fcntl.h>
 #include <setjmp.h>

@@ -103,8 +103,9 @@ static int cluster_readdress(int argc, char **argv) {
 
         if (r != 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
-        if (*common.root)
-                command_warn_unused("cluster", "readdress", "root");
+        /* Not a warning: the command would move this machine instead of that tree. */
+        if (opt_refuse(&common, OPT_NO_ROOT, "cluster readdress", &e) < 0)
+                return error_print(&e);
         if (common.json)
                 command_warn_unused("cluster", "readdress", "output");
         signal(SIGPIPE, SIG_IGN);

@@ -186,7 +186,7 @@ static void test_statuses(void **state) {
                   3,
                   "",
                   "rollout status does not accept --settle" },
-                { { "cluster", "readdress", "--root", "." }, 3, "", "--root has no effect" },
+                { { "cluster", "readdress", "--root", "." }, 3, "", "does not support --root" },
                 { { "cluster", "readdress", "-o", "json" }, 3, "", "--output has no effect" },
                 { { "completion", "csh" }, 3, "", "unsupported shell \"csh\"" },
                 { { "version" }, 0, "triarch ", "" },

@@ -41,7 +41,7 @@ readdress_together() {
         done
 }
 
-readdress_without() { # OLD_ADDRESS MACHINE...
+readdress_without() { # NAME_OR_OLD_ADDRESS MACHINE...
         local name
 
         for name in "${@:2}"; do
@@ -177,7 +177,7 @@ run host1 cluster readdress /root/mapping
 expect "the move is refused, and the message names --lost" exited 2 "add --lost $lost"
 run host1 cluster readdress /root/mapping --lost "$lost,172.18.0.155"
 expect "a minority cannot move" exited 3 'needs a majority'
-readdress_without "$lost" host1 host2
+readdress_without host3 host1 host2
 expect "all acknowledged writes survive" poll 60 ledger_complete
 run host1 master remove host3
 expect "the lost master is removed" exited 0

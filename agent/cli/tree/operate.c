@@ -174,9 +174,9 @@ const struct command tree_operate[] = {
                   "Shows and manages the virtual IP (VIP). All subcommands except `status` require root.",
           .examples = "# Show which node holds the VIP\ntriarch vip status" },
         { .path = "vip status",
-          .summary = "show the owner of each VIP and all members",
+          .summary = "show the holder of each VIP and all members",
           .usage = "[OPTIONS]",
-          .description = "Shows the owner of each VIP and the state of all members, as this machine's agent "
+          .description = "Shows the holder of each VIP and the state of all members, as this machine's agent "
                          "sees them.",
           .examples = "# Show which node holds the VIP\ntriarch vip status",
           .options = OPTIONS(SOCKET, OUTPUT) },
@@ -184,8 +184,8 @@ const struct command tree_operate[] = {
           .summary = "move the VIP to another node",
           .usage = "[NODE] [OPTIONS]",
           .description = "Transfers the VIP to NODE, or to the best other node. On a node that does not hold "
-                         "the VIP, the agent sends the request to the owner. Without `--force`, the command "
-                         "refuses to leave the VIP without an owner.",
+                         "the VIP, the agent sends the request to the holder. Without `--force`, the command "
+                         "refuses to leave the VIP without a holder.",
           .examples = "# Move the VIP to cp2\ntriarch vip move cp2",
           .options = OPTIONS(
                   VALUE("group", "N", "virtualRouterID of the group; required if there are several groups"),
@@ -195,7 +195,7 @@ const struct command tree_operate[] = {
           .usage = "on|off [OPTIONS]",
           .description =
                   "With `on`, this node releases its VIPs and acquires none until you run `triarch vip "
-                  "standby off`. Without `--force`, the command refuses to leave a VIP without an owner.",
+                  "standby off`. Without `--force`, the command refuses to leave a VIP without a holder.",
           .examples = "# Keep the VIP away from this node\ntriarch vip standby on\n# Allow this node to hold "
                       "the VIP again\ntriarch vip standby off",
           .options = OPTIONS(VALUE("group", "N", "virtualRouterID of the group; default: all groups"),

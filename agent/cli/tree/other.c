@@ -26,7 +26,7 @@ const struct command tree_diagnose[] = {
           .summary = "test failover: move the VIP to each master and measure the downtime",
           .usage = "[OPTIONS]",
           .description =
-                  "Tests failover by moving the VIP to each master and back to its original owner. "
+                  "Tests failover by moving the VIP to each master and back to its original holder. "
                   "Meanwhile, this machine sends an API request to the VIP every 10 ms, each on a new TLS "
                   "connection, or less often while the API server has a backlog. The command prints the "
                   "longest gap between responses for each move.\n"

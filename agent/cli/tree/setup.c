@@ -254,7 +254,7 @@ const struct command tree_setup[] = {
           .usage = "[OPTIONS]\n--finish [--dry-run]\n--undo",
           .description =
                   "Takes over a running master that uses kubeadm and keepalived. Run it on each master, and "
-                  "on the VIP owner last. No Kubernetes component restarts. To complete an interrupted run, "
+                  "on the VIP holder last. No Kubernetes component restarts. To complete an interrupted run, "
                   "run the command again.\n"
                   "The command first compares the running components with the cluster's configuration. If "
                   "they differ, it lists each difference and exits with status 2. The agent then takes over "

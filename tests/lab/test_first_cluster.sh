@@ -49,13 +49,13 @@ expect "the application answers" on_client curl -sS --noproxy '*' -m 10 "http://
 
 read -r prompt line < <(page_commands 'client[$]')
 say "$prompt $line"
-on_client env no_proxy='*' timeout 45 bash -c "$line" >"$lab_out/failed" &
+on_client env no_proxy='*' timeout 45 bash -c "$line" >"$lab_out/failed" || [ $? = 124 ] &
 client=$!
 sleep 5
 victim=$(shop_address_holder)
 say "$victim loses power"
 machine_kill "$victim"
-wait $client || [ $? = 124 ]
+wait $client
 cat "$lab_out/failed"
 expect "at most the request in progress failed" [ "$(wc -l <"$lab_out/failed")" -le 1 ]
 type_line "$(vip_holders)" 'triarch status'

@@ -49,7 +49,7 @@ expect "the application answers" on_client curl -sS --noproxy '*' -m 10 "http://
 
 read -r prompt line < <(page_commands 'client[$]')
 say "$prompt $line"
-on_client env no_proxy='*' timeout 45 bash -c "$line" >"$lab_out/failed" || [ $? = 124 ] &
+{ on_client env no_proxy='*' timeout 45 bash -c "$line" >"$lab_out/failed" || [ $? = 124 ]; } &
 client=$!
 sleep 5
 victim=$(shop_address_holder)

@@ -61,6 +61,12 @@ overlay_etc() {
 	must mount -t overlay -o lowerdir=/etc,upperdir=/run/etc/upper,workdir=/run/etc/work etc /etc
 }
 
+# Creates a directory with its own file system. Daily snapshots keep 20% of theirs free, which the host's disk may not have.
+mkdir_tmpfs() { # DIRECTORY
+	must mkdir -p "$1"
+	must mount -t tmpfs -o size=2g,mode=755 disk "$1"
+}
+
 add_interface() { # NAME ADDRESS...
 	local address
 	must ip link add "$1" up type veth peer name "$1-peer"

@@ -8,7 +8,7 @@ isolate "$@"
 root=$dir/m pki=$dir/m/etc/kubernetes/pki/etcd data=$dir/m/var/lib/etcd self=172.18.0.154 peer=172.18.0.155 plain=http://127.0.0.1:2479
 ip address add $self/32 dev lo
 ip address add $peer/32 dev lo
-mkdir "$root"
+mkdir_tmpfs "$root"
 "$triarch" init --root "$root" --vip 172.18.0.192/22 --interface eth0 --node-name host1 --apiserver-advertise-address $self >/dev/null || exit 1
 
 start() { # NAME ADDRESS DATA CLIENT-URLS

@@ -9,7 +9,7 @@ root=$dir/m etcd_pki=$dir/m/etc/kubernetes/pki/etcd state=$dir/m/var/lib/triarch
 snapshot() { run "$triarch" snapshot "$@"; }
 exits() { check "$1" exited "$2"; } # WHAT STATUS
 
-mkdir -p "$root"
+mkdir_tmpfs "$root"
 out=$("$triarch" init --root "$root" --vip 172.18.0.192/22 --interface eth0 --node-name host1 \
 	--apiserver-advertise-address 172.18.0.154 2>&1) || { echo "$out"; exit 1; }
 snapshot save "$dir/a" --root "$root"
@@ -100,6 +100,14 @@ expect "listed" "$state/host1-[0-9a-f]{8}-[0-9TZ]+\.tar\.zst  .* complete"
 expect "... with what kubeadm has left" '/etc/kubernetes/tmp/kubeadm-backup-etcd-2026-01-01-00-00-00 '
 out=$(stat -c %a "$state")
 expect "the mode of its directory" '^700$'
+sleep 1 # the name has the second
+must mount -o "remount,size=$(($(df -k --output=used "$root" | tail -n 1) * 100 / 85))k" "$root"
+snapshot save --daily --root "$root"
+exits "a daily snapshot is refused on a disk that is 85% full" 1
+expect "the message names the reserve" '20% of the file system must remain free'
+snapshot check "$state"/*.tar.zst
+exits "the previous snapshot is kept" 0
+must mount -o remount,size=2g "$root"
 sed -i "/^kind: AgentConfiguration/a snapshotCopies:\n  directory: /share\n  sealTo: $key" "$root/etc/triarch/config.yaml"
 sleep 1 # the name has the second
 snapshot save --daily --root "$root"

@@ -38,7 +38,8 @@ static void add_node(struct check_survey *s, const json_t *node) {
         snprintf(n->master_ip, sizeof n->master_ip, "%s", ip);
         n->kubelet_port = port > 0 ? (uint16_t)port : PORT_KUBELET;
         n->api_port = s->config->bind_port;
-        n->master = is_master(node);
+        /* Masters are added first. Any past the limit are tested as workers, so that the probes fit. */
+        n->master = is_master(node) && s->n_nodes <= CONFIG_MAX_MEMBERS;
         n->witness = has_label(node, CONFIG_WITNESS_ROLE);
         n->ready = is_ready(node);
         for (size_t i = 0; i < ARRAY_SIZE(platforms); i++)

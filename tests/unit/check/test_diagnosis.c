@@ -211,6 +211,12 @@ static void test_sample(void **state) {
         assert_int_equal(survey.n_nodes, 4);
         assert_int_equal(choose(3, 4, 4, "n7", 0), -EINVAL);
         assert_int_equal(choose(1, 20, 20, "n1,n2,n3,n4,n5,n6,n7,n8,n9,n10,n11,n12,n13", 0), -EINVAL);
+
+        /* More nodes have the control plane's label than a cluster can have masters. */
+        assert_int_equal(choose(26, 26, 26, "n16,n17,n18,n19,n20,n21,n22,n23,n24,n25", 0), 0);
+        measure_healthy();
+        assert_true(survey.nodes[CONFIG_MAX_MEMBERS - 1].master);
+        assert_false(survey.nodes[CONFIG_MAX_MEMBERS].master);
 }
 
 static void test_largest_message_fits(void **state) {

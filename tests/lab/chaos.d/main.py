@@ -78,7 +78,7 @@ def summary(name, events, violations):
 
 def run_schedule(source, options):
     lab, steps = Lab(), schedule_of(source, options)
-    out = directory(lab, f"seed-{source}" if source.isdigit() else "replay")
+    out = directory(lab, f"seed-{source}" if source.isdigit() else f"replay-{pathlib.Path(source).stem}")
     print(f"{out.name}:")
     ensure_cluster(lab, steps)
     events, violations = play(lab, steps, out)

@@ -1,14 +1,19 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/disk_sync.h"
 #include "agent/base/common/monotonic.h"
+#include "agent/base/common/wait.h"
 #include <arpa/inet.h>
 #include <errno.h>
+#include <stdarg.h>
 #include <systemd/sd-bus.h>
+#include <systemd/sd-daemon.h>
 
 #define SD_NAME    "org.freedesktop.systemd1"
 #define SD_PATH    "/org/freedesktop/systemd1"
 #define SD_MANAGER SD_NAME ".Manager"
 #define SD_UNIT    SD_NAME ".Unit"
+
+enum { ABSENCE_S = 30, ABSENCE_PAUSE_MS = 100 };
 
 struct unit_bus {
         sd_bus *bus;
@@ -19,6 +24,48 @@ static int bus_failed(struct error *e, int r, const sd_bus_error *be, const char
         error_set(e, EXIT_FAILED, "systemd: failed to %s%s%s: %s", what, unit ? " " : "", unit ? unit : "",
                   be && be->message ? be->message : strerror(-r));
         return r;
+}
+
+/* systemd leaves the bus while it executes itself again, which the upgrade of a package such as libc
+ * triggers. It does not answer the calls that it has not read by then. */
+static bool is_absent(const sd_bus_error *be) {
+        if (sd_bus_error_has_name(be, SD_BUS_ERROR_NO_REPLY))
+                return true;
+        return (sd_bus_error_has_name(be, SD_BUS_ERROR_SERVICE_UNKNOWN) ||
+                sd_bus_error_has_name(be, SD_BUS_ERROR_NAME_HAS_NO_OWNER)) &&
+               sd_booted() > 0;
+}
+
+/* Calls a method, and repeats the call while systemd is absent. Each method in this file may be repeated. */
+static int call(struct unit_bus *b, const char *object, const char *interface, const char *method,
+                sd_bus_error *be, sd_bus_message **ret_reply, const char *types, ...) {
+        const struct waiting w = wait_begin(ABSENCE_S * UINT64_C(1000000), ABSENCE_PAUSE_MS);
+        int r;
+
+        do {
+                CLEANUP(sd_bus_message_unrefp) sd_bus_message *m = NULL;
+                va_list ap;
+
+                sd_bus_error_free(be);
+                if ((r = sd_bus_message_new_method_call(b->bus, &m, SD_NAME, object, interface, method)) < 0)
+                        return r;
+                va_start(ap, types);
+                r = sd_bus_message_appendv(m, types, ap);
+                va_end(ap);
+                if (r < 0)
+                        return r;
+                r = sd_bus_call(b->bus, m, 0, be, ret_reply);
+        } while (r < 0 && is_absent(be) && wait_more(&w));
+        return r;
+}
+
+/* Reads a property of a basic type. A string is borrowed from *ret_reply. */
+static int get_property(struct unit_bus *b, const char *object, const char *interface, const char *property,
+                        const char *type, sd_bus_error *be, sd_bus_message **ret_reply, void *ret) {
+        int r = call(b, object, "org.freedesktop.DBus.Properties", "Get", be, ret_reply, "ss", interface,
+                     property);
+
+        return r < 0 ? r : sd_bus_message_read(*ret_reply, "v", type, ret);
 }
 
 void unit_bus_free(struct unit_bus *b) {
@@ -43,7 +90,7 @@ int unit_bus_open(struct unit_bus **ret, struct error *e) {
                 return r;
         }
         /* systemd sends JobRemoved only to subscribers. */
-        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "Subscribe", &be, NULL, NULL);
+        r = call(b, SD_PATH, SD_MANAGER, "Subscribe", &be, NULL, "");
         if (r < 0)
                 return bus_failed(e, r, &be, "subscribe to job results", NULL);
         *ret = TAKE_PTR(b);
@@ -52,7 +99,7 @@ int unit_bus_open(struct unit_bus **ret, struct error *e) {
 
 int unit_daemon_reload(struct unit_bus *b, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
-        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "Reload", &be, NULL, NULL);
+        int r = call(b, SD_PATH, SD_MANAGER, "Reload", &be, NULL, "");
 
         return r < 0 ? bus_failed(e, r, &be, "reload the unit files", NULL) : 0;
 }
@@ -82,8 +129,7 @@ int unit_link(struct unit_bus *b, const char *unit, bool *ret_changed, struct er
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         int install, r;
 
-        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "EnableUnitFiles", &be, &reply, "asbb",
-                               1, unit, false, false);
+        r = call(b, SD_PATH, SD_MANAGER, "EnableUnitFiles", &be, &reply, "asbb", 1, unit, false, false);
         if (r < 0)
                 return bus_failed(e, r, &be, "enable", unit);
         if ((r = sd_bus_message_read(reply, "b", &install)) < 0)
@@ -102,8 +148,7 @@ int unit_disable(struct unit_bus *b, const char *unit, bool *ret_changed, struct
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         int r;
 
-        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "DisableUnitFiles", &be, &reply, "asb",
-                               1, unit, false);
+        r = call(b, SD_PATH, SD_MANAGER, "DisableUnitFiles", &be, &reply, "asb", 1, unit, false);
         if (r < 0)
                 return bus_failed(e, r, &be, "disable", unit);
         if ((r = sync_changes(reply, "disable", unit, ret_changed, e)) < 0)
@@ -172,8 +217,7 @@ static int job_begin(struct unit_bus *b, struct job *j, const char *method, stru
                                 j);
         if (r < 0)
                 return bus_failed(e, r, NULL, "watch the jobs of", j->unit);
-        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, method, &be, &reply, "ss", j->unit,
-                               "replace");
+        r = call(b, SD_PATH, SD_MANAGER, method, &be, &reply, "ss", j->unit, "replace");
         if (r < 0)
                 return bus_failed(e, r, &be, j->verb, j->unit);
         if ((r = sd_bus_message_read(reply, "o", &path)) < 0)
@@ -241,8 +285,7 @@ int unit_mask(struct unit_bus *b, const char *unit, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         bool changed;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
-        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "MaskUnitFiles", &be, &reply, "asbb",
-                                   1, unit, false, false);
+        int r = call(b, SD_PATH, SD_MANAGER, "MaskUnitFiles", &be, &reply, "asbb", 1, unit, false, false);
 
         if (r == -EEXIST)
                 return unit_disable(b, unit, &changed, e);
@@ -255,8 +298,7 @@ int unit_unmask(struct unit_bus *b, const char *unit, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
         CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         bool changed;
-        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "UnmaskUnitFiles", &be, &reply,
-                                   "asb", 1, unit, false);
+        int r = call(b, SD_PATH, SD_MANAGER, "UnmaskUnitFiles", &be, &reply, "asb", 1, unit, false);
 
         if (r < 0)
                 return bus_failed(e, r, &be, "unmask", unit);
@@ -269,21 +311,18 @@ int unit_allow_address(struct unit_bus *b, const char *unit, const char *address
         int r = -EINVAL;
 
         if (inet_pton(AF_INET, address, a) == 1)
-                r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "SetUnitProperties", &be, NULL,
-                                       "sba(sv)", unit, true, 1, "IPAddressAllow", "a(iayu)", 1, AF_INET, 4,
-                                       a[0], a[1], a[2], a[3], 32);
+                r = call(b, SD_PATH, SD_MANAGER, "SetUnitProperties", &be, NULL, "sba(sv)", unit, true, 1,
+                         "IPAddressAllow", "a(iayu)", 1, AF_INET, 4, a[0], a[1], a[2], a[3], 32);
         else if (inet_pton(AF_INET6, address, a) == 1)
-                r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "SetUnitProperties", &be, NULL,
-                                       "sba(sv)", unit, true, 1, "IPAddressAllow", "a(iayu)", 1, AF_INET6, 16,
-                                       a[0], a[1], a[2], a[3], a[4], a[5], a[6], a[7], a[8], a[9], a[10],
-                                       a[11], a[12], a[13], a[14], a[15], 128);
+                r = call(b, SD_PATH, SD_MANAGER, "SetUnitProperties", &be, NULL, "sba(sv)", unit, true, 1,
+                         "IPAddressAllow", "a(iayu)", 1, AF_INET6, 16, a[0], a[1], a[2], a[3], a[4], a[5],
+                         a[6], a[7], a[8], a[9], a[10], a[11], a[12], a[13], a[14], a[15], 128);
         return r < 0 ? bus_failed(e, r, &be, "extend IPAddressAllow= of", unit) : 0;
 }
 
 int unit_kill(struct unit_bus *b, const char *unit, int signal, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
-        int r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "KillUnit", &be, NULL, "ssi", unit,
-                                   "all", signal);
+        int r = call(b, SD_PATH, SD_MANAGER, "KillUnit", &be, NULL, "ssi", unit, "all", signal);
 
         return r < 0 ? bus_failed(e, r, &be, "signal the processes of", unit) : 0;
 }
@@ -296,7 +335,7 @@ static int unit_object(struct unit_bus *b, const char *unit, char **ret, struct 
         const char *path;
         int r;
 
-        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "LoadUnit", &be, &reply, "s", unit);
+        r = call(b, SD_PATH, SD_MANAGER, "LoadUnit", &be, &reply, "s", unit);
         if (r < 0)
                 return bus_failed(e, r, &be, "look up", unit);
         if ((r = sd_bus_message_read(reply, "o", &path)) < 0)
@@ -308,9 +347,14 @@ static int unit_object(struct unit_bus *b, const char *unit, char **ret, struct 
 static int unit_string(struct unit_bus *b, const char *object, const char *property, const char *unit,
                        char **ret, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
-        int r = sd_bus_get_property_string(b->bus, SD_NAME, object, SD_UNIT, property, &be, ret);
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
+        const char *value;
+        int r = get_property(b, object, SD_UNIT, property, "s", &be, &reply, &value);
 
-        return r < 0 ? bus_failed(e, r, &be, "read the state of", unit) : 0;
+        if (r < 0)
+                return bus_failed(e, r, &be, "read the state of", unit);
+        *ret = strdup(value);
+        return *ret ? 0 : error_memory(e);
 }
 
 int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error *e) {
@@ -331,18 +375,19 @@ int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error 
 
 int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         CLEANUP(freep) char *object = NULL;
         int r;
 
         if ((r = unit_object(b, unit, &object, e)) < 0)
                 return r;
-        r = sd_bus_get_property_trivial(b->bus, SD_NAME, object, SD_UNIT, "ActiveEnterTimestamp", &be, 't',
-                                        ret_us);
+        r = get_property(b, object, SD_UNIT, "ActiveEnterTimestamp", "t", &be, &reply, ret_us);
         return r < 0 ? bus_failed(e, r, &be, "read the start time of", unit) : 0;
 }
 
 int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e) {
         CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
         CLEANUP(freep) char *object = NULL, *state = NULL;
         uint32_t restarts;
         int r;
@@ -350,8 +395,7 @@ int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct er
         /* Read NRestarts before SubState, so that a restart between the two reads is not counted twice. */
         if ((r = unit_object(b, unit, &object, e)) < 0)
                 return r;
-        r = sd_bus_get_property_trivial(b->bus, SD_NAME, object, SD_NAME ".Service", "NRestarts", &be, 'u',
-                                        &restarts);
+        r = get_property(b, object, SD_NAME ".Service", "NRestarts", "u", &be, &reply, &restarts);
         if (r < 0)
                 return bus_failed(e, r, &be, "read the restart count of", unit);
         if ((r = unit_string(b, object, "SubState", unit, &state, e)) < 0)
@@ -366,8 +410,7 @@ int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *
         const char *state;
         int r;
 
-        r = sd_bus_call_method(b->bus, SD_NAME, SD_PATH, SD_MANAGER, "GetUnitFileState", &be, &reply, "s",
-                               unit);
+        r = call(b, SD_PATH, SD_MANAGER, "GetUnitFileState", &be, &reply, "s", unit);
         if (r == -ENOENT || sd_bus_error_has_name(&be, SD_NAME ".NoSuchUnit")) {
                 *ret = false;
                 return 0;

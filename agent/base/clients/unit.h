@@ -1,6 +1,7 @@
 /* A blocking systemd client that uses the system bus (sd-bus, org.freedesktop.systemd1) instead of
- * systemctl. All calls return 0, or a negative errno with *e (e may be NULL). Nothing here is called under
- * --root. */
+ * systemctl. All calls return 0, or a negative errno with *e (e may be NULL). A call waits up to 30 seconds
+ * for a systemd that has left the bus, as in `systemctl daemon-reexec`. Nothing here is called under --root.
+ */
 #ifndef AGENT_CLIENTS_UNIT_H
 #define AGENT_CLIENTS_UNIT_H
 

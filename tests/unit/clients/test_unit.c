@@ -103,14 +103,20 @@ static int answer_state(sd_bus_message *m) {
         return sd_bus_reply_method_return(m, "s", !strcmp(unit, "enabled.service") ? "enabled" : "disabled");
 }
 
+/* With this, the bus says that systemd has left before it read each call for the first time. */
+static bool leaves_the_bus;
+
 static int on_message(sd_bus_message *m, void *userdata, sd_bus_error *be) {
         const char *member = sd_bus_message_get_member(m);
+        static unsigned calls;
 
         (void)be;
         if (!member || !sd_bus_message_is_method_call(m, NULL, NULL))
                 return 0;
         if (!strcmp(member, "Hello"))
                 return sd_bus_reply_method_return(m, "s", ":1.1");
+        if (leaves_the_bus && !strstr(member, "Match") && calls++ % 2 == 0)
+                return sd_bus_reply_method_errorf(m, SD_BUS_ERROR_NO_REPLY, "Message recipient disconnected");
         if (strstr(member, "Unit") == member + strlen(member) - 4 && strcmp(member, "LoadUnit") != 0)
                 return answer_job(userdata, m);
         if (!strcmp(member, "EnableUnitFiles") || !strcmp(member, "DisableUnitFiles"))
@@ -162,6 +168,15 @@ static int setup(void **state) {
         assert_int_equal(unit_bus_open(&f->bus, NULL), 0);
         *state = f;
         return 0;
+}
+
+static int setup_leaving(void **state) {
+        int r;
+
+        leaves_the_bus = true;
+        r = setup(state);
+        leaves_the_bus = false;
+        return r;
 }
 
 static int teardown(void **state) {
@@ -265,6 +280,11 @@ int main(void) {
                 cmocka_unit_test_setup_teardown(test_job_that_never_ends_times_out, setup, teardown),
                 cmocka_unit_test_setup_teardown(test_enable_tells_whether_anything_changed, setup, teardown),
                 cmocka_unit_test_setup_teardown(test_states, setup, teardown),
+                cmocka_unit_test_setup_teardown(test_start_waits_for_its_own_job, setup_leaving, teardown),
+                cmocka_unit_test_setup_teardown(test_missing_unit_is_named, setup_leaving, teardown),
+                cmocka_unit_test_setup_teardown(test_enable_tells_whether_anything_changed, setup_leaving,
+                                                teardown),
+                cmocka_unit_test_setup_teardown(test_states, setup_leaving, teardown),
                 cmocka_unit_test(test_no_bus_is_explained),
         };
 

@@ -223,7 +223,7 @@ static int check_name(struct session *x) {
 static int check_change(struct session *x) {
         struct error e;
 
-        if (!x->s->ops.changes || !x->s->ops.changes(x->s->ops.userdata, &e))
+        if (!x->s->ops.changes || !x->s->ops.changes(x->s->ops.userdata, &x->generation, &e))
                 return 0;
         return refuse(x, ENROLL_BUSY, CHANGE_RETRY_S, &e);
 }
@@ -388,6 +388,7 @@ static int add_keys(const struct enroll_server *s, struct enroll_payload *b, str
 
 static int make_payload(struct session *x, char **ret, size_t *ret_size, struct error *e) {
         struct enroll_payload b = { .role = x->token.role,
+                                    .generation = x->generation,
                                     .members = x->members,
                                     .replaces = x->token.replaces };
         int r = read_entries(x->s, &b, e);

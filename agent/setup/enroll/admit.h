@@ -19,6 +19,7 @@ struct session {
         struct token_store store;
         struct token token;
         struct etcd_members members;
+        int64_t generation;            /* the current one; 0: unknown */
         struct enroll_refusal refusal; /* filled by the check that fails */
         bool wrong;
 };

@@ -46,13 +46,18 @@ static int host_members(void *userdata, struct etcd_members *ret, struct error *
         return masters_list_checked(h->root, h->config, &client, ret, e);
 }
 
-static bool host_changes(void *userdata, struct error *e) {
+static bool host_changes(void *userdata, int64_t *ret_generation, struct error *e) {
         CLEANUP(record_done) struct record rec = { 0 };
         struct etcd_client client = host_etcd(userdata, false);
         int r = record_load(&client, &rec, e);
 
-        if (r < 0 || !record_desired(&rec))
+        if (r < 0)
                 return r == -EPROTO;
+        if (!record_desired(&rec)) {
+                /* The first change of a cluster records its initial configuration as generation 1. */
+                *ret_generation = rec.current_gen ? generation_number(rec.current_gen) : 1;
+                return false;
+        }
         error_set(e, EXIT_FAILED,
                   "generation %lld of the cluster's configuration is being rolled out, and no machine can "
                   "join until the rollout has finished. Run `triarch status` on a master to see its progress",

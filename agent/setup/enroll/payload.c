@@ -90,13 +90,14 @@ static json_t *payload_to_json(const struct enroll_payload *b) {
                 return json_pack("{s:i, s:s, s:o, s:s, s:s}", "version", ENROLL_VERSION, "role",
                                  enroll_role_name(b->role), "entries", entries_to_json(b), "config",
                                  b->config, "certificate", b->certificate);
-        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*, s:o*, s:O*, s:o*}", "version", ENROLL_VERSION,
-                         "role", enroll_role_name(b->role), "entries", entries_to_json(b), "config",
-                         b->config, "position", (int)b->position, "members", members_to_json(&b->members),
-                         "replaces", master_ref_to_json(&b->replaces), "files",
+        return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*, s:o*, s:O*, s:o*, s:o*}", "version",
+                         ENROLL_VERSION, "role", enroll_role_name(b->role), "entries", entries_to_json(b),
+                         "config", b->config, "position", (int)b->position, "members",
+                         members_to_json(&b->members), "replaces", master_ref_to_json(&b->replaces), "files",
                          b->files.n ? file_set_to_json(&b->files) : NULL, "digests",
                          json_object_size(b->digests) ? b->digests : NULL, "keys",
-                         b->keys.n || b->keys.n_signers ? ring_to_json(&b->keys) : NULL);
+                         b->keys.n || b->keys.n_signers ? ring_to_json(&b->keys) : NULL, "generation",
+                         b->generation ? json_integer(b->generation) : NULL);
 }
 
 int enroll_payload_encode(const struct enroll_payload *b, char **ret, size_t *ret_size) {
@@ -172,6 +173,7 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         if (json_object_get(o, "keys") && (r = ring_from_json(json_object_get(o, "keys"), &b->keys)) < 0)
                 return r;
         b->digests = json_incref(json_object_get(o, "digests"));
+        b->generation = json_int(o, "generation") > 0 ? json_int(o, "generation") : 0;
         b->position = (unsigned)position;
         return members_from_json(members, &b->members);
 }

@@ -26,6 +26,7 @@
  *     "members": [ { "name", "peer_url", "client_url", "learner" }, ... ],
  *     "files": { NAME: TEXT }, "digests": { PATH: DIGEST }: both optional (agent/state/render/named_files.h),
  *     "keys": only if Secrets are encrypted or a key was rotated (agent/state/keys/ring.h),
+ *     "generation": the number of the cluster's current generation, if the server knows it,
  *     "replaces": only for a token from `master replace` (agent/state/members/master_ref.h) }
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }
@@ -161,6 +162,7 @@ struct enroll_payload {
         char *config;                     /* config_render(shared); owned */
         char *certificate;                /* worker: the kubelet's certificate in PEM; owned */
         unsigned position;                /* master: its position; the priority is 250 - 20 * position */
+        int64_t generation;               /* master: the number of the current generation; 0: unknown */
         struct etcd_members members;      /* master: the members before this join */
         struct master_ref replaces;       /* master: the master that it replaces */
         struct ring keys;                 /* master: the keys that the configuration names */

@@ -33,8 +33,9 @@ struct enroll_ops {
          * that responds, which may take seconds. If this callback is NULL, only this master's files are
          * used. */
         struct etcd_client (*etcd)(void *userdata, bool pick);
-        /* Returns true, with a message in *e, if a configuration rollout is in progress. May be NULL. */
-        bool (*changes)(void *userdata, struct error *e);
+        /* Returns true, with a message in *e, if a configuration rollout is in progress. Otherwise writes the
+         * number of the current generation, if it is known. May be NULL. */
+        bool (*changes)(void *userdata, int64_t *ret_generation, struct error *e);
         /* Records the verified address of a node for its serving certificate. Returns -EADDRINUSE if it
          * belongs to a master or to a Ready node. May be NULL. */
         int (*record)(void *userdata, const char *name, const char *address, struct error *e);

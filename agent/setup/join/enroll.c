@@ -279,7 +279,7 @@ static int check_payload(const struct join *j, const struct enroll_payload *b, s
 
 int join_enroll(struct join *j, struct error *e) {
         CLEANUP(config_freep) struct config *early = NULL;
-        struct enroll_payload b = { 0 };
+        CLEANUP(enroll_payload_done) struct enroll_payload b = { 0 };
         int r = join_payload_load(j, &b, e);
 
         if (r == -ENOENT && (r = join_prepare(j, &early, e)) == 0)
@@ -287,11 +287,11 @@ int join_enroll(struct join *j, struct error *e) {
         j->ctx.config = NULL;
         if (r < 0)
                 return r;
-        if ((r = check_payload(j, &b, e)) == 0 && (r = note_cluster(&j->state, &b, e)) == 0 &&
-            (r = join_replace_note(j, &b.replaces, e)) == 0)
-                r = make_config(j, &b, e);
-        enroll_payload_done(&b);
-        return r;
+        if ((r = check_payload(j, &b, e)) < 0 || (r = note_cluster(&j->state, &b, e)) < 0 ||
+            (r = join_replace_note(j, &b.replaces, e)) < 0 ||
+            (r = join_generation_note(j, b.generation, e)) < 0)
+                return r;
+        return make_config(j, &b, e);
 }
 
 static int make_directory_of(const char *path, struct error *e) {

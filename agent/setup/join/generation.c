@@ -3,6 +3,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/setup/join/etcd.h"
 #include "agent/state/generation/keys.h"
 #include "agent/state/keys/rotation_rules.h"
@@ -67,14 +68,37 @@ int join_check_election(struct join *j, struct error *e) {
                           "with a new token");
 }
 
-/* Returns true if the generation is newer than JOIN_CONFIG. Enrollment wrote that file and compared the
- * clocks. A timestamp in the future came from a wrong clock, and is ignored. */
-static bool changed_since_enrollment(const json_t *generation) {
+/* The payload is deleted before this machine is added to etcd, so the number needs a file of its own. */
+int join_generation_note(const struct join *j, int64_t number, struct error *e) {
+        char text[32];
+
+        if (number == 0)
+                return 0;
+        snprintf(text, sizeof text, "%lld\n", (long long)number);
+        return join_file_put(j->root, JOIN_GENERATION, text, strlen(text), e);
+}
+
+/* Compares the generation's time with that of JOIN_CONFIG. Enrollment wrote that file and compared the
+ * clocks. It waits for a rollout to finish, so a generation of the same second began afterwards. A timestamp
+ * in the future came from a wrong clock, and is ignored. */
+static bool began_after_enrollment(const struct join *j, const json_t *generation) {
         json_int_t at = json_int(generation, "at");
+        char path[PATH_MAX];
         struct stat st;
 
-        return generation_number(generation) > 1 && stat(JOIN_DIR "/" JOIN_CONFIG, &st) == 0 &&
-               at > st.st_mtime && at <= time(NULL);
+        if (root_path(path, j->root, JOIN_DIR "/" JOIN_CONFIG) < 0 || stat(path, &st) < 0)
+                return false;
+        return generation_number(generation) > 1 && at >= st.st_mtime && at <= time(NULL);
+}
+
+/* Older releases neither send the number nor store it. A recovery can lower it. */
+bool join_is_outdated_by(const struct join *j, const json_t *generation) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+
+        if (join_file_get(j->root, JOIN_GENERATION, &text, &size, NULL) < 0)
+                return began_after_enrollment(j, generation);
+        return strtoll(text, NULL, 10) != generation_number(generation);
 }
 
 static const json_t *wanted_generation(const struct record *rec) {
@@ -121,8 +145,7 @@ int join_check_generation(struct join *j, struct error *e) {
         if ((r = load_record(j, &rec, e)) < 0 || !rec.current_gen ||
             (r = generation_config(rec.current_gen, c, &current_gen, e)) < 0)
                 return r;
-        if (!record_desired(&rec) && !changed_since_enrollment(rec.current_gen) &&
-            has_current_keys(c, &rec) &&
+        if (!record_desired(&rec) && !join_is_outdated_by(j, rec.current_gen) && has_current_keys(c, &rec) &&
             live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) >= 0 &&
             (!config_vip(c) || !config_vip(current_gen) ||
              config_is_vip(config_vip(c), &config_vip(current_gen)->addresses[0].ip)))

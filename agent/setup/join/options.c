@@ -37,7 +37,7 @@ static int parse_wanted(const struct join *j, const char *stored, struct config 
         return config_parse(both, (size_t)n, JOIN_CONFIG, &flags, ret, e);
 }
 
-/* Keeps the file's modification time, which join_check_generation() takes as the time of enrollment. */
+/* Keeps the file's modification time, which join_is_outdated_by() may take as the time of enrollment. */
 static int store(const struct join *j, const char *text, size_t size, struct error *e) {
         char path[PATH_MAX];
         struct stat st;

@@ -116,6 +116,10 @@ int join_found_load(const char *root, char **ret, struct error *e);
 int join_replace_note(struct join *j, const struct master_ref *old, struct error *e);
 int join_replace_and_add(struct join *j, struct error *e);
 int join_replace_end(struct join *j, struct error *e);
+/* Records the number of the generation that was current at enrollment, unless it is 0. */
+int join_generation_note(const struct join *j, int64_t number, struct error *e);
+/* Returns true if `generation` is not the one that this machine enrolled with. */
+bool join_is_outdated_by(const struct join *j, const json_t *generation);
 /* Fails if the cluster's configuration has changed since this machine enrolled. */
 int join_check_generation(struct join *j, struct error *e);
 /* Checks only the encryption keys, once this machine is an etcd member. From then on a rollout waits for it.

@@ -44,7 +44,8 @@ bool join_word_has_number(enum enroll_role role, const char *word);
 #define JOIN_KEY     "kubelet.key" /* a worker's key, until it is installed */
 #define JOIN_FOUND   "found"       /* what existed before: one path or enabled unit per line */
 
-#define JOIN_REPLACES "replaces.json" /* as in agent/state/members/master_ref.h */
+#define JOIN_REPLACES   "replaces.json" /* as in agent/state/members/master_ref.h */
+#define JOIN_GENERATION "generation"    /* its number at enrollment, in decimal; missing if it is unknown */
 int join_file_put(const char *root, const char *name, const void *data, size_t size, struct error *e);
 int join_file_get(const char *root, const char *name, char **ret, size_t *ret_size, struct error *e);
 int join_file_remove(const char *root, const char *name, struct error *e);

@@ -264,10 +264,65 @@ static void test_resumed_join_takes_new_run_options(void **state) {
         fixture_end(f);
 }
 
+static bool at_generation(void *userdata, int64_t *ret_generation, struct error *e) {
+        (void)userdata;
+        (void)e;
+        *ret_generation = 4;
+        return false;
+}
+
+static bool is_outdated_by(const struct fixture *f, int number, time_t at) {
+        json_t *generation = json_pack("{s:i, s:I}", "number", number, "at", (json_int_t)at);
+        bool outdated = join_is_outdated_by(&f->join, generation);
+
+        json_decref(generation);
+        return outdated;
+}
+
+static time_t enrolled_at(const struct fixture *f) {
+        char path[PATH_MAX];
+        struct stat st;
+
+        file_under(f, JOIN_DIR "/" JOIN_CONFIG, path);
+        assert_int_equal(stat(path, &st), 0);
+        return st.st_mtime;
+}
+
+static void test_any_other_generation_outdates_a_join(void **state) {
+        struct fixture *f = fixture_begin(state);
+        pid_t server;
+
+        f->service->w.server.ops.changes = at_generation;
+        server = serve_after_cuts(f->service, 0);
+        f->join.port = PORT + 1;
+        run_until(f, STEP_ETCD);
+        for (int offset_s = -3600; offset_s <= 3600; offset_s += 3600) {
+                assert_false(is_outdated_by(f, 4, enrolled_at(f) + offset_s));
+                assert_true(is_outdated_by(f, 5, enrolled_at(f) + offset_s));
+                assert_true(is_outdated_by(f, 3, enrolled_at(f) + offset_s));
+        }
+        kill(server, SIGKILL);
+        waitpid(server, NULL, 0);
+        fixture_end(f);
+}
+
+static void test_time_decides_if_the_master_sends_no_generation(void **state) {
+        struct fixture *f = fixture_begin(state);
+
+        run_until(f, STEP_ETCD);
+        assert_false(is_outdated_by(f, 5, enrolled_at(f) - 1));
+        assert_true(is_outdated_by(f, 5, enrolled_at(f)));
+        assert_false(is_outdated_by(f, 5, enrolled_at(f) + 3600));
+        assert_false(is_outdated_by(f, 1, enrolled_at(f)));
+        fixture_end(f);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_refused_join_leaves_nothing),
                 tmp_test(test_resumed_join_takes_new_run_options),
+                tmp_test(test_any_other_generation_outdates_a_join),
+                tmp_test(test_time_decides_if_the_master_sends_no_generation),
                 tmp_test(test_missing_words_are_asked_for),
                 tmp_test(test_is_cut_and_calls_again),
                 tmp_test(test_discovery_has_its_time),

@@ -60,6 +60,7 @@ kubelet.setdefault("authentication", {})["x509"] = {"clientCAFile": "/etc/kubern
         shown=12 run host2 node list
         expect "node list shows the failure" exited 0 "^$worker .* failed$" "^$second .* prepared$" "^$worker: the kubelet exited"
         expect "so does status" grep "failed on worker $worker" <(on host3 triarch status)
+        expect "with the next command" grep 'triarch rollout retry' <(on host3 triarch status)
         run host1 config apply -f /root/F "${quickly[@]}"
         expect "the same command does not retry" exited 1 'rollout retry'
 }
@@ -102,8 +103,11 @@ skip_and_continue() {
                 run "$name" node sync
                 expect "$name stays as it is" on "$name" test ! -e $hosts
         done
+        # The upgrade of a package such as libc does this once, at any moment.
+        on "$second" systemd-run -q --unit reexec bash -c 'while sleep 0.3; do for _ in {1..8}; do systemctl daemon-reexec; done; done'
         shown=8 run host2 node rollout --max-unavailable 100%
-        expect "node rollout updates them later" exited 0 '^workers: 2 of 2 updated$'
+        on "$second" pkill -f '^[^ ]*bash -c while sleep'
+        expect "node rollout updates them later, while the systemd of one executes itself again" exited 0 '^workers: 2 of 2 updated$'
         for name in "$worker" "$second"; do
                 expect "$name has the mirror" on "$name" grep -q 127.0.0.1:5001 $hosts
         done

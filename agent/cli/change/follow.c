@@ -9,9 +9,11 @@ enum { PAUSE_MS = 500, RESTART_S = 90 };
 static void print_workers(FILE *f, const char *label, const json_t *workers) {
         const json_t *failure = json_object_get(workers, "failure");
 
-        if (json_is_object(failure))
+        if (json_is_object(failure)) {
                 clean_line(f, "%sthe rollout failed on worker %s: %s", label, json_text(failure, "node"),
                            json_text(failure, "why"));
+                clean_line(f, "%sfix the cause, then run `triarch rollout retry`", label);
+        }
         if (json_int(workers, "updated") < json_int(workers, "total"))
                 clean_line(f, "%sworkers (%s): %s. Run `triarch node list` for details", label,
                            json_text(workers, "phase"), json_text(workers, "text"));

@@ -351,10 +351,13 @@ static int unit_string(struct unit_bus *b, const char *object, const char *prope
         const char *value;
         int r = get_property(b, object, SD_UNIT, property, "s", &be, &reply, &value);
 
+        if (r >= 0) {
+                *ret = strdup(value);
+                r = *ret ? 0 : -ENOMEM;
+        }
         if (r < 0)
-                return bus_failed(e, r, &be, "read the state of", unit);
-        *ret = strdup(value);
-        return *ret ? 0 : error_memory(e);
+                bus_failed(e, r, &be, "read the state of", unit);
+        return r;
 }
 
 int unit_state(struct unit_bus *b, const char *unit, char out[32], struct error *e) {

@@ -17,6 +17,13 @@ groups:
     annotations:
       summary: "No master holds the VIP {{ $labels.vip }}."
       description: "Run `triarch status` on any master."
+  - alert: TriarchVIPUnusable
+    expr: max by (job) (triarch_vip_unusable) == 1
+    for: 30s
+    labels: {severity: critical}
+    annotations:
+      summary: "Clients cannot use the API server through the VIP, and no other master can take over."
+      description: "Run `triarch status` on any master."
   - alert: TriarchVIPWithSeveralOwners
     expr: sum by (job, vip) (triarch_vip_state{state="active"}) > 1
     for: 1m

@@ -6,6 +6,7 @@
 
 static void judge(const struct takeover_report *report) {
         struct takeover t = { .list = { .n = 2, .v = { { .id = 1 }, { .id = 2 } } },
+                              .holder = 1,
                               .members = { { .reachable = true }, { .reachable = true } } };
 
         for (int round = 0; round < TAKEOVER_HOLD_ROUNDS; round++) {

@@ -34,6 +34,16 @@ tests:
     exp_samples: [{labels: '{job="triarch",vip="10.0.0.9"}', value: 1}]
 - interval: 1m
   input_series:
+  - {series: 'triarch_vip_unusable{job="triarch",instance="host1"}', values: 0 1 0 0 0 1x5}
+  - {series: 'triarch_vip_unusable{job="triarch",instance="host2"}', values: 0x10}
+  alert_rule_test:
+  - {alertname: TriarchVIPUnusable, eval_time: 1m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchVIPUnusable",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{job="triarch"}', value: 1}]
+- interval: 1m
+  input_series:
   - {series: 'triarch_vrrp_conflicts_total{job="triarch",instance="host1",vip="10.0.0.9"}', values: 3x4 4x5}
   alert_rule_test:
   - {alertname: TriarchVIPConflict, eval_time: 4m}

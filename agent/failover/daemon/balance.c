@@ -47,7 +47,7 @@ static bool is_eligible(const struct agent *a, const struct agent_transport *t,
                         const struct vrrp_router_status *s, const struct vrrp_list_member *m) {
         const struct exchange_peer *x;
 
-        if (m->witness)
+        if (m->witness || agent_takeover_fails(a, m->id))
                 return false;
         if (m->id == t->self)
                 return a->health.published == VRRP_HEALTHY;

@@ -281,9 +281,13 @@ int agent_overview_init(struct agent *a) {
         return sd_event_source_set_priority(o->timer, SD_EVENT_PRIORITY_IDLE);
 }
 
+const struct summary *agent_overview_summary(const struct agent *a) {
+        return a->overview->has_summary ? &a->overview->summary : NULL;
+}
+
 void agent_overview_fill(const struct agent *a, struct report *r) {
         r->timeline = &a->overview->timeline;
-        r->summary = a->overview->has_summary ? &a->overview->summary : NULL;
+        r->summary = agent_overview_summary(a);
         r->nodes = a->overview->has_nodes ? &a->overview->nodes : NULL;
         r->info = &a->overview->own;
 }

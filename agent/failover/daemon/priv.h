@@ -140,14 +140,17 @@ void agent_overview_receive(struct agent *a, uint64_t src, const uint8_t *body, 
 void agent_overview_role_changed(struct agent_group *g, enum vrrp_state from, const char *reason);
 void agent_overview_stopping(struct agent *a); /* tells the peers why the VIPs were released */
 void agent_overview_fill(const struct agent *a, struct report *r);
+const struct summary *agent_overview_summary(const struct agent *a); /* NULL: none */
 /* Returns the recent information of a peer, or NULL. */
 const struct member_info *agent_overview_peer(const struct agent *a, uint64_t id);
 void agent_overview_done(struct agent *a); /* after the worker has stopped */
 
-/* takeover.c: the checks whether the other masters could take over */
+/* takeover.c: the checks whether clients can use each master, and whether the others could take over */
 int agent_takeover_init(struct agent *a);
 void agent_takeover_receive(struct agent *a, uint64_t src, const uint8_t *body, size_t size);
 const struct takeover_problems *agent_takeover_problems(const struct agent *a);
+/* Tells whether a member's API server fails on its node IP, for this node or for most members. */
+bool agent_takeover_fails(const struct agent *a, uint64_t id);
 void agent_takeover_done(struct agent *a); /* before agent_probes_close() */
 
 /* balance.c: optional load balancing of new connections to the API server */

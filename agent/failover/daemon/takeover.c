@@ -1,17 +1,31 @@
 /* The rounds of the takeover checks (health/takeover.h). Each one collects the probes of the previous round,
- * reports them to the other members, and starts new ones. */
+ * reports them to the other members, and starts new ones. The requests to the API servers decide where the
+ * VIP goes (health/usability.h), so their results are reported at once. */
 #include "agent/base/common/ports.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/health/probe_takeover.h"
+#include "agent/failover/health/usability.h"
+#include "agent/failover/health/usability_probes.h"
 #include <errno.h>
+#include <sys/param.h>
 
-enum { ACCURACY_US = 100000 };
+enum { ACCURACY_US = 10000 };
+enum { TIMEOUT_FACTOR = 5 }; /* a new connection may take so much longer than the apiServer check */
 
 struct agent_takeover {
         sd_event_source *timer;
         struct takeover state;
         struct port_probe ports[VRRP_LIST_MEMBERS][TAKEOVER_PORTS]; /* in the order of state.list */
-        struct ready_probe ready;
+        struct ready_probe ready[USABILITY_TARGETS];
+        struct usability_probes probes;
+        struct usability usability;
+        bool probing;                  /* see ready_probe_is_enabled() */
+        struct takeover_report report; /* of this node, in this round */
+        uint8_t sent[TAKEOVER_MESSAGE_MAX];
+        size_t sent_size; /* 0: the report is due */
+        int64_t started_s;
+        char endpoint_host[NODE_NAME_SIZE];
+        uint16_t endpoint_port;
 };
 
 /* Returns 0 if this node does not run that server. */
@@ -36,6 +50,10 @@ static void cancel_probes(struct agent_takeover *t) {
         for (size_t i = 0; i < t->state.list.n; i++)
                 for (size_t kind = 0; kind < TAKEOVER_PORTS; kind++)
                         port_probe_finish(&t->ports[i][kind]);
+        for (size_t i = 0; i < USABILITY_TARGETS; i++)
+                ready_probe_reset(&t->ready[i]);
+        t->probes = (struct usability_probes){ .timeout_us = t->probes.timeout_us,
+                                               .reaches_vip = t->probes.reaches_vip };
 }
 
 static void follow_list(struct agent_takeover *t, const struct agent_transport *transport) {
@@ -54,7 +72,6 @@ static void collect_self(const struct agent *a, size_t i, struct takeover_report
         for (size_t kind = 0; kind < TAKEOVER_PORTS; kind++)
                 if (port_probe_finish(&t->ports[i][kind]) == PORT_CONNECTED)
                         report->ports[kind] = own_port(a->config, kind);
-        memcpy(report->not_ready, t->ready.fault, sizeof report->not_ready);
 }
 
 static void collect_peer(const struct agent *a, size_t i, struct takeover_report *report) {
@@ -85,25 +102,142 @@ static void start_probes(const struct agent *a, size_t i) {
         }
 }
 
-static void run_round(struct agent *a) {
-        struct takeover_report report = { .vips = vips_checksum(a->config) };
+/* ---- the clients' view ---- */
+
+/* A rollout can change the endpoint without restarting the agent. It keeps the previous name in all
+ * certificates until a later change. */
+static void follow_endpoint(const struct agent *a) {
+        const struct summary *s = agent_overview_summary(a);
+        struct agent_takeover *t = a->takeover;
+
+        if (!s || !*s->endpoint_host || s->written_s <= t->started_s)
+                return;
+        memcpy(t->endpoint_host, s->endpoint_host, sizeof t->endpoint_host);
+        t->endpoint_port = (uint16_t)s->endpoint_port;
+}
+
+static bool endpoint_is_vip(const struct agent *a, struct vrrp_ip *ret) {
+        const struct vip_config *v = config_vip(a->config);
+
+        return v->accept && vrrp_ip_parse(a->takeover->endpoint_host, ret) == 0 && config_is_vip(v, ret);
+}
+
+/* The first group is that of the control plane. */
+static uint64_t find_holder(const struct agent *a) {
+        struct vrrp_router_status s;
+
+        if (!a->groups->router || !a->groups->transport)
+                return 0;
+        vrrp_router_status(a->groups->router, &s);
+        return s.state == VRRP_ACTIVE             ? a->exchange->self
+               : s.active_id == a->exchange->self ? 0
+                                                  : s.active_id;
+}
+
+static struct ready_target locate(const struct agent *a, size_t target) {
+        const struct agent_takeover *t = a->takeover;
+        const size_t node = target == USABILITY_VIP ? takeover_index(&t->state, t->state.holder) : target;
+        const uint16_t port = t->state.members[node].report.ports[TAKEOVER_API];
+        struct ready_target r = { .host = t->endpoint_host,
+                                  .ip = t->state.list.v[node].address,
+                                  .port = port ? port : a->config->bind_port,
+                                  .timeout_us = t->probes.timeout_us };
+
+        /* The server waits for etcd twice before it names the failed check, which `status` should show. */
+        if (t->state.list.v[node].id == a->exchange->self)
+                r.timeout_us *= 2;
+        if (target != USABILITY_VIP)
+                return r;
+        if (endpoint_is_vip(a, &r.ip))
+                r.port = t->endpoint_port; /* which may be a proxy's */
+        else
+                r.ip = config_vip(a->config)->addresses[0].ip;
+        return r;
+}
+
+static void start_requests(const struct agent *a, size_t self, uint64_t now_us) {
+        struct agent_takeover *t = a->takeover;
+        const struct usability_actions actions = usability_probes_step(&t->probes, &t->state, self, now_us);
+
+        for (size_t i = 0; i < USABILITY_TARGETS; i++) {
+                struct ready_target target;
+
+                if (actions.reset >> i & 1)
+                        ready_probe_reset(&t->ready[i]);
+                if (!(actions.start >> i & 1))
+                        continue;
+                target = locate(a, i);
+                if (ready_probe_start(&t->ready[i], a->http, &a->config->health.api_server, &target) < 0)
+                        usability_probes_result(&t->probes, i, TAKEOVER_ANSWER_NONE, now_us);
+        }
+}
+
+/* ---- the report ---- */
+
+static void send_if_changed(struct agent *a, size_t self, uint64_t now_us) {
         struct agent_takeover *t = a->takeover;
         uint8_t message[TAKEOVER_MESSAGE_MAX];
+        struct takeover_report decoded;
         size_t size;
 
+        if (t->probing)
+                t->report.answers = usability_probes_answers(&t->probes, &t->state, now_us);
+        memcpy(t->report.not_ready, t->ready[self].fault, sizeof t->report.not_ready);
+        size = takeover_encode(&t->report, message);
+        if (size == t->sent_size && !memcmp(message, t->sent, size))
+                return;
+        memcpy(t->sent, message, size);
+        t->sent_size = size;
+        agent_exchange_send(a, 0, message, size);
+        /* Decoding our own message sanitizes the reason, as it does on the other members. */
+        if (takeover_decode(message, size, &decoded))
+                takeover_store(&t->state, a->exchange->self, &decoded);
+}
+
+/* Runs in each round, and after each result and each report of another member. */
+static void update(struct agent *a) {
+        struct agent_takeover *t = a->takeover;
+        const size_t self = takeover_index(&t->state, a->exchange->self);
+        const struct health_when now = agent_health_now();
+
+        if (self == t->state.list.n)
+                return;
+        t->state.holder = find_holder(a);
+        send_if_changed(a, self, now.us);
+        if (!t->probing)
+                return;
+        start_requests(a, self, now.us);
+        if (a->health.params.enabled[HEALTH_API_SERVER])
+                usability_step(&t->usability, &t->state, &a->node, now);
+        agent_health_arm(a);
+}
+
+static void on_answer(struct ready_probe *p, enum takeover_answer answer) {
+        struct agent *a = p->userdata;
+        struct agent_takeover *t = a->takeover;
+
+        usability_probes_result(&t->probes, (size_t)(p - t->ready), answer, agent_health_now().us);
+        update(a);
+}
+
+static void run_round(struct agent *a) {
+        struct agent_takeover *t = a->takeover;
+        struct vrrp_ip vip;
+
         follow_list(t, a->exchange);
+        follow_endpoint(a);
+        t->probing = a->http && *t->endpoint_host && ready_probe_is_enabled(a->config);
+        t->probes.reaches_vip |= endpoint_is_vip(a, &vip);
+        t->report = (struct takeover_report){ .vips = vips_checksum(a->config) };
+        t->sent_size = 0;
         for (size_t i = 0; i < t->state.list.n; i++) {
                 if (t->state.list.v[i].id == a->exchange->self)
-                        collect_self(a, i, &report);
+                        collect_self(a, i, &t->report);
                 else
-                        collect_peer(a, i, &report);
+                        collect_peer(a, i, &t->report);
                 start_probes(a, i);
         }
-        ready_probe_step(&t->ready, a->http, a->config);
-        /* Decoding our own message sanitizes the reason, as it does on the other members. */
-        size = takeover_encode(&report, message);
-        agent_exchange_send(a, 0, message, size);
-        agent_takeover_receive(a, a->exchange->self, message, size);
+        update(a);
         takeover_judge(&t->state);
 }
 
@@ -120,10 +254,20 @@ static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
 
 int agent_takeover_init(struct agent *a) {
         struct agent_takeover *t = a->takeover = calloc(1, sizeof *t);
+        const struct config *c = a->config;
         int r;
 
         if (!t)
                 return -ENOMEM;
+        for (size_t i = 0; i < USABILITY_TARGETS; i++) {
+                t->ready[i].done = on_answer;
+                t->ready[i].userdata = a;
+        }
+        t->probes.timeout_us =
+                MAX(TIMEOUT_FACTOR * c->health.api_server.timeout_us, (uint32_t)USABILITY_TIMEOUT_US);
+        t->started_s = time(NULL);
+        snprintf(t->endpoint_host, sizeof t->endpoint_host, "%s", c->endpoint_host ? c->endpoint_host : "");
+        t->endpoint_port = c->endpoint_port;
         r = sd_event_add_time_relative(a->loop, &t->timer, CLOCK_MONOTONIC, 0, ACCURACY_US, on_timer, a);
         return r < 0 ? r : sd_event_source_set_priority(t->timer, SD_EVENT_PRIORITY_IDLE);
 }
@@ -131,8 +275,24 @@ int agent_takeover_init(struct agent *a) {
 void agent_takeover_receive(struct agent *a, uint64_t src, const uint8_t *body, size_t size) {
         struct takeover_report report;
 
-        if (takeover_decode(body, size, &report))
-                takeover_store(&a->takeover->state, src, &report);
+        if (!takeover_decode(body, size, &report))
+                return;
+        takeover_store(&a->takeover->state, src, &report);
+        update(a);
+}
+
+bool agent_takeover_fails(const struct agent *a, uint64_t id) {
+        const struct takeover *t = a->takeover && a->exchange ? &a->takeover->state : NULL;
+        size_t self, node;
+
+        if (!t)
+                return false;
+        self = takeover_index(t, a->exchange->self);
+        node = takeover_index(t, id);
+        if (self == t->list.n || node == t->list.n)
+                return false;
+        return takeover_answer_fails(takeover_answer(t, self, node, TAKEOVER_BY_NODE_IP)) ||
+               takeover_votes(t, node, TAKEOVER_BY_NODE_IP).unusable;
 }
 
 const struct takeover_problems *agent_takeover_problems(const struct agent *a) {
@@ -145,7 +305,6 @@ void agent_takeover_done(struct agent *a) {
         if (!t)
                 return;
         cancel_probes(t);
-        ready_probe_done(&t->ready);
         sd_event_source_disable_unref(t->timer);
         free(t);
 }

@@ -18,12 +18,16 @@ bool evidence_fit(const struct exchange_peer *p, enum vrrp_class own, uint64_t n
                p->report.class <= own;
 }
 
+bool evidence_is_quick(const struct evidence *e, enum health_check c, uint32_t took_us) {
+        return (uint64_t)took_us * SLOW_FACTOR < e->params.timeout_us[c];
+}
+
 static bool measured_good(const struct evidence *e, const struct exchange_report *r, enum health_check c) {
         const struct exchange_check *k = &r->check[c];
 
         if (!k->enabled || !k->fresh || (k->last != HEALTH_OK && k->last != HEALTH_MARGINAL))
                 return false;
-        return !(e->timeouts >> c & 1) || (uint64_t)k->took_us * SLOW_FACTOR < e->params.timeout_us[c];
+        return !(e->timeouts >> c & 1) || evidence_is_quick(e, c, k->took_us);
 }
 
 /* Returns true if the peer is healthier, according to a measurement that it made after our request. */
@@ -40,7 +44,7 @@ static bool is_successor(const struct evidence *e, const struct health *h, const
         return true;
 }
 
-static bool ranks_before(const struct exchange_peer *a, const struct exchange_peer *b) {
+bool evidence_ranks_before(const struct exchange_peer *a, const struct exchange_peer *b) {
         if (a->report.class != b->report.class)
                 return a->report.class < b->report.class;
         if (a->report.priority != b->report.priority)
@@ -52,7 +56,8 @@ const struct exchange_peer *evidence_best(const struct exchange *x, enum vrrp_cl
         const struct exchange_peer *best = NULL;
 
         for (size_t i = 0; i < x->n; i++)
-                if (evidence_fit(&x->peer[i], own, now_us) && (!best || ranks_before(&x->peer[i], best)))
+                if (evidence_fit(&x->peer[i], own, now_us) &&
+                    (!best || evidence_ranks_before(&x->peer[i], best)))
                         best = &x->peer[i];
         return best;
 }
@@ -62,7 +67,8 @@ static const struct exchange_peer *successor(const struct evidence *e, const str
         const struct exchange_peer *best = NULL;
 
         for (size_t i = 0; i < x->n; i++)
-                if (is_successor(e, h, &x->peer[i], now_us) && (!best || ranks_before(&x->peer[i], best)))
+                if (is_successor(e, h, &x->peer[i], now_us) &&
+                    (!best || evidence_ranks_before(&x->peer[i], best)))
                         best = &x->peer[i];
         return best;
 }

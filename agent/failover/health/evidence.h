@@ -40,7 +40,11 @@ enum evidence_do evidence_step(struct evidence *e, const struct health *h, const
  * reachable, not a witness, not in standby, and at least as healthy. */
 bool evidence_fit(const struct exchange_peer *p, enum vrrp_class own, uint64_t now_us);
 
-/* Returns the best eligible peer by (status, priority, ID), or NULL. */
+/* Returns true if a probe took less than half of its timeout. */
+bool evidence_is_quick(const struct evidence *e, enum health_check c, uint32_t took_us);
+/* Orders the peers by (status, priority, ID). */
+bool evidence_ranks_before(const struct exchange_peer *a, const struct exchange_peer *b);
+/* Returns the best eligible peer, or NULL. */
 const struct exchange_peer *evidence_best(const struct exchange *x, enum vrrp_class own, uint64_t now_us);
 
 struct evidence_clock {                  /* the clock of one master */

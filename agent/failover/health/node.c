@@ -217,6 +217,12 @@ static enum health_outcome judge_clock(const struct health_node *n, const struct
         return evidence_clock(&own, r, peers, k, n->health->params.max_offset_s, detail);
 }
 
+static bool shows_trouble(const struct health_node *n, enum health_check c, const struct health_result *r) {
+        if (!n->joined || (c != HEALTH_API_SERVER && c != HEALTH_ETCD))
+                return false;
+        return r->outcome != HEALTH_OK || !evidence_is_quick(&n->evidence, c, r->took_us);
+}
+
 void health_node_result(struct health_node *n, enum health_check c, const struct health_result *r,
                         struct health_when when) {
         enum vrrp_class from = n->health->published;
@@ -229,6 +235,12 @@ void health_node_result(struct health_node *n, enum health_check c, const struct
                 o = judge_clock(n, r, when.us, text);
                 detail = text;
         }
+        if (shows_trouble(n, c, r))
+                n->trouble_us = when.us;
+        if (c == HEALTH_API_SERVER && *n->unusable && o != HEALTH_REFUSED && o != HEALTH_DOWN) {
+                o = HEALTH_DOWN;
+                detail = n->unusable;
+        }
         n->serial[c]++;
         n->took_us[c] = r->took_us;
         changed = health_report(n->health, c, o, detail, when.us);
@@ -237,6 +249,20 @@ void health_node_result(struct health_node *n, enum health_check c, const struct
 
                 exchange_measured(&n->exchange, c, r->started_us, &own, now_of(n, when));
         }
+        after_event(n, from, changed, when);
+}
+
+void health_node_unusable(struct health_node *n, const char *reason, uint64_t succ, struct health_when when) {
+        const enum vrrp_class from = n->health->published;
+        bool changed;
+
+        snprintf(n->unusable, sizeof n->unusable, "%s", reason);
+        if (!*reason)
+                return; /* the next result of the probe counts again */
+        /* First, because a router whose status becomes "failed" chooses a successor by rank alone. */
+        if (succ)
+                n->ops.give_up(n->userdata, 0, succ, reason);
+        changed = health_report(n->health, HEALTH_API_SERVER, HEALTH_DOWN, reason, when.us);
         after_event(n, from, changed, when);
 }
 

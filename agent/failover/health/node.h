@@ -47,6 +47,9 @@ struct health_node {
         struct exchange_clock clock;
         double clock_distance_s; /* INFINITY: no time source */
         bool clock_orphan;
+        uint64_t
+                trouble_us; /* the last result of the apiServer or etcd check that was bad or slow; 0: none */
+        char unusable[HEALTH_REASON]; /* see health_node_unusable() */
 
         bool joined;
         struct exchange exchange;
@@ -66,6 +69,9 @@ void health_node_join(struct health_node *n, uint64_t id, uint64_t seed, const s
 /* Records the result of a check. For the clock check, call health_node_clock() first. */
 void health_node_result(struct health_node *n, enum health_check c, const struct health_result *r,
                         struct health_when when);
+/* Fails the apiServer check with this reason, until a call with "" clears it (usability.h). If `succ` is not
+ * 0, the VIPs go to that member. */
+void health_node_unusable(struct health_node *n, const char *reason, uint64_t succ, struct health_when when);
 void health_node_clock(struct health_node *n, const struct clock_state *s);
 void health_node_self(struct health_node *n, const struct health_self *self, struct health_when when);
 void health_node_list(struct health_node *n, const struct vrrp_list *list);

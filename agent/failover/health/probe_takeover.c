@@ -1,10 +1,10 @@
 #include "agent/failover/health/probe_takeover.h"
+#include <assert.h>
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 
-enum { READY_REST_ROUNDS = 9, READY_FAILURES = 2, READY_BODY = 16384 };
-enum { READY_TIMEOUT_US = 5000000 }; /* the API server waits 2 s for etcd */
+enum { READY_FAILURES = 2, READY_BODY = 16384 };
 
 static int on_port_event(sd_event_source *s, int fd, uint32_t events, void *userdata) {
         struct port_probe *p = userdata;
@@ -45,10 +45,17 @@ enum port_state port_probe_finish(struct port_probe *p) {
         return state;
 }
 
-/* A server that is down or rejects our certificate already fails the apiServer check. */
-static bool is_not_ready(const struct http_result *r) {
-        return r->failure == HTTP_ANSWERED ? r->status >= 500
-                                           : r->failure == HTTP_UNTRUSTED || r->failure == HTTP_TIMEOUT;
+static enum takeover_answer answer_of(const struct http_result *r) {
+        static const enum takeover_answer answers[] = {
+                [HTTP_ANSWERED] = TAKEOVER_ANSWER_READY,      [HTTP_REFUSED] = TAKEOVER_ANSWER_REFUSED,
+                [HTTP_TIMEOUT] = TAKEOVER_ANSWER_TIMEOUT,     [HTTP_BROKEN] = TAKEOVER_ANSWER_BROKEN,
+                [HTTP_UNTRUSTED] = TAKEOVER_ANSWER_UNTRUSTED, [HTTP_LOCAL_FILES] = TAKEOVER_ANSWER_NONE,
+        };
+
+        /* A status below 500 concerns this request only, and shows that the server is reachable. */
+        if (r->failure == HTTP_ANSWERED && r->status >= 500)
+                return TAKEOVER_ANSWER_NOT_READY;
+        return answers[r->failure];
 }
 
 static void describe_fault(const struct http_result *r, char out[TAKEOVER_REASON]) {
@@ -62,67 +69,66 @@ static void describe_fault(const struct http_result *r, char out[TAKEOVER_REASON
                 snprintf(out, TAKEOVER_REASON, "/readyz: HTTP %u", r->status);
 }
 
+/* A server that is down already fails the apiServer check. */
+static bool is_up_but_not_ready(enum takeover_answer a) {
+        return a == TAKEOVER_ANSWER_NOT_READY || a == TAKEOVER_ANSWER_UNTRUSTED ||
+               a == TAKEOVER_ANSWER_TIMEOUT;
+}
+
+static void forget_fault(struct ready_probe *p) {
+        *p->fault = '\0';
+        p->failures = 0;
+}
+
 static void on_ready_result(void *userdata, const struct http_result *r) {
+        const enum takeover_answer answer = answer_of(r);
         struct ready_probe *p = userdata;
 
         p->call = NULL;
-        if (!is_not_ready(r)) {
-                *p->fault = '\0';
-                p->failures = 0;
-                p->rest_rounds = READY_REST_ROUNDS;
-        } else if (++p->failures >= READY_FAILURES)
+        if (r->failure == HTTP_ANSWERED && (r->status == 401 || r->status == 403))
+                p->needs_certificate = !p->needs_certificate; /* ours may have expired */
+        if (!is_up_but_not_ready(answer))
+                forget_fault(p);
+        else if (++p->failures >= READY_FAILURES)
                 describe_fault(r, p->fault);
+        p->done(p, answer);
 }
 
-static bool has_default_check(const struct config *c) {
+bool ready_probe_is_enabled(const struct config *c) {
         const struct http_check *h = &c->health.api_server;
         char url[CONFIG_URL_SIZE];
         size_t n;
 
-        if (!c->cluster || c->witness || !c->advertise_address || !h->enabled || !h->endpoint)
+        if (!c->cluster || !c->advertise_address || !h->enabled || !h->endpoint)
                 return false;
-        n = strlen(config_api_url(c, url));
+        n = strlen(config_url(c->advertise_address, c->bind_port, url));
         return !strncmp(h->endpoint, url, n) && !strcmp(h->endpoint + n, "/livez?exclude=etcd");
 }
 
-/* The certificate need not name the VIP if clients use a DNS name. A rollout can change that name without
- * restarting the agent, so it is not verified. */
-static const char *verified_host(const struct config *c) {
-        struct vrrp_ip endpoint;
-        bool is_ip = c->endpoint_host && vrrp_ip_parse(c->endpoint_host, &endpoint) == 0;
+int ready_probe_start(struct ready_probe *p, struct http *http, const struct http_check *check,
+                      const struct ready_target *target) {
+        char url[CONFIG_URL_SIZE], address[CONFIG_HOST_PORT_SIZE];
 
-        if (is_ip && c->vips.n && vrrp_ip_equal(&endpoint, &c->vips.items[0].addresses[0].ip))
-                return c->endpoint_host;
-        return c->advertise_address;
-}
-
-static void prepare_request(struct ready_probe *p, const struct config *c) {
-        const struct http_check *h = &c->health.api_server;
-        char url[CONFIG_URL_SIZE], local[CONFIG_HOST_PORT_SIZE];
-
-        snprintf(p->url, sizeof p->url, "%s/readyz", config_url(verified_host(c), c->bind_port, url));
+        assert(!p->call);
+        /* The server has no check with a name of zeros, and says so in the response, which pads that too. */
+        snprintf(p->url, sizeof p->url, "%s/readyz?verbose&exclude=%0*d",
+                 config_url(target->host, target->port, url), READY_PADDING, 0);
         snprintf(p->connect_to, sizeof p->connect_to, "::%s",
-                 config_host_port(c->advertise_address, c->bind_port, local));
+                 config_host_port(vrrp_ip_text(&target->ip).v, target->port, address));
         p->request = (struct http_request){ .url = p->url,
                                             .connect_to = p->connect_to,
-                                            .timeout_us = READY_TIMEOUT_US,
+                                            .timeout_us = target->timeout_us,
                                             .max_body = READY_BODY,
-                                            .ca_file = h->ca_file,
-                                            .cert_file = h->cert_file,
-                                            .key_file = h->key_file };
-}
-
-void ready_probe_step(struct ready_probe *p, struct http *http, const struct config *c) {
-        if (p->rest_rounds > 0) {
-                p->rest_rounds--;
-                return;
+                                            .ca_file = check->ca_file };
+        /* Anonymous like the kubelet's probes, because loading and using a key costs more than the rest. */
+        if (p->needs_certificate) {
+                p->request.cert_file = check->cert_file;
+                p->request.key_file = check->key_file;
         }
-        if (p->call || !has_default_check(c))
-                return;
-        prepare_request(p, c);
-        (void)http_get(http, &p->request, on_ready_result, p, &p->call); /* the next round retries */
+        return http_get(http, &p->request, on_ready_result, p, &p->call);
 }
 
-void ready_probe_done(struct ready_probe *p) {
+void ready_probe_reset(struct ready_probe *p) {
         http_call_free(TAKE_PTR(p->call));
+        forget_fault(p);
 }

@@ -18,18 +18,35 @@ void port_probe_start(struct port_probe *p, sd_event *loop, const struct vrrp_ip
 /* Returns the result so far, and resets the probe. */
 enum port_state port_probe_finish(struct port_probe *p);
 
-/* A request for /readyz of the local API server. Unlike the apiServer check, it covers the server's
- * connection to etcd, and whether its certificate is valid for the VIP. It does nothing if that check is
- * disabled or has an endpoint of the operator's. */
+/* A request for /readyz as a client makes it: on a new connection, which verifies the certificate for the
+ * control plane endpoint. The request and the response are longer than an Ethernet frame, so that a wrong MTU
+ * shows too. */
+enum { READY_PADDING = 1600 };
 struct ready_probe {
-        char url[CONFIG_URL_SIZE + sizeof "/readyz"], connect_to[CONFIG_URL_SIZE];
+        /* Set by the caller. It gets READY, a failure, or NONE if this machine could not make the request. */
+        void (*done)(struct ready_probe *p, enum takeover_answer answer);
+        void *userdata;
+
+        char url[CONFIG_URL_SIZE + sizeof "/readyz?verbose&exclude=" + READY_PADDING];
+        char connect_to[CONFIG_URL_SIZE];
         struct http_request request;
         struct http_call *call;
-        unsigned rest_rounds, failures;
-        char fault[TAKEOVER_REASON]; /* the result; "": ready or unknown */
+        bool needs_certificate; /* the server rejects anonymous requests */
+        unsigned failures;
+        char fault[TAKEOVER_REASON]; /* why the server is up, but repeatedly not ready; otherwise "" */
 };
-/* Sends a request if one is due. Call it once in each round. */
-void ready_probe_step(struct ready_probe *p, struct http *http, const struct config *c);
-void ready_probe_done(struct ready_probe *p);
+struct ready_target {
+        const char *host; /* the name or address that the certificate must have */
+        struct vrrp_ip ip;
+        uint16_t port;
+        uint32_t timeout_us;
+};
+/* Tells whether this node makes such requests: not if the apiServer check is disabled, or has an endpoint of
+ * the operator's. */
+bool ready_probe_is_enabled(const struct config *c);
+/* Starts a request. Returns 0 or -ENOMEM. */
+int ready_probe_start(struct ready_probe *p, struct http *http, const struct http_check *check,
+                      const struct ready_target *target);
+void ready_probe_reset(struct ready_probe *p); /* cancels the request, and forgets the fault */
 
 #endif

@@ -2,7 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 
-enum { FIELDS = 22 };
+enum { FIELDS = 24 };
 #define NUMBER_MAX (INT64_C(1) << 40) /* a time in milliseconds still fits */
 
 struct table {
@@ -15,6 +15,8 @@ static struct table table_of(struct summary *s) {
         return (struct table){ {
                 NUMBER("written", written_s),
                 JFIELD_STRING("kubernetesVersion", s->kubernetes),
+                JFIELD_STRING("endpointHost", s->endpoint_host),
+                JFIELD_INT("endpointPort", &s->endpoint_port, 0, UINT16_MAX),
                 JFIELD_BOOL("takesSnapshots", &s->takes_snapshots),
                 NUMBER("snapshot", snapshot_s),
                 NUMBER("checked", checked_s),

@@ -1,6 +1,6 @@
 /* The summary of snapshots, rollouts and the maintenance lock, for the agent's status page and metrics. The
  * agent can read neither etcd nor root's files, so triarch-watch.service writes these facts to a
- * world-readable file on a tmpfs. They are for display only.
+ * world-readable file on a tmpfs. Except for the endpoint, they are for display only.
  *
  * The file is a JSON object with the fields of the table in summary.c. Times are seconds since 1970. */
 #ifndef AGENT_HEALTH_SUMMARY_H
@@ -23,7 +23,9 @@ enum {
 
 struct summary {
         int64_t written_s;
-        char kubernetes[SUMMARY_WORD]; /* the configured version; the agent reads it only at startup */
+        char kubernetes[SUMMARY_WORD];      /* the configured version; the agent reads it only at startup */
+        char endpoint_host[NODE_NAME_SIZE]; /* the same for the control plane endpoint; "": unknown */
+        int64_t endpoint_port;
         bool takes_snapshots;
         int64_t snapshot_s; /* of the newest daily snapshot; 0: none */
 

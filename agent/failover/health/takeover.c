@@ -1,11 +1,16 @@
 #include "agent/failover/health/takeover.h"
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 static const char *const kind_names[TAKEOVER_KINDS] = {
-        [TAKEOVER_ETCD] = "etcdPort",          [TAKEOVER_API] = "apiServerPort",
-        [TAKEOVER_ELECTION] = "electionPort",  [TAKEOVER_NOT_READY] = "apiServerNotReady",
+        [TAKEOVER_ETCD] = "etcdPort",
+        [TAKEOVER_API] = "apiServerPort",
+        [TAKEOVER_ELECTION] = "electionPort",
+        [TAKEOVER_NOT_READY] = "apiServerNotReady",
         [TAKEOVER_OTHER_VIP] = "differentVIP",
+        [TAKEOVER_UNUSABLE] = "apiServerUnusable",
+        [TAKEOVER_VIP_UNUSABLE] = "vipUnusable",
 };
 
 const char *takeover_kind_name(enum takeover_kind kind) {
@@ -20,12 +25,39 @@ enum takeover_kind takeover_kind_parse(const char *name) {
         return kind;
 }
 
+const char *takeover_failure_text(enum takeover_answer failure) {
+        static const char *const texts[TAKEOVER_ANSWERS] = {
+                [TAKEOVER_ANSWER_TIMEOUT] = "requests time out",
+                [TAKEOVER_ANSWER_NOT_READY] = "/readyz fails",
+                [TAKEOVER_ANSWER_BROKEN] = "the connection fails",
+                [TAKEOVER_ANSWER_REFUSED] = "the connection is refused",
+                [TAKEOVER_ANSWER_UNTRUSTED] = "the server's certificate is not valid for the endpoint",
+        };
+
+        assert(takeover_answer_fails(failure));
+        return texts[failure];
+}
+
+size_t takeover_index(const struct takeover *t, uint64_t id) {
+        const struct vrrp_list_member *m = vrrp_list_find(&t->list, id);
+
+        return m ? (size_t)(m - t->list.v) : t->list.n;
+}
+
+const struct takeover_problem *takeover_find(const struct takeover_problems *all, enum takeover_kind kind) {
+        for (const struct takeover_problem *p = all->v; p < all->v + all->n; p++)
+                if (p->kind == kind)
+                        return p;
+        return NULL;
+}
+
 void takeover_store(struct takeover *t, uint64_t id, const struct takeover_report *report) {
-        for (size_t i = 0; i < t->list.n; i++)
-                if (t->list.v[i].id == id) {
-                        t->members[i].report = *report;
-                        t->members[i].fresh_rounds = TAKEOVER_FRESH_ROUNDS;
-                }
+        const size_t i = takeover_index(t, id);
+
+        if (i == t->list.n)
+                return;
+        t->members[i].report = *report;
+        t->members[i].fresh_rounds = TAKEOVER_FRESH_ROUNDS;
 }
 
 static bool is_blocked(const struct takeover_report *report, uint64_t id, enum takeover_kind kind) {
@@ -33,6 +65,84 @@ static bool is_blocked(const struct takeover_report *report, uint64_t id, enum t
                 if (report->blocked[i].id == id)
                         return report->blocked[i].kinds >> kind & 1;
         return false;
+}
+
+/* ---- the votes on an API server ---- */
+
+/* A member with another VIP expects another certificate. A rollout changes the VIP on one at a time. */
+static bool can_observe(const struct takeover *t, size_t observer, size_t node) {
+        const struct takeover_member *from = &t->members[observer], *to = &t->members[node];
+
+        if (!from->reachable || !to->reachable || !from->fresh_rounds)
+                return false;
+        return !to->fresh_rounds || from->report.vips == to->report.vips;
+}
+
+enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, size_t node,
+                                     enum takeover_route route) {
+        const struct takeover_report *report = &t->members[observer].report;
+        const struct takeover_answers *a = &report->answers;
+        const uint64_t id = t->list.v[node].id;
+
+        if (!can_observe(t, observer, node))
+                return TAKEOVER_ANSWER_NONE;
+        if (!a->present) /* an older release only tries the TCP handshake */
+                return is_blocked(report, id, TAKEOVER_API) ? TAKEOVER_ANSWER_BROKEN : TAKEOVER_ANSWER_NONE;
+        if (route == TAKEOVER_BY_VIP && observer != node)
+                return a->holder == id ? a->vip : TAKEOVER_ANSWER_NONE;
+        for (size_t i = 0; i < a->n_nodes; i++)
+                if (a->nodes[i].id == id)
+                        return a->nodes[i].answer;
+        return TAKEOVER_ANSWER_NONE;
+}
+
+struct tally {
+        size_t reachable, probing, failing, working, quick;
+};
+
+static void count_answer(struct tally *n, bool probes, enum takeover_answer answer) {
+        n->reachable++;
+        n->probing += probes;
+        n->failing += takeover_answer_fails(answer);
+        n->working += takeover_answer_works(answer);
+        n->quick += answer == TAKEOVER_ANSWER_QUICK;
+}
+
+struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum takeover_route route) {
+        struct takeover_votes v = { .cause = TAKEOVER_ANSWERS };
+        struct tally own = { 0 }, others = { 0 };
+
+        for (size_t i = 0; i < t->list.n; i++) {
+                const enum takeover_answer answer = takeover_answer(t, i, node, route);
+                const bool probes = can_observe(t, i, node) && t->members[i].report.answers.present;
+
+                if (t->members[i].reachable)
+                        count_answer(i == node ? &own : &others, probes, answer);
+                if (takeover_answer_fails(answer) && answer < v.cause) {
+                        v.cause = answer;
+                        v.observer = i;
+                }
+        }
+        if (own.failing) {
+                v.cause = takeover_answer(t, node, node, route);
+                v.observer = node;
+        }
+        v.unusable = 2 * others.failing > others.reachable || (own.failing && !others.working);
+        v.works = !v.unusable && (others.working || !others.probing);
+        v.quick = others.quick && 2 * (own.quick + others.quick) > own.probing + others.probing;
+        return v;
+}
+
+/* ---- the problems ---- */
+
+/* Leaves out a failure that another problem describes better. */
+static bool cannot_use(const struct takeover *t, size_t observer, size_t node) {
+        const enum takeover_answer answer = takeover_answer(t, observer, node, TAKEOVER_BY_NODE_IP);
+
+        if (takeover_answer_fails(takeover_answer(t, node, node, TAKEOVER_BY_NODE_IP)) ||
+            is_blocked(&t->members[observer].report, t->list.v[node].id, TAKEOVER_API))
+                return false;
+        return takeover_answer_fails(answer) && answer != TAKEOVER_ANSWER_NOT_READY;
 }
 
 static bool sees_fault(const struct takeover *t, size_t observer, size_t node, enum takeover_kind kind) {
@@ -44,6 +154,8 @@ static bool sees_fault(const struct takeover *t, size_t observer, size_t node, e
                 return observer == node && *to->report.not_ready;
         if (kind == TAKEOVER_OTHER_VIP)
                 return observer < node && to->fresh_rounds && from->report.vips != to->report.vips;
+        if (kind == TAKEOVER_UNUSABLE)
+                return cannot_use(t, observer, node);
         if (kind != TAKEOVER_ELECTION && !to->report.ports[kind])
                 return false;
         return is_blocked(&from->report, t->list.v[node].id, kind);
@@ -62,6 +174,15 @@ static void add_problem(struct takeover *t, size_t observer, size_t node, enum t
         else if (kind == TAKEOVER_OTHER_VIP)
                 snprintf(p.message, sizeof p.message, "%s and %s are configured with different VIPs", from,
                          to);
+        else if (kind == TAKEOVER_UNUSABLE)
+                snprintf(p.message, sizeof p.message, "%s cannot use the API server on %s (%s)", from, to,
+                         takeover_failure_text(takeover_answer(t, observer, node, TAKEOVER_BY_NODE_IP)));
+        else if (kind == TAKEOVER_VIP_UNUSABLE)
+                snprintf(p.message, sizeof p.message,
+                         "clients cannot use the API server through the VIP on %s (%s)", to,
+                         *report->not_ready ? report->not_ready
+                                            : takeover_failure_text(
+                                                      takeover_answer(t, observer, node, TAKEOVER_BY_VIP)));
         else if (kind == TAKEOVER_ELECTION)
                 snprintf(p.message, sizeof p.message,
                          "%s receives no VIP election messages from %s (UDP port %u)", from, to,
@@ -76,7 +197,7 @@ static void add_problem(struct takeover *t, size_t observer, size_t node, enum t
 static void judge_pair(struct takeover *t, size_t observer, size_t node) {
         uint8_t *rounds = t->members[observer].rounds[node];
 
-        for (enum takeover_kind kind = 0; kind < TAKEOVER_KINDS; kind++) {
+        for (enum takeover_kind kind = 0; kind < TAKEOVER_VIP_UNUSABLE; kind++) {
                 if (!sees_fault(t, observer, node, kind))
                         rounds[kind] = 0;
                 else if (rounds[kind] < TAKEOVER_HOLD_ROUNDS)
@@ -86,8 +207,23 @@ static void judge_pair(struct takeover *t, size_t observer, size_t node) {
         }
 }
 
+static void judge_vip(struct takeover *t) {
+        const size_t holder = takeover_index(t, t->holder);
+        struct takeover_votes votes = { 0 };
+
+        if (holder < t->list.n)
+                votes = takeover_votes(t, holder, TAKEOVER_BY_VIP);
+        if (!votes.unusable)
+                t->vip_rounds = 0;
+        else if (t->vip_rounds < TAKEOVER_VIP_ROUNDS)
+                t->vip_rounds++;
+        if (t->vip_rounds == TAKEOVER_VIP_ROUNDS)
+                add_problem(t, votes.observer, holder, TAKEOVER_VIP_UNUSABLE);
+}
+
 void takeover_judge(struct takeover *t) {
         t->problems.n = 0;
+        judge_vip(t); /* first, so that a full list has it */
         for (size_t node = 0; node < t->list.n; node++)
                 for (size_t observer = 0; observer < t->list.n; observer++)
                         judge_pair(t, observer, node);

@@ -1,6 +1,7 @@
-/* The takeover checks: faults that do no harm until the VIP's holder fails, and that no health check sees.
+/* The takeover checks: faults that no health check sees, because they only show from another machine.
  * Each member reports its observations to all others, so that every member also knows the paths between the
- * other two. The result changes the verdict, but never moves the VIP. Pure.
+ * other two. The problems change the verdict. The members' votes on each API server also decide, through
+ * usability.h, whether its master may hold the VIP. Pure.
  *
  * Only members that this node can reach are judged, and only ports that their own machine can connect to. A
  * machine or a server that is down is left to the health checks. */
@@ -15,12 +16,15 @@ enum takeover_kind { /* the first three values are part of the wire format */
                      TAKEOVER_ELECTION,
                      TAKEOVER_NOT_READY,
                      TAKEOVER_OTHER_VIP,
+                     TAKEOVER_UNUSABLE,
+                     TAKEOVER_VIP_UNUSABLE,
                      TAKEOVER_KINDS,
 };
 enum {
         TAKEOVER_ROUND_US = 1000000,
         TAKEOVER_FRESH_ROUNDS = 3, /* a report is valid for this long */
         TAKEOVER_HOLD_ROUNDS = 5,  /* the members notice a restart up to three rounds apart */
+        TAKEOVER_VIP_ROUNDS = 3,   /* the same for the VIP, whose answers name its holder */
         TAKEOVER_PROBLEMS_MAX = 32,
 };
 
@@ -41,9 +45,11 @@ struct takeover_member {
         uint8_t rounds[VRRP_LIST_MEMBERS]
                       [TAKEOVER_KINDS]; /* how long it has seen each fault of each member */
 };
-struct takeover { /* set the first two fields, and zero the rest */
+struct takeover { /* set the first three fields, and zero the rest */
         struct vrrp_list list;
         uint16_t election_port;
+        uint64_t holder; /* the member that holds the control plane's VIP now; 0: unknown */
+        uint8_t vip_rounds;
         struct takeover_member members[VRRP_LIST_MEMBERS]; /* in the order of the list */
         struct takeover_problems problems;
 };
@@ -52,6 +58,28 @@ struct takeover { /* set the first two fields, and zero the rest */
 void takeover_store(struct takeover *t, uint64_t id, const struct takeover_report *report);
 /* Updates t->problems. Call it once in each round. */
 void takeover_judge(struct takeover *t);
+
+/* Returns a member's position in the list, or t->list.n for an unknown ID. */
+size_t takeover_index(const struct takeover *t, uint64_t id);
+/* Returns the first problem of a kind, or NULL. */
+const struct takeover_problem *takeover_find(const struct takeover_problems *all, enum takeover_kind kind);
+
+enum takeover_route { TAKEOVER_BY_NODE_IP, TAKEOVER_BY_VIP /* only for the holder */ };
+/* Returns the answer that the member `observer` has from the API server of `node`. Both are positions in the
+ * list. The holder's own answer is always that on its node IP. */
+enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, size_t node,
+                                     enum takeover_route route);
+
+/* What the reachable members say about one API server. */
+struct takeover_votes {
+        bool unusable; /* most others fail to use it; or its own master fails, and no other succeeds */
+        bool works;    /* not unusable, and another member uses it, unless none probes it */
+        bool quick;    /* it answers quickly for most members that probe it, and for one on another machine */
+        enum takeover_answer cause; /* if unusable: its own failure, or else the lowest of the others */
+        size_t observer;            /* a member with that failure */
+};
+struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum takeover_route route);
+const char *takeover_failure_text(enum takeover_answer failure); /* "the connection is refused" */
 
 const char *takeover_kind_name(enum takeover_kind kind);  /* as in the JSON report */
 enum takeover_kind takeover_kind_parse(const char *name); /* TAKEOVER_KINDS: unknown */

@@ -13,6 +13,16 @@ uint32_t takeover_checksum(uint8_t vrid, const struct vrrp_ip *vip) {
         return hash;
 }
 
+static void write_answers(struct vrrp_writer *w, const struct takeover_answers *a) {
+        vrrp_write_uint(w, a->holder, 8);
+        vrrp_write_uint(w, a->vip, 1);
+        vrrp_write_uint(w, a->n_nodes, 1);
+        for (size_t i = 0; i < a->n_nodes; i++) {
+                vrrp_write_uint(w, a->nodes[i].id, 8);
+                vrrp_write_uint(w, a->nodes[i].answer, 1);
+        }
+}
+
 size_t takeover_encode(const struct takeover_report *report, uint8_t buf[TAKEOVER_MESSAGE_MAX]) {
         struct vrrp_writer w = { .p = buf, .left = TAKEOVER_MESSAGE_MAX };
 
@@ -28,7 +38,30 @@ size_t takeover_encode(const struct takeover_report *report, uint8_t buf[TAKEOVE
                 vrrp_write_uint(&w, report->blocked[i].kinds, 1);
         }
         wire_text_write(&w, report->not_ready);
+        if (report->answers.present)
+                write_answers(&w, &report->answers);
         return TAKEOVER_MESSAGE_MAX - w.left;
+}
+
+static enum takeover_answer read_answer(struct vrrp_reader *r) {
+        const uint8_t answer = vrrp_read_u8(r);
+
+        return answer < TAKEOVER_ANSWERS ? (enum takeover_answer)answer : TAKEOVER_ANSWER_NONE;
+}
+
+/* Takes a copy of the reader, because a message is also valid without this part. */
+static struct takeover_answers read_answers(struct vrrp_reader r) {
+        struct takeover_answers a = { .present = true };
+
+        a.holder = vrrp_read_u64(&r);
+        a.vip = read_answer(&r);
+        a.n_nodes = vrrp_read_u8(&r);
+        r.bad |= a.n_nodes > VRRP_LIST_MEMBERS;
+        for (size_t i = 0; i < a.n_nodes && !r.bad; i++) {
+                a.nodes[i].id = vrrp_read_u64(&r);
+                a.nodes[i].answer = read_answer(&r);
+        }
+        return r.bad ? (struct takeover_answers){ 0 } : a;
 }
 
 bool takeover_decode(const uint8_t *body, size_t size, struct takeover_report *ret) {
@@ -49,5 +82,6 @@ bool takeover_decode(const uint8_t *body, size_t size, struct takeover_report *r
                 ret->blocked[i].kinds = vrrp_read_u8(&r);
         }
         wire_text_read(&r, ret->not_ready, sizeof ret->not_ready);
+        ret->answers = read_answers(r);
         return !r.bad;
 }

@@ -1,5 +1,6 @@
 /* The TAKEOVER message, a health message (exchange_wire.h) that each agent sends to all members once a
- * second. It has the sender's observations for takeover.h. Older releases ignore it. Pure.
+ * second, and when an answer changes. It has the sender's observations for takeover.h. Older releases ignore
+ * it. Pure.
  *
  *   1  version: 1
  *   1  type: EXCHANGE_TAKEOVER
@@ -12,7 +13,15 @@
  *   1  - flags: 1 no connection to its etcd, 2 none to its API server, 4 no message from its agent
  *   1  length of the reason why the sender's API server is not ready; then printable ASCII
  *
- * Further bytes and unknown flags are ignored. */
+ * A sender that probes the API servers as a client (usability_probes.h) continues with:
+ *
+ *   8  member ID of the VIP's holder; 0: unknown
+ *   1  the answer through the VIP: enum takeover_answer
+ *   1  number of members with an answer, at most 16; then for each:
+ *   8  - member ID
+ *   1  - the answer on its node IP
+ *
+ * Further bytes, unknown flags and unknown answers are ignored. */
 #ifndef AGENT_HEALTH_TAKEOVER_WIRE_H
 #define AGENT_HEALTH_TAKEOVER_WIRE_H
 
@@ -21,7 +30,40 @@
 enum {
         TAKEOVER_PORTS = 2,
         TAKEOVER_REASON = 160,
-        TAKEOVER_MESSAGE_MAX = 19 + 9 * VRRP_LIST_MEMBERS + TAKEOVER_REASON,
+        TAKEOVER_MESSAGE_MAX = 29 + 18 * VRRP_LIST_MEMBERS + TAKEOVER_REASON,
+};
+
+/* What a client gets when it opens a connection to an API server and requests /readyz. The order matters. */
+enum takeover_answer {
+        TAKEOVER_ANSWER_NONE,
+        TAKEOVER_ANSWER_QUICK, /* ready, as a recent probe found in a third of the timeout */
+        TAKEOVER_ANSWER_READY,
+        TAKEOVER_ANSWER_LATE, /* the probe is still waiting, but has not failed yet */
+        /* Failures that overload can cause: */
+        TAKEOVER_ANSWER_TIMEOUT,
+        TAKEOVER_ANSWER_NOT_READY,
+        TAKEOVER_ANSWER_BROKEN,
+        /* Failures that it cannot: */
+        TAKEOVER_ANSWER_REFUSED,
+        TAKEOVER_ANSWER_UNTRUSTED,
+        TAKEOVER_ANSWERS,
+};
+static inline bool takeover_answer_works(enum takeover_answer a) {
+        return a == TAKEOVER_ANSWER_QUICK || a == TAKEOVER_ANSWER_READY;
+}
+static inline bool takeover_answer_fails(enum takeover_answer a) {
+        return a >= TAKEOVER_ANSWER_TIMEOUT;
+}
+
+struct takeover_answers {
+        bool present; /* false: the sender does not probe, and the other fields are empty */
+        uint64_t holder;
+        enum takeover_answer vip;
+        struct takeover_node_answer {
+                uint64_t id;
+                enum takeover_answer answer;
+        } nodes[VRRP_LIST_MEMBERS];
+        size_t n_nodes;
 };
 
 struct takeover_report {
@@ -33,6 +75,7 @@ struct takeover_report {
         } blocked[VRRP_LIST_MEMBERS];
         size_t n_blocked;
         char not_ready[TAKEOVER_REASON];
+        struct takeover_answers answers;
 };
 
 /* Returns the 32-bit FNV-1a hash of the router ID and the address. The checksum of several VIPs is the sum of

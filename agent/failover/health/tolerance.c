@@ -48,15 +48,19 @@ static bool is_cut_off(const struct takeover_problems *all, const struct status_
         return false;
 }
 
+static bool affects_clients(const struct takeover_problem *p) {
+        return p->kind == TAKEOVER_API || p->kind == TAKEOVER_NOT_READY || p->kind == TAKEOVER_UNUSABLE;
+}
+
 static bool fails_clients(const struct takeover_problems *all, const struct status_master *m) {
         for (const struct takeover_problem *p = all->v; p < all->v + all->n; p++)
-                if ((p->kind == TAKEOVER_API || p->kind == TAKEOVER_NOT_READY) && !strcmp(p->node, m->name))
+                if (affects_clients(p) && !strcmp(p->node, m->name))
                         return true;
         return false;
 }
 
-/* The election ignores the takeover checks, so spare masters do not help if the wrong one can win it. Without
- * a majority election, two masters that cannot reach each other both win. */
+/* A master that only some members cannot use stays healthy, so spare masters do not help if it can win the
+ * election. Without a majority election, two masters that cannot reach each other both win. */
 static bool wrong_master_may_win(const struct status_cluster *c) {
         const struct takeover_problems *all = &c->takeover;
 

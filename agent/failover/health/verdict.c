@@ -274,6 +274,26 @@ static bool no_api_server(const struct status_cluster *c, struct status_verdict 
         return true;
 }
 
+static const char *unusable_vip_advice(const struct status_cluster *c) {
+        if (c->ca_expired)
+                return "A CA certificate has expired. To extend it, follow docs/operations/ca-rotation.md.";
+        if (c->cert_expired)
+                return "A certificate on this master has expired. Run `triarch certs renew all`.";
+        if (is_planned(c, runs_api_server))
+                return "A planned restart is in progress. " FOLLOW;
+        return "Check the firewalls and the MTU, and the API server's log and certificate.";
+}
+
+static bool unusable_vip(const struct status_cluster *c, struct status_verdict *v) {
+        const struct takeover_problem *p = takeover_find(&c->takeover, TAKEOVER_VIP_UNUSABLE);
+
+        if (!p)
+                return false;
+        unavailable(c, v);
+        append(v->line, "%s. %s", p->message, unusable_vip_advice(c));
+        return true;
+}
+
 static bool nospace(const struct status_cluster *c, struct status_verdict *v) {
         if (!c->nospace)
                 return false;
@@ -351,6 +371,8 @@ static const char *takeover_advice(const struct status_cluster *c, const struct 
                 return "Compare `vip` in their configuration files.";
         if (p->kind == TAKEOVER_ELECTION)
                 return "Check the firewalls and the VIP keys of both.";
+        if (p->kind == TAKEOVER_UNUSABLE)
+                return "Check the firewalls, the MTU and the clocks of both.";
         if (p->kind != TAKEOVER_NOT_READY)
                 return "Check the firewalls of both, and the network between them.";
         if (c->lock_holder && !strcmp(c->lock_holder, p->node) && !c->lock_halted)
@@ -448,9 +470,9 @@ static void add_limits(const struct status_cluster *c, char note[STATUS_LINE_SIZ
 
 void status_verdict(const struct status_cluster *c, struct status_verdict *ret) {
         static bool (*const rules[])(const struct status_cluster *c, struct status_verdict *v) = {
-                no_local_view,    quorum_lost,         no_api_server,  no_vip_owner,
-                nospace,          expired_certificate, router_stopped, takeover_fails,
-                master_condition, rollout_halted,      peers_unknown,  healthy,
+                no_local_view,  quorum_lost,         no_api_server,  no_vip_owner,   unusable_vip,
+                nospace,        expired_certificate, router_stopped, takeover_fails, master_condition,
+                rollout_halted, peers_unknown,       healthy,
         };
 
         *ret = (struct status_verdict){ 0 };

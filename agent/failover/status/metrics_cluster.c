@@ -18,6 +18,11 @@ static void tolerance_metric(FILE *f, const struct report *r) {
                                     verdict.tolerance);
 }
 
+static void usable_metric(FILE *f, const struct report *r) {
+        report_metric_gauge(f, "vip_unusable", "1 if the members cannot use the API server through the VIP.",
+                            takeover_find(r->takeover, TAKEOVER_VIP_UNUSABLE) != NULL);
+}
+
 static void snapshot_metrics(FILE *f, const struct report *r) {
         const struct summary *s = r->summary;
 
@@ -57,6 +62,8 @@ static void rollout_metrics(FILE *f, const struct summary *s) {
 
 void report_cluster_metrics(FILE *f, const struct report *r) {
         tolerance_metric(f, r);
+        if (r->config->cluster && r->takeover && r->n_transports)
+                usable_metric(f, r);
         if (r->summary && r->summary->takes_snapshots)
                 snapshot_metrics(f, r);
         if (r->summary && r->summary->checked_s)

@@ -155,7 +155,7 @@ static void test_wire_format_is_stable(void **state) {
         static const uint8_t message[] =
                 "\1\13\0\0\0\0\0\0\0\0\x09\x4c\x19\x2b\1\2\3\4\1\0\0\0\0\0\0\0\2\4\2no";
         const struct takeover_report report = {
-                { 2380, 6443 }, 0x01020304, { { 2, 1U << TAKEOVER_ELECTION } }, 1, "no"
+                { 2380, 6443 }, 0x01020304, { { 2, 1U << TAKEOVER_ELECTION } }, 1, "no", { 0 }
         };
         uint8_t buf[TAKEOVER_MESSAGE_MAX];
         struct takeover_report decoded;
@@ -168,6 +168,86 @@ static void test_wire_format_is_stable(void **state) {
         assert_int_equal(takeover_checksum('f', &(struct vrrp_ip){ AF_INET, "ooba" }), 0x39aaa18a);
 }
 
+static void test_answers_follow_the_released_message(void **state) {
+        static const uint8_t answers[] = "\0\0\0\0\0\0\0\3\4\1\0\0\0\0\0\0\0\2\x08";
+        struct takeover_report report = { .not_ready = "no" }, decoded;
+        uint8_t buf[TAKEOVER_MESSAGE_MAX];
+        const size_t released = takeover_encode(&report, buf);
+        size_t size;
+
+        (void)state;
+        report.answers = (struct takeover_answers){
+                true, 3, TAKEOVER_ANSWER_TIMEOUT, { { 2, TAKEOVER_ANSWER_UNTRUSTED } }, 1
+        };
+        size = takeover_encode(&report, buf);
+        assert_int_equal(size, released + sizeof answers - 1);
+        assert_memory_equal(buf + released, answers, sizeof answers - 1);
+        for (size_t cut = released; cut <= size; cut++) {
+                assert_true(takeover_decode(buf, cut, &decoded));
+                assert_int_equal(decoded.answers.present, cut == size);
+        }
+        buf[size - 1] = TAKEOVER_ANSWERS; /* from a newer release */
+        assert_true(takeover_decode(buf, size, &decoded));
+        assert_int_equal(decoded.answers.nodes[0].answer, TAKEOVER_ANSWER_NONE);
+}
+
+/* Sets what a member gets from the holder n0, on its node IP and through the VIP. */
+static void answer(struct world *w, size_t from, enum takeover_answer a) {
+        w->takeover.holder = 1;
+        w->reports[from].answers = (struct takeover_answers){ true, 1, a, { { 1, a } }, 1 };
+}
+
+static void test_unusable_vip_is_an_outage(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 3);
+        answer(&w, 0, TAKEOVER_ANSWER_READY);
+        answer(&w, 1, TAKEOVER_ANSWER_TIMEOUT);
+        answer(&w, 2, TAKEOVER_ANSWER_READY);
+        assert_int_equal(tolerance_after(&w, TAKEOVER_HOLD_ROUNDS), 0);
+        assert_false(w.verdict.unavailable);
+        assert_non_null(strstr(w.verdict.line, "n1 cannot use the API server on n0 (requests time out)"));
+        answer(&w, 2, TAKEOVER_ANSWER_TIMEOUT);
+        tolerance_after(&w, TAKEOVER_VIP_ROUNDS);
+        assert_true(w.verdict.unavailable);
+        assert_string_equal(
+                w.verdict.line,
+                "Control plane is unavailable from this master: clients cannot use the API server "
+                "through the VIP on n0 (requests time out). Check the firewalls and the MTU, and the "
+                "API server's log and certificate.");
+        w.takeover.holder = 2; /* the answers were about the previous holder */
+        tolerance_after(&w, 1);
+        assert_false(w.verdict.unavailable);
+}
+
+static void test_single_master_judges_itself(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 1);
+        answer(&w, 0, TAKEOVER_ANSWER_UNTRUSTED);
+        tolerance_after(&w, TAKEOVER_VIP_ROUNDS);
+        assert_true(w.verdict.unavailable);
+}
+
+static void test_older_release_votes_with_its_handshake(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 3);
+        answer(&w, 0, TAKEOVER_ANSWER_READY);
+        answer(&w, 1, TAKEOVER_ANSWER_TIMEOUT);
+        tolerance_after(&w, 1);
+        assert_false(takeover_votes(&w.takeover, 0, TAKEOVER_BY_VIP).unusable);
+        block(&w, 2, 0, TAKEOVER_API);
+        tolerance_after(&w, 1);
+        assert_true(takeover_votes(&w.takeover, 0, TAKEOVER_BY_VIP).unusable);
+        w.reports[2].vips++; /* it expects another VIP */
+        tolerance_after(&w, 1);
+        assert_false(takeover_votes(&w.takeover, 0, TAKEOVER_BY_VIP).unusable);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_a_lasting_fault_counts),
@@ -176,6 +256,10 @@ int main(void) {
                 cmocka_unit_test(test_vips_may_differ_only_in_a_rollout),
                 cmocka_unit_test(test_tolerance_holds_for_any_blocked_paths),
                 cmocka_unit_test(test_wire_format_is_stable),
+                cmocka_unit_test(test_answers_follow_the_released_message),
+                cmocka_unit_test(test_unusable_vip_is_an_outage),
+                cmocka_unit_test(test_single_master_judges_itself),
+                cmocka_unit_test(test_older_release_votes_with_its_handshake),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -105,6 +105,8 @@ static void publish_summary(const struct session *s, bool loaded, struct summary
                 publish_certificates(s->own);
         summary->written_s = time(NULL);
         COPY(summary->kubernetes, s->own->kubernetes_version);
+        COPY(summary->endpoint_host, s->own->endpoint_host ? s->own->endpoint_host : "");
+        summary->endpoint_port = s->own->endpoint_port;
         read_snapshots(s->own, summary);
         if (loaded && read_lock(&client, summary)) {
                 read_rollout(s, &client, summary);

@@ -59,11 +59,15 @@ add_executable(loss_sim sim/loss_sim.c sim/loss_world.c ../agent/failover/nodes/
 target_compile_definitions(loss_sim PRIVATE LOSS_SWITCHES)
 target_link_libraries(loss_sim PRIVATE triarch-agent-nodes)
 
+# The clients' view of the API servers (agent/failover/health/usability.h), with the lease.
+add_executable(usability_sim sim/usability_sim.c sim/usability_world.c)
+target_link_libraries(usability_sim PRIVATE triarch-agent-health)
+
 # The simulations check the state machines' assertions even in a release build, so they compile their own copies.
 target_sources(lease_sim PRIVATE ${lease_sources})
 target_sources(turn_sim PRIVATE ${turn_sources})
 target_sources(key_sim PRIVATE ../agent/state/generation/progress.c)
 target_sources(rotation_sim PRIVATE ../agent/state/generation/progress.c)
-foreach(name lease turn leaf key rotation)
+foreach(name lease turn leaf key rotation usability)
   target_compile_options(${name}_sim PRIVATE -UNDEBUG)
 endforeach()

@@ -1,0 +1,318 @@
+#include "tests/sim/usability_world.h"
+#include "tests/sim/random.h"
+#include <assert.h>
+#include <string.h>
+
+enum {
+        TICK_US = 10000, /* also the delay of each datagram */
+        INTERVAL_US = 100000,
+        CHECK_EVERY_US = 250000,
+        CHECK_TIMEOUT_US = 500000,
+        REQUEST_US = 20000,
+        ETCD_WAIT_US = 2000000,
+        GROUP = 1,
+};
+
+static struct health_when when(const struct us_member *m) {
+        return (struct health_when){ .us = m->world->now_us };
+}
+
+static bool is_witness(const struct us_world *w, size_t i) {
+        return w->witness && i == w->n - 1;
+}
+
+static void post(struct us_world *w, uint64_t dst, const struct us_message *message) {
+        for (size_t to = 0; to < w->n; to++) {
+                struct us_message *slot = &w->queue[(w->first + w->queued) % US_MESSAGES];
+
+                if (to == message->from || (dst && dst != to + 1) || w->cut[message->from][to])
+                        continue;
+                assert(w->queued < US_MESSAGES);
+                *slot = *message;
+                slot->to = to;
+                w->queued++;
+        }
+}
+
+/* ---- the router ---- */
+
+static void note_holder(struct us_member *m) {
+        struct us_world *w = m->world;
+
+        for (size_t i = 0; i < w->n; i++)
+                w->two_holders |= w->m[i].has_vip;
+        m->has_vip = true;
+        if (w->trace)
+                fprintf(w->trace, "%8.2f n%zu takes the VIP\n", (double)w->now_us / 1e6, m->index);
+        if (w->holder != US_NONE && w->holder != m->index) {
+                w->moves++;
+                w->moved_us = w->now_us;
+        }
+        w->holder = m->index;
+}
+
+/* Returns true, and the kernel's reply in *event, if the step has added or removed the VIP. */
+static bool step_lease(struct us_member *m, struct vrrp_lease_event *event) {
+        struct vrrp_lease_actions actions;
+        bool replies = false;
+
+        event->now_us = m->world->now_us;
+        vrrp_lease_step(&m->lease, event, &actions);
+        for (size_t i = 0; i < actions.n; i++) {
+                const enum vrrp_lease_act what = actions.v[i].what;
+
+                if (what == VRRP_LEASE_SEND)
+                        post(m->world, actions.v[i].dst,
+                             &(struct us_message){ .from = m->index, .lease = actions.v[i].msg });
+                if (what != VRRP_LEASE_ADD && what != VRRP_LEASE_REMOVE)
+                        continue;
+                m->has_vip = false;
+                if (what == VRRP_LEASE_ADD)
+                        note_holder(m);
+                *event = (struct vrrp_lease_event){ .type = m->has_vip ? VRRP_LEASE_EV_ADDED
+                                                                       : VRRP_LEASE_EV_REMOVED };
+                replies = true;
+        }
+        return replies;
+}
+
+static void feed(struct us_member *m, struct vrrp_lease_event event) {
+        while (step_lease(m, &event))
+                ;
+}
+
+static uint64_t known_holder(const struct us_member *m) {
+        return m->lease.state == VRRP_LEASE_ACTIVE ? m->index + 1 : m->lease.active_id;
+}
+
+/* ---- the health node's callbacks ---- */
+
+static void on_published(void *userdata, enum vrrp_class from, enum vrrp_class to, const char *reason) {
+        struct us_member *m = userdata;
+
+        if (m->world->trace)
+                fprintf(m->world->trace, "%8.2f n%zu %s -> %s: %s\n", (double)m->world->now_us / 1e6,
+                        m->index, health_class_name(from), health_class_name(to), reason);
+        feed(m, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_RANK, .rank.class = (uint8_t)to });
+}
+
+static void on_send(void *userdata, uint64_t dst, const uint8_t *body, size_t size) {
+        struct us_member *m = userdata;
+        struct us_message message = { .from = m->index, .size = size };
+
+        assert(size <= sizeof message.body);
+        memcpy(message.body, body, size);
+        post(m->world, dst, &message);
+}
+
+/* The next periodic check answers such a request. */
+static void on_probe(void *userdata, unsigned checks) {
+        (void)userdata;
+        (void)checks;
+}
+
+static int on_give_up(void *userdata, uint32_t group, uint64_t succ, const char *reason) {
+        (void)group;
+        (void)reason;
+        feed(userdata, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_GIVE_UP, .succ = succ });
+        return 0;
+}
+
+/* ---- the takeover checks, as agent/failover/daemon/takeover.c drives them ---- */
+
+static enum takeover_answer answer_for(const struct us_member *m, size_t target) {
+        const struct us_world *w = m->world;
+        const size_t master = target == USABILITY_VIP ? w->holder : target;
+        enum takeover_answer fault;
+
+        if (w->m[master].off || (target == USABILITY_VIP && !w->m[master].has_vip))
+                return TAKEOVER_ANSWER_TIMEOUT;
+        fault = target == USABILITY_VIP ? w->by_vip[m->index][master] : w->by_node_ip[m->index][master];
+        return fault == TAKEOVER_ANSWER_NONE ? TAKEOVER_ANSWER_READY : fault;
+}
+
+static void start_request(struct us_member *m, size_t target) {
+        const enum takeover_answer answer = answer_for(m, target);
+        uint64_t duration_us = REQUEST_US;
+
+        if (answer == TAKEOVER_ANSWER_TIMEOUT)
+                duration_us = USABILITY_TIMEOUT_US;
+        if (answer == TAKEOVER_ANSWER_NOT_READY)
+                duration_us = ETCD_WAIT_US;
+        m->requests[target].answer = answer;
+        m->requests[target].done_us = m->world->now_us + duration_us;
+}
+
+static void send_if_changed(struct us_member *m) {
+        struct takeover_report report = { .ports[TAKEOVER_API] = is_witness(m->world, m->index) ? 0 : 6443 };
+        uint8_t message[TAKEOVER_MESSAGE_MAX];
+        size_t size;
+
+        if (!m->old)
+                report.answers = usability_probes_answers(&m->probes, &m->takeover, m->world->now_us);
+        size = takeover_encode(&report, message);
+        if (size == m->sent_size && !memcmp(message, m->sent, size))
+                return;
+        memcpy(m->sent, message, size);
+        m->sent_size = size;
+        on_send(m, 0, message, size);
+        takeover_store(&m->takeover, m->index + 1, &report);
+}
+
+static void update(struct us_member *m) {
+        struct usability_actions actions;
+
+        m->takeover.holder = known_holder(m);
+        send_if_changed(m);
+        if (m->old)
+                return;
+        actions = usability_probes_step(&m->probes, &m->takeover, m->index, m->world->now_us);
+        for (size_t target = 0; target < USABILITY_TARGETS; target++)
+                if (actions.start >> target & 1)
+                        start_request(m, target);
+        if (!is_witness(m->world, m->index))
+                usability_step(&m->usability, &m->takeover, &m->node, when(m));
+}
+
+static void run_round(struct us_member *m) {
+        for (size_t i = 0; i < m->world->n; i++) {
+                const struct exchange_peer *peer = exchange_find(&m->node.exchange, i + 1);
+
+                m->takeover.members[i].reachable =
+                        i == m->index || (peer && exchange_fresh(peer, m->world->now_us));
+        }
+        m->sent_size = 0;
+        update(m);
+        takeover_judge(&m->takeover);
+        m->next_round_us += TAKEOVER_ROUND_US;
+}
+
+static void finish_requests(struct us_member *m) {
+        for (size_t target = 0; target < USABILITY_TARGETS; target++)
+                if (m->probes.v[target].pending && m->requests[target].done_us <= m->world->now_us) {
+                        usability_probes_result(&m->probes, target, m->requests[target].answer,
+                                                m->world->now_us);
+                        update(m);
+                }
+}
+
+/* ---- the loop ---- */
+
+static void deliver(struct us_world *w, const struct us_message *message) {
+        struct us_member *m = &w->m[message->to];
+        struct takeover_report report;
+
+        if (m->off)
+                return;
+        if (!message->size)
+                feed(m, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_MESSAGE, .msg = &message->lease });
+        else if (takeover_decode(message->body, message->size, &report)) {
+                takeover_store(&m->takeover, message->from + 1, &report);
+                update(m);
+        } else
+                health_node_receive(&m->node, message->from + 1, message->body, message->size, when(m));
+}
+
+static void report_role(struct us_member *m) {
+        struct health_self self = m->node.self;
+
+        self.owns[0] = m->has_vip ? 1U << GROUP : 0;
+        if (self.owns[0] != m->node.self.owns[0])
+                health_node_self(&m->node, &self, when(m));
+}
+
+static void tick(struct us_member *m) {
+        const uint64_t now_us = m->world->now_us;
+        const struct health_result check = {
+                .outcome = HEALTH_OK, .detail = "", .started_us = now_us, .took_us = m->own_check_us
+        };
+
+        if (now_us >= m->lease.deadline_us || now_us >= m->lease.guard_us)
+                feed(m, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_TIMER });
+        report_role(m);
+        if (now_us % CHECK_EVERY_US == 0 && !is_witness(m->world, m->index))
+                health_node_result(&m->node, HEALTH_API_SERVER, &check, when(m));
+        if (now_us >= m->node.deadline_us)
+                health_node_tick(&m->node, when(m));
+        finish_requests(m);
+        if (now_us >= m->next_round_us)
+                run_round(m);
+}
+
+void us_run(struct us_world *w, uint64_t duration_us) {
+        for (const uint64_t end_us = w->now_us + duration_us; w->now_us < end_us;) {
+                size_t due = w->queued;
+
+                w->now_us += TICK_US;
+                for (size_t i = 0; i < w->n; i++)
+                        if (!w->m[i].off)
+                                tick(&w->m[i]);
+                for (; due > 0; due--) {
+                        deliver(w, &w->queue[w->first]);
+                        w->first = (w->first + 1) % US_MESSAGES;
+                        w->queued--;
+                }
+        }
+}
+
+void us_power_off(struct us_world *w, size_t i) {
+        w->m[i].off = true;
+        w->m[i].has_vip = false;
+}
+
+static void start_health(struct us_member *m, uint8_t priority) {
+        static const struct health_node_ops ops = { on_published, on_send, on_probe, on_give_up, NULL };
+        const bool witness = is_witness(m->world, m->index);
+        const struct health_params params = { .enabled[HEALTH_API_SERVER] = !witness,
+                                              .fall = 2,
+                                              .rise = 2,
+                                              .interval_us = INTERVAL_US,
+                                              .times = health_times_default };
+        struct evidence_params evidence = evidence_params_default;
+
+        evidence.timeout_us[HEALTH_API_SERVER] = CHECK_TIMEOUT_US;
+        health_node_init(&m->node, &m->health, &params, &ops, m, when(m));
+        health_node_self(&m->node, &(struct health_self){ .priority = priority, .witness = witness },
+                         when(m));
+        health_node_join(&m->node, m->index + 1, 1000 * m->index, &evidence, when(m));
+}
+
+static void start_member(struct us_world *w, size_t i, const struct vrrp_list *list, uint64_t *random) {
+        struct us_member *m = &w->m[i];
+        struct vrrp_lease_params params = { .self = i + 1,
+                                            .interval_us = INTERVAL_US,
+                                            .removal_us = 2 * TICK_US,
+                                            .priority = (uint8_t)(100 + sim_splitmix(random) % 150),
+                                            .preempt = w->preempt,
+                                            .witness = is_witness(w, i),
+                                            .seed = sim_splitmix(random),
+                                            .list = *list };
+        int r;
+
+        *m = (struct us_member){ .world = w,
+                                 .index = i,
+                                 .own_check_us = REQUEST_US,
+                                 .next_round_us = w->now_us + sim_splitmix(random) % TAKEOVER_ROUND_US,
+                                 .takeover.list = *list,
+                                 .probes = { .timeout_us = USABILITY_TIMEOUT_US, .reaches_vip = true } };
+        start_health(m, params.priority);
+        params.class = (uint8_t)m->health.published;
+        r = vrrp_lease_init(&m->lease, &params);
+        assert(r == 0);
+        feed(m, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_START, .boot = i + 1 });
+}
+
+void us_start(struct us_world *w, uint64_t *random) {
+        struct vrrp_list list = { .gen = 1, .n = w->n };
+
+        w->now_us = US_SEC(1);
+        w->holder = US_NONE;
+        for (size_t i = 0; i < w->n; i++) {
+                list.v[i] = (struct vrrp_list_member){ .id = i + 1,
+                                                       .address = { AF_INET, { 10, 0, 0, (uint8_t)(i + 1) } },
+                                                       .witness = is_witness(w, i) };
+                snprintf(list.v[i].name, sizeof list.v[i].name, "n%zu", i);
+        }
+        for (size_t i = 0; i < w->n; i++)
+                start_member(w, i, &list, random);
+}

@@ -1,0 +1,66 @@
+/* Members on virtual time, with the agent's own lease, health state, takeover checks and usability rule. The
+ * model supplies the network and what each member gets from each API server. A seed gives the same history
+ * each time. */
+#ifndef TESTS_SIM_USABILITY_WORLD_H
+#define TESTS_SIM_USABILITY_WORLD_H
+
+#include "agent/failover/health/usability.h"
+#include "agent/failover/health/usability_probes.h"
+#include "vrrp/protocol/lease.h"
+#include <stdio.h>
+
+#define US_SEC(n) ((uint64_t)(n)*1000000)
+enum { US_MEMBERS = 5, US_NONE = US_MEMBERS, US_MESSAGES = 512 };
+
+struct us_member {
+        struct us_world *world;
+        size_t index; /* its ID is index + 1 */
+        bool off;
+        bool old;              /* its release neither probes nor applies the rule */
+        uint32_t own_check_us; /* the duration of its apiServer check */
+        uint64_t next_round_us;
+        bool has_vip;
+        struct vrrp_lease lease;
+        struct health health;
+        struct health_node node;
+        struct takeover takeover;
+        struct usability usability;
+        struct usability_probes probes;
+        struct {
+                uint64_t done_us;
+                enum takeover_answer answer;
+        } requests[USABILITY_TARGETS];
+        uint8_t sent[TAKEOVER_MESSAGE_MAX];
+        size_t sent_size;
+};
+struct us_message {
+        size_t from, to, size; /* size 0: a lease message */
+        struct vrrp_lease_msg lease;
+        uint8_t body[EXCHANGE_MAX];
+};
+struct us_world {
+        size_t n;
+        bool witness; /* the last member */
+        enum vrrp_preempt preempt;
+        FILE *trace; /* may be NULL */
+        /* The faults, by [observer][master]. An answer of NONE means that the server is ready. */
+        enum takeover_answer by_node_ip[US_MEMBERS][US_MEMBERS], by_vip[US_MEMBERS][US_MEMBERS];
+        bool cut[US_MEMBERS][US_MEMBERS]; /* no datagram gets from the first to the second */
+
+        uint64_t now_us;
+        struct us_member m[US_MEMBERS];
+        struct us_message queue[US_MESSAGES];
+        size_t first, queued;
+
+        size_t holder; /* the last one; US_NONE at first */
+        unsigned moves;
+        uint64_t moved_us;
+        bool two_holders;
+};
+
+/* Starts the members. Set the first four fields, and zero the rest. */
+void us_start(struct us_world *w, uint64_t *random);
+void us_run(struct us_world *w, uint64_t duration_us);
+void us_power_off(struct us_world *w, size_t i);
+
+#endif

@@ -6,7 +6,7 @@ build_packages=(build-essential cmake ninja-build pkg-config dpkg-dev file libss
 default_packages=(iproute2 tcpdump python3 python3-yaml python3-jsonschema chrony keepalived frr procps strace nftables iptables
 	util-linux e2fsprogs git zstd systemd-container debootstrap)
 ci_packages=(clang clang-format clang-tidy libclang-rt-14-dev lld shellcheck flake8 containerd runc etcd-server etcd-client lintian rpm
-	zsh fish chromium prometheus systemd-journal-remote time openssh-client ansible-core ansible-lint)
+	zsh fish chromium prometheus systemd-journal-remote time openssh-client ansible-core ansible-lint haproxy)
 
 # patiently COMMAND...: a mirror that does not answer for a moment, or another apt at work, is no reason to fail.
 patiently() {

@@ -4,12 +4,51 @@
 # The machines are containers: their kernel is not theirs to check.
 kubeadm_options=(--ignore-preflight-errors SystemVerification)
 
+api_port=6443 # on the VIP; see use_haproxy
+
+# Puts the HAProxy of kubeadm's guide in front of the API servers, on each master.
+use_haproxy() {
+        api_port=8443
+}
+
+# The machines lack the program, so the host's runs in their network namespaces. It ends with the lab.
+haproxy_start() { # MACHINE
+        local name
+
+        cat >"$lab_state/haproxy.cfg" <<END
+defaults
+        mode tcp
+        option redispatch
+        retries 1
+        timeout queue 20s
+        timeout connect 5s
+        timeout client 35s
+        timeout server 35s
+        timeout check 10s
+listen apiserver
+        bind *:$api_port
+        balance roundrobin
+        option httpchk GET /healthz
+        http-check expect status 200
+$(for name in "${machines[@]}"; do echo "        server $name ${machine_address[$name]}:6443 check check-ssl verify none"; done)
+END
+        nsenter -t "$(machine_pid "$1")" -n haproxy -D -q -f "$lab_state/haproxy.cfg"
+}
+
+# The guide's script requests /healthz through the local HAProxy, with curl.
+check_script() {
+        if [ "$api_port" = 6443 ]; then
+                printf '%s\n' '#!/bin/bash' 'exec 3<>/dev/tcp/127.0.0.1/6443'
+                return
+        fi
+        printf '%s\n' '#!/usr/bin/python3' 'import ssl, urllib.request' \
+                "urllib.request.urlopen('https://localhost:$api_port/healthz', timeout=2, context=ssl._create_unverified_context())"
+}
+
 # As in kubeadm's guide to load balancing: an advertisement each second, a password, and a script that checks the API server.
 keepalived_start() { # MACHINE
-        on "$1" tee /etc/keepalived/check_apiserver >/dev/null <<'END'
-#!/bin/bash
-exec 3<>/dev/tcp/127.0.0.1/6443
-END
+        [ "$api_port" = 6443 ] || haproxy_start "$1"
+        check_script | on "$1" tee /etc/keepalived/check_apiserver >/dev/null
         on "$1" tee /etc/keepalived/keepalived.conf >/dev/null <<END
 global_defs {
         router_id $1
@@ -69,7 +108,7 @@ certificateKey: $key
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: $kube_version
-controlPlaneEndpoint: $vip:6443
+controlPlaneEndpoint: $vip:$api_port
 networking: {podSubnet: 10.244.0.0/16}
 $(sed -n '/^---/,$p' "$lab_dir/node/cluster.yaml")
 END

@@ -1,7 +1,9 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # the variables of lib.sh and test_tolerance.sh
-# The faults of test_tolerance.sh. Each breaks the backup $broken, and records with `undo` how to heal it.
+# The faults of test_tolerance.sh that break the backup $broken.
 
-pki=/etc/kubernetes/pki
+# shellcheck source=tests/lab/faults.sh
+source "$lab_dir/faults.sh"
+
 to_other="ip daddr ${machine_address[$other]}"
 from_other="ip saddr ${machine_address[$other]}"
 
@@ -38,36 +40,6 @@ faults=(
         "address-changed      warns  change_address"
 )
 
-undo_steps=()
-
-undo() { # COMMAND...
-        undo_steps=("${*@Q}" "${undo_steps[@]}")
-}
-
-heal() {
-        local step
-
-        for step in "${undo_steps[@]}"; do
-                eval "$step"
-        done
-        undo_steps=()
-}
-
-script() { # TEXT
-        on "$broken" bash -ec "$1"
-}
-
-firewall() { # COMMANDS
-        nsenter -t "$(machine_pid "$broken")" -n nft "$1"
-}
-
-drop() { # HOOK MATCH...
-        local table="inet fault_$1"
-
-        firewall "add table $table; add chain $table rules { type filter hook $1 priority -10; }; add rule $table rules ${*:2} drop"
-        undo firewall "delete table $table"
-}
-
 drop_between() { # PROTOCOL PORT
         drop input "$from_other $1 dport $2"
         drop output "$to_other $1 dport $2"
@@ -81,18 +53,6 @@ edit_for_agent() { # FILE SED_SCRIPT
 wrong_vip_key() {
         mask triarch-reconcile # it would restore the key from etcd
         edit_for_agent /etc/triarch/vip.key "s/[0-9a-f]{64}/$(openssl rand -hex 32)/"
-}
-
-# The API server reloads the file by itself.
-serve_certificate() { # CA DAYS SECOND_ADDRESS
-        local dir=$lab_state/$broken/root$pki
-
-        script "cp -p $pki/apiserver.crt /root/original"
-        openssl req -new -key "$dir/apiserver.key" -subj /CN=kube-apiserver |
-                openssl x509 -req -CA "$dir/$1.crt" -CAkey "$dir/$1.key" -set_serial "$RANDOM" -days "$2" -out "$dir/new.crt" \
-                        -extfile <(echo "subjectAltName = IP:${machine_address[$broken]}, IP:$3") 2>/dev/null
-        script "mv $pki/new.crt $pki/apiserver.crt"
-        undo script "mv /root/original $pki/apiserver.crt"
 }
 
 mask() { # UNIT

@@ -1,4 +1,4 @@
 #!/bin/bash
-# Bare machines form a hardened cluster from a signed bundle, which then goes through the maintenance commands.
+# Bare machines form a hardened cluster from a signed bundle, which then survives a broken holder and goes through the maintenance commands.
 # Level: ci, untimed
-exec "$(dirname "$0")/steps" bundle turn
+exec "$(dirname "$0")/steps" bundle unusable turn

@@ -1,13 +1,25 @@
 #!/bin/bash
 # Compares the verdict of `triarch status` with reality. Each round breaks one backup (quiet_faults.sh), records the verdict of each
 # master, and cuts the power of the VIP's holder. If any master said "can tolerate", a client must write through the VIP again.
+# The case "holder" breaks the holder instead (holder_faults.sh), and compares what a client gets with kubeadm, keepalived and HAProxy.
+# The case "variants" repeats some of those faults with load balancing, with an older release, and with a witness in the hardened profile.
 #   FAULTS="NAME..."  only these faults
 #   CUT=promised      cut the power only if a master said "can tolerate". This checks the same, but leaves gaps in the table
 # Level: long, timed
+# Case holder: long, timed
+# Case variants: long, timed
 # Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
+
+if [ -n "$TEST_CASE" ]; then
+        # shellcheck source=tests/lab/holder_faults.sh
+        source "$lab_dir/holder_faults.sh"
+        "run_$TEST_CASE"
+        printf '%s\n' "${table[@]}"
+        finish
+fi
 
 holder=host1 broken=host2 other=host3
 # shellcheck source=tests/lab/quiet_faults.sh

@@ -22,6 +22,7 @@ struct http {
         sd_event_source *timer;
         CURLSH *pool; /* the connections, if libcurl cannot limit their lifetime; see use_current_pool() */
         int64_t pool_expires_us;
+        struct http_copies copies;
 };
 
 struct http_call {
@@ -93,6 +94,8 @@ static void finish(struct http_call *c, CURLcode code) {
         long status = 0;
 
         curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status);
+        if (c->http->copies.explain)
+                c->http->copies.explain(c->http->copies.userdata, c->error, sizeof c->error);
         r.status = (unsigned)status;
         r.body = c->body;
         r.error = code == CURLE_OK           ? ""
@@ -251,17 +254,37 @@ static size_t on_body(char *data, size_t size, size_t n, void *userdata) {
         return got;
 }
 
-/* A master adopted with an external CA has only a signing request at first. The API server's health
- * endpoints also answer anonymous clients, so the master can hold the VIP in the meantime. */
-static bool awaits_signature(const char *cert_file) {
-        return cert_file && !strcmp(cert_file, TRIARCH_HEALTH_CRT) && access(cert_file, F_OK) < 0 &&
-               access(TRIARCH_HEALTH_CSR, F_OK) == 0;
+void http_use_copies(struct http *h, struct http_copies copies) {
+        h->copies = copies;
 }
 
-static void set_tls(CURL *e, const struct http_request *q) {
-        bool anonymous = awaits_signature(q->cert_file);
+static const char *copy_of(const struct http *h, const char *file) {
+        int error;
 
-        curl_mutual_tls(e, q->ca_file, anonymous ? NULL : q->cert_file, anonymous ? NULL : q->key_file);
+        return file && h->copies.find ? h->copies.find(h->copies.userdata, file, &error) : file;
+}
+
+static bool exists(const struct http *h, const char *file) {
+        int error;
+
+        if (!h->copies.find)
+                return access(file, F_OK) == 0;
+        h->copies.find(h->copies.userdata, file, &error);
+        return error != -ENOENT;
+}
+
+/* A master adopted with an external CA has only a signing request at first. The API server's health
+ * endpoints also answer anonymous clients, so the master can hold the VIP in the meantime. */
+static bool awaits_signature(const struct http *h, const char *cert_file) {
+        return cert_file && !strcmp(cert_file, TRIARCH_HEALTH_CRT) && !exists(h, cert_file) &&
+               exists(h, TRIARCH_HEALTH_CSR);
+}
+
+static void set_tls(const struct http *h, CURL *e, const struct http_request *q) {
+        bool anonymous = awaits_signature(h, q->cert_file);
+
+        curl_mutual_tls(e, copy_of(h, q->ca_file), anonymous ? NULL : copy_of(h, q->cert_file),
+                        anonymous ? NULL : copy_of(h, q->key_file));
         curl_set(e, CURLOPT_SSL_ENABLE_ALPN, 0L);
 }
 
@@ -287,7 +310,7 @@ static void set_options(struct http_call *c, const struct http_request *q) {
                 curl_set(e, CURLOPT_FORBID_REUSE, 1L);
                 curl_set(e, CURLOPT_SSL_SESSIONID_CACHE, 0L);
         }
-        set_tls(e, q);
+        set_tls(c->http, e, q);
 }
 
 /* Replaces the pool of connections when it expires. libcurl refuses to free a pool that is in use, so the

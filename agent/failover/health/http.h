@@ -1,7 +1,7 @@
 /* An HTTP GET client for the event loop. It uses libcurl's multi interface, with the sockets and the timer
  * as sd-event sources. It speaks HTTP/1.1 without proxies, redirects or cookies, and rejects host names,
- * so it never resolves one. Nothing blocks, except that libcurl reads the small, local certificate files
- * when it connects. */
+ * so it never resolves one. Nothing blocks, except that libcurl reads the certificate files when it
+ * connects, unless they are copies in memory (http_use_copies()). */
 #ifndef AGENT_HEALTH_HTTP_H
 #define AGENT_HEALTH_HTTP_H
 
@@ -46,6 +46,14 @@ int http_check_url(const char *url);
 
 int http_new(sd_event *loop, struct http **ret);
 void http_free(struct http *h); /* free all its calls first */
+/* Copies in memory of the requests' certificate and key files. */
+struct http_copies {
+        /* Returns the path of the copy. *ret_error is 0, or the negative errno of reading the original. */
+        const char *(*find)(void *userdata, const char *original, int *ret_error);
+        void (*explain)(void *userdata, char *text, size_t size); /* makes an error name the original */
+        void *userdata;
+};
+void http_use_copies(struct http *h, struct http_copies copies);
 int http_get(struct http *h, const struct http_request *q, http_done_fn done, void *userdata,
              struct http_call **ret);
 /* Connects, completes any TLS handshake, and keeps the connection idle. Calls `done` once: when connecting

@@ -63,7 +63,7 @@ killed_and_frozen_agent() {
         fail_over 10 signal_agent STOP
         cluster_settle # systemd's watchdog restarts the agent
 
-        # Without the watchdog, only the address's lifetime in the kernel removes the VIP.
+        # Without the watchdog, the cleaner removes the VIP.
         printf '[Service]\nWatchdogSec=0\n' | on "$active" install -D -m 0644 /dev/stdin /run/systemd/system/triarch-agent.service.d/lab.conf
         on "$active" sh -c 'systemctl daemon-reload && systemctl restart triarch-agent'
         cluster_settle

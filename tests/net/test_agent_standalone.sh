@@ -36,7 +36,7 @@ moves() { # LIMIT-MS COMMAND; sets lasted
 	wait_for 5 reached || return
 	old=$owner from=$(now)
 	"$2"
-	wait_for 5 taken || return
+	wait_for 9 taken || return
 	lasted=$(between $from "$(passed "add [^$old]" $from)")
 	wait_for 2 reached && below "$lasted" $1
 }

@@ -66,7 +66,7 @@ stays "IPv6 without a network" fd00:1::3/64 "failed to add the VIP: Address alre
 
 ip addr del fd00:1::3/128 dev eth0
 before=$(addresses)
-kill_it() { kill -KILL $agent; }
+kill_it() { kill -KILL $(</proc/$agent/task/$agent/children) $agent; } # with its cleaner
 agent "backup -> active" kill_it
 [ "$(addresses)" != "$before" ] || bad "the killed agent" "had no address"
 agent "initialize -> backup"

@@ -36,7 +36,7 @@ case_start() {
 	done
 	lease=$(field $owner 's["vip"]["leaseMs"]')
 	[ "$lease" -gt 50 ] && [ "$lease" -le 294 ] && ok "each one's status shows every member, and the owner's its lease" "$lease ms left" || bad lease "$lease"
-	ip -n h$owner -o addr show dev eth0 to ${vips[0]} | grep -Eq 'valid_lft [12]sec' && ok "the kernel has the address for two seconds at most" ||
+	ip -n h$owner -o addr show dev eth0 to ${vips[0]} | grep -Eq 'valid_lft [1-6]sec' && ok "the kernel has the address for six seconds at most" ||
 		bad lifetime "$(ip -n h$owner addr show dev eth0 to ${vips[0]})"
 	locked=$(awk '$1 == "VmLck:" { print $2 }' /proc/${agent[$owner]}/status)
 	policy=$(chrt -p ${agent[$owner]} 2>&1 | head -n 1)
@@ -90,7 +90,7 @@ case_killed() {
 	excuse $old
 	pkill -KILL -P ${agent[$old]} # the cleaner
 	dies $old
-	wait_for 5 taken || { bad "kill -9" "owners: $(owners)"; return; }
+	wait_for 9 taken || { bad "kill -9" "owners: $(owners)"; return; }
 	gone=$(between $from "$(passed "del $old" $from)")
 	[ "$gone" != '?' ] && ok "kill -9: taken over after $(between $from "$(passed "add [^$old]" $from)") ms" "the kernel let the old one go after $gone ms" ||
 		bad "kill -9" "n$old keeps the address"
@@ -131,11 +131,11 @@ case_frozen() {
 	kill -STOP ${agent[$old]}
 	wait_for 5 taken || bad frozen "owners: $(owners)"
 	gone=$(between $from "$(passed "del $old" $from)")
-	late=$(stalled $from busy) || late=0 # the kernel removes it by a worker, which waits as others do
+	late=$(stalled $from busy) || late=0
 	owner=$(owners)
 	kill -CONT ${agent[$old]}
 	wait_for 3 field_is $old 's["vip"]["state"]' backup && stays ${owner% } 0.7 && below "$gone" $((2600 + late)) &&
-		ok "SIGSTOP: taken over after $(between $from "$(passed "add [^$old]" $from)") ms" "the frozen one's expired after $gone ms; thawed: without it" ||
+		ok "SIGSTOP: taken over after $(between $from "$(passed "add [^$old]" $from)") ms" "the cleaner removed the frozen one's after $gone ms; thawed: without it" ||
 		bad frozen "n$old had it for $gone ms; $(tail -n 3 "$dir/observer"); $(tail -n 3 "$dir/a$old/log")"
 }
 

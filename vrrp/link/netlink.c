@@ -235,6 +235,15 @@ int vrrp_netlink_scan(struct vrrp_netlink *n, const char *name, struct vrrp_inte
         return r == -EINTR ? 0 : r;
 }
 
+unsigned vrrp_interface_index(const char *name) {
+        CLEANUP(closep) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        const socklen_t size = (socklen_t)strnlen(name, IF_NAMESIZE);
+
+        if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name, size) < 0 && errno == ENODEV)
+                return 0;
+        return if_nametoindex(name);
+}
+
 void vrrp_interface_done(struct vrrp_interface *i) {
         free(i->addresses);
         *i = (struct vrrp_interface){ 0 };

@@ -2,8 +2,9 @@
  *
  * There are two kinds of sockets. On a request socket, the kernel replies inside send(), so the reply is
  * available when the call returns. Messages on an event socket are only a hint to scan the interface
- * again, so the next scan makes up for a lost event. Nothing here waits for another process, only for the
- * kernel's own lock. libmnl is used because it keeps every byte of a request visible in the code. */
+ * again, so the next scan makes up for a lost event. A request can wait for the kernel's RTNL lock
+ * for seconds, so an event loop must use queue.h. libmnl is used because it keeps every byte of a request
+ * visible in the code. */
 #ifndef VRRP_LINK_NETLINK_H
 #define VRRP_LINK_NETLINK_H
 
@@ -25,6 +26,9 @@ int vrrp_netlink_delete(struct vrrp_netlink *n, const struct vrrp_nl_address *a)
 bool vrrp_netlink_is_privileged(struct vrrp_netlink *n);
 /* Checks whether a bridge has a running port. */
 bool vrrp_netlink_has_port(struct vrrp_netlink *n, unsigned bridge);
+/* Returns the index of an interface, or 0 with errno set. Unlike if_nametoindex(), it does not wait for
+ * modprobe if there is no such interface. It does not need the RTNL lock either. */
+unsigned vrrp_interface_index(const char *name);
 /* Finds up to `max` copies of an address on all interfaces. Returns their number, or 0 after an error. */
 size_t vrrp_address_find(const struct vrrp_ip *ip, struct vrrp_nl_address *ret, size_t max);
 

@@ -22,6 +22,7 @@ enum vrrp_notice {
         VRRP_NOTICE_LIST,
         VRRP_NOTICE_SELF,
         VRRP_NOTICE_CONNECTIONS,
+        VRRP_NOTICE_KERNEL,
         VRRP_N_NOTICES,
 };
 enum { VRRP_NOTICE_GAP_US = 10 * 1000 * 1000, VRRP_NOTICE_AGAIN_US = 600 * 1000 * 1000 };

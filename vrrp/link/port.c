@@ -73,18 +73,25 @@ int vrrp_port_new(sd_event *loop, const struct vrrp_port_params *p, void (*befor
         return 0;
 }
 
-void vrrp_port_free(struct vrrp_port *port) {
+int vrrp_port_detach(struct vrrp_port *port) {
+        int fd;
+
         if (!port)
-                return;
+                return -1;
+        fd = port->fd;
         sd_event_source_disable_unref(port->io);
-        closep(&port->fd);
         free(port);
+        return fd;
 }
 
-int vrrp_port_join(struct vrrp_port *port) {
-        if (!port->multicast || port->send_only)
-                return 0;
-        return vrrp_port_rejoin(port->fd, port->family, port->ifindex);
+void vrrp_port_free(struct vrrp_port *port) {
+        int fd = vrrp_port_detach(port);
+
+        closep(&fd);
+}
+
+int vrrp_port_fd(const struct vrrp_port *port) {
+        return port->fd;
 }
 
 int vrrp_port_subscribe(struct vrrp_port *port, uint8_t vrid, vrrp_port_fn *fn, void *userdata) {

@@ -17,8 +17,9 @@ struct vrrp_port_params {
         const char *interface; /* borrowed during the call */
         unsigned ifindex;
         uint8_t family;
-        bool multicast; /* join the multicast group; otherwise unicast only */
-        bool send_only; /* receives nothing; for sending through a virtual MAC's interface */
+        bool multicast;   /* join the multicast group; otherwise unicast only */
+        bool joins_later; /* the caller calls vrrp_port_join(), which can wait for the RTNL lock */
+        bool send_only;   /* receives nothing; for sending through a virtual MAC's interface */
 };
 struct vrrp_port_counters {
         uint64_t received;
@@ -32,10 +33,16 @@ struct vrrp_port;
  * NULL, is called before any input is read (lease rule 14). Returns 0 or a negative errno. */
 int vrrp_port_new(sd_event *loop, const struct vrrp_port_params *p, void (*before_io)(void *userdata),
                   void *userdata, struct vrrp_port **ret);
-void vrrp_port_free(struct vrrp_port *port); /* accepts NULL */
-/* Joins the multicast group again, because a bridge or switch may have dropped the membership while the
- * link was down. Does nothing for unicast. */
-int vrrp_port_join(struct vrrp_port *port);
+/* Frees the port. Closing a multicast socket can wait for the RTNL lock. Accepts NULL. */
+void vrrp_port_free(struct vrrp_port *port);
+/* Frees the port without closing its socket, which it returns. Returns -1 for NULL. */
+int vrrp_port_detach(struct vrrp_port *port);
+int vrrp_port_fd(const struct vrrp_port *port);
+/* Joins the multicast group with a port's socket, unless it has already joined. vrrp_port_rejoin() leaves the
+ * group first, because a bridge or switch may have dropped the membership while the link was down. Both can
+ * wait for the RTNL lock, and may be called from any thread. They return 0 or a negative errno. */
+int vrrp_port_join(int fd, uint8_t family, unsigned ifindex);
+int vrrp_port_rejoin(int fd, uint8_t family, unsigned ifindex);
 
 /* Subscribes to a VRID. Returns -EEXIST if the VRID already has a subscriber. */
 int vrrp_port_subscribe(struct vrrp_port *port, uint8_t vrid, vrrp_port_fn *fn, void *userdata);

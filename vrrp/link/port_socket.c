@@ -90,6 +90,12 @@ static int membership(int fd, uint8_t family, unsigned ifindex, bool join) {
         return r < 0 ? -errno : 0;
 }
 
+int vrrp_port_join(int fd, uint8_t family, unsigned ifindex) {
+        int r = membership(fd, family, ifindex, true);
+
+        return r == -EADDRINUSE ? 0 : r;
+}
+
 int vrrp_port_rejoin(int fd, uint8_t family, unsigned ifindex) {
         membership(fd, family, ifindex, false); /* may fail if the membership was lost with the link */
         return membership(fd, family, ifindex, true);
@@ -127,7 +133,7 @@ static int prepare(int fd, const struct vrrp_port_params *p) {
                 r = set_options(fd, ipv6_send_only, ARRAY_SIZE(ipv6_send_only));
         if (r == 0 && p->multicast)
                 r = multicast_by(fd, p->family, p->ifindex);
-        if (r == 0 && p->multicast && !p->send_only)
+        if (r == 0 && p->multicast && !p->send_only && !p->joins_later)
                 r = membership(fd, p->family, p->ifindex, true);
         /* Discard packets that arrived before the filter was attached, possibly on another interface. */
         while (recv(fd, &waste, sizeof waste, MSG_DONTWAIT) >= 0)

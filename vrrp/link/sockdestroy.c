@@ -1,6 +1,7 @@
 #include "vrrp/link/sockdestroy.h"
 #include "agent/base/util/macros.h"
 #include "vrrp/link/diagmsg.h"
+#include "vrrp/link/thread.h"
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
@@ -34,23 +35,12 @@ struct vrrp_abort {
         size_t n_found;
 };
 
-/* Creates a lock with priority inheritance, so that the real-time event loop never waits for a thread that
- * is not being scheduled. */
-static void init_lock(pthread_mutex_t *lock) {
-        pthread_mutexattr_t attr;
-
-        pthread_mutexattr_init(&attr);
-        pthread_mutexattr_setprotocol(&attr, PTHREAD_PRIO_INHERIT);
-        pthread_mutex_init(lock, &attr);
-        pthread_mutexattr_destroy(&attr);
-}
-
 int vrrp_abort_new(struct vrrp_abort **ret) {
         struct vrrp_abort *a = calloc(1, sizeof *a);
 
         if (!a)
                 return -ENOMEM;
-        init_lock(&a->lock);
+        vrrp_thread_init_lock(&a->lock);
         pthread_cond_init(&a->work, NULL);
         *ret = a;
         return 0;

@@ -16,7 +16,7 @@
  *   5, 8: sending probes   lease_probe.c
  *   6, 7, 9, 10, 14, 15    lease_owner.c
  *   12, 16                 lease_members.c, list.h; publishing a list: agent/state/members/reconcile.h
- *   13                     vrrp/router/guard.h; before each add: vrrp/router/group_address.c
+ *   13                     vrrp/router/guard.h; before each add: vrrp/router/group_change.c
  *   15, each repetition    vrrp/router/group_announce.c
  *
  * The guarantees of docs/lease.md, as the simulations check them:
@@ -185,11 +185,12 @@
  *       VIP first.
  *
  * 13. Guard. A dedicated thread removes the VIP at lease - R, regardless of what the main loop is doing.
- *     Adds and refreshes (every V/3) are issued only before lease - R. The clock is read after every add:
+ *     Adds and refreshes (every second) are issued only before lease - R. The clock is read after each add:
  *     if lease - R has passed, rule 10 applies before any announcement. If the VIP is present when it
  *     should not be (after a suspend, or found by rule 14), the guard removes it immediately. valid_lft is
  *     in whole seconds: with a value of 1 the kernel removed the address after 1.02 to 1.22 s, and with 2
- *     after 2.01 to 2.33 s (Linux 6.18).
+ *     after 2.01 to 2.33 s (Linux 6.18). A refresh waits for the kernel's RTNL lock, so V must be longer
+ *     than that lock is held (vrrp/router/group.h).
  *
  * 14. Gap. A member that wakes up more than A late takes these steps, in this order:
  *     - It checks the lease.

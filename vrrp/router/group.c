@@ -18,19 +18,32 @@ void vrrp_router_notice(struct vrrp_router *r, unsigned kind, const struct vrrp_
         r->ops.notice(r->userdata, text);
 }
 
+static bool state_waits_for_kernel(const struct vrrp_router *r) {
+        if (r->state != VRRP_ACTIVE && r->next_state != VRRP_ACTIVE)
+                return false;
+        return vrrp_router_awaits(r, VRRP_CHANGE_CLAIM) || vrrp_router_awaits(r, VRRP_CHANGE_RELEASE);
+}
+
 void vrrp_router_set_state(struct vrrp_router *r, enum vrrp_state to, const char *reason) {
         enum vrrp_state from = r->state;
 
-        if (from == to)
+        if (to != r->next_state) {
+                r->next_state = to;
+                snprintf(r->next_reason, sizeof r->next_reason, "%s",
+                         r->why[0] ? r->why
+                         : reason  ? reason
+                                   : "");
+                r->why[0] = '\0';
+                r->active = to == VRRP_ACTIVE ? r->self : (struct vrrp_ip){ 0 };
+                r->active_id = to == VRRP_ACTIVE ? r->p.member : 0;
+        }
+        if (from == to || state_waits_for_kernel(r))
                 return;
         r->state = to;
         r->since_us = vrrp_now_us();
-        r->active = to == VRRP_ACTIVE ? r->self : (struct vrrp_ip){ 0 };
-        r->active_id = to == VRRP_ACTIVE ? r->p.member : 0;
         vrrp_notice_reset(&r->notices);
         if (r->ops.state_changed)
-                r->ops.state_changed(r->userdata, from, to, r->why[0] ? r->why : reason ? reason : "");
-        r->why[0] = '\0';
+                r->ops.state_changed(r->userdata, from, to, r->next_reason);
 }
 
 enum vrrp_class vrrp_router_class(const struct vrrp_router *r) {
@@ -65,7 +78,7 @@ void vrrp_router_schedule(struct vrrp_router *r) {
 
         next = r->refresh_us < next ? r->refresh_us : next;
         next = r->announce.due_us < next ? r->announce.due_us : next;
-        next = r->self_until_us < next ? r->self_until_us : next;
+        next = r->self_until_us < next && !r->self_scan_due ? r->self_until_us : next;
         if (next == r->next_us)
                 return;
         r->next_us = next;
@@ -79,8 +92,10 @@ void vrrp_router_due(struct vrrp_router *r) {
                 vrrp_router_refresh(r);
         if (r->announce.due_us <= vrrp_now_us())
                 vrrp_router_announce_due(r);
-        if (r->self_until_us <= vrrp_now_us())
+        if (r->self_until_us <= vrrp_now_us() && !r->self_scan_due) {
+                r->self_scan_due = true;
                 vrrp_link_scan(r->link);
+        }
         vrrp_router_schedule(r);
 }
 
@@ -93,10 +108,8 @@ void vrrp_router_late(struct vrrp_router *r, uint64_t late_us) {
 }
 
 void vrrp_router_suspended(struct vrrp_router *r) {
-        int k = vrrp_router_release(r);
-
-        vrrp_router_notice(r, VRRP_NOTICE_LATE, &r->self, "the machine was suspended%s",
-                           k < 0 ? "; failed to remove the VIP after resuming" : "");
+        vrrp_router_release(r);
+        vrrp_router_notice(r, VRRP_NOTICE_LATE, &r->self, "the machine was suspended");
 }
 
 static bool vips_ok(const struct vrrp_router_params *p) {
@@ -122,18 +135,6 @@ static bool parameters_ok(const struct vrrp_router_params *p) {
                (!p->keep || p->election == VRRP_ELECTION_PRIORITY) && p->interval_us >= INTERVAL_MIN_US &&
                p->interval_us <= VRRP_INTERVAL_MAX_US && p->interval_us % INTERVAL_STEP_US == 0 &&
                p->interface && strlen(p->interface) < IF_NAMESIZE && vips_ok(p) && transport_ok(p);
-}
-
-static int flush_all(const struct vrrp_router_params *p, unsigned *ret_removed) {
-        unsigned removed;
-        int k = 0;
-
-        *ret_removed = 0;
-        for (size_t i = 0; i < p->n_vips && k >= 0; i++) {
-                k = vrrp_address_flush(&p->vips[i], p->interface, &removed);
-                *ret_removed += removed;
-        }
-        return k;
 }
 
 static void find_shortest(struct vrrp_host *h) {
@@ -172,18 +173,6 @@ static void delist(struct vrrp_host *h, struct vrrp_router *r) {
         find_shortest(h);
 }
 
-/* Installs the filter for Accept_Mode false, before the VIP can be added. */
-static int deny_packets(struct vrrp_router *r) {
-        char table[64];
-
-        if (r->p.accept)
-                return 0;
-        snprintf(table, sizeof table, "triarch_%s_%u_%s%d", r->link->name, r->p.vrid,
-                 r->p.transport == VRRP_TRANSPORT_SEALED ? "sealed" : "ip",
-                 r->p.vips[0].family == AF_INET6 ? 6 : 4);
-        return vrrp_accept_deny(table, r->p.vips, r->p.n_vips, &r->accept);
-}
-
 DEFINE_CLEANUP(struct vrrp_router *, vrrp_router_free)
 
 static struct vrrp_router *allocate(struct vrrp_host *h, const struct vrrp_router_params *p,
@@ -196,7 +185,6 @@ static struct vrrp_router *allocate(struct vrrp_host *h, const struct vrrp_route
         r->p = *p;
         r->p.group = p->group ? p->group : p->vrid;
         r->p.version = p->version ? p->version : 3;
-        r->p.valid_lft_s = p->valid_lft_s ? p->valid_lft_s : 2;
         if (p->transport == VRRP_TRANSPORT_IP)
                 r->p.sealed = NULL;
         r->ops = *ops;
@@ -212,13 +200,10 @@ static struct vrrp_router *allocate(struct vrrp_host *h, const struct vrrp_route
 int vrrp_router_new(struct vrrp_host *h, const struct vrrp_router_params *p,
                     const struct vrrp_router_ops *ops, void *userdata, struct vrrp_router **ret) {
         CLEANUP(vrrp_router_freep) struct vrrp_router *r = NULL;
-        unsigned removed = 0;
         int k;
 
         if (!parameters_ok(p))
                 return -EINVAL;
-        if (!p->keep && (k = flush_all(p, &removed)) < 0)
-                return k;
         if (!(r = allocate(h, p, ops, userdata)))
                 return -ENOMEM;
         if ((k = vrrp_link_get(h, p->interface, &r->link)) < 0)
@@ -226,20 +211,9 @@ int vrrp_router_new(struct vrrp_host *h, const struct vrrp_router_params *p,
         r->p.interface = r->link->name;
         r->carrier = r->link;
         r->link->refs++;
-        r->link_up = r->link->now.running;
-        if ((k = r->election->init(r)) < 0 || (k = enlist(h, r)) < 0 || (k = deny_packets(r)) < 0)
+        if ((k = vrrp_router_change_init(r)) < 0 || (k = r->election->init(r)) < 0 || (k = enlist(h, r)) < 0)
                 return k;
-        if (removed > 0)
-                vrrp_link_scan(r->link); /* the cached addresses are out of date */
-        if (r->link->now.ifindex == 0)
-                return -ENODEV;
-        if ((k = vrrp_router_open(r)) < 0)
-                return k;
-        r->ready = true;
-        if (removed > 0)
-                vrrp_router_notice(r, VRRP_NOTICE_FOREIGN, &p->vips[0], "removed a stale VIP from %s",
-                                   r->link->name);
-        vrrp_router_find_theirs(r);
+        vrrp_router_open(r);
         *ret = TAKE_PTR(r);
         return 0;
 }
@@ -285,7 +259,7 @@ int vrrp_router_give_up(struct vrrp_router *r, uint64_t succ, const char *reason
         int k;
 
         vrrp_host_wake(r->host);
-        if (r->state != VRRP_ACTIVE)
+        if (r->next_state != VRRP_ACTIVE)
                 return -EPERM;
         snprintf(r->why, sizeof r->why, "%s", reason ? reason : "");
         k = r->election->give_up(r, succ, reason);
@@ -327,10 +301,23 @@ void vrrp_router_status(const struct vrrp_router *r, struct vrrp_router_status *
                 .active_id = r->active_id,
                 .since_us = r->since_us,
                 .n_peers = r->n_peers,
+                .late_removals = r->host->late_removals,
                 .counters = r->counters,
         };
         memcpy(ret->peers, r->peers, sizeof ret->peers);
         r->election->status(r, ret);
+}
+
+struct remains {
+        struct vrrp_guard_slot *guard;
+        struct vrrp_accept *accept;
+};
+
+static void free_remains(void *data) {
+        struct remains *m = data;
+
+        vrrp_guard_slot_free(m->guard);
+        vrrp_accept_free(m->accept);
 }
 
 void vrrp_router_free(struct vrrp_router *r) {
@@ -338,14 +325,15 @@ void vrrp_router_free(struct vrrp_router *r) {
                 return;
         if (r->started)
                 vrrp_router_stop(r);
+        if (r->change.job.busy || r->setup.job.busy)
+                vrrp_queue_settle(r->host->queue);
         delist(r->host, r);
         vrrp_router_close(r);
-        vrrp_guard_slot_free(r->guard);
-        vrrp_accept_free(r->accept);
-        if (r->carrier && r->carrier != r->link)
-                vrrp_vmac_delete(&r->vmac);
+        vrrp_queue_post(r->host->queue, free_remains, &(struct remains){ r->guard, r->accept },
+                        sizeof(struct remains));
         vrrp_link_put(r->carrier);
         vrrp_link_put(r->link);
+        free(r->change.requests);
         free(r->lease);
         explicit_bzero(&r->p.password, sizeof r->p.password);
         free(r);

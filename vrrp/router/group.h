@@ -1,6 +1,7 @@
 /* A virtual router (group) on one interface. It connects an election (protocol/fsm.h: RFC 9568;
  * protocol/lease.h: the majority lease), a transport (ip: protocol 112; sealed: sealed.h) and the kernel's
- * addresses (link/netlink.h, link/arp.h, link/nd.h). It never blocks, and needs CAP_NET_RAW and
+ * addresses (link/netlink.h, link/arp.h, link/nd.h). It never waits for the kernel, whose
+ * work goes through the host's queue (link/queue.h), and it needs CAP_NET_RAW and
  * CAP_NET_ADMIN. All functions must be called from the thread of the host's event loop. Times are
  * microseconds of vrrp_now_us(). */
 #ifndef VRRP_ROUTER_GROUP_H
@@ -15,6 +16,9 @@
 enum vrrp_transport { VRRP_TRANSPORT_IP, VRRP_TRANSPORT_SEALED };
 enum vrrp_election { VRRP_ELECTION_PRIORITY, VRRP_ELECTION_MAJORITY };
 enum { VRRP_MAX_VIPS = 32, VRRP_MAX_MEMBERS = 16 };
+/* The kernel removes a VIP that is not refreshed within its lifetime. A refresh needs the RTNL lock, so the
+ * VIPs outlast a lock that is held for the difference of these two times. */
+enum { VRRP_LIFETIME_S = 6, VRRP_REFRESH_US = 1000000 };
 
 struct vrrp_router_params {
         uint8_t vrid, priority; /* 1..255; priority 255 (address owner) only with election priority */
@@ -39,7 +43,6 @@ struct vrrp_router_params {
         struct vrrp_list list;      /* majority: the newest list on disk */
         bool witness;               /* majority: votes, but never holds the VIPs */
         uint32_t removal_us;        /* majority: R; 0: the minimum */
-        unsigned valid_lft_s;       /* lifetime of the VIPs in the kernel; 0 means 2 */
         /* For election priority only: another VRRP program on this host, which is about to stop, may hold
          * the VIPs. They are kept, with any prefix length. If all are present, this router is active from
          * its first start. */
@@ -48,10 +51,11 @@ struct vrrp_router_params {
 };
 
 /* Callbacks to the owner of the router; each may be NULL. They are called from the event loop and from
- * start, stop, set_class, give_up, standby, list and free, after the actions have been performed. They
+ * start, stop, set_class, give_up, standby, list and free. They
  * must not block, free the router, or call it except to read its status. Strings and lists are valid only
  * during the call. */
 struct vrrp_router_ops {
+        /* A change to or from VRRP_ACTIVE is reported when the kernel has added or removed the VIPs. */
         void (*state_changed)(void *userdata, enum vrrp_state from, enum vrrp_state to, const char *reason);
         void (*link_changed)(void *userdata, bool up);
         /* Reports a warning, such as a rejected packet, another host that claims the VIP, or a restored
@@ -62,6 +66,8 @@ struct vrrp_router_ops {
         int (*store_list)(void *userdata, const struct vrrp_list *list);
         /* Reports that the result of vrrp_router_interface() may have changed. */
         void (*interface_changed)(void *userdata);
+        /* Reports, once, that vrrp_router_opened() has a result. */
+        void (*opened)(void *userdata);
 };
 
 struct vrrp_peer { /* ip: any sender of advertisements; sealed: every other listed member */
@@ -91,6 +97,9 @@ struct vrrp_router_status {
         uint64_t gen;        /* generation of the adopted list */
         unsigned n_members, majority;
         uint64_t guard_fired; /* removals by the guard thread */
+        /* Removals that waited for the kernel until after the end of the lease, of all routers of the host.
+         */
+        uint64_t late_removals;
         struct vrrp_lease_counters lease;
         struct vrrp_counters {
                 uint64_t sent, received, claims, releases, garp_sent, refreshes;
@@ -102,20 +111,23 @@ struct vrrp_router_status {
 
 struct vrrp_interface;
 struct vrrp_router;
-/* Creates a router without starting it. It first removes stale VIPs (unless `keep` is set), then opens its
- * sockets. The caller owns *ret. Errors:
- * - -ENODEV: the interface does not exist.
+/* Creates a router without starting it, and begins to open it: it removes stale VIPs (unless `keep` is set),
+ * then opens its sockets. The caller owns *ret. Errors:
  * - -EINVAL: a parameter is out of range.
- * - -EPERM: CAP_NET_RAW or CAP_NET_ADMIN is missing.
- * - -EOPNOTSUPP: accept is false and the kernel has no nftables (link/accept.h).
  * - -EEXIST: the host already has a router with that VRID and family on the interface. */
 int vrrp_router_new(struct vrrp_host *h, const struct vrrp_router_params *p,
                     const struct vrrp_router_ops *ops, void *userdata, struct vrrp_router **ret);
+/* Returns 0 if a new router is open. Until then, it may only be freed. Errors:
+ * - -EINPROGRESS: ops->opened has not been called yet. All other errors are final.
+ * - -ENODEV: the interface does not exist.
+ * - -EPERM: CAP_NET_RAW or CAP_NET_ADMIN is missing.
+ * - -EOPNOTSUPP: accept is false and the kernel has no nftables (link/accept.h). */
+int vrrp_router_opened(const struct vrrp_router *r);
 /* Starts the router as Backup, now or as soon as the link is up and has its primary address. The router
  * handles the loss and return of both. */
 void vrrp_router_start(struct vrrp_router *r);
-/* Stops the router. An active router gives up the VIPs and names the best known successor. The VIPs have
- * been removed when this returns; the sockets stay open. */
+/* Stops the router. An active router gives up the VIPs and names the best known successor. Both are done
+ * when the host's queue has settled; the sockets stay open. */
 void vrrp_router_stop(struct vrrp_router *r);
 /* Sets the node's class. An active router that becomes failed immediately gives up the VIPs to a better
  * node (ip: by advertising priority 0). */
@@ -144,7 +156,7 @@ const struct vrrp_interface *vrrp_router_interface(const struct vrrp_router *r);
 /* Returns true if something on this machine keeps the router from holding its VIPs, or a witness from
  * voting. Writes the cause and the remedy, or "". */
 bool vrrp_router_obstacle(const struct vrrp_router *r, char *out, size_t size);
-/* Stops and frees the router. Accepts NULL. */
+/* Stops and frees the router. Waits for the kernel, unless the router has failed to open. Accepts NULL. */
 void vrrp_router_free(struct vrrp_router *r);
 
 #endif

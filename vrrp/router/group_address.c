@@ -70,13 +70,9 @@ void vrrp_router_find_theirs(struct vrrp_router *r) {
         }
 }
 
-/* Returns the time of the next refresh. The VIPs expire unless they are refreshed, which happens twice per
- * lifetime, or three times with a lease (lease rule 13). All routers do it in the same wake-up. */
-static uint64_t next_refresh_us(const struct vrrp_router *r) {
-        uint64_t gap =
-                r->p.valid_lft_s * UINT64_C(1000000) / (r->p.election == VRRP_ELECTION_MAJORITY ? 3 : 2);
-
-        return (vrrp_now_us() / gap + 1) * gap;
+/* Returns the time of the next refresh (lease rule 13). All routers do it in the same wake-up. */
+static uint64_t next_refresh_us(void) {
+        return (vrrp_now_us() / VRRP_REFRESH_US + 1) * VRRP_REFRESH_US;
 }
 
 /* Checks whether adding the VIP would take over another program's address, or duplicate it on the virtual
@@ -114,26 +110,6 @@ bool vrrp_router_may_try(struct vrrp_router *r) {
         return !r->refused;
 }
 
-/* Adds one VIP, and reads the clock before each add (lease rule 13). Refuses one of the host's own
- * addresses, which would otherwise get a limited lifetime. */
-static int add(struct vrrp_router *r, size_t i) {
-        const struct vrrp_ip *vip = &r->p.vips[i];
-
-        if (is_taken(r, i))
-                return -EADDRINUSE;
-        return vrrp_now_us() < r->until_us ? vrrp_link_add(r->carrier, vip, r->p.valid_lft_s) : -ETIME;
-}
-
-static int add_all(struct vrrp_router *r) {
-        int error = 0, k;
-
-        for (size_t i = 0; i < r->p.n_vips; i++)
-                if ((k = add(r, i)) < 0 && error == 0)
-                        error = k;
-        r->refresh_us = next_refresh_us(r);
-        return error;
-}
-
 /* Logs, only once, a failure to abort the connections of a VIP that was lost earlier. */
 static void warn_abort_failure(struct vrrp_router *r) {
         struct vrrp_abort_counters c;
@@ -148,67 +124,77 @@ static void warn_abort_failure(struct vrrp_router *r) {
                            strerror(-c.error));
 }
 
-void vrrp_router_ipv6(struct vrrp_router *r, bool on) {
-        if (r->carrier == r->link || r->p.vips[0].family != AF_INET6 || r->ipv6 == on)
-                return;
-        r->ipv6 = on;
-        (void)vrrp_vmac_ipv6(&r->vmac, on); /* a failure was already logged at creation */
-}
-
-int vrrp_router_claim(struct vrrp_router *r) {
-        int error;
-
+void vrrp_router_claim(struct vrrp_router *r) {
         warn_abort_failure(r);
-        vrrp_router_ipv6(r, true);
         r->counters.claims++;
-        r->owns = true;
+        r->owns = r->had_vips = true;
         vrrp_router_silence(r);
         for (size_t i = 0; i < r->p.n_vips; i++)
                 vrrp_abort_cancel(r->host->abort, &r->p.vips[i]);
-        if ((error = add_all(r)) == 0)
-                r->refusals = 0;
-        return error;
+        r->refresh_us = next_refresh_us();
+        vrrp_router_change(r, VRRP_CHANGE_CLAIM);
 }
 
-static int delete_one(struct vrrp_router *r, const struct vrrp_ip *vip, uint8_t prefix) {
-        int k = vrrp_link_delete(r->carrier, vip, prefix);
-
-        if (k < 0)
-                vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, vip, "failed to remove the VIP %s from %s: %s",
-                                   vrrp_ip_text(vip).v, r->carrier->name, strerror(-k));
-        return k;
-}
-
-/* Deletes one VIP. The host address is deleted regardless of the cached state. Copies with other prefix
- * lengths are deleted if the last scan found them, unless the VIP is marked in `theirs`. */
-static int delete_all(struct vrrp_router *r, size_t i) {
-        const struct vrrp_interface *now = &r->carrier->now;
-        const struct vrrp_ip *vip = &r->p.vips[i];
-        int error = is_taken(r, i) ? 0 : delete_one(r, vip, vrrp_ip_bits(vip)), k;
-
-        for (size_t n = now->n_addresses; n-- > 0 && !r->theirs[i];)
-                if (vrrp_ip_equal(&now->addresses[n].address, vip) &&
-                    (k = delete_one(r, vip, now->addresses[n].prefix)) < 0)
-                        error = k;
-        return error;
-}
-
-int vrrp_router_release(struct vrrp_router *r) {
-        int error = 0, k;
-
+void vrrp_router_release(struct vrrp_router *r) {
         r->counters.releases += r->owns;
         r->p.keep = r->p.keep && !r->owns;
+        r->owns = false;
         vrrp_router_silence(r);
         if (!r->refused) /* keep the backoff timer, or there would be no retry */
                 r->refresh_us = VRRP_NEVER;
+        vrrp_router_change(r, VRRP_CHANGE_RELEASE);
+}
+
+void vrrp_router_refresh(struct vrrp_router *r) {
+        r->refresh_us = VRRP_NEVER;
+        r->election->again(r);
+        if (!r->owns)
+                return;
+        r->counters.refreshes++;
+        r->refresh_us = next_refresh_us();
+        vrrp_router_change(r, VRRP_CHANGE_REFRESH);
+}
+
+/* ---- the requests of a change ---- */
+
+static void plan(struct vrrp_router *r, struct vrrp_request q) {
+        struct vrrp_change *c = &r->change;
+
+        if (c->n < c->size)
+                c->requests[c->n++] = q;
+        else
+                c->incomplete = true;
+}
+
+/* Refuses to add one of the host's own addresses, which would otherwise get a limited lifetime. */
+static void plan_add(struct vrrp_router *r, size_t i, enum vrrp_purpose purpose) {
+        plan(r, (struct vrrp_request){ .address = r->p.vips[i],
+                                       .prefix = vrrp_ip_bits(&r->p.vips[i]),
+                                       .add = true,
+                                       .purpose = purpose,
+                                       .result = is_taken(r, i) ? -EADDRINUSE : 0 });
+}
+
+static void plan_delete(struct vrrp_router *r, size_t i, uint8_t prefix, enum vrrp_purpose purpose) {
+        plan(r, (struct vrrp_request){ .address = r->p.vips[i], .prefix = prefix, .purpose = purpose });
+}
+
+/* The host addresses are deleted regardless of the cached state. Copies with other prefix lengths are deleted
+ * if the last scan found them, unless the VIP is marked in `theirs`. */
+static void plan_release(struct vrrp_router *r) {
+        const struct vrrp_interface *now = &r->carrier->now;
+
         for (size_t i = 0; i < r->p.n_vips; i++)
-                if ((k = delete_all(r, i)) < 0)
-                        error = k;
-        vrrp_router_ipv6(r, false);
-        for (size_t i = 0; r->owns && i < r->p.n_vips; i++)
-                vrrp_abort_sockets(r->host->abort, &r->p.vips[i]);
-        r->owns = false;
-        return error;
+                if (!is_taken(r, i))
+                        plan_delete(r, i, vrrp_ip_bits(&r->p.vips[i]), VRRP_FOR_ELECTION);
+        for (size_t i = 0; i < r->p.n_vips; i++)
+                for (size_t n = now->n_addresses; n-- > 0 && !r->theirs[i];) {
+                        const struct vrrp_found *f = &now->addresses[n];
+
+                        if (vrrp_ip_equal(&f->address, &r->p.vips[i]) &&
+                            f->prefix != vrrp_ip_bits(&f->address))
+                                plan_delete(r, i, f->prefix, VRRP_FOR_ELECTION);
+                }
 }
 
 /* Checks whether another program's address must stay. It must if it was there before the router started,
@@ -226,7 +212,7 @@ static bool must_stay(const struct vrrp_router *r, size_t i, const struct vrrp_f
 /* Removes copies of the VIP that another program added, either with another prefix length or while this
  * router does not hold the VIP. With `keep`, the other program's address stays while both programs run;
  * the code that stops the other program removes it. */
-static void remove_foreign(struct vrrp_router *r, size_t i) {
+static void plan_foreign(struct vrrp_router *r, size_t i) {
         const struct vrrp_interface *now = &r->carrier->now;
         const struct vrrp_ip *vip = &r->p.vips[i];
 
@@ -241,68 +227,57 @@ static void remove_foreign(struct vrrp_router *r, size_t i) {
                         warn_foreign_address(r, r->carrier, &f);
                         continue;
                 }
+                if (r->change.n + 2 * r->p.n_vips < r->change.size) /* leave room to restore the VIPs */
+                        plan_delete(r, i, f.prefix, VRRP_FOR_FOREIGN);
+                else
+                        r->change.incomplete = true;
+        }
+}
+
+/* Restores a missing or unusable VIP. */
+static void plan_restore(struct vrrp_router *r, size_t i) {
+        const struct vrrp_ip *vip = &r->p.vips[i];
+        const struct vrrp_found *f = vrrp_interface_find(&r->carrier->now, vip, vrrp_ip_bits(vip));
+
+        if (!f) {
+                plan_add(r, i, VRRP_FOR_MISSING);
+        } else if (f->unusable) {
+                plan_delete(r, i, f->prefix, VRRP_FOR_UNUSABLE);
+                plan_add(r, i, VRRP_FOR_UNUSABLE);
+        }
+}
+
+void vrrp_router_plan(struct vrrp_router *r) {
+        const enum vrrp_change_kind kind = r->change.kind;
+
+        if (kind == VRRP_CHANGE_RELEASE)
+                plan_release(r);
+        for (size_t i = 0; kind == VRRP_CHANGE_REPAIR && i < r->p.n_vips; i++)
+                plan_foreign(r, i);
+        for (size_t i = 0; kind != VRRP_CHANGE_RELEASE && r->owns && i < r->p.n_vips; i++)
+                if (kind == VRRP_CHANGE_REPAIR)
+                        plan_restore(r, i);
+                else
+                        plan_add(r, i, VRRP_FOR_ELECTION);
+}
+
+void vrrp_router_log_request(struct vrrp_router *r, const struct vrrp_request *q) {
+        const struct vrrp_ip *vip = &q->address;
+        const char *interface = r->change.link->name;
+
+        if (!q->add && q->result < 0) {
+                vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, vip, "failed to remove the VIP %s from %s: %s",
+                                   vrrp_ip_text(vip).v, interface, strerror(-q->result));
+        } else if (q->purpose == VRRP_FOR_FOREIGN) {
                 vrrp_router_notice(
                         r, VRRP_NOTICE_FOREIGN, vip,
                         "removed the VIP %s, which was added to %s outside of triarch with prefix length /%u",
-                        vrrp_ip_text(vip).v, r->carrier->name, f.prefix);
-                delete_one(r, vip, f.prefix);
+                        vrrp_ip_text(vip).v, interface, q->prefix);
+        } else if (q->add && q->result == 0 && q->purpose != VRRP_FOR_ELECTION) {
+                r->counters.address_repaired++;
+                vrrp_router_notice(r, VRRP_NOTICE_REPAIRED, vip, "restored the VIP %s, which was %s %s",
+                                   vrrp_ip_text(vip).v,
+                                   q->purpose == VRRP_FOR_UNUSABLE ? "unusable on" : "missing from",
+                                   interface);
         }
-}
-
-/* Restores a missing or unusable VIP. Returns 1 if it was restored, 0 if it was present, or a negative
- * errno. */
-static int restore(struct vrrp_router *r, size_t i) {
-        const struct vrrp_ip *vip = &r->p.vips[i];
-        const struct vrrp_found *f = vrrp_interface_find(&r->carrier->now, vip, vrrp_ip_bits(vip));
-        bool unusable = f && f->unusable;
-        int k;
-
-        if (f && !unusable)
-                return 0;
-        if (unusable)
-                delete_one(r, vip, vrrp_ip_bits(vip));
-        if ((k = add(r, i)) < 0)
-                return k;
-        r->counters.address_repaired++;
-        vrrp_router_notice(r, VRRP_NOTICE_REPAIRED, vip, "restored the VIP %s, which was %s %s",
-                           vrrp_ip_text(vip).v, unusable ? "unusable on" : "missing from", r->carrier->name);
-        return 1;
-}
-
-static void handle_add_error(struct vrrp_router *r, int error) {
-        if (error == -ETIME)
-                r->election->check(r); /* the lease has expired and gives up the VIP */
-        else if (error < 0)
-                r->election->refused(r, error);
-}
-
-void vrrp_router_repair(struct vrrp_router *r) {
-        int error = 0, added = 0, k;
-
-        for (size_t i = 0; i < r->p.n_vips; i++)
-                remove_foreign(r, i);
-        for (size_t i = 0; r->owns && i < r->p.n_vips; i++) {
-                if ((k = restore(r, i)) < 0)
-                        error = k;
-                added += k > 0;
-        }
-        if (added > 0 && error == 0)
-                r->election->check(r); /* lease rule 13: after every add */
-        if (added > 0 && r->owns)
-                vrrp_router_announce(r);
-        handle_add_error(r, error);
-}
-
-void vrrp_router_refresh(struct vrrp_router *r) {
-        int error;
-
-        r->refresh_us = VRRP_NEVER;
-        r->election->again(r);
-        if (!r->owns)
-                return;
-        r->counters.refreshes++;
-        error = add_all(r);
-        if (error == 0)
-                r->election->check(r);
-        handle_add_error(r, error);
 }

@@ -36,7 +36,7 @@ void vrrp_router_announce(struct vrrp_router *r) {
 void vrrp_router_announce_again(struct vrrp_router *r) {
         uint64_t now = vrrp_now_us();
 
-        if (!r->owns)
+        if (!r->owns || vrrp_router_awaits(r, VRRP_CHANGE_CLAIM)) /* its completion announces the VIPs */
                 return;
         vrrp_announce_again(&r->announce, r->p.n_vips, now);
         if (r->announce.due_us <= now)

@@ -10,19 +10,14 @@ static void advertise(struct vrrp_router *r, uint8_t priority) {
                 vrrp_router_wire_advertise(r, priority);
 }
 
-/* Performs the actions. Returns 0, or the error if the kernel refused a claim. */
-static int perform(struct vrrp_router *r, const struct vrrp_actions *out) {
-        int error = 0;
-
+static void perform(struct vrrp_router *r, const struct vrrp_actions *out) {
         for (size_t i = 0; i < out->n; i++)
                 switch (out->v[i]) {
                 case VRRP_ACT_ADVERTISE:
                         advertise(r, out->prio[i]);
                         break;
                 case VRRP_ACT_CLAIM:
-                        error = vrrp_router_claim(r);
-                        if (error == 0)
-                                vrrp_router_announce(r);
+                        vrrp_router_claim(r);
                         break;
                 case VRRP_ACT_ANNOUNCE:
                         vrrp_router_announce_again(r);
@@ -31,7 +26,6 @@ static int perform(struct vrrp_router *r, const struct vrrp_actions *out) {
                         vrrp_router_release(r);
                         break;
                 }
-        return error;
 }
 
 static uint8_t priority(const struct vrrp_router *r) {
@@ -55,14 +49,26 @@ static void refused(struct vrrp_router *r, int error) {
 
 void vrrp_router_feed(struct vrrp_router *r, struct vrrp_event ev, const char *reason) {
         struct vrrp_actions out;
-        int error;
 
         vrrp_fsm_step(&r->fsm, &ev, &out);
-        error = perform(r, &out);
+        perform(r, &out);
         vrrp_router_set_state(r, r->fsm.state, reason ? reason : out.reason);
+        vrrp_router_schedule(r);
+}
+
+static void added(struct vrrp_router *r, int error) {
+        if (r->owes_advert)
+                advertise(r, r->fsm.prio);
+        if (error == 0)
+                vrrp_router_announce(r);
+        vrrp_router_set_state(r, r->fsm.state, NULL);
         if (error < 0)
                 refused(r, error);
-        vrrp_router_schedule(r);
+}
+
+static void removed(struct vrrp_router *r, int error) {
+        (void)error; /* it has been logged, and the next scan repeats the removal */
+        vrrp_router_set_state(r, r->fsm.state, NULL);
 }
 
 static void feed(struct vrrp_router *r, enum vrrp_ev type, const char *reason) {

@@ -44,25 +44,6 @@ static int init(struct vrrp_router *r) {
         return vrrp_guard_slot_new(h->guard, r->p.vips, r->p.n_vips, &r->guard);
 }
 
-/* The queue of events to feed to the lease next: the kernel's replies to its requests, and a list that
- * needs no storing. One step causes at most one event of each type. */
-struct answers {
-        size_t n;
-        struct vrrp_lease_event v[4];
-};
-
-static void answer(struct answers *a, struct vrrp_lease_event ev) {
-        if (a->n < ARRAY_SIZE(a->v))
-                a->v[a->n++] = ev;
-}
-
-static struct vrrp_lease_event next_answer(struct answers *a) {
-        struct vrrp_lease_event ev = a->v[0];
-
-        memmove(&a->v[0], &a->v[1], --a->n * sizeof a->v[0]);
-        return ev;
-}
-
 /* Updates the guard (lease rule 13). It is armed before a VIP can be on the interface, and disarmed only
  * after all VIPs are removed. */
 static void guard(struct vrrp_router *r) {
@@ -70,53 +51,39 @@ static void guard(struct vrrp_router *r) {
         vrrp_guard_set(r->guard, r->carrier->now.ifindex, r->until_us);
 }
 
-static void add(struct vrrp_router *r, struct answers *a) {
-        int error = vrrp_router_claim(r);
-
-        answer(a, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_ADDED, .error = error });
-        if (error == 0 || error == -ETIME)
-                return;
-        vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, &r->p.vips[0], "failed to add the VIP: %s",
-                           strerror(-error));
-        r->add_error = error; /* ADDED makes the lease give up; the backoff then delays the next candidacy */
-}
-
-static void remove_all(struct vrrp_router *r, struct answers *a) {
-        if (vrrp_router_release(r) == 0)
-                answer(a, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_REMOVED });
-        else
-                r->refresh_us = vrrp_now_us() + REMOVE_AGAIN_US;
-}
-
-static void store(struct vrrp_router *r, const struct vrrp_list *list, struct answers *a) {
+/* Returns true if the list counts as stored already, because the caller does not persist lists. */
+static bool store(struct vrrp_router *r, const struct vrrp_list *list) {
         int k = r->ops.store_list ? r->ops.store_list(r->userdata, list) : 0;
 
         if (k < 0)
                 vrrp_router_notice(r, VRRP_NOTICE_LIST, &r->self, "failed to store the member list: %s",
                                    strerror(-k));
-        else if (!r->ops.store_list) /* the caller does not persist lists */
-                answer(a, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_LIST, .list = list });
+        return !r->ops.store_list;
 }
 
-static void perform(struct vrrp_router *r, const struct vrrp_lease_actions *out, struct answers *a) {
+/* Performs the actions. Returns a list that the lease can adopt now, or NULL. */
+static const struct vrrp_list *perform(struct vrrp_router *r, const struct vrrp_lease_actions *out) {
+        const struct vrrp_list *stored = NULL;
+
         for (size_t i = 0; i < out->n; i++)
                 switch (out->v[i].what) {
                 case VRRP_LEASE_SEND:
                         vrrp_router_sealed_lease(r, out->v[i].dst, &out->v[i].msg);
                         break;
                 case VRRP_LEASE_ADD:
-                        add(r, a);
+                        vrrp_router_claim(r);
                         break;
                 case VRRP_LEASE_REMOVE:
-                        remove_all(r, a);
+                        vrrp_router_release(r);
                         break;
                 case VRRP_LEASE_ANNOUNCE:
                         vrrp_router_announce(r);
                         break;
                 case VRRP_LEASE_STORE:
-                        store(r, out->list, a);
+                        stored = store(r, out->list) ? out->list : NULL;
                         break;
                 }
+        return stored;
 }
 
 static enum vrrp_state state_of(const struct vrrp_router *r) {
@@ -136,28 +103,19 @@ static void list_changed(struct vrrp_router *r, uint64_t gen) {
                                    "failed to open sockets for the new members: %s", strerror(-k));
 }
 
-/* Feeds one event to the lease, followed by all events that result from it. */
+/* Feeds one event to the lease, and performs the actions. */
 static void feed(struct vrrp_router *r, struct vrrp_lease_event ev) {
-        enum vrrp_lease_state was = r->lease->state;
-        struct answers a = { 1, { ev } };
-        const char *reason = NULL;
+        const enum vrrp_lease_state was = r->lease->state;
+        const uint64_t gen = r->lease->p.list.gen;
+        const struct vrrp_list *stored;
+        struct vrrp_lease_actions out;
+        const char *reason;
 
-        while (a.n > 0) {
-                struct vrrp_lease_event one = next_answer(&a);
-                uint64_t gen = r->lease->p.list.gen;
-                struct vrrp_lease_actions out;
-
-                if (one.now_us == 0)
-                        one.now_us = vrrp_now_us(); /* lease rule 13: read after the kernel's reply */
-                vrrp_lease_step(r->lease, &one, &out);
-                reason = reason ? reason : out.reason;
-                if (r->lease->guard_us != VRRP_NEVER)
-                        guard(r);
-                perform(r, &out, &a);
-                if (r->lease->guard_us == VRRP_NEVER)
-                        guard(r);
-                list_changed(r, gen);
-        }
+        vrrp_lease_step(r->lease, &ev, &out);
+        reason = out.reason;
+        guard(r);
+        stored = perform(r, &out);
+        list_changed(r, gen);
         /* The reason reported for becoming Active is the reason for becoming a Candidate. */
         if (was == VRRP_LEASE_BACKUP && r->lease->state != VRRP_LEASE_BACKUP)
                 r->stood_for = reason;
@@ -166,6 +124,8 @@ static void feed(struct vrrp_router *r, struct vrrp_lease_event ev) {
         r->active_id = r->lease->active_id;
         vrrp_router_set_state(r, state_of(r), reason ? reason : ev.reason);
         vrrp_router_schedule(r);
+        if (stored)
+                vrrp_router_lease_list(r, stored);
 }
 
 static void feed_rank(struct vrrp_router *r, const char *reason) {
@@ -182,20 +142,12 @@ static void back_off(struct vrrp_router *r) {
         feed_rank(r, "failed to add the VIP");
 }
 
-static void feed_with_backoff(struct vrrp_router *r, struct vrrp_lease_event ev) {
-        feed(r, ev);
-        if (r->add_error == 0)
-                return;
-        r->add_error = 0;
-        back_off(r);
-}
-
 static void feed_type(struct vrrp_router *r, enum vrrp_lease_ev type, bool on, const char *reason) {
-        feed_with_backoff(r, (struct vrrp_lease_event){ .type = type,
-                                                        .now_us = vrrp_now_us(),
-                                                        .boot = vrrp_sealed_boot(r->p.sealed),
-                                                        .on = on,
-                                                        .reason = reason });
+        feed(r, (struct vrrp_lease_event){ .type = type,
+                                           .now_us = vrrp_now_us(),
+                                           .boot = vrrp_sealed_boot(r->p.sealed),
+                                           .on = on,
+                                           .reason = reason });
 }
 
 static void start(struct vrrp_router *r) {
@@ -244,13 +196,57 @@ static void rank(struct vrrp_router *r, bool give_up, const char *reason) {
 
 static int give_up(struct vrrp_router *r, uint64_t succ, const char *reason) {
         (void)reason;
-        feed_with_backoff(r, (struct vrrp_lease_event){
-                                     .type = VRRP_LEASE_EV_GIVE_UP, .now_us = vrrp_now_us(), .succ = succ });
+        feed(r, (struct vrrp_lease_event){
+                        .type = VRRP_LEASE_EV_GIVE_UP, .now_us = vrrp_now_us(), .succ = succ });
         return 0;
 }
 
 static void standby(struct vrrp_router *r) {
         feed_type(r, VRRP_LEASE_EV_STANDBY, r->standby, NULL);
+}
+
+/* The clock is read after the kernel's reply (lease rule 13). */
+static void added(struct vrrp_router *r, int error) {
+        const bool was_refused = error < 0 && error != -ETIME;
+
+        if (was_refused)
+                vrrp_router_notice(r, VRRP_NOTICE_ADDRESS, &r->p.vips[0], "failed to add the VIP: %s",
+                                   strerror(-error));
+        feed(r, (struct vrrp_lease_event){
+                        .type = VRRP_LEASE_EV_ADDED, .now_us = vrrp_now_us(), .error = error });
+        if (was_refused)
+                back_off(r); /* the lease has given up; this delays the next candidacy */
+}
+
+/* Checks whether the VIP outlasted the lease because the kernel was slow. An agent that asked too late is
+ * another case (vrrp_router_late()). */
+static bool removal_was_late(const struct vrrp_router *r, uint64_t waited_us) {
+        const struct vrrp_lease *l = r->lease;
+        const uint64_t cleared_us = vrrp_guard_cleared_us(r->guard);
+        const bool guard_was_in_time = cleared_us >= l->guard_us && cleared_us <= l->lease_us;
+
+        if (l->state != VRRP_LEASE_LEAVING || l->p.list.n == 1 || guard_was_in_time)
+                return false;
+        return r->change.finished_us > l->lease_us && waited_us > l->p.removal_us;
+}
+
+static void removed(struct vrrp_router *r, int error) {
+        const uint64_t waited_us = r->change.finished_us - r->change.asked_us[VRRP_CHANGE_RELEASE];
+        const uint64_t late_us =
+                removal_was_late(r, waited_us) ? r->change.finished_us - r->lease->lease_us : 0;
+
+        if (r->lease->removing && error < 0)
+                r->refresh_us = vrrp_now_us() + REMOVE_AGAIN_US;
+        feed_type(r, r->lease->removing && error == 0 ? VRRP_LEASE_EV_REMOVED : VRRP_LEASE_EV_TIMER, false,
+                  NULL);
+        if (late_us == 0 || error < 0)
+                return;
+        r->host->late_removals++;
+        vrrp_router_notice(
+                r, VRRP_NOTICE_KERNEL, &r->self,
+                "the kernel took %llu ms to remove the VIP, so this node kept it for %llu ms after its "
+                "lease had expired. " VRRP_RTNL_CAUSE,
+                (unsigned long long)waited_us / 1000, (unsigned long long)late_us / 1000);
 }
 
 static void refused(struct vrrp_router *r, int error) {
@@ -261,10 +257,8 @@ static void refused(struct vrrp_router *r, int error) {
 }
 
 static void again(struct vrrp_router *r) {
-        if (r->lease->removing && vrrp_router_release(r) == 0)
-                feed_type(r, VRRP_LEASE_EV_REMOVED, false, NULL);
-        else if (r->lease->removing)
-                r->refresh_us = vrrp_now_us() + REMOVE_AGAIN_US;
+        if (r->lease->removing)
+                vrrp_router_release(r);
         if (vrrp_router_may_try(r))
                 feed_rank(r, NULL);
 }
@@ -311,13 +305,12 @@ const struct vrrp_election_ops vrrp_election_by_majority = VRRP_ELECTION_OPS;
 
 void vrrp_router_lease_message(struct vrrp_router *r, const struct vrrp_lease_msg *m, uint64_t now_us) {
         r->counters.received++;
-        feed_with_backoff(
-                r, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_MESSAGE, .now_us = now_us, .msg = m });
+        feed(r, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_MESSAGE, .now_us = now_us, .msg = m });
 }
 
 void vrrp_router_lease_list(struct vrrp_router *r, const struct vrrp_list *list) {
-        feed_with_backoff(r, (struct vrrp_lease_event){
-                                     .type = VRRP_LEASE_EV_LIST, .now_us = vrrp_now_us(), .list = list });
+        feed(r,
+             (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_LIST, .now_us = vrrp_now_us(), .list = list });
 }
 
 void vrrp_router_lease_lost(struct vrrp_router *r, bool any) {

@@ -73,6 +73,10 @@ static const char *why_unusable(const struct vrrp_router *r, const struct vrrp_i
         return NULL;
 }
 
+bool vrrp_router_can_use_link(const struct vrrp_router *r) {
+        return !why_unusable(r, &r->link->now);
+}
+
 /* Checks whether the grace period for a missing node IP is still running. A network manager that
  * reconfigures the interface removes all addresses and adds them again. If that takes too long, a lease
  * expires by itself. With election priority, the other routers wait for three intervals. */
@@ -85,104 +89,25 @@ static bool in_grace_period(struct vrrp_router *r) {
         return now < r->self_until_us;
 }
 
-/* Leaves the election and removes the VIPs. Returns 0, or a negative errno if one may remain. */
-static int leave(struct vrrp_router *r, const char *reason) {
-        int k;
-
+/* Leaves the election, and requests the removal of the VIPs. */
+static void leave(struct vrrp_router *r, const char *reason) {
         r->usable = false;
         r->self_until_us = VRRP_NEVER;
         if (r->started)
                 r->election->link(r, false, reason);
-        k = vrrp_router_release(r);
+        vrrp_router_release(r);
         vrrp_router_schedule(r);
-        return k;
 }
 
-bool vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now) {
+void vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now) {
         const char *reason = r->usable ? why_unusable(r, now) : NULL;
 
+        r->self_scan_due = false;
         if (reason == no_address && in_grace_period(r))
-                return false;
-        r->self_until_us = VRRP_NEVER;
-        if (!reason)
-                return false;
-        leave(r, reason);
-        return true;
-}
-
-static int open_carrier(struct vrrp_router *r) {
-        struct vrrp_link *carrier;
-        int k;
-
-        if (!r->p.virtual_mac)
-                return 0;
-        k = vrrp_vmac_create(r->link->now.ifindex, r->p.vips[0].family, r->p.vrid, &r->vmac);
-        if (k == -ELOOP) {
-                vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->p.vips[0],
-                                   "cannot use a virtual MAC, because %s is itself a macvlan. The VIP uses "
-                                   "the MAC address of the interface",
-                                   r->link->name);
-                return 0;
-        }
-        if (k < 0 || (k = vrrp_link_get(r->host, r->vmac.name, &carrier)) < 0)
-                return k;
-        if (r->vmac.ra_error < 0)
-                vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->p.vips[0],
-                                   "failed to write the IPv6 settings of %s: %s. It accepts router "
-                                   "advertisements, and accepts IPv6 packets even on a backup",
-                                   r->vmac.name, strerror(-r->vmac.ra_error));
-        vrrp_link_put(r->carrier);
-        r->carrier = carrier;
-        r->ipv6 = false;
-        return 0;
-}
-
-int vrrp_router_open(struct vrrp_router *r) {
-        int k;
-
-        if ((k = open_carrier(r)) < 0 ||
-            (k = r->p.transport == VRRP_TRANSPORT_SEALED ? vrrp_router_sealed_open(r)
-                                                         : vrrp_router_wire_open(r)) < 0 ||
-            (k = vrrp_link_watch(r->carrier, &r->p.vips[0], r->p.n_vips)) < 0) {
-                vrrp_router_close(r);
-                return k;
-        }
-        r->open = true;
-        r->self = vrrp_router_self(r, &r->link->now);
-        r->usable = !why_unusable(r, &r->link->now);
-        return 0;
-}
-
-void vrrp_router_close(struct vrrp_router *r) {
-        r->open = r->usable = false;
-        if (r->p.transport == VRRP_TRANSPORT_SEALED)
-                vrrp_router_sealed_close(r);
-        else
-                vrrp_router_wire_close(r);
-        if (r->carrier != r->link && r->link) {
-                vrrp_vmac_delete(&r->vmac);
-                vrrp_link_put(r->carrier);
-                r->carrier = r->link;
-                r->carrier->refs++;
-        }
-}
-
-static void enter(struct vrrp_router *r) {
-        int k = r->open ? 0 : vrrp_router_open(r);
-
-        if (k >= 0 && r->p.sealed)
-                k = vrrp_router_sealed_members(r);
-        r->open_error = k;
-        if (k < 0) {
-                r->usable = false;
-                vrrp_router_notice(r, VRRP_NOTICE_SOCKET, &r->self, "failed to open sockets on %s: %s",
-                                   r->link->name, strerror(-k));
                 return;
-        }
-        r->self = vrrp_router_self(r, &r->link->now);
-        r->usable = !why_unusable(r, &r->link->now);
-        if (r->usable && r->started)
-                r->election->link(r, true, "the link is usable again");
+        r->self_until_us = VRRP_NEVER;
+        if (reason)
+                leave(r, reason);
 }
 
 /* Switches to a new primary address without giving up the role. The VIP is a host address (/32) and does
@@ -203,21 +128,16 @@ static void follow_self(struct vrrp_router *r) {
 /* Restores the virtual MAC's interface, which triarch manages just like the VIPs on it. */
 static void repair_carrier(struct vrrp_router *r) {
         static const char removed[] = "the virtual MAC interface was removed";
-        int k;
 
         if (r->carrier == r->link || !r->open || !r->link->now.running || r->carrier->now.running)
                 return;
         if (r->carrier->now.ifindex > 0) {
-                k = vrrp_vmac_up(&r->vmac);
-                vrrp_router_notice(r, VRRP_NOTICE_REPAIRED, &r->p.vips[0],
-                                   "%s was set down outside of triarch; %s%s", r->vmac.name,
-                                   k < 0 ? "failed to bring it up again: " : "it is up again",
-                                   k < 0 ? strerror(-k) : "");
+                vrrp_router_vmac_up(r);
                 return; /* the link event that follows restores the VIPs */
         }
         leave(r, removed);
         vrrp_router_close(r);
-        enter(r);
+        vrrp_router_enter(r);
 }
 
 static void report_link(struct vrrp_router *r) {
@@ -231,9 +151,12 @@ static void report_link(struct vrrp_router *r) {
 }
 
 void vrrp_router_scanned(struct vrrp_router *r, struct vrrp_link *l, int error) {
-        if (error < 0 && !r->ready) /* vrrp_router_new() reports the error */
+        vrrp_router_continue_opening(r, l, error);
+        if (!r->ready)
                 return;
         if (error < 0) {
+                if (r->self_scan_due) /* the node IP has not been seen again */
+                        vrrp_router_leave_if_unusable(r, &r->link->now);
                 vrrp_router_notice(r, VRRP_NOTICE_NETLINK, &r->self,
                                    "failed to read the state of interface %s: %s", l->name, strerror(-error));
                 return;
@@ -241,15 +164,15 @@ void vrrp_router_scanned(struct vrrp_router *r, struct vrrp_link *l, int error) 
         if (l == r->link) {
                 report_link(r);
                 if (r->carrier != l && r->open && r->carrier->now.mtu < l->now.mtu)
-                        (void)vrrp_vmac_mtu(&r->vmac, l->now.mtu); /* a smaller MTU works too */
+                        vrrp_router_vmac_mtu(r, l->now.mtu);
                 follow_self(r);
-                if (!r->usable && r->ready && l->now.running)
-                        enter(r);
+                if (!r->usable && l->now.running)
+                        vrrp_router_enter(r);
         }
         if (l == r->carrier)
                 repair_carrier(r);
         if (l == r->carrier && l->now.ifindex > 0) {
-                vrrp_router_repair(r);
+                vrrp_router_change(r, VRRP_CHANGE_REPAIR);
                 if (memcmp(r->mac, l->now.mac, sizeof r->mac) != 0)
                         vrrp_router_announce_again(r);
         }
@@ -269,25 +192,33 @@ static void replace_link(struct vrrp_router *r, struct vrrp_link *to) {
         r->refusals = 0;
 }
 
-static void move(struct vrrp_router *r, const char *name) {
+/* The guard and the retries know only one interface, so the router stays until the VIPs are gone. */
+void vrrp_router_continue_move(struct vrrp_router *r) {
         struct vrrp_link *to;
+        int k;
 
-        /* The guard and the retries know only one interface, so stay until the VIPs are gone. */
-        if (leave(r, "the node IP moved to another interface") < 0)
+        if (!*r->move_to || r->opening != VRRP_OPENING_NONE || vrrp_router_awaits(r, VRRP_CHANGE_RELEASE))
                 return;
-        if (vrrp_link_get(r->host, name, &to) < 0)
+        k = vrrp_link_get(r->host, r->move_to, &to);
+        r->move_to[0] = '\0';
+        if (k < 0)
                 return;
         replace_link(r, to);
         r->election->again(r); /* ends a backoff that the old interface caused */
-        vrrp_router_scanned(r, to, 0);
+        vrrp_link_scan(to);
 }
 
 void vrrp_router_set_interface(struct vrrp_router *r, const char *name) {
+        const bool moving = *r->move_to != '\0';
+
         vrrp_host_wake(r->host);
-        if (strcmp(r->link->name, name) != 0)
-                move(r, name);
-        else if (!r->usable && r->open_error < 0 && r->link->now.running)
-                enter(r);
+        if (moving || strcmp(r->link->name, name) != 0) {
+                snprintf(r->move_to, sizeof r->move_to, "%s", name);
+                if (!moving)
+                        leave(r, "the node IP moved to another interface");
+        } else if (!r->usable && r->open_error < 0 && r->link->now.running) {
+                vrrp_router_enter(r);
+        }
 }
 
 const struct vrrp_interface *vrrp_router_interface(const struct vrrp_router *r) {

@@ -76,7 +76,7 @@ static void explain_sockets(const struct vrrp_router *r, char *out, size_t size)
 static void explain_vips(const struct vrrp_router *r, char *out, size_t size) {
         if (r->p.witness)
                 return;
-        if (!r->host->privileged)
+        if (!r->privileged)
                 text_append(out, size, "the agent may not add addresses to %s. Give it CAP_NET_ADMIN",
                             r->link->name);
         else if (vrrp_router_is_taken(r))
@@ -96,6 +96,8 @@ bool vrrp_router_obstacle(const struct vrrp_router *r, char *out, size_t size) {
         };
 
         *out = '\0';
+        if (*r->move_to || !r->link->scanned) /* nothing is known about its new interface yet */
+                return false;
         for (size_t i = 0; i < ARRAY_SIZE(explain) && !*out; i++)
                 explain[i](r, out, size);
         return *out != '\0';

@@ -1,6 +1,7 @@
 /* The router's internals. They are shared only by group.c (life cycle), group_fsm.c and group_lease.c
- * (elections), group_wire.c and group_sealed.c (transports), group_address.c (VIPs), group_announce.c
- * (announcements), group_link.c and group_obstacle.c (interface), and the host's files (see host_priv.h). */
+ * (elections), group_wire.c and group_sealed.c (transports), group_address.c and group_change.c (VIPs),
+ * group_announce.c (announcements), group_open.c, group_link.c and group_obstacle.c (interface), and the
+ * host's files (see host_priv.h). */
 #ifndef VRRP_ROUTER_GROUP_PRIV_H
 #define VRRP_ROUTER_GROUP_PRIV_H
 
@@ -18,6 +19,10 @@
 #include "vrrp/router/group.h"
 #include "vrrp/router/host_priv.h"
 
+#include <stdatomic.h>
+
+#define VRRP_RTNL_CAUSE "Its RTNL lock was probably held, for example to delete the interfaces of pods"
+
 /* The operations of an election. Each may change the router's state and perform actions. Only init can
  * fail. */
 struct vrrp_election_ops {
@@ -33,6 +38,8 @@ struct vrrp_election_ops {
                      const char *reason); /* class, refused or standby changed */
         int (*give_up)(struct vrrp_router *r, uint64_t succ, const char *reason);
         void (*standby)(struct vrrp_router *r);
+        void (*added)(struct vrrp_router *r, int error);   /* the result of vrrp_router_claim() */
+        void (*removed)(struct vrrp_router *r, int error); /* the result of vrrp_router_release() */
         void (*refused)(struct vrrp_router *r, int error); /* the kernel refused a VIP outside of a claim */
         void (*again)(struct vrrp_router *r);              /* retries the operation that the kernel refused */
         void (*status)(const struct vrrp_router *r, struct vrrp_router_status *ret);
@@ -44,10 +51,66 @@ struct vrrp_election_ops {
         {                                                                                                    \
                 .init = init, .start = start, .stop = stop, .link = link_changed, .timer = timer,            \
                 .check = check, .gap = gap, .restart = restart, .rank = rank, .give_up = give_up,            \
-                .standby = standby, .refused = refused, .again = again, .status = status,                    \
-                .deadline = deadline,                                                                        \
+                .standby = standby, .added = added, .removed = removed, .refused = refused, .again = again,  \
+                .status = status, .deadline = deadline,                                                      \
         }
 extern const struct vrrp_election_ops vrrp_election_by_priority, vrrp_election_by_majority;
+
+/* One address to add or to delete. */
+struct vrrp_request {
+        struct vrrp_ip address;
+        uint8_t prefix;
+        bool add;
+        enum vrrp_purpose {
+                VRRP_FOR_ELECTION,
+                VRRP_FOR_FOREIGN,
+                VRRP_FOR_MISSING,
+                VRRP_FOR_UNUSABLE
+        } purpose;
+        int result; /* 0 or a negative errno; a request that is planned with an error is not sent */
+};
+
+/* In the order of their urgency. */
+enum vrrp_change_kind {
+        VRRP_CHANGE_RELEASE,
+        VRRP_CHANGE_CLAIM,
+        VRRP_CHANGE_REPAIR,
+        VRRP_CHANGE_REFRESH,
+        VRRP_CHANGE_KINDS
+};
+struct vrrp_change {
+        bool wanted[VRRP_CHANGE_KINDS]; /* not yet submitted */
+        uint64_t asked_us[VRRP_CHANGE_KINDS];
+        atomic_bool canceled; /* a release is wanted, so the job skips its remaining adds */
+        /* the current job; the loop writes none of this while it is busy */
+        struct vrrp_job job;
+        enum vrrp_change_kind kind;
+        struct vrrp_link *link; /* a reference */
+        unsigned ifindex;
+        struct vrrp_vmac vmac;
+        bool switches_ipv6;
+        struct vrrp_request *requests; /* owned */
+        size_t n, size;
+        bool incomplete; /* some removals did not fit */
+        uint64_t finished_us;
+};
+
+/* What an attempt to open the router waits for. */
+enum vrrp_opening {
+        VRRP_OPENING_NONE,
+        VRRP_OPENING_PREPARE, /* a new router: the removal of stale VIPs, and the packet filter */
+        VRRP_OPENING_LINK,    /* a new router: the scan of its interface */
+        VRRP_OPENING_CREATE,  /* the multicast group, and the virtual MAC's interface */
+        VRRP_OPENING_CARRIER, /* the scan of the latter */
+};
+struct vrrp_setup { /* the job of group_open.c */
+        struct vrrp_job job;
+        unsigned ifindex;
+        int port_fd; /* -1: no multicast */
+        struct vrrp_vmac vmac;
+        unsigned removed; /* stale VIPs */
+        int error;
+};
 
 struct vrrp_router {
         struct vrrp_router *next; /* in the host's list */
@@ -64,7 +127,9 @@ struct vrrp_router {
 
         enum vrrp_class class;
         bool started, standby;
-        enum vrrp_state state; /* as last reported by state_changed */
+        enum vrrp_state state;      /* as last reported by state_changed */
+        enum vrrp_state next_state; /* differs from `state` while the kernel adds or removes the VIPs */
+        char next_reason[128];
         uint64_t since_us;
         const char *stood_for; /* majority: why it became a Candidate; static text */
         char why[128];         /* the caller's reason for the next state change, or "" */
@@ -74,19 +139,27 @@ struct vrrp_router {
         struct vrrp_link *link;    /* the link of p.interface */
         struct vrrp_link *carrier; /* has the VIPs: `link`, or the virtual MAC's interface */
         struct vrrp_vmac vmac;
-        bool ipv6;                    /* IPv6 is enabled on the virtual MAC's interface */
-        struct vrrp_ip self;          /* node IP; none: the interface has none */
-        uint64_t self_until_us;       /* deadline for a missing node IP to return; else VRRP_NEVER */
-        bool ready, open;             /* fully created; sockets are open */
-        int open_error;               /* of the last attempt to reopen them */
+        bool owes_advert;       /* an advertisement waits for `ipv6` */
+        bool ipv6;              /* IPv6 is enabled on the virtual MAC's interface */
+        struct vrrp_ip self;    /* node IP; none: the interface has none */
+        uint64_t self_until_us; /* deadline for a missing node IP to return; else VRRP_NEVER */
+        bool self_scan_due;     /* it has passed, and a scan will tell whether the node IP is back */
+        bool ready, open;       /* fully created; sockets are open */
+        bool subscribed;        /* to the sealed transport */
+        bool privileged;        /* may add addresses */
+        enum vrrp_opening opening;
+        struct vrrp_setup setup;
+        int open_error;               /* of the last attempt to open them */
+        char move_to[IF_NAMESIZE];    /* the next interface, while the VIPs are being removed; or "" */
         bool usable;                  /* open, link running, and has a node IP */
         uint8_t mac[6];               /* as last announced */
         bool link_up;                 /* as last reported by link_changed */
         struct vrrp_port *port, *out; /* ip: the port of `link`; the port for sending. NULL: not open */
 
-        bool owns;                     /* the election wants the VIPs on the interface */
-        uint64_t until_us;             /* deadline for adding and announcing them (lease rules 13 and 15) */
-        int add_error;                 /* majority: error of a refused claim, not yet handled */
+        bool owns;     /* the election wants the VIPs on the interface */
+        bool had_vips; /* it has wanted them since the last removal */
+        struct vrrp_change change;
+        _Atomic uint64_t until_us;     /* deadline for adding and announcing them (lease rules 13 and 15) */
         bool refused;                  /* the kernel refused a VIP, so the router is backing off */
         unsigned refusals;             /* consecutive refusals */
         bool theirs[VRRP_MAX_VIPS];    /* another program added it before the router started; it stays */
@@ -103,7 +176,8 @@ struct vrrp_router {
 };
 
 /* group.c */
-/* Sets the state, and calls state_changed if it is different. */
+/* Sets the state, and calls state_changed if it is different. A change to or from VRRP_ACTIVE waits for a
+ * pending claim or release, so call it again when that has completed. */
 void vrrp_router_set_state(struct vrrp_router *r, enum vrrp_state to, const char *reason);
 /* Returns the effective class, which is also failed if the kernel refused a VIP or the router is in
  * standby. */
@@ -141,14 +215,14 @@ void vrrp_router_sealed_lease(struct vrrp_router *r, uint64_t dst, const struct 
 void vrrp_router_drain(struct vrrp_router *r);
 
 /* group_address.c */
-/* Adds all VIPs to the interface. Returns 0, or the first error as a negative errno (-ETIME: until_us has
- * passed). */
-int vrrp_router_claim(struct vrrp_router *r);
-/* Removes all VIPs, except those marked in `theirs`. Returns 0, or a negative errno if the kernel refused. */
-int vrrp_router_release(struct vrrp_router *r);
-/* Enables or disables IPv6 on the virtual MAC's interface. Only the active router enables it. */
-void vrrp_router_ipv6(struct vrrp_router *r, bool on);
-bool vrrp_router_present(const struct vrrp_router *r);     /* all VIPs are present */
+/* Requests that all VIPs are added. The election's `added` gets the first error (-ETIME: until_us has
+ * passed), unless a release is requested first. */
+void vrrp_router_claim(struct vrrp_router *r);
+/* Requests that all VIPs are removed, except those marked in `theirs`. The election's `removed` follows. */
+void vrrp_router_release(struct vrrp_router *r);
+void vrrp_router_plan(struct vrrp_router *r); /* fills in the requests for change.kind */
+void vrrp_router_log_request(struct vrrp_router *r, const struct vrrp_request *q); /* and counts a repair */
+bool vrrp_router_present(const struct vrrp_router *r);                             /* all VIPs are present */
 bool vrrp_router_any_present(const struct vrrp_router *r); /* a VIP that triarch added is present */
 bool vrrp_router_given(const struct vrrp_router *r);       /* all are present, with any prefix length */
 void vrrp_router_find_theirs(struct vrrp_router *r);       /* call before the first claim */
@@ -159,8 +233,16 @@ bool vrrp_router_is_taken(const struct vrrp_router *r);
  * because every attempt by a better node takes the VIP away from its current owner. */
 uint64_t vrrp_router_refused_until(struct vrrp_router *r);
 bool vrrp_router_may_try(struct vrrp_router *r); /* after the backoff; false if a retry is pointless */
-void vrrp_router_repair(struct vrrp_router *r);  /* makes the interface match the election's result */
 void vrrp_router_refresh(struct vrrp_router *r);
+
+/* group_change.c */
+int vrrp_router_change_init(struct vrrp_router *r); /* -ENOMEM */
+/* Requests a change. A repair makes the interface match the election's result. */
+void vrrp_router_change(struct vrrp_router *r, enum vrrp_change_kind kind);
+bool vrrp_router_awaits(const struct vrrp_router *r, enum vrrp_change_kind kind);
+/* Checks whether IPv6 has yet to be enabled or disabled on the virtual MAC's interface. Only the active
+ * router enables it. */
+bool vrrp_router_switches_ipv6(const struct vrrp_router *r, bool on);
 
 /* group_announce.c */
 void vrrp_router_announce(struct vrrp_router *r);       /* starts a burst after the VIPs were added */
@@ -169,10 +251,21 @@ void vrrp_router_announce_due(struct vrrp_router *r);
 void vrrp_router_silence(struct vrrp_router *r);
 void vrrp_router_neighbour(struct vrrp_router *r, const struct vrrp_neighbour *seen);
 
-/* group_link.c */
-int vrrp_router_open(struct vrrp_router *r); /* opens the sockets of r->link */
+/* group_open.c */
+void vrrp_router_open(struct vrrp_router *r); /* begins the first attempt */
+/* Begins another attempt, after which the router takes part in the election if its link is usable. */
+void vrrp_router_enter(struct vrrp_router *r);
+void vrrp_router_continue_opening(struct vrrp_router *r, const struct vrrp_link *l,
+                                  int error); /* l was scanned */
 void vrrp_router_close(struct vrrp_router *r);
-bool vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now);
+void vrrp_router_vmac_up(struct vrrp_router *r);
+void vrrp_router_vmac_mtu(struct vrrp_router *r, uint32_t mtu);
+
+/* group_link.c */
+bool vrrp_router_can_use_link(const struct vrrp_router *r);
+void vrrp_router_leave_if_unusable(struct vrrp_router *r, const struct vrrp_interface *now);
+/* Switches to the interface move_to, if there is one and nothing uses the old interface any more. */
+void vrrp_router_continue_move(struct vrrp_router *r);
 /* Handles a scan of l, which is r->link or r->carrier. `error` is 0 if the scan succeeded. */
 void vrrp_router_scanned(struct vrrp_router *r, struct vrrp_link *l, int error);
 /* Checks whether the source address must be link-local. */

@@ -50,8 +50,11 @@ void vrrp_router_wire_advertise(struct vrrp_router *r, uint8_t priority) {
         put_addresses(&pdu, r->p.vips, r->p.n_vips);
         if (!r->out)
                 return;
-        if (r->fsm.state == VRRP_ACTIVE)
-                vrrp_router_ipv6(r, true); /* the first advertisement is sent before the VIPs are added */
+        /* The virtual MAC's interface cannot send before the claim has enabled IPv6 on it. */
+        r->owes_advert =
+                r->fsm.state == VRRP_ACTIVE && r->out != r->port && vrrp_router_switches_ipv6(r, true);
+        if (r->owes_advert)
+                return;
         if (r->p.n_peers == 0)
                 send_to(r, &pdu, &group);
         for (size_t i = 0; i < r->p.n_peers; i++)

@@ -2,13 +2,10 @@
 #include "agent/base/util/macros.h"
 #include "vrrp/link/clock.h"
 #include "vrrp/link/netlink.h"
+#include "vrrp/link/thread.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <linux/futex.h>
-#include <pthread.h>
-#include <sched.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -28,16 +25,14 @@ struct vrrp_guard_slot {
         size_t n, place;
         struct vrrp_ip vips[VIPS];
         atomic_uint ifindex;
-        atomic_uint_fast64_t until_us, fired;
+        atomic_uint_fast64_t until_us, fired, cleared_us;
         /* used only by the thread */
         uint64_t done_us, again_us, gap_us; /* the deadline that was handled; next retry; retry interval */
 };
 
 struct vrrp_guard {
-        pthread_t thread;
+        struct vrrp_thread thread;
         struct vrrp_netlink netlink;
-        struct sched_param sched;
-        int policy;
         atomic_bool stop;
         _Atomic uint32_t wake_seq; /* the futex; changes when the thread must check the slots again */
         atomic_uint_fast64_t sleeps_until_us;
@@ -95,6 +90,8 @@ static uint64_t check_slot(struct vrrp_guard *g, struct vrrp_guard_slot *s) {
                 return s->again_us;
         }
         remove_all(g, s);
+        if (s->gap_us == AGAIN_MIN_US)
+                atomic_store(&s->cleared_us, vrrp_now_us());
         s->again_us = vrrp_now_us() + s->gap_us;
         s->gap_us = s->gap_us < AGAIN_MAX_US ? 2 * s->gap_us : s->gap_us;
         return s->again_us;
@@ -114,11 +111,9 @@ static uint64_t pass(struct vrrp_guard *g) {
         return first;
 }
 
-static void *run(void *arg) {
+static void run(void *arg) {
         struct vrrp_guard *g = arg;
 
-        if (g->policy == SCHED_RR || g->policy == SCHED_FIFO)
-                sched_setscheduler(0, SCHED_RR, &g->sched); /* if this is not permitted, keep the policy */
         while (!atomic_load(&g->stop)) {
                 uint32_t wake_seq = atomic_load(&g->wake_seq);
                 uint64_t first = pass(g);
@@ -130,32 +125,6 @@ static void *run(void *arg) {
                         sleep_until(g, wake_seq, first);
                 atomic_store(&g->sleeps_until_us, 0);
         }
-        return NULL;
-}
-
-/* Chooses the policy that the thread sets for itself, because it does not inherit a reset-on-fork policy. */
-static void choose_policy(struct vrrp_guard *g) {
-        g->policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
-        if (sched_getparam(0, &g->sched) == 0 && g->sched.sched_priority < sched_get_priority_max(SCHED_RR))
-                g->sched.sched_priority++;
-}
-
-static int start(struct vrrp_guard *g) {
-        sigset_t all, before;
-        pthread_attr_t attr;
-        int r;
-
-        if ((r = pthread_attr_init(&attr)) != 0)
-                return -r;
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before);
-        if ((r = pthread_attr_setstacksize(&attr, STACK > PTHREAD_STACK_MIN ? STACK : PTHREAD_STACK_MIN)) ==
-                    0 &&
-            (r = pthread_create(&g->thread, &attr, run, g)) == 0)
-                pthread_setname_np(g->thread, "triarch-guard");
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
-        pthread_attr_destroy(&attr);
-        return -r;
 }
 
 int vrrp_guard_new(struct vrrp_guard **ret) {
@@ -166,8 +135,10 @@ int vrrp_guard_new(struct vrrp_guard **ret) {
                 return -ENOMEM;
         if ((r = vrrp_netlink_open(&g->netlink)) < 0)
                 return r;
-        choose_policy(g);
-        if ((r = start(g)) < 0) {
+        g->thread = (struct vrrp_thread){
+                .name = "triarch-guard", .stack = STACK, .boost = 1, .run = run, .arg = g
+        };
+        if ((r = vrrp_thread_start(&g->thread)) < 0) {
                 vrrp_netlink_close(&g->netlink);
                 return r;
         }
@@ -180,7 +151,7 @@ void vrrp_guard_free(struct vrrp_guard *g) {
                 return;
         atomic_store(&g->stop, true);
         wake(g);
-        pthread_join(g->thread, NULL);
+        pthread_join(g->thread.id, NULL);
         vrrp_netlink_close(&g->netlink);
         free(g);
 }
@@ -232,4 +203,8 @@ void vrrp_guard_set(struct vrrp_guard_slot *s, unsigned ifindex, uint64_t until_
 
 uint64_t vrrp_guard_fired(const struct vrrp_guard_slot *s) {
         return atomic_load(&s->fired);
+}
+
+uint64_t vrrp_guard_cleared_us(const struct vrrp_guard_slot *s) {
+        return atomic_load(&s->cleared_us);
 }

@@ -18,6 +18,7 @@ void vrrp_guard_free(struct vrrp_guard *g);
 /* Creates a slot with a copy of vips. Returns -ENOSPC if all slots are in use. */
 int vrrp_guard_slot_new(struct vrrp_guard *g, const struct vrrp_ip *vips, size_t n,
                         struct vrrp_guard_slot **ret);
+/* Frees a slot. Blocks while the thread waits for the kernel. Callable from any thread; accepts NULL. */
 void vrrp_guard_slot_free(struct vrrp_guard_slot *s);
 /* Makes the guard remove the VIPs from ifindex when vrrp_now_us() reaches until_us. VRRP_NEVER disarms the
  * slot, and a later time extends the deadline. The thread is woken only if it would sleep too long.
@@ -25,5 +26,7 @@ void vrrp_guard_slot_free(struct vrrp_guard_slot *s);
 void vrrp_guard_set(struct vrrp_guard_slot *s, unsigned ifindex, uint64_t until_us);
 /* Returns how many times the guard had to remove a VIP. */
 uint64_t vrrp_guard_fired(const struct vrrp_guard_slot *s);
+/* Returns when the guard completed its first removal for a deadline that has passed, or 0 if it never did. */
+uint64_t vrrp_guard_cleared_us(const struct vrrp_guard_slot *s);
 
 #endif

@@ -29,9 +29,10 @@ int vrrp_host_new(sd_event *loop, struct vrrp_host **ret) {
                 return -ENOMEM;
         h->loop = sd_event_ref(loop);
         h->suspended_us = vrrp_suspended_us();
-        if ((r = subscribe(h)) < 0 || (r = vrrp_host_timer_new(h)) < 0 || (r = vrrp_abort_new(&h->abort)) < 0)
+        if ((r = subscribe(h)) < 0 || (r = vrrp_host_timer_new(h)) < 0 ||
+            (r = vrrp_abort_new(&h->abort)) < 0 ||
+            (r = vrrp_queue_new(loop, vrrp_host_on_io, h, &h->queue)) < 0)
                 return r;
-        h->privileged = vrrp_netlink_is_privileged(&h->netlink);
         *ret = TAKE_PTR(h);
         return 0;
 }
@@ -39,6 +40,7 @@ int vrrp_host_new(sd_event *loop, struct vrrp_host **ret) {
 void vrrp_host_free(struct vrrp_host *h) {
         if (!h)
                 return;
+        vrrp_queue_free(h->queue); /* first, because its jobs use the rest */
         for (size_t i = 0; i < h->n_sealed; i++)
                 vrrp_sealed_free(h->sealed[i]);
         free(h->sealed);
@@ -53,6 +55,10 @@ void vrrp_host_free(struct vrrp_host *h) {
         sd_event_unref(h->loop);
         free(h->heap);
         free(h);
+}
+
+struct vrrp_queue *vrrp_host_queue(struct vrrp_host *h) {
+        return h->queue;
 }
 
 int vrrp_host_sealed(struct vrrp_host *h, const struct vrrp_sealed_params *p, struct vrrp_keyring *ring,
@@ -95,17 +101,20 @@ static void drain_all(struct vrrp_host *h) {
 /* Performs the steps of lease rule 14, in order. */
 static void woke_late(struct vrrp_host *h, uint64_t late_us) {
         for (struct vrrp_router *r = h->routers; r; r = r->next)
-                vrrp_router_late(r, late_us);
+                if (r->ready)
+                        vrrp_router_late(r, late_us);
         drain_all(h);
         vrrp_link_scan_all(h, true);
         for (struct vrrp_router *r = h->routers; r; r = r->next)
-                r->election->gap(r, late_us);
+                if (r->ready)
+                        r->election->gap(r, late_us);
 }
 
 /* Restarts all routers after a suspend (lease rule 1). */
 static void resumed(struct vrrp_host *h) {
         for (struct vrrp_router *r = h->routers; r; r = r->next)
-                vrrp_router_suspended(r);
+                if (r->ready)
+                        vrrp_router_suspended(r);
         for (size_t i = 0; i < h->n_sealed; i++)
                 vrrp_sealed_restart(h->sealed[i]);
         vrrp_link_scan_all(h, true);

@@ -29,7 +29,12 @@ struct vrrp_link {
         unsigned refs;
         char name[IF_NAMESIZE];
         struct vrrp_interface now;  /* the last scan, plus this process's own changes since then */
-        struct vrrp_interface then; /* the result of a new scan, until it is applied */
+        struct vrrp_interface then; /* the result of a new scan; the thread may write it while `scanning` */
+        struct vrrp_job scan_job;
+        int scan_error;
+        bool scanning;     /* until the result has been applied */
+        bool scanned;      /* `now` is the result of a scan */
+        unsigned changing; /* jobs that add or remove an address, and that `now` does not reflect yet */
         bool rescan, filters_due;
         bool forwards; /* IPv6: the Router flag of announcements */
         struct {
@@ -41,12 +46,12 @@ struct vrrp_link {
 
 struct vrrp_host {
         sd_event *loop;
-        struct vrrp_netlink netlink;
+        struct vrrp_queue *queue;
+        struct vrrp_netlink netlink; /* only for the queue's jobs */
         struct mnl_socket *events;
         sd_event_source *events_io, *timer, *later;
         uint64_t armed_us; /* VRRP_NEVER: the timer is off */
         struct vrrp_link *links;
-        unsigned walking;            /* iterations over `links` in progress; no link is freed meanwhile */
         struct vrrp_router *routers; /* linked by next */
         struct vrrp_router **heap;   /* ordered by next_us, the earliest first */
         size_t n_heap, heap_size;
@@ -56,7 +61,7 @@ struct vrrp_host {
         struct vrrp_guard *guard; /* created with the first router that uses a lease */
         struct vrrp_abort *abort; /* aborts the connections of lost VIPs */
         bool abort_told;
-        bool privileged; /* may add addresses */
+        uint64_t late_removals; /* see struct vrrp_router_status */
         int64_t suspended_us;
         bool waking;
 };
@@ -73,22 +78,20 @@ void vrrp_host_heap_remove(struct vrrp_host *h, struct vrrp_router *r);
 int vrrp_host_timer_new(struct vrrp_host *h);
 
 /* link.c */
-/* Finds a link, or creates and scans it. If the interface does not exist, now.ifindex is 0. */
+/* Finds a link, or creates it. Until a scan has found the interface, now.ifindex is 0. */
 int vrrp_link_get(struct vrrp_host *h, const char *name, struct vrrp_link **ret);
 void vrrp_link_put(struct vrrp_link *l); /* accepts NULL */
-/* Scans the interface, and lets its routers act on the changes. */
+/* Requests a scan of the interface. Its routers act on the changes when the scan has completed. */
 void vrrp_link_scan(struct vrrp_link *l);
 void vrrp_link_scan_all(struct vrrp_host *h, bool all); /* !all: only links that had an event */
 int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *userdata);
-/* Returns the raw socket for protocol 112, and opens it if necessary. */
+/* Returns the raw socket for protocol 112, and opens it if necessary. The caller joins the multicast group.
+ */
 int vrrp_link_port(struct vrrp_link *l, uint8_t family, bool multicast, struct vrrp_port **ret);
 /* Opens the sockets that announce these VIPs and detect other hosts' claims to them. The filter is set in
  * the next iteration of the event loop, because one filter covers the VIPs of all routers. Returns 0 or a
  * negative errno. */
 int vrrp_link_watch(struct vrrp_link *l, const struct vrrp_ip *vips, size_t n);
 int vrrp_link_on_later(sd_event_source *s, void *userdata);
-/* Adds or deletes an address, and updates l->now if the kernel confirms it. Returns 0 or a negative errno. */
-int vrrp_link_add(struct vrrp_link *l, const struct vrrp_ip *a, uint32_t valid_s);
-int vrrp_link_delete(struct vrrp_link *l, const struct vrrp_ip *a, uint8_t prefix);
 
 #endif

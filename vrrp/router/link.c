@@ -9,26 +9,26 @@ static const uint8_t families[VRRP_FAMILIES] = { AF_INET, AF_INET6 };
 static void close_sockets(struct vrrp_link *l) {
         for (unsigned i = 0; i < VRRP_FAMILIES; i++) {
                 l->neighbours[i].io = sd_event_source_disable_unref(l->neighbours[i].io);
-                closep(&l->neighbours[i].fd);
+                vrrp_queue_close(l->host->queue, l->neighbours[i].fd);
                 l->neighbours[i].fd = -1;
                 for (unsigned k = 0; k < 2; k++) {
-                        vrrp_port_free(l->ports[i][k]);
+                        vrrp_queue_close(l->host->queue, vrrp_port_detach(l->ports[i][k]));
                         l->ports[i][k] = NULL;
                 }
         }
 }
 
-DEFINE_CLEANUP(struct vrrp_link *, vrrp_link_put)
+static void scan(void *arg);
+static void scanned(void *arg);
 
 int vrrp_link_get(struct vrrp_host *h, const char *name, struct vrrp_link **ret) {
-        CLEANUP(vrrp_link_putp) struct vrrp_link *l = h->links;
-        int r;
+        struct vrrp_link *l = h->links;
 
-        while (l && (l->refs == 0 || strcmp(l->name, name) != 0))
+        while (l && strcmp(l->name, name) != 0)
                 l = l->next;
         if (l) {
                 l->refs++;
-                *ret = TAKE_PTR(l);
+                *ret = l;
                 return 0;
         }
         if (!(l = calloc(1, sizeof *l)))
@@ -39,36 +39,24 @@ int vrrp_link_get(struct vrrp_host *h, const char *name, struct vrrp_link **ret)
         h->links = l;
         l->neighbours[VRRP_IPV4].fd = l->neighbours[VRRP_IPV6].fd = -1;
         memcpy(l->name, name, strnlen(name, sizeof l->name - 1));
-        if ((r = vrrp_netlink_scan(&h->netlink, l->name, &l->now)) < 0)
-                return r;
-        *ret = TAKE_PTR(l);
+        l->scan_job = (struct vrrp_job){ .work = scan, .done = scanned, .arg = l };
+        *ret = l;
         return 0;
 }
 
-/* Frees unreferenced links. Does nothing during an iteration over the links, which could follow a freed
- * pointer. */
-static void sweep(struct vrrp_host *h) {
-        struct vrrp_link **at = &h->links;
-
-        while (h->walking == 0 && *at) {
-                struct vrrp_link *l = *at;
-
-                if (l->refs > 0) {
-                        at = &l->next;
-                        continue;
-                }
-                *at = l->next;
-                vrrp_interface_done(&l->now);
-                vrrp_interface_done(&l->then);
-                free(l);
-        }
-}
-
 void vrrp_link_put(struct vrrp_link *l) {
+        struct vrrp_link **at;
+
         if (!l || --l->refs > 0)
                 return;
         close_sockets(l);
-        sweep(l->host);
+        at = &l->host->links;
+        while (*at != l)
+                at = &(*at)->next;
+        *at = l->next;
+        vrrp_interface_done(&l->now);
+        vrrp_interface_done(&l->then);
+        free(l);
 }
 
 int vrrp_link_port(struct vrrp_link *l, uint8_t family, bool multicast, struct vrrp_port **ret) {
@@ -78,6 +66,7 @@ int vrrp_link_port(struct vrrp_link *l, uint8_t family, bool multicast, struct v
                 .ifindex = l->now.ifindex,
                 .family = family,
                 .multicast = multicast,
+                .joins_later = true,
         };
         int r = *port ? 0 : vrrp_port_new(l->host->loop, &p, vrrp_host_on_io, l->host, port);
 
@@ -162,35 +151,23 @@ int vrrp_link_watch(struct vrrp_link *l, const struct vrrp_ip *vips, size_t n) {
         return r;
 }
 
-int vrrp_link_add(struct vrrp_link *l, const struct vrrp_ip *a, uint32_t valid_s) {
-        struct vrrp_nl_address request = { l->now.ifindex, *a, vrrp_ip_bits(a), valid_s };
-        int r = vrrp_netlink_add(&l->host->netlink, &request);
-
-        if (r == 0)
-                vrrp_interface_put(&l->now, a, request.prefix);
-        return r;
-}
-
-int vrrp_link_delete(struct vrrp_link *l, const struct vrrp_ip *a, uint8_t prefix) {
-        struct vrrp_nl_address request = { l->now.ifindex, *a, prefix, 0 };
-        int r = l->now.ifindex ? vrrp_netlink_delete(&l->host->netlink, &request) : 0;
-
-        if (r == -EADDRNOTAVAIL || r == -ENODEV) /* already gone */
-                r = 0;
-        if (r == 0)
-                vrrp_interface_drop(&l->now, a, prefix);
-        return r;
-}
-
 /* Makes the routers leave that can no longer use the link. They do so while l->now still describes the old
- * interface, so that a resignation may still be sent. Returns true if any router left. */
-static bool leave_all(struct vrrp_link *l) {
-        bool left = false;
-
+ * interface, so that a resignation may still be sent. */
+static void leave_all(struct vrrp_link *l) {
         for (struct vrrp_router *r = l->host->routers; r; r = r->next)
                 if (r->link == l)
-                        left |= vrrp_router_leave_if_unusable(r, &l->then);
-        return left;
+                        vrrp_router_leave_if_unusable(r, &l->then);
+}
+
+/* Checks whether a removal is pending that must still find the old interface in l->now, for example after a
+ * rename. */
+static bool removal_needs_old_state(const struct vrrp_link *l) {
+        if (l->then.ifindex == l->now.ifindex)
+                return false;
+        for (const struct vrrp_router *r = l->host->routers; r; r = r->next)
+                if (r->link == l && vrrp_router_awaits(r, VRRP_CHANGE_RELEASE))
+                        return true;
+        return false;
 }
 
 /* Closes the sockets of an interface that is gone. The routers open new ones as soon as its replacement is
@@ -200,6 +177,18 @@ static void close_all(struct vrrp_link *l) {
                 if (r->link == l && r->open)
                         vrrp_router_close(r);
         close_sockets(l);
+}
+
+struct membership {
+        int fd;
+        uint8_t family;
+        unsigned ifindex;
+};
+
+static void rejoin(void *data) {
+        const struct membership *m = data;
+
+        (void)vrrp_port_rejoin(m->fd, m->family, m->ifindex);
 }
 
 /* Applies the new scan, and rejoins the multicast groups if necessary. The kernel leaves them when the
@@ -215,39 +204,67 @@ static void adopt(struct vrrp_link *l) {
         l->now = l->then;
         l->then = before; /* the next scan reuses its memory */
         for (unsigned i = 0; i < VRRP_FAMILIES && came && !other; i++)
-                if (l->ports[i][1])
-                        vrrp_port_join(l->ports[i][1]);
+                if (l->ports[i][1]) {
+                        struct membership m = { vrrp_port_fd(l->ports[i][1]), families[i], l->now.ifindex };
+
+                        vrrp_queue_post(l->host->queue, rejoin, &m, sizeof m);
+                }
+        l->scanned = true;
 }
 
-static void scan(struct vrrp_link *l) {
-        struct vrrp_host *h = l->host;
-        int r = vrrp_netlink_scan(&h->netlink, l->name, &l->then);
+static void scan(void *arg) {
+        struct vrrp_link *l = arg;
 
-        l->rescan = false;
-        if (r >= 0 && leave_all(l)) /* scan again, because they removed their VIPs */
-                r = vrrp_netlink_scan(&h->netlink, l->name, &l->then);
-        if (r >= 0)
+        l->scan_error = vrrp_netlink_scan(&l->host->netlink, l->name, &l->then);
+}
+
+static void apply_scan(struct vrrp_link *l) {
+        const int error = l->scan_error;
+
+        if (error == 0) {
+                leave_all(l);
+                if (removal_needs_old_state(l)) {
+                        l->rescan = true;
+                        return;
+                }
                 adopt(l);
-        for (struct vrrp_router *o = h->routers; o; o = o->next)
-                if (o->link == l || o->carrier == l)
-                        vrrp_router_scanned(o, l, r);
+        }
+        for (struct vrrp_router *r = l->host->routers; r; r = r->next)
+                if (r->link == l || r->carrier == l)
+                        vrrp_router_scanned(r, l, error);
+}
+
+static void scanned(void *arg) {
+        struct vrrp_link *l = arg;
+
+        apply_scan(l);
+        l->scanning = false;
+        if (l->rescan && l->refs > 1)
+                vrrp_link_scan(l);
+        vrrp_link_put(l);
 }
 
 void vrrp_link_scan(struct vrrp_link *l) {
-        l->host->walking++;
-        if (l->refs > 0)
-                scan(l);
-        l->host->walking--;
-        sweep(l->host);
+        l->rescan = l->scanning;
+        if (l->scanning)
+                return;
+        l->scanning = true;
+        l->refs++;
+        vrrp_queue_submit(l->host->queue, &l->scan_job);
 }
 
 void vrrp_link_scan_all(struct vrrp_host *h, bool all) {
-        h->walking++;
         for (struct vrrp_link *l = h->links; l; l = l->next)
-                if (l->refs > 0 && (all || l->rescan))
-                        scan(l);
-        h->walking--;
-        sweep(h);
+                if (all || l->rescan)
+                        vrrp_link_scan(l);
+}
+
+/* Checks whether an event may be newer than a job whose result is not yet part of l->now. */
+static bool may_overtake_job(const struct vrrp_link *l, const struct vrrp_nl *m) {
+        if (m->kind == VRRP_NL_LINK)
+                return l->scanning &&
+                       (m->ifindex == l->now.ifindex || strcmp(m->name, l->name) == 0 || l->now.ifindex == 0);
+        return l->scanning || (l->changing > 0 && m->ifindex == l->now.ifindex);
 }
 
 /* Checks whether an event changes the known state. Other events, such as a lifetime refresh, cause no
@@ -275,7 +292,7 @@ static void on_event(const struct vrrp_nl *m, void *userdata) {
         struct vrrp_host *h = userdata;
 
         for (struct vrrp_link *l = h->links; l; l = l->next)
-                l->rescan |= changes_state(l, m);
+                l->rescan |= may_overtake_job(l, m) || changes_state(l, m);
 }
 
 int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *userdata) {

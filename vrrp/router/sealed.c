@@ -1,5 +1,6 @@
 #include "agent/base/util/macros.h"
 #include "vrrp/link/clock.h"
+#include "vrrp/link/netlink.h"
 #include "vrrp/protocol/bytes.h"
 #include "vrrp/router/sealed_priv.h"
 
@@ -43,7 +44,7 @@ int vrrp_sealed_new(sd_event *loop, const struct vrrp_sealed_params *p, struct v
                 return -ENOMEM;
         s->unknown = -ENOTCONN;
         memcpy(s->interface, p->interface, size);
-        if (!(s->ifindex = if_nametoindex(s->interface)))
+        if (!(s->ifindex = vrrp_interface_index(s->interface)))
                 return -errno;
         if (!(s->boot = draw()))
                 return -errno;
@@ -233,7 +234,7 @@ static void drop_unwanted(struct vrrp_sealed *s, const struct wanted *w) {
 /* Closes the sockets if the interface was replaced, because they are bound to the old one. The sessions
  * are kept. */
 static void follow_interface(struct vrrp_sealed *s) {
-        unsigned now = if_nametoindex(s->interface);
+        unsigned now = vrrp_interface_index(s->interface);
 
         if (now == 0 || now == s->ifindex)
                 return;

@@ -24,17 +24,19 @@ static bool would_conflict(const struct config *c, const struct vip_config *v, c
         return false;
 }
 
-bool config_follow_node_ip(const struct config *c, struct vip_config *v, const struct vrrp_attachment *a) {
-        char current[IF_NAMESIZE], name[IF_NAMESIZE], *copy;
+void config_interface_name(const struct vip_config *v, char ret[IF_NAMESIZE]) {
+        const char *name = v->interface ? v->interface : "";
 
-        if (v->interface) /* a label such as eth0:1 means eth0 */
-                snprintf(current, sizeof current, "%.*s", (int)strcspn(v->interface, ":"), v->interface);
-        if (!vrrp_locate(a, v->interface ? current : NULL, name) || would_conflict(c, v, name))
-                return false;
-        if (!(copy = strdup(name)))
+        snprintf(ret, IF_NAMESIZE, "%.*s", (int)strcspn(name, ":"), name); /* eth0:1 means eth0 */
+}
+
+bool config_move_group(const struct config *c, struct vip_config *v, const char *interface) {
+        CLEANUP(freep) char *copy = strdup(interface);
+
+        if (!copy || would_conflict(c, v, copy))
                 return false;
         free(v->interface);
-        v->interface = copy;
+        v->interface = TAKE_PTR(copy);
         return true;
 }
 
@@ -43,7 +45,10 @@ void config_follow_node_ips(struct config *c) {
                 return;
         for (size_t i = 0; i < c->vips.n; i++) {
                 struct vrrp_attachment a = config_attachment(c, &c->vips.items[i]);
+                char current[IF_NAMESIZE], name[IF_NAMESIZE];
 
-                config_follow_node_ip(c, &c->vips.items[i], &a);
+                config_interface_name(&c->vips.items[i], current);
+                if (vrrp_locate(&a, *current ? current : NULL, name))
+                        config_move_group(c, &c->vips.items[i], name);
         }
 }

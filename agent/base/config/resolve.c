@@ -248,12 +248,9 @@ static int listing_failed(int k, struct error *e) {
         return error_set(e, EXIT_FAILED, "failed to list the host's addresses: %s", strerror(-k));
 }
 
-int config_resolve_vip(struct config *c, struct vip_config *v, const struct ifaddrs *addresses,
+int config_resolve_vip(struct config *c, struct vip_config *v, const struct local_addresses *all,
                        struct error *e) {
-        CLEANUP(local_addresses_done) struct local_addresses all = { 0 };
-        int k = local_addresses_from(addresses, &all);
-
-        return k < 0 ? listing_failed(k, e) : resolve_group(c, v, &all, e);
+        return resolve_group(c, v, all, e);
 }
 
 int config_resolve_from(struct config *c, const struct ifaddrs *addresses, struct error *e) {

@@ -362,7 +362,8 @@ int config_resolve(struct config *c, struct error *e);
 /* Resolves the missing interface and node IP of one group from the given host addresses. Also rejects a
  * group that conflicts with an already resolved group on the same interface. */
 struct ifaddrs;
-int config_resolve_vip(struct config *c, struct vip_config *v, const struct ifaddrs *addresses,
+struct local_addresses;
+int config_resolve_vip(struct config *c, struct vip_config *v, const struct local_addresses *all,
                        struct error *e);
 /* Renders the configuration as YAML that config_parse() reads back into the same struct, except for
  * token_ttl_s, which applies to one run. If `shared` is set, as for the copy that join transfers, the

@@ -1,7 +1,11 @@
-#include "agent/failover/daemon/cleaner.h"
+#include "agent/base/common/paths.h"
+#include "agent/failover/daemon/bringup.h"
+#include "agent/failover/daemon/copies.h"
+#include "agent/failover/daemon/heartbeat.h"
 #include "agent/failover/daemon/memory.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/daemon/realtime.h"
+#include "agent/failover/daemon/rescue.h"
 #include "agent/failover/daemon/services.h"
 #include "version.h"
 #include "vrrp/link/vmac.h"
@@ -12,8 +16,6 @@
 #include <signal.h>
 #include <systemd/sd-daemon.h>
 #include <time.h>
-
-enum { RETRY_US = 200000, RETRY_ACCURACY_US = 10000 };
 
 uint64_t agent_now_us(const struct agent *a) {
         uint64_t t = 0;
@@ -46,12 +48,13 @@ static void notify_group(struct agent *a, const struct agent_group *g) {
         struct vrrp_router_status s;
 
         if (!g->router) {
-                sd_notifyf(0, "STATUS=waiting for %s: %s", agent_group_name(g).v, g->problem);
+                heartbeat_notify(a->heartbeat, "STATUS=waiting for %s: %s", agent_group_name(g).v,
+                                 g->problem);
                 return;
         }
         vrrp_router_status(g->router, &s);
-        sd_notifyf(0, "STATUS=%s for %s, %s: %s", vrrp_fsm_state_name(s.state), agent_group_name(g).v,
-                   health_class_name(a->health.published), a->health.reason);
+        heartbeat_notify(a->heartbeat, "STATUS=%s for %s, %s: %s", vrrp_fsm_state_name(s.state),
+                         agent_group_name(g).v, health_class_name(a->health.published), a->health.reason);
 }
 
 static void notify_groups(struct agent *a) {
@@ -65,13 +68,14 @@ static void notify_groups(struct agent *a) {
                 waiting += !a->groups[i].router;
                 active += s.state == VRRP_ACTIVE;
         }
-        sd_notifyf(0, "STATUS=active for %zu of %zu groups, %zu waiting, %s: %s", active, a->n_groups,
-                   waiting, health_class_name(a->health.published), a->health.reason);
+        heartbeat_notify(a->heartbeat, "STATUS=active for %zu of %zu groups, %zu waiting, %s: %s", active,
+                         a->n_groups, waiting, health_class_name(a->health.published), a->health.reason);
 }
 
 void agent_notify_status(struct agent *a) {
         if (a->n_groups == 0)
-                sd_notifyf(0, "STATUS=%s: %s", health_class_name(a->health.published), a->health.reason);
+                heartbeat_notify(a->heartbeat, "STATUS=%s: %s", health_class_name(a->health.published),
+                                 a->health.reason);
         else if (a->n_groups == 1)
                 notify_group(a, &a->groups[0]);
         else
@@ -92,6 +96,16 @@ static void set_up_libcrypto(const struct config *c) {
                 }
 }
 
+/* Returns the longest time for which the loop normally sleeps. */
+static uint64_t longest_sleep_us(const struct agent *a) {
+        uint64_t us = heartbeat_gap_us(a->heartbeat);
+
+        for (size_t i = 0; i < a->config->vips.n; i++)
+                if (a->config->vips.items[i].interval_us < us)
+                        us = a->config->vips.items[i].interval_us;
+        return us;
+}
+
 /* Locks the memory and sets the real-time policy. Correctness depends on neither, so a failure, such as
  * missing privileges, is only logged. */
 static void enable_realtime(struct agent *a) {
@@ -105,16 +119,26 @@ static void enable_realtime(struct agent *a) {
         if ((r = realtime_policy()) < 0) {
                 snprintf(text, sizeof text, "failed to enable real-time scheduling: %s", strerror(-r));
                 agent_note(a, LOG_INFO, "agent", text);
+        } else if ((r = rescue_new(a->loop, longest_sleep_us(a), &a->rescue)) < 0) {
+                snprintf(text, sizeof text, "failed to watch for stalled CPUs: %s", strerror(-r));
+                agent_note(a, LOG_INFO, "agent", text);
         }
+}
+
+/* Gives up all addresses, and waits until the kernel has removed them. */
+static void stop_routers(struct agent *a) {
+        agent_groups_stop(a);
+        agent_services_stop(a);
+        if (a->host)
+                vrrp_queue_settle(vrrp_host_queue(a->host));
 }
 
 static int on_stop(sd_event_source *s, const struct signalfd_siginfo *si, void *userdata) {
         struct agent *a = userdata;
 
         (void)s;
-        agent_groups_stop(a); /* first, so that another node can take over now */
-        agent_services_stop(a);
-        sd_notify(0, "STOPPING=1");
+        heartbeat_notify(a->heartbeat, "STOPPING=1"); /* ends the watchdog, because the kernel may be slow */
+        stop_routers(a);                              /* first, so that another node can take over now */
         agent_overview_stopping(a);
         agent_note(a, LOG_NOTICE, "agent",
                    si->ssi_signo == SIGTERM ? "stopped by SIGTERM" : "stopped by SIGINT");
@@ -129,48 +153,6 @@ static int on_hangup(sd_event_source *s, const struct signalfd_siginfo *si, void
         return 0;
 }
 
-/* Starts the groups, and then the probes, whose addresses may be unknown until then. This is retried until
- * all interfaces exist. */
-static int bring_up(struct agent *a, struct error *e) {
-        int r = agent_groups_open(a, e), k;
-
-        if (r >= 0 && agent_services_open(a) > 0)
-                r = 1;
-        if (r < 0 || a->probing || (a->n_groups && !a->groups[0].router && !a->keep))
-                return r;
-        if ((k = agent_probes_open(a, e)) < 0)
-                return k;
-        a->probing = true;
-        return r;
-}
-
-static int on_bring_up(sd_event_source *s, uint64_t usec, void *userdata) {
-        struct agent *a = userdata;
-        struct error e;
-        int r = bring_up(a, &e);
-
-        if (r < 0) {
-                error_print(&e);
-                return sd_event_exit(a->loop, (int)e.status);
-        }
-        for (size_t i = 0; i < a->n_transports; i++)
-                if (a->transports[i]->incomplete) {
-                        agent_transport_connect(a->transports[i]);
-                        r = 1;
-                }
-        if (r > 0) {
-                sd_event_source_set_time(s, usec + RETRY_US);
-                sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
-        }
-        agent_notify_status(a);
-        return 0;
-}
-
-void agent_recheck(struct agent *a) {
-        sd_event_source_set_time_relative(a->bring_up, 0);
-        sd_event_source_set_enabled(a->bring_up, SD_EVENT_ONESHOT);
-}
-
 static int prepare_loop(struct agent *a) {
         sigset_t stop;
         int r;
@@ -181,15 +163,31 @@ static int prepare_loop(struct agent *a) {
         sigaddset(&stop, SIGHUP);
         if (sigprocmask(SIG_BLOCK, &stop, NULL) < 0 || signal(SIGPIPE, SIG_IGN) == SIG_ERR)
                 return -errno;
-        if ((r = sd_event_new(&a->loop)) < 0 || (r = sd_event_set_watchdog(a->loop, true)) < 0 ||
+        if ((r = sd_event_new(&a->loop)) < 0 ||
+            (r = heartbeat_new(a->loop, &a->cleaner, &a->heartbeat)) < 0 ||
             (r = sd_event_add_signal(a->loop, &a->sigterm, SIGTERM, on_stop, a)) < 0 ||
             (r = sd_event_source_set_priority(a->sigterm, SD_EVENT_PRIORITY_IMPORTANT)) < 0 ||
             (r = sd_event_add_signal(a->loop, &a->sigint, SIGINT, on_stop, a)) < 0 ||
             (r = sd_event_add_signal(a->loop, &a->sighup, SIGHUP, on_hangup, a)) < 0 ||
             (r = worker_new(a->loop, &a->worker)) < 0 || (r = agent_move_init(a)) < 0 ||
-            (r = sd_event_add_time_relative(a->loop, &a->bring_up, CLOCK_MONOTONIC, 0, RETRY_ACCURACY_US,
-                                            on_bring_up, a)) < 0)
+            (r = agent_bringup_init(a)) < 0)
                 return r;
+        return 0;
+}
+
+static int copy_tls_files(struct agent *a) {
+        const struct http_check *h = &a->config->health.api_server;
+        const char *const files[] = { h->ca_file, h->cert_file, h->key_file,
+                                      a->config->cluster ? TRIARCH_HEALTH_CSR : NULL };
+        int r;
+
+        if (!a->http)
+                return 0;
+        if ((r = copies_new(a->worker, &a->copies)) < 0)
+                return r;
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+                copies_preload(a->copies, files[i]);
+        http_use_copies(a->http, copies_for_http(a->copies));
         return 0;
 }
 
@@ -237,11 +235,14 @@ static void remove_stale_vips(struct agent *a) {
 }
 
 static void agent_done(struct agent *a) {
+        stop_routers(a); /* also completes the jobs in the kernel queue, which use what is freed below */
+        rescue_free(a->rescue);
         agent_disk_done(a);
         agent_certs_done(a);
         agent_takeover_done(a);
         agent_probes_close(a);
         worker_free(a->worker);
+        copies_free(a->copies);
         agent_balance_done(a);
         agent_clients_done(a);
         agent_move_done(a);
@@ -252,20 +253,21 @@ static void agent_done(struct agent *a) {
         agent_keys_done(a);
         agent_pages_close(a);
         agent_overview_done(a);
-        sd_event_source_disable_unref(a->bring_up);
+        agent_bringup_done(a);
+        heartbeat_free(a->heartbeat);
         sd_event_source_disable_unref(a->sigterm);
         sd_event_source_disable_unref(a->sigint);
         sd_event_source_disable_unref(a->sighup);
         journal_close(&a->journal);
         sd_event_unref(a->loop);
-        cleaner_stop(a->cleaner);
+        cleaner_stop(&a->cleaner);
 }
 
 static int start(struct agent *a, struct error *e) {
         int r;
 
-        if ((a->cleaner = cleaner_start(a->config)) < 0)
-                return error_set(e, EXIT_FAILED, "failed to start the agent: %s", strerror(-a->cleaner));
+        if ((r = cleaner_start(a->config, &a->cleaner)) < 0)
+                return error_set(e, EXIT_FAILED, "failed to start the agent: %s", strerror(-r));
         if ((r = prepare_loop(a)) < 0 || (r = agent_overview_init(a)) < 0)
                 return error_set(e, EXIT_FAILED, "failed to start the event loop: %s", strerror(-r));
         a->started_us = agent_now_us(a);
@@ -275,20 +277,23 @@ static int start(struct agent *a, struct error *e) {
                                                  .what = "agent",
                                                  .reason = "started, version " TRIARCH_VERSION });
         if ((r = agent_groups_init(a)) < 0 || (r = agent_keys_init(a)) < 0 ||
-            (r = agent_health_init(a)) < 0 || (r = agent_disk_init(a)) < 0 || (r = agent_certs_init(a)) < 0 ||
-            (r = agent_balance_init(a)) < 0 || (r = agent_clients_init(a)) < 0 ||
-            (r = agent_services_init(a)) < 0 || (r = agent_takeover_init(a)) < 0)
+            (r = agent_health_init(a)) < 0 || (r = copy_tls_files(a)) < 0 || (r = agent_disk_init(a)) < 0 ||
+            (r = agent_certs_init(a)) < 0 || (r = agent_balance_init(a)) < 0 ||
+            (r = agent_clients_init(a)) < 0 || (r = agent_services_init(a)) < 0 ||
+            (r = agent_takeover_init(a)) < 0)
                 return error_set(e, EXIT_FAILED, "failed to start the agent: %s", strerror(-r));
         /* This detects another running agent, whose VIP must not be removed as stale. */
         if ((r = agent_pages_open(a, e)) < 0)
                 return r;
-        cleaner_arm(a->cleaner);
+        cleaner_arm(&a->cleaner);
         if (!a->keep)
                 remove_stale_vips(a);
         if ((r = agent_members_init(a, e)) < 0)
                 return r;
         set_up_libcrypto(a->config);
         enable_realtime(a);
+        agent_bringup_first(
+                a); /* before the watchdog starts, and before a client can see a half-started agent */
         sd_notify(0, "READY=1");
         return 0;
 }

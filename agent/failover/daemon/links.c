@@ -1,6 +1,7 @@
 #include "agent/failover/daemon/links.h"
 #include "agent/base/config/follow.h"
 #include "agent/failover/daemon/services.h"
+#include <errno.h>
 
 enum {
         SEARCH_US = 200000,  /* while a node IP is missing; the routers watch only their own interfaces */
@@ -8,19 +9,65 @@ enum {
         ACCURACY_US = 50000,
 };
 
+/* A search for the node IPs of some groups, which runs in the kernel queue. */
+struct search {
+        struct vrrp_job job;
+        struct agent *agent;
+        struct query {
+                struct agent_group *group; /* not for the thread */
+                struct vrrp_attachment at;
+                char current[IF_NAMESIZE], found[IF_NAMESIZE]; /* "": none */
+        } * v;
+        size_t n;
+};
+
+struct agent_links {
+        sd_event_source *timer;
+        struct search waiting, running; /* for the groups without and with a router */
+        bool changed;                   /* during the latter */
+};
+
 /* ---- following the node IP ---- */
 
-static bool relocate(struct agent_group *g, const struct vrrp_attachment *at) {
+static bool is_same_query(const struct query *a, const struct query *b) {
+        return !strcmp(a->current, b->current) && !vrrp_ip_none(&a->at.node_ip) &&
+               vrrp_ip_equal(&a->at.node_ip, &b->at.node_ip);
+}
+
+static void search(void *arg) {
+        const struct query *not_found = NULL;
+        struct search *s = arg;
+
+        for (struct query *q = s->v; q < s->v + s->n; q++) {
+                if (not_found && is_same_query(q, not_found))
+                        continue; /* hundreds of searches would delay the routers on other interfaces */
+                if (vrrp_locate(&q->at, *q->current ? q->current : NULL, q->found))
+                        continue;
+                *q->found = '\0';
+                not_found = q;
+        }
+}
+
+static void add_query(struct search *s, struct agent_group *g, struct vrrp_attachment at) {
+        struct query *q = &s->v[s->n++];
+
+        *q = (struct query){ .group = g, .at = at };
+        config_interface_name(g->vip, q->current);
+}
+
+static void relocate(const struct query *q) {
+        struct agent_group *g = q->group;
         char before[IF_NAMESIZE], text[HISTORY_REASON];
 
         snprintf(before, sizeof before, "%s", g->vip->interface ? g->vip->interface : "");
-        if (!config_follow_node_ip(g->agent->config, g->vip, at))
-                return false;
+        if (!*q->found || !strcmp(before, q->found)) /* the group of the other address family has moved it */
+                return;
+        if (!config_move_group(g->agent->config, g->vip, q->found))
+                return;
         snprintf(text, sizeof text, "the VIP %s follows the node IP from %s to %s", agent_group_name(g).v,
                  before, g->vip->interface);
         if (*before)
                 agent_note(g->agent, LOG_NOTICE, "notice", text);
-        return true;
 }
 
 static void move_transports(struct agent *a) {
@@ -34,11 +81,23 @@ static void move_transports(struct agent *a) {
         }
 }
 
-void agent_links_locate(struct agent_group *g) {
-        struct vrrp_attachment at = config_attachment(g->agent->config, g->vip);
+/* Updates the interfaces in the configuration, and moves the transports. */
+static void located(void *arg) {
+        struct search *s = arg;
 
-        if (relocate(g, &at))
-                move_transports(g->agent);
+        for (size_t i = 0; i < s->n; i++)
+                relocate(&s->v[i]);
+        move_transports(s->agent);
+}
+
+void agent_links_locate(struct agent *a) {
+        struct search *s = &a->links->waiting;
+
+        s->n = 0;
+        for (struct agent_group *g = a->groups; g < a->groups + a->n_groups; g++)
+                if (!g->router)
+                        add_query(s, g, config_attachment(a->config, g->vip));
+        vrrp_queue_submit(vrrp_host_queue(a->host), &s->job);
 }
 
 /* Returns true if the group's interface has a node IP, which it remembers for a later search. */
@@ -55,27 +114,18 @@ static bool is_attached(struct agent_group *g, struct vrrp_attachment *ret) {
         return true;
 }
 
-static bool has_same_node_ip(const struct agent_group *a, const struct agent_group *b) {
-        return !strcmp(a->vip->interface, b->vip->interface) && vrrp_ip_equal(&a->node_ip, &b->node_ip);
-}
+/* Begins a search for the node IPs that running groups have lost. Returns false if there are none. */
+static bool search_lost_node_ips(struct agent *a) {
+        struct search *s = &a->links->running;
+        struct vrrp_attachment at;
 
-/* Updates the interfaces in the configuration. Returns true if a group had to search for its node IP. */
-static bool relocate_all(struct agent *a) {
-        const struct agent_group *not_found = NULL;
-        bool searched = false;
-
-        for (struct agent_group *g = a->groups; g < a->groups + a->n_groups; g++) {
-                struct vrrp_attachment at;
-
-                if (!g->router || is_attached(g, &at))
-                        continue;
-                searched = true;
-                if (not_found && has_same_node_ip(g, not_found))
-                        continue; /* hundreds of searches would delay the routers on other interfaces */
-                if (!relocate(g, &at))
-                        not_found = g;
-        }
-        return searched;
+        s->n = 0;
+        for (struct agent_group *g = a->groups; g < a->groups + a->n_groups; g++)
+                if (g->router && !is_attached(g, &at))
+                        add_query(s, g, at);
+        if (s->n > 0)
+                vrrp_queue_submit(vrrp_host_queue(a->host), &s->job);
+        return s->n > 0;
 }
 
 static void move_routers(struct agent *a) {
@@ -116,33 +166,67 @@ bool agent_links_check(struct agent *a, char detail[HEALTH_REASON]) {
 
 /* ---- the timer ---- */
 
-static int on_review(sd_event_source *s, uint64_t usec, void *userdata) {
-        struct agent *a = userdata;
-        bool searched = relocate_all(a);
-
-        (void)usec;
-        sd_event_source_set_time(s, agent_now_us(a) + (searched ? SEARCH_US : REVIEW_US));
+static void end_review(struct agent *a, uint64_t pause_us) {
+        sd_event_source_set_time(a->links->timer, a->links->changed ? 0 : agent_now_us(a) + pause_us);
         move_transports(a); /* first, so that an owner's resignation reaches the peers */
         move_routers(a);
         agent_health_link(a);
+}
+
+static void searched(void *arg) {
+        struct search *s = arg;
+
+        located(s);
+        end_review(s->agent, SEARCH_US);
+}
+
+static int on_review(sd_event_source *s, uint64_t usec, void *userdata) {
+        struct agent *a = userdata;
+
+        (void)usec;
+        a->links->changed = false;
+        sd_event_source_set_time(s, UINT64_MAX);
+        if (!search_lost_node_ips(a))
+                end_review(a, REVIEW_US);
         return 0;
 }
 
 void agent_links_changed(struct agent *a) {
-        if (a->links_timer)
-                sd_event_source_set_time(a->links_timer, 0);
+        if (a->links && a->links->running.job.busy)
+                a->links->changed = true;
+        else if (a->links)
+                sd_event_source_set_time(a->links->timer, 0);
+}
+
+static int search_init(struct search *s, struct agent *a, void (*done)(void *)) {
+        *s = (struct search){ .job = { .work = search, .done = done, .arg = s }, .agent = a };
+        s->v = calloc(a->n_groups, sizeof *s->v);
+        return s->v ? 0 : -ENOMEM;
 }
 
 int agent_links_init(struct agent *a) {
+        struct agent_links *l;
         int r;
 
         if (a->n_groups == 0)
                 return 0;
-        r = sd_event_add_time(a->loop, &a->links_timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US, on_review,
-                              a);
-        return r < 0 ? r : sd_event_source_set_enabled(a->links_timer, SD_EVENT_ON);
+        if (!(l = a->links = calloc(1, sizeof *l)))
+                return -ENOMEM;
+        if ((r = search_init(&l->waiting, a, located)) < 0 ||
+            (r = search_init(&l->running, a, searched)) < 0 ||
+            (r = sd_event_add_time(a->loop, &l->timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US, on_review,
+                                   a)) < 0)
+                return r;
+        return sd_event_source_set_enabled(l->timer, SD_EVENT_ON);
 }
 
 void agent_links_done(struct agent *a) {
-        a->links_timer = sd_event_source_disable_unref(a->links_timer);
+        struct agent_links *l = TAKE_PTR(a->links);
+
+        if (!l)
+                return;
+        sd_event_source_disable_unref(l->timer);
+        free(l->waiting.v);
+        free(l->running.v);
+        free(l);
 }

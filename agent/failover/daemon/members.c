@@ -3,7 +3,7 @@
  * and never starts with an older one (lease rule 12). */
 #include "agent/base/common/paths.h"
 #include "agent/base/util/file.h"
-#include "agent/failover/daemon/priv.h"
+#include "agent/failover/daemon/bringup.h"
 #include "agent/failover/daemon/services.h"
 #include "agent/state/members/list.h"
 #include <errno.h>
@@ -119,10 +119,21 @@ static void set_path(struct agent_transport *t) {
                 snprintf(t->path, sizeof t->path, "%s/members.json", c->state_dir);
 }
 
-/* Sets t->list to the newer of the stored list and the given one. May block on the disk, because nothing
- * uses this transport yet. */
-static int choose(struct agent_transport *t, const struct vrrp_list *given, struct error *e) {
+/* The job that determines a transport's first list. */
+struct first {
+        struct agent_transport *t; /* the worker reads only its path */
+        const struct config *config;
+        struct vrrp_list list; /* the given list, then the chosen one */
+        uint64_t self;         /* 0: not configured */
+        struct error e;
+};
+
+/* Chooses the newer of the stored list and the given one. */
+static int choose(struct first *x) {
+        const struct agent_transport *t = x->t;
+        const struct vrrp_list *given = &x->list;
         struct vrrp_list stored = { 0 };
+        struct error *e = &x->e;
         const char *conflict;
         int r = members_load(t->path, &stored, e);
 
@@ -135,9 +146,9 @@ static int choose(struct agent_transport *t, const struct vrrp_list *given, stru
                           (unsigned long long)given->gen, (unsigned long long)stored.gen, t->path, conflict);
                 return 1;
         }
-        t->list = given->gen > stored.gen ? *given : stored;
-        if (t->list.gen > stored.gen && (r = members_store(t->path, &t->list, e)) < 0)
-                return 1;
+        if (given->gen > stored.gen)
+                return members_store(t->path, given, e) < 0;
+        x->list = stored;
         return 0;
 }
 
@@ -148,31 +159,62 @@ static uint64_t id_by_name(const struct vrrp_list *l, const char *name) {
         return 0;
 }
 
-int agent_members_first(struct agent_transport *t, struct error *e) {
+/* Returns 0, or 1 with x->e if the transport cannot start yet. */
+static int first_work(void *arg) {
+        struct first *x = arg;
+        const struct config *c = x->config;
+
+        if (choose(x) != 0)
+                return 1;
+        if (!x->self)
+                x->self = id_by_name(&x->list, c->node_name);
+        if (x->list.gen && vrrp_list_find(&x->list, x->self))
+                return 0;
+        if (x->list.gen && c->cluster && c->advertise_address &&
+            members_id_load(TRIARCH_MEMBER_ID, &x->self) == 0)
+                return 0; /* it is joining, and must be ready to vote as soon as it is listed */
+        if (!x->list.gen)
+                error_set(&x->e, EXIT_FAILED, "the member list %s does not exist yet", TRIARCH_MEMBERS_FILE);
+        else
+                error_set(&x->e, EXIT_FAILED,
+                          "this node, \"%s\", is not in the member list (generation %llu)", c->node_name,
+                          (unsigned long long)x->list.gen);
+        return 1;
+}
+
+static void first_done(void *arg, int r) {
+        CLEANUP(freep) struct first *x = arg;
+        struct agent_transport *t = x->t;
+
+        t->loading = false;
+        t->list = x->list;
+        t->self = x->self;
+        snprintf(t->problem, sizeof t->problem, "%.*s", AGENT_PROBLEM - 1, r == 0 ? "" : x->e.message);
+        agent_bringup_job_ended(t->agent);
+}
+
+int agent_members_first(struct agent_transport *t) {
+        CLEANUP(freep) struct first *x = calloc(1, sizeof *x);
         const struct config *c = t->agent->config;
         const struct member *self = config_member(t->vip, c->node_name);
-        struct vrrp_list given;
         int r;
 
+        if (!x)
+                return -ENOMEM;
         set_path(t);
+        x->t = t;
+        x->config = c;
+        x->self = c->cluster || !self ? 0 : config_member_id(self);
         if (c->cluster)
-                given = t->agent->root_list;
+                x->list = t->agent->root_list;
         else
-                agent_members_of_config(c, t->vip, &given);
-        if ((r = choose(t, &given, e)) != 0)
+                agent_members_of_config(c, t->vip, &x->list);
+        if ((r = worker_run(t->agent->worker, &(struct worker_job){ first_work, first_done, free, x })) < 0)
                 return r;
-        t->self = c->cluster || !self ? id_by_name(&t->list, c->node_name) : config_member_id(self);
-        if (t->list.gen && vrrp_list_find(&t->list, t->self))
-                return 0;
-        if (t->list.gen && c->cluster && c->advertise_address &&
-            members_id_load(TRIARCH_MEMBER_ID, &t->self) == 0)
-                return 0; /* it is joining, and must be ready to vote as soon as it is listed */
-        if (!t->list.gen)
-                error_set(e, EXIT_FAILED, "the member list %s does not exist yet", TRIARCH_MEMBERS_FILE);
-        else
-                error_set(e, EXIT_FAILED, "this node, \"%s\", is not in the member list (generation %llu)",
-                          c->node_name, (unsigned long long)t->list.gen);
-        return 1;
+        x = NULL;
+        t->loading = true;
+        agent_bringup_job_begun(t->agent);
+        return 0;
 }
 
 /* ---- the file that the root services write ---- */

@@ -4,6 +4,7 @@
 
 #include "agent/failover/balance/rules.h"
 #include "agent/failover/daemon/agent.h"
+#include "agent/failover/daemon/cleaner.h"
 #include "agent/failover/daemon/journal.h"
 #include "agent/failover/daemon/thread.h"
 #include "agent/failover/health/expiry.h"
@@ -17,6 +18,8 @@
 #include <net/if.h>
 
 struct agent;
+struct ifaddrs;
+struct local_addresses;
 struct lost;
 
 enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16, AGENT_FRESH_INTERVALS = 10 };
@@ -37,13 +40,15 @@ struct agent_transport {
         struct agent *agent;
         const struct vip_config *vip; /* one of its groups; all have the same members, key and port */
         struct agent_keys *keys;
-        struct vrrp_sealed *sealed; /* owned by the host */
-        uint64_t self;              /* local member ID */
-        struct vrrp_ip address;     /* the node IP */
-        struct vrrp_list list;      /* the newest list on disk (lease rule 12) */
-        bool incomplete;            /* some members have no socket yet */
-        uint64_t storing;           /* generation being written; 0: none */
-        char path[PATH_MAX];        /* the agent's copy of the member list */
+        struct vrrp_sealed *sealed;  /* owned by the host */
+        uint64_t self;               /* local member ID */
+        struct vrrp_ip address;      /* the node IP */
+        struct vrrp_list list;       /* the newest list on disk (lease rule 12) */
+        bool incomplete;             /* some members have no socket yet */
+        bool loading;                /* the worker reads the first list */
+        char problem[AGENT_PROBLEM]; /* why that has failed, or "" */
+        uint64_t storing;            /* generation being written; 0: none */
+        char path[PATH_MAX];         /* the agent's copy of the member list */
         struct agent_growth {
                 uint64_t count, at_us; /* a counter, and when it was first seen with that value */
         } unknown_senders, unauthenticated;
@@ -56,8 +61,12 @@ struct agent_group {
         uint8_t family;                    /* ip: its address family; sealed: AF_UNSPEC for all addresses */
         struct vrrp_router *router;        /* NULL: not started yet, see `problem` */
         struct agent_transport *transport; /* only with the sealed transport */
-        bool link_up, standby;             /* standby: configured or requested */
-        bool standby_for_step;             /* only a maintenance step wants the standby */
+        /* during a round of bringup.h */
+        bool resolved; /* nothing has stopped this attempt yet */
+        struct vrrp_password password;
+        struct vrrp_router *opening; /* becomes `router` */
+        bool link_up, standby;       /* standby: configured or requested */
+        bool standby_for_step;       /* only a maintenance step wants the standby */
         char problem[AGENT_PROBLEM];
         char configured[IF_NAMESIZE]; /* vip.interface before it followed the node IP, or "" */
         struct vrrp_ip node_ip;       /* as last seen on the interface */
@@ -73,7 +82,7 @@ struct agent {
         struct history history;
         struct health health;    /* read it directly, but change it only through `node` */
         struct health_node node; /* health relative to the other masters */
-        sd_event_source *health_timer, *bring_up, *sigterm, *sigint, *sighup;
+        sd_event_source *health_timer, *sigterm, *sigint, *sighup;
         struct http *http;
         struct http_probe *api_server, *kubelet;
         struct etcd_probe *etcd;
@@ -84,7 +93,10 @@ struct agent {
         struct clock_probe *clock;
         bool probing;
         bool keep; /* see agent_run() */
-        pid_t cleaner;
+        struct cleaner cleaner;
+        struct heartbeat *heartbeat;
+        struct rescue *rescue;
+        struct agent_bringup *bringup;
         struct vrrp_host *host;
         struct agent_keys *keys;
         size_t n_keys;
@@ -102,8 +114,9 @@ struct agent {
         char retired[AGENT_PROBLEM]; /* why this machine is retired, or "" */
         struct agent_group *groups;
         size_t n_groups;
-        sd_event_source *links_timer;
+        struct agent_links *links;
         struct worker *worker;
+        struct copies *copies; /* of the files that `http` uses */
         sd_event_source *disk_timer;
         sd_event_source *certs_timer;
         struct expiry expiry;                       /* as last read; n 0: unknown */
@@ -232,9 +245,13 @@ int agent_exchange_give_up(void *userdata, uint32_t group, uint64_t succ, const 
 
 /* router.c */
 int agent_groups_init(struct agent *a);
-/* Starts every group that can start. Returns 0 if all are running, 1 if some must wait (their `problem`
- * says why), or a negative errno for a permanent failure. */
-int agent_groups_open(struct agent *a, struct error *e);
+/* The steps that start a group (bringup.h). The first one also has the worker read the group's files. A group
+ * that must wait has the reason in `problem`, and the later steps skip it. Each returns a negative errno
+ * only for a permanent failure. */
+int agent_group_resolve(struct agent_group *g, const struct ifaddrs *interfaces,
+                        const struct local_addresses *addresses, struct error *e);
+int agent_group_create(struct agent_group *g, struct error *e);
+int agent_group_start(struct agent_group *g, struct error *e);
 void agent_groups_stop(struct agent *a);
 void agent_groups_done(struct agent *a);
 
@@ -244,8 +261,10 @@ void agent_group_standby(struct agent_group *g, bool on);
 struct vrrp_ip_text agent_group_name(const struct agent_group *g);
 
 /* transport.c */
-/* Gets the transport of the group's interface, and creates it for the first group. Returns 0, 1 with *e if
- * it cannot start yet, or a negative errno with *e for a permanent failure. */
+/* Get the transport of the group's interface in two steps (bringup.h). For the first group, the first step
+ * has the worker read the member list, and the second creates the transport. Both return 0, 1 with *e if it
+ * cannot start yet, or a negative errno with *e for a permanent failure. */
+int agent_transport_prepare(struct agent *a, const struct vip_config *v, struct error *e);
 int agent_transport_open(struct agent *a, const struct vip_config *v, struct agent_transport **ret,
                          struct error *e);
 /* Writes the list to disk in the worker, then passes it to all its users. Returns 0, or -EAGAIN if the
@@ -258,9 +277,9 @@ void agent_transports_done(struct agent *a);
 /* Reads the existing files at startup, before the loop runs. Returns 0, or a negative errno with *e. */
 int agent_members_init(struct agent *a, struct error *e);
 void agent_members_done(struct agent *a);
-/* Determines the initial member list and this node's ID. Returns the same values as
- * agent_transport_open(). */
-int agent_members_first(struct agent_transport *t, struct error *e);
+/* Has the worker determine the initial member list and this node's ID, as a job of bringup.h. Returns 0 or a
+ * negative errno. */
+int agent_members_first(struct agent_transport *t);
 /* Pure functions that build the static list from the configuration, explain why a list may not follow the
  * stored one (NULL if it may), and format a list for messages. */
 void agent_members_of_config(const struct config *c, const struct vip_config *v, struct vrrp_list *ret);
@@ -290,7 +309,7 @@ void agent_record(struct agent *a, const struct journal_entry *e);
 /* Records an event that is not a state transition. */
 void agent_note(struct agent *a, int priority, const char *what, const char *text);
 void agent_notify_status(struct agent *a);
-/* Retries starting the groups, because something that they wait for may have become available. */
+/* bringup.c: retries starting the groups, because something that they wait for may have become available. */
 void agent_recheck(struct agent *a);
 
 #endif

@@ -1,12 +1,11 @@
 /* The agent's virtual routers: their parameters and their event callbacks. */
+#include "agent/failover/daemon/bringup.h"
 #include "agent/failover/daemon/links.h"
 #include "agent/state/members/passwords.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
-
-enum { VALID_LFT_S = 2 };
 
 /* Detects a health-triggered move when there is no health exchange: this node releases the VIP while it is
  * unhealthy, or takes it over from a less healthy node. */
@@ -98,8 +97,14 @@ static void on_interface(void *userdata) {
         agent_links_changed(g->agent);
 }
 
-static const struct vrrp_router_ops router_ops = { on_state, on_link, on_notice, on_store_list,
-                                                   on_interface };
+static void on_opened(void *userdata) {
+        struct agent_group *g = userdata;
+
+        agent_bringup_job_ended(g->agent);
+}
+
+static const struct vrrp_router_ops router_ops = { on_state,      on_link,      on_notice,
+                                                   on_store_list, on_interface, on_opened };
 
 /* ---- parameters ---- */
 
@@ -169,7 +174,7 @@ static void set_params(const struct agent_group *g, struct vrrp_router_params *p
                 .accept = v->accept,
                 .virtual_mac = v->virtual_mac,
                 .interface = v->interface,
-                .valid_lft_s = VALID_LFT_S,
+                .password = g->password,
                 .keep = g->agent->keep && v->election != VIP_ELECTION_MAJORITY,
         };
         set_addresses(g, p);
@@ -228,6 +233,7 @@ int agent_groups_init(struct agent *a) {
 static int not_yet(struct agent_group *g, const char *why) {
         bool changed = strncmp(g->problem, why, sizeof g->problem - 1) != 0;
 
+        g->resolved = false;
         snprintf(g->problem, sizeof g->problem, "%.*s", (int)sizeof g->problem - 1, why);
         if (changed)
                 record(g, &(struct journal_entry){
@@ -240,58 +246,65 @@ static bool not_up(int r) {
         return r == -ENETDOWN || r == -ENETUNREACH || r == -EHOSTUNREACH || r == -EADDRNOTAVAIL;
 }
 
-static int open_router(struct agent_group *g, struct error *e) {
-        struct vrrp_router_params p;
+/* Handles an error of a new router. Returns 1 if the group can try again, or a negative errno. */
+static int router_failed(struct agent_group *g, int r, struct error *e) {
+        const struct vip_config *v = g->vip;
         char why[80];
-        int r;
 
-        set_params(g, &p);
-        /* Without its password, the router would ignore the others and become a second owner. */
-        if (p.transport == VRRP_TRANSPORT_IP && g->vip->key_file &&
-            passwords_load(g->vip->key_file, p.vrid, &p.password, e) < 0)
-                return not_yet(g, e->message);
-        r = vrrp_router_new(g->agent->host, &p, &router_ops, g, &g->router);
-        explicit_bzero(&p.password, sizeof p.password);
         if (r == -ENODEV)
                 return not_yet(g, "the network interface does not exist yet");
         if (not_up(r)) {
-                snprintf(why, sizeof why, "%s is not up yet: %s", p.interface, strerror(-r));
+                snprintf(why, sizeof why, "%s is not up yet: %s", v->interface, strerror(-r));
                 return not_yet(g, why);
         }
         if (r == -EOPNOTSUPP)
                 return not_yet(g, "accept: false requires nftables and Linux 5.12 or later, which this "
                                   "kernel does not provide");
-        if (r == -EADDRINUSE && p.virtual_mac)
+        if (r == -EADDRINUSE && v->virtual_mac)
                 return not_yet(g, "another macvlan interface already has the virtual MAC address, for "
                                   "example from keepalived's use_vmac. Stop that program, or delete the "
                                   "interface that it left behind (see `ip link show type macvlan`)");
+        return error_set(e, EXIT_FAILED, "failed to start the virtual router for VIP %s on %s: %s%s",
+                         agent_group_name(g).v, v->interface, strerror(-r),
+                         r == -EPERM ? ". The agent needs CAP_NET_ADMIN and CAP_NET_RAW" : "");
+}
+
+int agent_group_create(struct agent_group *g, struct error *e) {
+        struct vrrp_router_params p;
+        int r;
+
+        if (!g->resolved)
+                return 0;
+        g->resolved = false;
+        if (g->vip->transport == VIP_TRANSPORT_SEALED && !g->transport &&
+            (r = agent_transport_open(g->agent, g->vip, &g->transport, e)) != 0)
+                return r < 0 ? r : not_yet(g, e->message);
+        set_params(g, &p);
+        r = vrrp_router_new(g->agent->host, &p, &router_ops, g, &g->opening);
+        explicit_bzero(&p.password, sizeof p.password);
+        explicit_bzero(&g->password, sizeof g->password);
         if (r < 0)
-                return error_set(e, EXIT_FAILED, "failed to start the virtual router for VIP %s on %s: %s%s",
-                                 agent_group_name(g).v, p.interface, strerror(-r),
-                                 r == -EPERM ? ". The agent needs CAP_NET_ADMIN and CAP_NET_RAW" : "");
+                return router_failed(g, r, e);
+        agent_bringup_job_begun(g->agent);
         return 0;
 }
 
-static int resolve(struct agent_group *g, const struct ifaddrs *addresses, struct error *e) {
-        agent_links_locate(g);
-        return config_resolve_vip(g->agent->config, g->vip, addresses, e);
-}
-
-static int open_group(struct agent_group *g, const struct ifaddrs *addresses, struct error *e) {
+int agent_group_start(struct agent_group *g, struct error *e) {
         struct agent *a = g->agent;
         struct vrrp_router_status s;
         int r;
 
-        if (*a->retired)
-                return not_yet(g, a->retired);
-        if (resolve(g, addresses, e) < 0)
-                return not_yet(g, e->message); /* the interface or its address may appear later */
-        if (g->vip->transport == VIP_TRANSPORT_SEALED && !g->transport &&
-            (r = agent_transport_open(a, g->vip, &g->transport, e)) != 0)
-                return r < 0 ? r : not_yet(g, e->message);
-        if ((r = open_router(g, e)) != 0)
-                return r;
+        if (!g->opening)
+                return 0;
+        r = vrrp_router_opened(g->opening);
+        if (r < 0 || *a->retired) {
+                vrrp_router_free(TAKE_PTR(g->opening));
+                return r < 0 ? router_failed(g, r, e) : not_yet(g, a->retired);
+        }
+        g->router = TAKE_PTR(g->opening);
         g->problem[0] = '\0';
+        if (g->transport) /* the list may have changed while the router was opening */
+                vrrp_router_list(g->router, &g->transport->list);
         vrrp_router_set_class(g->router, a->health.published, a->health.reason);
         agent_group_standby(g, g->standby);
         vrrp_router_start(g->router);
@@ -320,43 +333,76 @@ static bool is_running(const struct ifaddrs *addresses, const char *interface) {
 }
 
 /* An unhealthy node would lose the VIP that it takes over, so the previous program keeps the VIP until
- * this node is healthy. Returns true while the group must wait. */
-static bool wait_until_healthy(struct agent_group *g, const struct ifaddrs *addresses, struct error *e) {
-        struct agent *a = g->agent;
-
-        if (!a->keep || a->health.published == VRRP_HEALTHY)
-                return false;
-        if (resolve(g, addresses, e) < 0)
-                return not_yet(g, e->message);
-        g->link_up = is_running(addresses, g->vip->interface);
+ * this node is healthy. */
+static int wait_until_healthy(struct agent_group *g, const struct ifaddrs *interfaces, struct error *e) {
+        g->link_up = is_running(interfaces, g->vip->interface);
         if (g->link_up)
                 return not_yet(g, "waiting for this machine to become healthy");
         error_set(e, EXIT_FAILED, "link is down on %s. Set the interface up", g->vip->interface);
         return not_yet(g, e->message);
 }
 
-static int watch_interfaces(struct agent *a) {
-        int r = vrrp_host_new(a->loop, &a->host);
+struct password_job {
+        struct agent_group *group;
+        struct vrrp_password password;
+        struct error e;
+};
 
-        return r < 0 ? r : agent_links_init(a);
+static int read_password(void *arg) {
+        struct password_job *x = arg;
+
+        return passwords_load(x->group->vip->key_file, x->group->vip->vrid, &x->password, &x->e);
 }
 
-int agent_groups_open(struct agent *a, struct error *e) {
-        struct ifaddrs *addresses = NULL;
-        int worst = 0, r = 0;
+static void drop_password(void *arg) {
+        explicit_bzero(arg, sizeof(struct password_job));
+        free(arg);
+}
 
-        if (!a->host && (r = watch_interfaces(a)) < 0)
-                return error_set(e, EXIT_FAILED, "failed to watch the network interfaces: %s", strerror(-r));
-        if (getifaddrs(&addresses) < 0)
-                return error_set(e, EXIT_FAILED, "failed to list this machine's IP addresses: %s",
-                                 strerror(errno));
-        for (size_t i = 0; i < a->n_groups && r >= 0; i++)
-                if (!a->groups[i].router && (wait_until_healthy(&a->groups[i], addresses, e) ||
-                                             (r = open_group(&a->groups[i], addresses, e)) > 0))
-                        worst = 1;
-        freeifaddrs(addresses);
-        agent_health_link(a);
-        return r < 0 ? r : worst;
+static void password_read(void *arg, int r) {
+        struct password_job *x = arg;
+
+        if (r < 0)
+                not_yet(x->group, x->e.message);
+        else
+                x->group->password = x->password;
+        agent_bringup_job_ended(x->group->agent);
+        drop_password(x);
+}
+
+/* Without its password, the router would ignore the others and become a second owner. A group that finds the
+ * worker's queue full tries again in the next round. */
+static int prepare_password(struct agent_group *g) {
+        struct password_job *x = calloc(1, sizeof *x);
+
+        if (x)
+                x->group = g;
+        if (!x || worker_run(g->agent->worker,
+                             &(struct worker_job){ read_password, password_read, drop_password, x }) < 0) {
+                free(x);
+                return not_yet(g, "waiting to read the VRRP password");
+        }
+        agent_bringup_job_begun(g->agent);
+        return 0;
+}
+
+int agent_group_resolve(struct agent_group *g, const struct ifaddrs *interfaces,
+                        const struct local_addresses *addresses, struct error *e) {
+        struct agent *a = g->agent;
+        int r;
+
+        if (*a->retired)
+                return not_yet(g, a->retired);
+        if (config_resolve_vip(a->config, g->vip, addresses, e) < 0)
+                return not_yet(g, e->message); /* the interface or its address may appear later */
+        if (a->keep && a->health.published != VRRP_HEALTHY)
+                return wait_until_healthy(g, interfaces, e);
+        g->resolved = true;
+        if (g->vip->transport == VIP_TRANSPORT_IP)
+                return g->vip->key_file ? prepare_password(g) : 0;
+        if (!g->transport && (r = agent_transport_prepare(a, g->vip, e)) != 0)
+                return r < 0 ? r : not_yet(g, e->message);
+        return 0;
 }
 
 void agent_groups_stop(struct agent *a) {
@@ -367,8 +413,10 @@ void agent_groups_stop(struct agent *a) {
 
 void agent_groups_done(struct agent *a) {
         agent_links_done(a);
-        for (size_t i = 0; i < a->n_groups; i++)
+        for (size_t i = 0; i < a->n_groups; i++) {
                 vrrp_router_free(a->groups[i].router);
+                vrrp_router_free(a->groups[i].opening);
+        }
         vrrp_host_free(a->host); /* also frees the transports */
         free(a->groups);
 }

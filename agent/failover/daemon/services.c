@@ -1,4 +1,5 @@
 #include "agent/failover/daemon/services.h"
+#include "agent/failover/daemon/bringup.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 
@@ -36,6 +37,12 @@ static int on_store_list(void *userdata, const struct vrrp_list *list) {
         const struct service_group *g = userdata;
 
         return agent_transport_store(g->services->transport, list);
+}
+
+static void on_opened(void *userdata) {
+        const struct service_group *g = userdata;
+
+        agent_bringup_job_ended(g->services->agent);
 }
 
 /* ---- placement ---- */
@@ -129,10 +136,16 @@ void agent_services_maintenance(struct agent *a, bool on) {
 
 /* ---- the routers ---- */
 
-static int open_group(struct service_group *g, const struct vip_config *v) {
+static void report_failure(const struct service_group *g, int r) {
+        snprintf(g->services->problem, sizeof g->services->problem,
+                 "failed to start the virtual router for %s: %s", vrrp_ip_text(g->ip).v, strerror(-r));
+}
+
+static void create_group(struct service_group *g, const struct vip_config *v) {
         static const struct vrrp_router_ops ops = { .state_changed = on_state,
                                                     .notice = on_notice,
-                                                    .store_list = on_store_list };
+                                                    .store_list = on_store_list,
+                                                    .opened = on_opened };
         const struct agent_services *s = g->services;
         const struct vrrp_router_params p = {
                 .group = pool_lease_group(g->ip),
@@ -153,34 +166,57 @@ static int open_group(struct service_group *g, const struct vip_config *v) {
                 .list = s->transport->list,
                 .witness = is_witness(s),
         };
-        int r = vrrp_router_new(s->agent->host, &p, &ops, g, &g->router);
+        int r = vrrp_router_new(s->agent->host, &p, &ops, g, &g->opening);
 
         if (r < 0)
-                return r;
-        set_health(g, health_of(g));
-        vrrp_router_start(g->router);
-        return 0;
+                report_failure(g, r);
+        else
+                agent_bringup_job_begun(s->agent);
 }
 
-int agent_services_open(struct agent *a) {
+static void start_group(struct service_group *g) {
+        int r = vrrp_router_opened(g->opening);
+
+        if (r < 0) {
+                vrrp_router_free(TAKE_PTR(g->opening));
+                report_failure(g, r);
+                return;
+        }
+        g->router = TAKE_PTR(g->opening);
+        vrrp_router_list(g->router, &g->services->transport->list); /* it may have changed meanwhile */
+        set_health(g, health_of(g));
+        vrrp_router_start(g->router);
+}
+
+void agent_services_create(struct agent *a) {
         struct agent_services *s = a->services;
-        int r = 0;
 
         if (!s || !a->groups[0].router)
-                return 0;
+                return;
         if (!s->transport) {
                 s->transport = a->groups[0].transport;
                 if (!is_witness(s))
                         services_inputs_start(s);
         }
-        for (struct service_group *g = s->groups; g < s->groups + s->n && r == 0; g++)
-                if (!g->router && (r = open_group(g, a->groups[0].vip)) < 0)
-                        snprintf(s->problem, sizeof s->problem,
-                                 "failed to start the virtual router for %s: %s", vrrp_ip_text(g->ip).v,
-                                 strerror(-r));
-        if (r == 0 && (s->filtered || is_witness(s)))
+        for (struct service_group *g = s->groups; g < s->groups + s->n; g++)
+                if (!g->router)
+                        create_group(g, a->groups[0].vip);
+}
+
+bool agent_services_start(struct agent *a) {
+        struct agent_services *s = a->services;
+        bool incomplete = false;
+
+        if (!s || !s->transport)
+                return false;
+        for (struct service_group *g = s->groups; g < s->groups + s->n; g++) {
+                if (g->opening)
+                        start_group(g);
+                incomplete |= !g->router;
+        }
+        if (!incomplete && (s->filtered || is_witness(s)))
                 *s->problem = '\0';
-        return r < 0;
+        return incomplete;
 }
 
 /* Implements the last point of lease rule 16. Only the first VIP group tells the lost machines of a recovery.
@@ -230,8 +266,10 @@ void agent_services_done(struct agent *a) {
 
         if (!s)
                 return;
-        for (size_t i = 0; i < s->n; i++)
+        for (size_t i = 0; i < s->n; i++) {
                 vrrp_router_free(s->groups[i].router);
+                vrrp_router_free(s->groups[i].opening);
+        }
         services_inputs_done(s); /* removes the filter only after the addresses */
         free(TAKE_PTR(a->services));
 }

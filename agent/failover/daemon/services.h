@@ -24,6 +24,7 @@ struct service_group {
         struct agent_services *services;
         const struct vrrp_ip *ip;
         struct vrrp_router *router;           /* NULL: not started yet */
+        struct vrrp_router *opening;          /* becomes `router` */
         const struct table_address *assigned; /* points into the table; NULL: unassigned */
         struct proxy_probe probe;             /* only with externalTrafficPolicy: Local */
         enum placement_health health;
@@ -53,9 +54,10 @@ struct agent_services {
 
 /* services.c: the routers */
 int agent_services_init(struct agent *a);
-/* Starts the routers as soon as the first VIP group runs. Returns 1 if it must be called again, otherwise 0.
- */
-int agent_services_open(struct agent *a);
+/* The steps that start the routers as soon as the first VIP group runs (bringup.h). The second one returns
+ * true if they must be repeated. */
+void agent_services_create(struct agent *a);
+bool agent_services_start(struct agent *a);
 /* Pass on a new member list: while it is being stored, and when it has been. */
 void agent_services_storing(struct agent *a, const struct agent_transport *t, const struct vrrp_list *list);
 void agent_services_list(struct agent *a, const struct agent_transport *t);

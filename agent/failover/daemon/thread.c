@@ -1,5 +1,7 @@
 #include "agent/failover/daemon/thread.h"
+#include "vrrp/link/thread.h"
 #include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -78,13 +80,18 @@ static int on_wake(sd_event_source *s, int fd, uint32_t events, void *userdata) 
         return 0;
 }
 
+void worker_wait(struct worker *w) {
+        if (poll(&(struct pollfd){ .fd = w->wake, .events = POLLIN }, 1, -1) > 0)
+                on_wake(w->io, w->wake, EPOLLIN, w);
+}
+
 int worker_new(sd_event *loop, struct worker **ret) {
         CLEANUP(worker_freep) struct worker *w = calloc(1, sizeof *w);
         int r;
 
         if (!w)
                 return -ENOMEM;
-        pthread_mutex_init(&w->lock, NULL);
+        vrrp_thread_init_lock(&w->lock);
         pthread_cond_init(&w->more, NULL);
         w->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
         if (w->wake < 0)

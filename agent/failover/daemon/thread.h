@@ -21,6 +21,8 @@ int worker_new(sd_event *loop, struct worker **ret);
 /* Queues a job. Returns 0, -EAGAIN if WORKER_QUEUE jobs are waiting, or another negative errno if the
  * thread cannot start. On failure, the caller still owns arg. */
 int worker_run(struct worker *w, const struct worker_job *job);
+/* Blocks until a queued job has run, and calls its `done`. For the time before the loop runs. */
+void worker_wait(struct worker *w);
 /* Waits for the running job and drops the others. Accepts NULL. */
 void worker_free(struct worker *w);
 DEFINE_CLEANUP(struct worker *, worker_free)

@@ -89,22 +89,40 @@ static int new_transport(struct agent *a, const struct vip_config *v, struct age
         return 0;
 }
 
-int agent_transport_open(struct agent *a, const struct vip_config *v, struct agent_transport **ret,
-                         struct error *e) {
+int agent_transport_prepare(struct agent *a, const struct vip_config *v, struct error *e) {
         struct agent_transport *t = find(a, v->interface);
         int r;
 
         if (!t && (r = new_transport(a, v, &t, e)) < 0)
                 return r;
+        if (t->sealed || t->loading)
+                return 0;
+        if (!t->keys->good) {
+                error_set(e, EXIT_FAILED, "%s", t->keys->problem);
+                agent_keys_retry(a);
+                return 1;
+        }
+        if ((r = agent_members_first(t)) < 0)
+                error_set(e, EXIT_FAILED, "failed to read the member list: %s", strerror(-r));
+        return r < 0;
+}
+
+int agent_transport_open(struct agent *a, const struct vip_config *v, struct agent_transport **ret,
+                         struct error *e) {
+        struct agent_transport *t = find(a, v->interface);
+        int r;
+
+        if (!t || *t->problem) {
+                error_set(e, EXIT_FAILED, "%s",
+                          t ? t->problem : "the node IP is moving to another interface");
+                return 1;
+        }
         if (!t->sealed) {
-                if (!t->keys->good) {
-                        error_set(e, EXIT_FAILED, "%s", t->keys->problem);
-                        agent_keys_retry(a);
-                        return 1;
-                }
-                if ((r = agent_members_first(t, e)) != 0 || (r = open_sealed(t, e)) != 0)
+                if ((r = open_sealed(t, e)) != 0)
                         return r;
                 agent_members_warn(a, v, &t->list);
+                if (a->config->cluster) /* the root services may have written another list meanwhile */
+                        (void)agent_transport_store(t, &a->root_list);
         }
         *ret = t;
         return 0;

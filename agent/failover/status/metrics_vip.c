@@ -116,6 +116,19 @@ static bool any_lease(const struct report *r) {
         return false;
 }
 
+/* Every router reports the total of the agent, which includes the Service addresses. */
+static void late_removals(FILE *f, const struct report *r) {
+        uint64_t n = 0;
+
+        for (size_t i = 0; i < r->n_groups; i++)
+                if (r->groups[i].routing)
+                        n = r->groups[i].router.late_removals;
+        report_metric_head(f, "lease_late_removals_total", "counter",
+                           "Number of times a lease expired while the kernel delayed the removal of a VIP or "
+                           "Service address.");
+        fprintf(f, "triarch_lease_late_removals_total %" PRIu64 "\n", n);
+}
+
 static void states(FILE *f, const struct report *r) {
         report_metric_head(f, "vip_state", "gauge",
                            "State of the virtual router: 1 for the current state, otherwise 0.");
@@ -292,6 +305,8 @@ void report_vip_metrics(FILE *f, const struct report *r) {
                 counts(f, r, &router_counts[i], false);
         for (size_t i = 0; i < ARRAY_SIZE(lease_counts) && any_lease(r); i++)
                 counts(f, r, &lease_counts[i], true);
+        if (any_lease(r))
+                late_removals(f, r);
         rejected(f, r);
         if (r->n_transports)
                 transports(f, r);

@@ -170,7 +170,7 @@ static int start_agent(struct handover *h, struct error *e) {
 /* ---- keepalived ---- */
 
 /* Makes the VIPs permanent again. keepalived added them without a lifetime, but the agent has set one of
- * two seconds. */
+ * a few seconds. */
 static void restore_addresses(const struct adopt *a) {
         for (size_t i = 0; i < a->keepalived->n_instances; i++) {
                 const struct keepalived_instance *k = &a->keepalived->instances[i];

@@ -186,7 +186,9 @@ static void flap(void **state) {
                 assert_true(host_enter(1) && HOST_RUN("ip", "link", "set", "eth0", "down"));
                 assert_true(HOST_RUN("ip", "link", "set", "eth0", "up") && host_plugged());
                 assert_true(host_enter(0) && host_plugged());
-                assert_int_equal(vrrp_port_join(l->b), 0);
+                assert_true(host_enter(1));
+                assert_int_equal(vrrp_port_rejoin(vrrp_port_fd(l->b), AF_INET, if_nametoindex("eth0")), 0);
+                assert_true(host_enter(0));
                 say(l->a, "10.9.0.1", "224.0.0.18", 51, 12);
                 poll(NULL, 0, 20 * i);
                 vrrp_port_drain(l->b, 10);

@@ -54,9 +54,18 @@ transitions() { cat "$dir"/a?/log | grep -E -- '(-> active|active ->)'; }
 late_removals() { in_ns "$1" curl -s http://127.0.0.1:7645/metrics | awk '$1 == "triarch_lease_late_removals_total" { print $2 }'; } # I
 must wait_for 30 is_steady
 
-# Sets held_ms. The time grows faster than the number of pairs, roughly with its 1.5th power.
-hold() { must python3 "$here/rtnl.py" hold "$1"; held_ms=${out##*$'\n'}; } # PAIRS
-pairs_for() { awk -v ms="$1" -v per_1000="$first_ms" 'BEGIN { n = 1000 * (ms / (per_1000 + 1)) ^ (2 / 3); printf "%d", n < 6000 ? n : 6000 }'; } # MS
+# The time for a number of pairs varies, so each attempt corrects the last one. It grows a little faster than that number.
+pairs=3000 held_ms=0 all_held=
+pairs_for() { awk -v ms="$1" -v n="$pairs" -v took="$held_ms" 'BEGIN { f = (ms / (took + 1)) ^ 0.8; printf "%d", n * (f < 3 ? f : 3) }'; } # MS
+hold_for_4_s() {
+	for _ in 1 2 3 4; do
+		must python3 "$here/rtnl.py" hold "$pairs"
+		held_ms=${out##*$'\n'}
+		all_held+=" $held_ms"
+		[ "$held_ms" -lt 3300 ] || return 0
+		pairs=$(pairs_for 4000)
+	done
+}
 
 monitors=()
 for i in $hosts; do
@@ -66,12 +75,10 @@ done
 # The packet filter of the Service addresses admits only Services, so the client asks the VIPs.
 helper client 6 client 10.77.0.100 fd77::100 10.77.0.110 fd77::110
 before=$(transitions) placed=$(placement)
-hold 1000
-first_ms=$held_ms
-hold "$(pairs_for 4000)"
+hold_for_4_s
 pause 0.5
 check "the lock was held for longer than a lease and the watchdog's period" [ "$held_ms" -gt 1500 ]
-is "no address moves (held for $first_ms and $held_ms ms)" "$(diff <(echo "$before") <(transitions) | head -n 4)$(placement)" "$placed"
+is "no address moves (lock held for$all_held ms)" "$(diff <(echo "$before") <(transitions) | head -n 4)$(placement)" "$placed"
 kill "${monitors[@]}"
 # A machine that is slower than calculated may hold the lock for longer than the addresses can outlast.
 [ "$held_ms" -ge $refresh_margin_ms ] || is "no address expires" "$(grep -c ^Deleted "$dir/events")" 0
@@ -86,7 +93,7 @@ done
 read -r owner _ <<<"$(owners)"
 voters=$(for i in 1 2 3; do [ "$i" = "$owner" ] || echo "${agent[$i]}"; done)
 is "no late removal so far" "$(late_removals "$owner")" 0
-spawn hold python3 "$here/rtnl.py" hold "$(pairs_for 1500)"
+spawn hold python3 "$here/rtnl.py" hold "$(pairs_for 1800)"
 must wait_for 60 grep -qs held "$dir/hold.log"
 xargs kill -STOP <<<"$voters"
 wait "${pid[hold]}"

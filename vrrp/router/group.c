@@ -230,6 +230,8 @@ void vrrp_router_start(struct vrrp_router *r) {
 }
 
 void vrrp_router_stop(struct vrrp_router *r) {
+        if (!r->started) /* another program may have added the VIPs since the first call */
+                return;
         vrrp_host_wake(r->host);
         r->started = false;
         r->election->stop(r, "stopped");
@@ -323,8 +325,7 @@ static void free_remains(void *data) {
 void vrrp_router_free(struct vrrp_router *r) {
         if (!r)
                 return;
-        if (r->started)
-                vrrp_router_stop(r);
+        vrrp_router_stop(r);
         if (r->change.job.busy || r->setup.job.busy)
                 vrrp_queue_settle(r->host->queue);
         delist(r->host, r);

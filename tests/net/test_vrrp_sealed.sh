@@ -128,7 +128,7 @@ case_frozen() {
 	local from gone late
 	old=$owner from=$(now)
 	excuse $old
-	kill -STOP ${agent[$old]}
+	kill -STOP $(</proc/${agent[$old]}/task/${agent[$old]}/children) ${agent[$old]} # with its cleaner
 	wait_for 5 taken || bad frozen "owners: $(owners)"
 	gone=$(between $from "$(passed "del $old" $from)")
 	late=$(stalled $from busy) || late=0

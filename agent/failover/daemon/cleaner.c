@@ -8,8 +8,10 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { FROZEN_S = 2 };
@@ -40,6 +42,17 @@ static int next_event(int signals, int timer) {
         }
 }
 
+/* A SIGSTOP for all of the agent's processes must not keep the cleaner from its work. Without this timer, the
+ * addresses' lifetime still applies. The wrappers of these calls would need librt before glibc 2.34. */
+static void continue_periodically(void) {
+        const struct itimerspec every = { .it_value.tv_sec = 1, .it_interval.tv_sec = 1 };
+        struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT };
+        int timer;
+
+        if (syscall(SYS_timer_create, CLOCK_MONOTONIC, &event, &timer) == 0)
+                (void)syscall(SYS_timer_settime, timer, 0, &every, NULL);
+}
+
 /* The parent-death signal arrives when the agent's main thread exits. A pipe would stay open until its last
  * thread has exited, which may be waiting for the disk. Other signals are meant for the agent. */
 static _Noreturn void run(const struct config *c, pid_t agent, const sigset_t *all, int timer) {
@@ -52,6 +65,7 @@ static _Noreturn void run(const struct config *c, pid_t agent, const sigset_t *a
         (void)mlockall(MCL_CURRENT | MCL_ONFAULT);
         if (signals < 0 || prctl(PR_SET_PDEATHSIG, SIGRTMIN) < 0 || getppid() != agent)
                 _exit(1);
+        continue_periodically();
         do {
                 number = next_event(signals, timer);
                 armed |= number == SIGUSR1;

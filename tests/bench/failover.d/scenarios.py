@@ -158,7 +158,7 @@ def two_owners(act, wait_s):
 
 
 agent_killed = two_owners(lambda t: t.setup.killed_under_unit(t.owner), 5)
-agent_frozen = two_owners(lambda t: t.setup.kill(t.owner, signal.SIGSTOP), 9)
+agent_frozen = two_owners(lambda t: t.setup.kill(t.owner, signal.SIGSTOP), 5)
 
 
 def nodes_cut(t):

@@ -56,6 +56,7 @@ static bool is_witness(const struct agent_services *s) {
 
 static enum placement_health health_of(const struct service_group *g) {
         const struct agent_services *s = g->services;
+        const struct proxy_probe *probe = g->probe.local ? &g->probe : &s->proxy;
 
         return placement_health(&(struct placement_facts){
                 .witness = is_witness(s),
@@ -65,7 +66,8 @@ static enum placement_health health_of(const struct service_group *g) {
                 .has_table = s->has_table,
                 .cordoned = s->table.cordoned,
                 .leaving = s->standby || s->maintenance,
-                .proxy = g->probe.local ? &g->probe.answers : &s->proxy.answers,
+                .proxy = &probe->answers,
+                .asked_since_us = probe->since_us,
                 .now_us = vrrp_now_us(),
         });
 }

@@ -56,6 +56,8 @@ enum placement_health placement_health(const struct placement_facts *f) {
                 return PLACEMENT_NO_TABLE;
         if (f->proxy->no_pod >= NO_POD_ANSWERS)
                 return PLACEMENT_NO_POD;
+        if (!f->proxy->last_us && f->now_us <= f->asked_since_us + PLACEMENT_SILENT_US)
+                return PLACEMENT_NO_ANSWER_YET;
         if (!f->proxy->last_us || f->now_us > f->proxy->last_us + PLACEMENT_SILENT_US)
                 return PLACEMENT_NO_PROXY;
         return f->leaving ? PLACEMENT_LEAVING : f->cordoned ? PLACEMENT_CORDONED : PLACEMENT_HEALTHY;
@@ -74,6 +76,7 @@ const char *placement_health_text(enum placement_health h) {
                 [PLACEMENT_NO_POD] = "this master has no ready pod of the Service",
                 [PLACEMENT_NO_TABLE] = "the allocator has not reported yet",
                 [PLACEMENT_NO_PROXY] = "kube-proxy is not healthy on this master",
+                [PLACEMENT_NO_ANSWER_YET] = "waiting for the first answer from kube-proxy on this master",
                 [PLACEMENT_LEAVING] = "this master is in standby or under maintenance",
                 [PLACEMENT_CORDONED] = "this master is cordoned",
                 [PLACEMENT_HEALTHY] = "this master can forward the traffic",
@@ -103,7 +106,7 @@ uint8_t placement_priority(const struct vrrp_list *list, uint64_t self, size_t p
 }
 
 static bool may_miss_rules(enum placement_health h) {
-        return h == PLACEMENT_NO_TABLE || h == PLACEMENT_NO_PROXY;
+        return h == PLACEMENT_NO_TABLE || h == PLACEMENT_NO_PROXY || h == PLACEMENT_NO_ANSWER_YET;
 }
 
 uint8_t placement_effective_priority(uint8_t priority, enum placement_health h) {

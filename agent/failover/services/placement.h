@@ -44,6 +44,7 @@ enum placement_health {
         PLACEMENT_NO_POD,
         PLACEMENT_NO_TABLE,
         PLACEMENT_NO_PROXY,
+        PLACEMENT_NO_ANSWER_YET, /* kube-proxy opens the port of a new Service at its next sync */
         PLACEMENT_LEAVING,
         PLACEMENT_CORDONED,
         PLACEMENT_HEALTHY,
@@ -52,6 +53,7 @@ struct placement_facts {
         bool witness, other_cluster, unlisted, filtered, has_table, cordoned;
         bool leaving; /* in standby, or under maintenance that may stop the machine */
         const struct proxy_answers *proxy;
+        uint64_t asked_since_us; /* when the requests for these answers began */
         uint64_t now_us;
 };
 enum placement_health placement_health(const struct placement_facts *f);

@@ -474,6 +474,11 @@ static void test_health(void **state) {
         struct placement_facts f = { .filtered = true, .has_table = true, .proxy = &proxy, .now_us = 1 };
 
         (void)state;
+        assert_int_equal(placement_health(&f), PLACEMENT_NO_ANSWER_YET);
+        assert_int_equal(placement_class(PLACEMENT_NO_ANSWER_YET), placement_class(PLACEMENT_NO_PROXY));
+        assert_int_equal(placement_effective_priority(PLACEMENT_PREFERRED, PLACEMENT_NO_ANSWER_YET),
+                         placement_effective_priority(PLACEMENT_PREFERRED, PLACEMENT_NO_PROXY));
+        f.now_us += PLACEMENT_SILENT_US;
         assert_int_equal(placement_health(&f), PLACEMENT_NO_PROXY);
         proxy_answers_record(&proxy, true, 200, f.now_us);
         proxy_answers_record(&proxy, true, 503, f.now_us);

@@ -51,6 +51,13 @@ struct pod {
         int exit_status, restarts;
 };
 
+/* A kubelet that has just started fails to create containers until it has listed the Services. */
+static bool cannot_start(const struct pod *p) {
+        if (strstr(p->message, "services have not yet been read"))
+                return false;
+        return strstr(p->reason, "Err") || strstr(p->reason, "Image");
+}
+
 /* One exit is not a crash loop, and a reboot terminates every container with the reason "Unknown". */
 static void read_container(const json_t *c, struct pod *p) {
         const json_t *waiting = json_at(c, "state", "waiting"), *now = json_at(c, "state", "terminated");
@@ -67,7 +74,7 @@ static void read_container(const json_t *c, struct pod *p) {
                 p->fault = FAULT_CRASH;
                 p->reason = strcmp(json_text(last, "reason"), "OOMKilled") ? "CrashLoopBackOff" : "OOMKilled";
                 p->message = json_text(last, "message");
-        } else if (strstr(p->reason, "Err") || strstr(p->reason, "Image"))
+        } else if (cannot_start(p))
                 p->fault = FAULT_CANNOT_START;
         else
                 p->fault = FAULT_NOT_READY;

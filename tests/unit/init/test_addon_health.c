@@ -53,6 +53,14 @@ static const struct example {
           ADDON_FAILING,
           "(ImagePullBackOff): details",
           { ABSENT, DAEMONS(0, 1), LIST(POD("n1", WAITS("ImagePullBackOff"))), ABSENT } },
+        /* right after a join */
+        { 5,
+          ADDON_STARTING,
+          "not ready",
+          { DAEMONS(0, 1),
+            LIST(POD("n1", "'state': {'waiting': {'reason': 'CreateContainerConfigError', "
+                           "'message': 'services have not yet been read at least once'}}")),
+            ABSENT, ABSENT } },
         /* after a reboot */
         { 5,
           ADDON_STARTING,

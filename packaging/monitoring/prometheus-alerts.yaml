@@ -96,6 +96,27 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} is degraded or failed."
       description: "Run `triarch status` there to see the failing check."
+  - alert: TriarchComponentWithoutLeader
+    expr: max by (job, component) (triarch_component_has_leader) == 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.component }} has no leader on any master."
+      description: "Run `triarch status` on any master."
+  - alert: TriarchComponentUnhealthy
+    expr: max by (job, instance, component) (triarch_component_state{state!~"healthy|unknown"})
+    for: 3m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.component }} does not work on {{ $labels.instance }}."
+      description: "Run `triarch status` on any master."
+  - alert: TriarchMasterNotRegistered
+    expr: max by (job, instance) (triarch_node_registration{state!~"complete|unknown"})
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "The Node of {{ $labels.instance }} is missing, or lacks its role label."
+      description: "Run `triarch status` on any master."
   - alert: TriarchNoFailureTolerance
     expr: |
       max by (job) (triarch_failure_tolerance) == 0

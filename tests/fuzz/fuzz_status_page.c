@@ -1,5 +1,6 @@
-/* Reads any bytes as an INFO message, as the summary, as the state of the nodes and as the file of events,
- * and renders the status page with whatever was accepted. No input may add markup to the page. */
+/* Reads any bytes as an INFO message, as the summary, as the state of the nodes, as that of the components
+ * and as the file of events, and renders the status page with whatever was accepted. No input may add markup
+ * to the page. */
 #include "agent/base/common/jread.h"
 #include "agent/failover/status/events_file.h"
 #include "agent/failover/status/html_page.h"
@@ -79,7 +80,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 render(w);
                 return 0;
         }
-        w->info = (struct member_info){ 0 };
+        w->info =
+                (struct member_info){ .components = components_read(json_object_get(object, "components")) };
+        if (json_object_get(object, "components"))
+                render(w);
         if (summary_parse((const char *)data, size, &w->summary) == 0) {
                 render(w);
                 return 0;

@@ -42,6 +42,10 @@ verdict_is() { # MASTER LINE
         [ "$status $(head -n 1 "$log")" = "0 $2" ]
 }
 
+all_report_their_components() {
+        [ "$(on host1 triarch status -o json | grep -Ec '"leader": "elected"')" = 8 ] # two for each member, and host1's own
+}
+
 # Without a version, init uses the version of an installed kubelet that is too old for the default one.
 dry_run_with_old_kubelet() { # MACHINE
         local old pod
@@ -131,6 +135,7 @@ expect "https://$vip:6443/livez from the client, verified against the cluster CA
 expect "status begins with the verdict" poll 60 verdict_is host1 \
         "Control plane is healthy and can tolerate the failure of 1 master. No action is needed."
 sed 's/^/    /' "$log"
+expect "each master reports a leader for the scheduler and the controller manager" poll 120 all_report_their_components
 expect "status -v lists both add-ons as ready" poll 60 on host1 sh -c 'triarch status -v | grep -Ec "^add-on +(kube-proxy|CoreDNS) is ready" | grep -x 2'
 for name in "${machines[@]}"; do
         expect "$name: the agent runs as its own user" on "$name" bash -c \

@@ -242,6 +242,40 @@ tests:
     exp_samples: [{labels: '{job="triarch",node="w2"}', value: 1}]
 - interval: 1m
   input_series:
+  - {series: 'triarch_component_has_leader{job="triarch",instance="host1",component="kube-scheduler"}', values: 0x10}
+  - {series: 'triarch_component_has_leader{job="triarch",instance="host2",component="kube-scheduler"}', values: 1x4 0x5}
+  - {series: 'triarch_component_has_leader{job="triarch",instance="host2",component="kube-controller-manager"}', values: 1x10}
+  alert_rule_test:
+  - {alertname: TriarchComponentWithoutLeader, eval_time: 4m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchComponentWithoutLeader",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{job="triarch",component="kube-scheduler"}', value: 1}]
+- interval: 1m
+  input_series:
+  - {series: 'triarch_component_state{job="triarch",instance="host1",component="kube-scheduler",state="healthy"}', values: 1x10}
+  - {series: 'triarch_component_state{job="triarch",instance="host2",component="kube-scheduler",state="unknown"}', values: 1x10}
+  - {series: 'triarch_component_state{job="triarch",instance="host3",component="kube-scheduler",state="unhealthy"}', values: 1 1 stale}
+  - {series: 'triarch_component_state{job="triarch",instance="host3",component="kube-scheduler",state="notRunning"}', values: _x2 1x8}
+  alert_rule_test:
+  - {alertname: TriarchComponentUnhealthy, eval_time: 2m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchComponentUnhealthy",alertstate="firing"})
+    eval_time: 4m
+    exp_samples: [{labels: '{job="triarch",instance="host3",component="kube-scheduler"}', value: 1}]
+- interval: 1m
+  input_series:
+  - {series: 'triarch_node_registration{job="triarch",instance="host1",state="complete"}', values: 1x10}
+  - {series: 'triarch_node_registration{job="triarch",instance="host2",state="unknown"}', values: 1x10}
+  - {series: 'triarch_node_registration{job="triarch",instance="host3",state="noLabel"}', values: 1x10}
+  alert_rule_test:
+  - {alertname: TriarchMasterNotRegistered, eval_time: 4m}
+  promql_expr_test:
+  - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchMasterNotRegistered",alertstate="firing"})
+    eval_time: 6m
+    exp_samples: [{labels: '{job="triarch",instance="host3"}', value: 1}]
+- interval: 1m
+  input_series:
   - {series: 'triarch_nodes_watched{job="triarch",instance="host1"}', values: 1x15}
   - {series: 'triarch_nodes_watched{job="triarch",instance="host2"}', values: 1 0x14}
   alert_rule_test:

@@ -2,6 +2,7 @@
 #include "agent/base/util/text.h"
 #include "agent/cli/common/table.h"
 #include "agent/cli/status/priv.h"
+#include "agent/failover/health/verdict_components.h"
 #include "agent/failover/status/report_nodes.h"
 #include "agent/state/members/vip_record.h"
 
@@ -55,6 +56,8 @@ static void read_vip_member(const struct status_member *member, struct status_cl
         }
         m->standby = member->standby;
         m->maintenance = member->maintenance;
+        m->components = member->components;
+        m->registration = member->registration;
         read_health(&member->health, m);
 }
 
@@ -66,6 +69,8 @@ static void read_without_members(const struct status_report *r, struct status_cl
 
         m->self = true;
         m->standby = r->vip_standby;
+        m->components = r->components;
+        m->registration = r->has_nodes ? r->nodes.registration : REGISTRATION_UNKNOWN;
         read_health(&r->health, m);
         for (size_t i = 0; i < r->peers.n; i++)
                 find_or_add(c, r->peers.v[i].name, r->peers.v[i].address);
@@ -241,6 +246,19 @@ static void add(char cell[CELL_SIZE], const char *separator, const char *text) {
                 text_append(cell, CELL_SIZE, "%s%s", *cell ? separator : "", text);
 }
 
+static void add_faults(char cell[CELL_SIZE], const struct status_cluster *c, const struct status_master *m) {
+        for (unsigned i = 0; i < COMPONENTS; i++) {
+                if (!status_component_fails(c, m, i))
+                        continue;
+                add(cell, ", ", component_name(i));
+                add(cell, " ", status_component_fault(m->components.v[i].state));
+        }
+        if (registration_is_faulty(m->registration)) {
+                add(cell, ", ", "its Node");
+                add(cell, " ", status_registration_fault(m->registration));
+        }
+}
+
 static void add_row(const struct status_cluster *c, const struct status_master *m,
                     const struct status_report *r, struct table *t) {
         static const char *const roles[] = { "unknown", "", "learner", "voter", "leader" };
@@ -257,6 +275,7 @@ static void add_row(const struct status_cluster *c, const struct status_master *
         add(notes, ", ", m->witness ? "witness" : m->standby ? "in standby" : "");
         add(notes, ", ", m->maintenance ? "in maintenance" : "");
         add(notes, ", ", m->etcd_down ? "etcd does not respond" : "");
+        add_faults(notes, c, m);
         add(notes, ", ", m->reason);
         TABLE_CELLS(t, m->name, m->address, status_health_name(m->health), vips, c->kubernetes ? etcd : "",
                     notes);

@@ -141,6 +141,8 @@ static struct status_member read_member(struct status_report *r, const json_t *o
                 .standby = json_flag(o, "standby"),
                 .maintenance = json_flag(o, "upkeep"),
                 .health = read_health(r, o),
+                .components = components_read(json_object_get(o, "components")),
+                .registration = registration_read(json_text(o, "registration")),
                 .has_age = json_is_integer(json_object_get(o, "ageMs")),
                 .has_clock_offset = json_is_real(offset),
                 .clock_offset_s = json_real_value(offset),
@@ -158,12 +160,13 @@ static struct status_peer read_peer(const json_t *o) {
 }
 
 static struct status_transport read_transport(const json_t *o) {
-        const json_t *refused = json_object_get(o, "refused");
+        const json_t *refused = json_object_get(o, "refused"), *age = json_object_get(o, "generationAgeMs");
 
         return (struct status_transport){
                 .interface = json_text(o, "interface"),
                 .key_file = json_text(o, "keyFile"),
                 .keys_problem = json_text(o, "keysProblem"),
+                .generation_age_ms = json_is_integer(age) ? json_integer_value(age) : -1,
                 .unknown_sender = { json_int(refused, "stranger"), json_int(o, "unknownSenderAgeMs") },
                 .unauthenticated = { json_int(refused, "key") + json_int(refused, "tag"),
                                      json_int(o, "unauthenticatedAgeMs") },
@@ -293,6 +296,7 @@ static void read_node(struct status_report *r, const json_t *o) {
         r->version = json_text(o, "version");
         r->uptime_ms = json_int(o, "uptimeMs");
         r->health = read_health(r, o);
+        r->components = components_read(json_object_get(o, "components"));
         r->clock_faulty = json_is_object(clock) && !has(clock, "verdict", "good");
         r->clock_times = json_text(clock, "times");
         READ_LIST(r, r->history, json_object_get(o, "history"), read_event(item));

@@ -40,6 +40,8 @@ struct status_member {
         double clock_offset_s;
         bool has_age, has_clock_offset;
         bool self, session, witness, standby, maintenance;
+        struct components components;
+        enum node_registration registration;
 };
 struct status_peer {
         const char *name, *address, *class;
@@ -51,6 +53,7 @@ struct status_rejections {
 struct status_transport {
         const char *interface, *key_file, *keys_problem;
         struct status_rejections unknown_sender, unauthenticated;
+        long long generation_age_ms; /* since the member list changed; -1: unknown */
 };
 
 struct status_space {
@@ -83,6 +86,7 @@ struct status_report {
         long long uptime_ms;
         bool kubernetes; /* false: the agent only manages VIPs */
         struct status_node_health health;
+        struct components components;
         bool clock_faulty;
         const char *clock_times;
 

@@ -2,6 +2,7 @@
 #include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/common/table.h"
 #include "agent/cli/status/priv.h"
+#include "agent/failover/health/verdict_components.h"
 #include "agent/failover/status/html.h"
 #include "agent/failover/status/report_nodes.h"
 #include "agent/lifecycle/shutdown/resume.h"
@@ -172,6 +173,15 @@ static void print_verdict(FILE *f, const struct status_verdict *verdict, const s
                 clean_line(f, "%s", verdict->note);
 }
 
+/* Prints the problems of the components and the masters' Nodes, except the one that the verdict has. */
+static void print_problems(FILE *f, const struct status_cluster *c, const struct status_verdict *verdict) {
+        struct status_problem p;
+
+        for (size_t i = 0; status_problem_at(c, i, &p); i++)
+                if (!strstr(verdict->line, p.text))
+                        clean_line(f, "problem  %s", p.text);
+}
+
 /* Prints everything below the table. Rejected datagrams are only of interest while something is wrong. */
 static void print_details(FILE *f, const struct status *s, bool healthy) {
         const struct status_findings *found = &s->found;
@@ -213,5 +223,6 @@ void status_text(FILE *f, const struct status *s) {
         fputc('\n', f);
         status_masters_text(f, &cluster, s->report);
         fputc('\n', f);
+        print_problems(f, &cluster, &verdict);
         print_details(f, s, verdict.healthy);
 }

@@ -130,12 +130,19 @@ static void print_members(FILE *f, const struct status_report *r) {
         table_flush(&t, f);
 }
 
-/* The counters run since the agent started, and every join increases them for a moment. Older agents do not
- * report when they last grew. */
+/* The counters run since the agent started. Older agents do not report when they last grew. */
 static bool is_recent(const struct status_rejections *x) {
         enum { RECENT_MS = 30000 };
 
         return x->count != 0 && x->age_ms < RECENT_MS;
+}
+
+/* During a join, the members get the new list one after another, and meanwhile refuse each other's datagrams.
+ * The agent samples both ages once a second. */
+static bool ended_with_new_list(const struct status_transport *t) {
+        enum { MARGIN_MS = 2000 };
+
+        return t->generation_age_ms >= 0 && t->unknown_sender.age_ms > t->generation_age_ms - MARGIN_MS;
 }
 
 void status_vip_keys_text(FILE *f, const struct status_report *r, bool rejected) {
@@ -144,7 +151,7 @@ void status_vip_keys_text(FILE *f, const struct status_report *r, bool rejected)
 
                 if (*t->keys_problem)
                         fprintf(f, "keys     %s (the previous keys remain in use)\n", t->keys_problem);
-                if (rejected && is_recent(&t->unknown_sender))
+                if (rejected && is_recent(&t->unknown_sender) && !ended_with_new_list(t))
                         fprintf(f,
                                 "refused  %lld datagrams on %s from an unknown sender or for another "
                                 "destination\n",

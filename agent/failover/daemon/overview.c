@@ -30,6 +30,7 @@ struct agent_overview {
         uint64_t send_us; /* when the next INFO is due */
         struct summary summary;
         struct loss_state nodes;
+        struct components components;
         bool has_summary, has_nodes, reading, storing, store_failed, stopping;
         uint64_t stored, stored_us; /* the count of events and edits in the file, and its time */
         struct timeline timeline;
@@ -71,7 +72,10 @@ static void describe_self(const struct agent *a) {
         const struct expiry_one *first = NULL;
 
         o->own = (struct member_info){ .takes_snapshots = o->has_summary && o->summary.takes_snapshots,
-                                       .snapshot_s = o->has_summary ? o->summary.snapshot_s : 0 };
+                                       .snapshot_s = o->has_summary ? o->summary.snapshot_s : 0,
+                                       .registration =
+                                               o->has_nodes ? o->nodes.registration : REGISTRATION_UNKNOWN,
+                                       .components = o->components };
         snprintf(o->own.version, sizeof o->own.version, "%.47s", TRIARCH_VERSION);
         if (a->config->cluster)
                 snprintf(o->own.kubernetes, sizeof o->own.kubernetes, "%s", kubernetes);
@@ -94,12 +98,13 @@ static void send_info(struct agent *a) {
         a->overview->send_us = agent_now_us(a) + SEND_US - EVERY_US / 2;
 }
 
-/* ---- the summary and the state of the nodes ---- */
+/* ---- the summary, and the state of the nodes and the components ---- */
 
 struct reading {
-        struct agent_overview *overview;
+        struct agent *agent;
         struct summary summary;
         struct loss_state nodes;
+        struct components components;
         bool has_nodes;
 };
 
@@ -110,17 +115,24 @@ static int read_work(void *arg) {
         int r = file_read(SUMMARY_FILE, SUMMARY_FILE_MAX, &text, &size);
 
         x->has_nodes = loss_state_load(&x->nodes) == 0;
+        x->components = components_load();
         return r < 0 ? r : summary_parse(text, size, &x->summary);
 }
 
 static void read_done(void *arg, int r) {
         CLEANUP(freep) struct reading *x = arg;
+        struct agent_overview *o = x->agent->overview;
+        const bool changed = x->nodes.registration != o->nodes.registration ||
+                             memcmp(&x->components, &o->components, sizeof o->components) != 0;
 
-        x->overview->reading = false;
-        x->overview->has_summary = r == 0;
-        x->overview->summary = x->summary;
-        x->overview->has_nodes = x->has_nodes;
-        x->overview->nodes = x->nodes;
+        o->reading = false;
+        o->has_summary = r == 0;
+        o->summary = x->summary;
+        o->has_nodes = x->has_nodes;
+        o->nodes = x->nodes;
+        o->components = x->components;
+        if (changed && !o->stopping) /* when `join` ends, the other masters must already know */
+                send_info(x->agent);
 }
 
 static void read_summary(struct agent *a) {
@@ -129,7 +141,7 @@ static void read_summary(struct agent *a) {
 
         if (!a->config->cluster || o->reading || !(x = calloc(1, sizeof *x)))
                 return;
-        x->overview = o;
+        x->agent = a;
         if (!(o->reading = worker_run(a->worker, &(struct worker_job){ read_work, read_done, free, x }) == 0))
                 free(x);
 }
@@ -195,6 +207,7 @@ static void observe(struct agent *a, const struct report *r) {
                 t->unknown_senders = (struct agent_growth){ seen->counters.unknown, seen->unknown_sender_us };
                 t->unauthenticated =
                         (struct agent_growth){ report_unauthenticated(seen), seen->unauthenticated_us };
+                t->generation = (struct agent_growth){ seen->gen, seen->gen_us };
                 seen++;
         }
 }

@@ -174,6 +174,7 @@ static void fill_transport(const struct snapshot *s, const struct agent *a, cons
                 ret->accepts[ret->n_accepts++] = keys->v[i].id;
         ret->unknown_sender_us = grown_us(&t->unknown_senders, ret->counters.unknown);
         ret->unauthenticated_us = grown_us(&t->unauthenticated, report_unauthenticated(ret));
+        ret->gen_us = grown_us(&t->generation, ret->gen);
         fill_members(s, a, t, ret);
 }
 

@@ -51,7 +51,7 @@ struct agent_transport {
         char path[PATH_MAX];         /* the agent's copy of the member list */
         struct agent_growth {
                 uint64_t count, at_us; /* a counter, and when it was first seen with that value */
-        } unknown_senders, unauthenticated;
+        } unknown_senders, unauthenticated, generation;
 };
 
 /* One virtual router. Each configured group has one, or with transport ip, one per address family. */

@@ -1,4 +1,5 @@
 #include "agent/failover/health/tolerance.h"
+#include "agent/failover/health/verdict_components.h"
 #include <string.h>
 #include <sys/param.h>
 
@@ -74,12 +75,27 @@ static bool wrong_master_may_win(const struct status_cluster *c) {
         return all->n == TAKEOVER_PROBLEMS_MAX;
 }
 
+static bool is_connected(const struct status_cluster *c, const struct status_master *m, bool optimistic) {
+        return m->health != STATUS_UNREACHABLE && (optimistic || !is_cut_off(&c->takeover, m));
+}
+
+/* Returns how many masters can fail before none runs the component. It uses its own master's API server. */
+static int spare_instances(const struct status_cluster *c, unsigned component, bool optimistic) {
+        int instances = 0;
+
+        if (status_component_leader(c, component) == LEADER_NONE)
+                return -1;
+        for (const struct status_master *m = c->masters; m < c->masters + c->n; m++)
+                instances += is_connected(c, m, optimistic) && (optimistic || status_master_works(m)) &&
+                             status_master_may_serve(m) && !status_component_fails(c, m, component);
+        return instances - 1;
+}
+
 int status_tolerance(const struct status_cluster *c, bool optimistic) {
         int voters = 0, voters_up = 0, members = 0, members_up = 0, servers = 0, spare;
 
         for (const struct status_master *m = c->masters; m < c->masters + c->n; m++) {
-                bool connected =
-                        m->health != STATUS_UNREACHABLE && (optimistic || !is_cut_off(&c->takeover, m));
+                bool connected = is_connected(c, m, optimistic);
                 bool up = connected && (optimistic || status_master_works(m));
                 bool votes = m->etcd != STATUS_ETCD_NONE && m->etcd != STATUS_ETCD_LEARNER;
 
@@ -91,6 +107,8 @@ int status_tolerance(const struct status_cluster *c, bool optimistic) {
                            (optimistic || !c->kubernetes || !m->api_unchecked);
         }
         spare = servers - 1;
+        for (unsigned component = 0; component < COMPONENTS; component++)
+                spare = MIN(spare, spare_instances(c, component, optimistic));
         if (c->kubernetes && !c->external_etcd)
                 spare = MIN(spare, voters_up - (voters / 2 + 1));
         if (c->majority_election)

@@ -5,7 +5,8 @@
 #include "agent/failover/health/verdict.h"
 
 /* Returns how many more masters can fail, whichever they are, before etcd loses its quorum, the VIP election
- * loses its majority, or the VIP may end up without a working API server. The result can be negative.
+ * loses its majority, the VIP may end up without a working API server, or no scheduler or controller manager
+ * is left. The result can be negative.
  *
  * A master that is unhealthy or in maintenance may still have a working etcd member; it is only counted if
  * `optimistic` is set. The same applies to a component whose check is disabled, and to a master that fails a

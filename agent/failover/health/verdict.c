@@ -1,6 +1,7 @@
 #include "agent/failover/health/verdict.h"
 #include "agent/base/util/macros.h"
 #include "agent/failover/health/tolerance.h"
+#include "agent/failover/health/verdict_components.h"
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -398,6 +399,19 @@ static bool takeover_fails(const struct status_cluster *c, struct status_verdict
         return false;
 }
 
+/* A master that does not work is more urgent, unless a component works nowhere. */
+static bool component_fails(const struct status_cluster *c, struct status_verdict *v) {
+        struct status_problem p;
+
+        if (c->rollout_halted || !status_problem_at(c, 0, &p))
+                return false;
+        if (p.kind != STATUS_PROBLEM_OUTAGE && count(c, is_known_not_to_work))
+                return false;
+        summarize(c, p.kind == STATUS_PROBLEM_NODE ? "needs attention" : "is degraded", v->line);
+        append(v->line, ": %s", p.text);
+        return true;
+}
+
 static bool router_stopped(const struct status_cluster *c, struct status_verdict *v) {
         if (!c->vip_problem)
                 return false;
@@ -470,9 +484,9 @@ static void add_limits(const struct status_cluster *c, char note[STATUS_LINE_SIZ
 
 void status_verdict(const struct status_cluster *c, struct status_verdict *ret) {
         static bool (*const rules[])(const struct status_cluster *c, struct status_verdict *v) = {
-                no_local_view,  quorum_lost,         no_api_server,  no_vip_owner,   unusable_vip,
-                nospace,        expired_certificate, router_stopped, takeover_fails, master_condition,
-                rollout_halted, peers_unknown,       healthy,
+                no_local_view,    quorum_lost,         no_api_server,  no_vip_owner,   unusable_vip,
+                nospace,          expired_certificate, router_stopped, takeover_fails, component_fails,
+                master_condition, rollout_halted,      peers_unknown,  healthy,
         };
 
         *ret = (struct status_verdict){ 0 };

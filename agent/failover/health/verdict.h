@@ -4,6 +4,7 @@
 #ifndef AGENT_HEALTH_VERDICT_H
 #define AGENT_HEALTH_VERDICT_H
 
+#include "agent/failover/health/components.h"
 #include "agent/failover/health/takeover.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -30,6 +31,8 @@ struct status_master {
         bool self, witness, standby, maintenance;
         bool api_unchecked, etcd_unchecked; /* the check is disabled, so `health` does not cover it */
         bool etcd_down;                     /* its unchecked etcd member was asked and did not respond */
+        struct components components;
+        enum node_registration registration;
 };
 struct status_cluster {
         struct status_master masters[STATUS_MASTERS_MAX];

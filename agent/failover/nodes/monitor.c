@@ -127,12 +127,23 @@ static void add_entries(const struct cache *c, bool unreachable, struct loss_sta
         }
 }
 
+static enum node_registration own_registration(const struct monitor *m) {
+        const struct cached_node *own = cache_find(&m->cache.nodes, m->config->node_name);
+
+        if (!own)
+                return m->cache.too_large ? REGISTRATION_UNKNOWN : REGISTRATION_NO_NODE;
+        if (own->member || str_list_has(&m->config->skip_phases, "mark-control-plane"))
+                return REGISTRATION_COMPLETE;
+        return REGISTRATION_NO_LABEL;
+}
+
 void monitor_state(const struct monitor *m, struct loss_state *ret) {
         memset(ret, 0, sizeof *ret);
         ret->members = ballot_members(&m->cache, m->config->node_name);
         ret->nodes = (unsigned)m->cache.nodes.n;
         ret->too_large = m->cache.too_large;
         ret->mode = m->config->node_failover;
+        ret->registration = own_registration(m);
         add_entries(&m->cache, true, ret);
         add_entries(&m->cache, false, ret);
 }

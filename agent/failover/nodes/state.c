@@ -29,10 +29,11 @@ json_t *loss_state_json(const struct loss_state *s) {
 
         for (size_t i = 0; i < s->n; i++)
                 json_array_append_new(list, entry_json(&s->v[i]));
-        return json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:b, s:o}", "updated", (json_int_t)s->updated,
+        return json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:b, s:s, s:o}", "updated", (json_int_t)s->updated,
                          "failover", loss_mode_words[s->mode], "members", (json_int_t)s->members, "total",
                          (json_int_t)s->nodes, "notReady", (json_int_t)s->not_ready, "unreachable",
-                         (json_int_t)s->unreachable, "tooLarge", s->too_large, "failures", list);
+                         (json_int_t)s->unreachable, "tooLarge", s->too_large, "registration",
+                         registration_words[s->registration], "failures", list);
 }
 
 static int find_word(const char *const *words, int n, const char *word) {
@@ -93,6 +94,7 @@ int loss_state_read(const json_t *o, struct loss_state *ret) {
                                     .not_ready = (unsigned)not_ready,
                                     .unreachable = (unsigned)unreachable,
                                     .too_large = too_large,
+                                    .registration = registration_read(json_text(o, "registration")),
                                     .n = json_array_size(list) };
         for (size_t i = 0; i < ret->n; i++)
                 if ((r = read_entry(json_array_get(list, i), &ret->v[i])) < 0)

@@ -6,6 +6,7 @@
 #include "agent/base/common/error.h"
 #include "agent/base/common/node_name.h"
 #include "agent/base/config/settings.h"
+#include "agent/failover/health/components.h"
 #include <jansson.h>
 #include <stdbool.h>
 #include <time.h>
@@ -40,6 +41,7 @@ struct loss_state {
                 mode; /* a change does not restart the agent, so its own configuration may be old */
         unsigned members, nodes, not_ready, unreachable; /* totals; unreachable: action is not LOSS_NONE */
         bool too_large;                        /* the cluster exceeds a limit, so the service only reports */
+        enum node_registration registration;   /* of this member's own Node */
         struct loss_entry v[LOSS_STATE_NODES]; /* those with an action first, then by name */
         size_t n;
 };

@@ -1,4 +1,5 @@
 /* The status page's sections on the VIPs and the masters. */
+#include "agent/failover/health/verdict_components.h"
 #include "agent/failover/status/html_page.h"
 #include <sys/param.h>
 
@@ -134,6 +135,26 @@ static void check(FILE *f, const struct html_view *v, const struct report_member
         html(f, "<span class=\"dot\">%s</span>" END_ROW, k->class == VRRP_HEALTHY ? "ok" : outcomes[k->last]);
 }
 
+static void components(FILE *f, const struct status_master *m) {
+        static const char *const labels[COMPONENTS] = {
+                [COMPONENT_CONTROLLER_MANAGER] = "Controllers", [COMPONENT_SCHEDULER] = "Scheduler"
+        };
+
+        for (unsigned i = 0; i < COMPONENTS; i++) {
+                const enum component_state state = m->components.v[i].state;
+
+                if (state == COMPONENT_UNKNOWN)
+                        continue;
+                row(f, labels[i], state == COMPONENT_HEALTHY ? HTML_GOOD : HTML_WARNING);
+                html(f, "<span class=\"dot\">%s</span>" END_ROW,
+                     state == COMPONENT_HEALTHY ? "ok" : status_component_fault(state));
+        }
+        if (registration_is_faulty(m->registration)) {
+                row(f, "Node", HTML_WARNING);
+                html(f, "<span class=\"dot\">%s</span>" END_ROW, status_registration_fault(m->registration));
+        }
+}
+
 static void space(FILE *f, const struct etcd_space *s) {
         if (!s->size)
                 return;
@@ -252,6 +273,7 @@ static void master(FILE *f, const struct html_view *v, const struct status_maste
                 html(f, "<dl>");
                 for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
                         check(f, v, member, c);
+                components(f, m);
                 html(f, "</dl>");
                 facts(f, v, member);
                 if (*m->reason) /* last, so that the rows of all masters line up */

@@ -29,7 +29,26 @@ size_t info_encode(const struct member_info *info, uint8_t buf[INFO_MESSAGE_MAX]
                 write_number(&w, g->age_ms);
                 wire_text_write(&w, g->reason);
         }
+        vrrp_write_uint(&w, info->registration, 1);
+        for (unsigned i = 0; i < COMPONENTS; i++) {
+                vrrp_write_uint(&w, info->components.v[i].state, 1);
+                vrrp_write_uint(&w, info->components.v[i].leader, 1);
+        }
         return INFO_MESSAGE_MAX - w.left;
+}
+
+static unsigned read_enum(struct vrrp_reader *r, unsigned values) {
+        const unsigned value = vrrp_read_u8(r);
+
+        return value < values ? value : 0;
+}
+
+static void read_components(struct vrrp_reader *r, struct member_info *ret) {
+        ret->registration = read_enum(r, REGISTRATION_STATES);
+        for (unsigned i = 0; i < COMPONENTS; i++) {
+                ret->components.v[i].state = read_enum(r, COMPONENT_STATES);
+                ret->components.v[i].leader = read_enum(r, LEADER_STATES);
+        }
 }
 
 bool info_decode(const uint8_t *body, size_t size, struct member_info *ret) {
@@ -54,6 +73,8 @@ bool info_decode(const uint8_t *body, size_t size, struct member_info *ret) {
                 g->age_ms = vrrp_read_uint(&r, NUMBER_SIZE);
                 wire_text_read(&r, g->reason, sizeof g->reason);
         }
+        if (r.left > 0)
+                read_components(&r, ret);
         return !r.bad;
 }
 

@@ -1,5 +1,5 @@
 /* The INFO message, a health message (agent/failover/health/exchange_wire.h) that each agent sends to all
- * masters every few seconds, and when it acquires or releases a VIP. It is for display only, and older
+ * masters every few seconds, and when it acquires or releases a VIP. It never moves a VIP, and older
  * releases ignore it. Pure. A text is one byte of length, followed by printable ASCII. Times are seconds
  * since 1970.
  *
@@ -17,11 +17,15 @@
  *   1     - flags: 1 the sender holds the VIP; otherwise it has just released it
  *   5     - milliseconds since then
  *   text  - the reason
+ *   1     enum node_registration. The messages of older releases end before this field
+ *   2     kube-controller-manager: enum component_state, enum leader_state
+ *   2     kube-scheduler: the same
  *
- * Further bytes and unknown flags are ignored. */
+ * Further bytes and unknown flags are ignored. An unknown value of an enumeration reads as 0, unknown. */
 #ifndef AGENT_STATUS_INFO_WIRE_H
 #define AGENT_STATUS_INFO_WIRE_H
 
+#include "agent/failover/health/components.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -30,7 +34,7 @@ enum {
         INFO_WORD = 48,
         INFO_REASON = 144,
         INFO_GROUPS = 6, /* the datagram stays below the minimum MTU of IPv6 */
-        INFO_MESSAGE_MAX = 22 + 3 * INFO_WORD + INFO_GROUPS * (7 + INFO_REASON),
+        INFO_MESSAGE_MAX = 22 + 3 * INFO_WORD + INFO_GROUPS * (7 + INFO_REASON) + 1 + 2 * COMPONENTS,
 };
 
 struct info_group {
@@ -45,6 +49,8 @@ struct member_info {
         bool takes_snapshots;
         struct info_group groups[INFO_GROUPS];
         size_t n_groups;
+        enum node_registration registration;
+        struct components components;
         uint64_t at_us; /* not sent: the local time to which the ages refer, by vrrp_now_us() */
 };
 

@@ -70,4 +70,5 @@ void report_cluster_metrics(FILE *f, const struct report *r) {
                 rollout_metrics(f, r->summary);
         if (r->config->cluster)
                 report_nodes_metrics(f, r->nodes);
+        report_component_metrics(f, r);
 }

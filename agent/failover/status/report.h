@@ -59,7 +59,7 @@ struct report_transport { /* the sealed transport of one interface */
         size_t n_accepts;
         struct vrrp_sealed_counters counters;
         uint64_t unknown_sender_us, unauthenticated_us; /* when those counters last grew; 0: never */
-        uint64_t gen;
+        uint64_t gen, gen_us; /* of the member list, and when it last changed; 0: unknown */
         struct report_member members[VRRP_LIST_MEMBERS];
         size_t n_members;
 };
@@ -113,7 +113,8 @@ void report_metric_head(FILE *f, const char *name, const char *type, const char 
 void report_metric_gauge(FILE *f, const char *name, const char *help, int64_t value); /* without labels */
 void report_metric_label(FILE *f, const char *text); /* writes an escaped label value */
 void report_vip_metrics(FILE *f, const struct report *r);
-void report_cluster_metrics(FILE *f, const struct report *r); /* metrics_cluster.c */
+void report_cluster_metrics(FILE *f, const struct report *r);   /* metrics_cluster.c */
+void report_component_metrics(FILE *f, const struct report *r); /* metrics_components.c */
 /* Returns the age of a router or member timestamp, in milliseconds. */
 uint64_t report_age_ms(const struct report *r, uint64_t us);
 const char *report_seal_verdict(enum vrrp_seal_verdict v); /* why a datagram was rejected, such as "tag" */

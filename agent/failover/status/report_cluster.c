@@ -64,6 +64,10 @@ static void read_master(const struct report *r, const struct report_member *m, b
         ret->maintenance = m->maintenance;
         ret->api_unchecked = reported && !m->checks[HEALTH_API_SERVER].enabled;
         ret->etcd_unchecked = reported && !m->checks[HEALTH_ETCD].enabled;
+        if (m->info) {
+                ret->components = m->info->components;
+                ret->registration = m->info->registration;
+        }
         if (m->self && r->etcd && r->etcd->is_learner == ETCD_FLAG_YES)
                 ret->etcd = STATUS_ETCD_LEARNER;
 }

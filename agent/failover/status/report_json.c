@@ -114,6 +114,10 @@ static json_t *cluster_json(const struct report *r) {
                                    c->kubernetes_version, "advertiseAddress", c->advertise_address);
 }
 
+static json_t *own_components_json(const struct report *r) {
+        return r->config->cluster && r->info ? components_json(&r->info->components) : json_null();
+}
+
 static int add(json_t *root, const char *key, json_t *value) {
         return json_object_set_new(root, key, value);
 }
@@ -149,6 +153,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "loadBalancing", balance_json(r)) == 0 &&
             add(root, "services", report_services_json(r->services)) == 0 &&
             add(root, "nodes", report_nodes_json(r->nodes)) == 0 &&
+            add(root, "components", own_components_json(r)) == 0 &&
             add(root, "takeoverProblems", takeover_json(r)) == 0 &&
             add(root, "history", history_json(r)) == 0)
                 text = json_dumps(root, JSON_INDENT(2));

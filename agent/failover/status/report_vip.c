@@ -212,6 +212,7 @@ static void add_checks(json_t *o, const struct report_member *m) {
 
 static json_t *member_json(const struct report *r, const struct report_transport *t,
                            const struct report_member *m) {
+        const struct member_info *info = m->self ? r->info : m->info;
         json_t *owns = owns_json(r, t, m);
         const char *role = json_array_size(owns) > 0 ? "active" : m->witness ? "witness" : "backup";
         json_t *o = json_pack("{s:s, s:o, s:o, s:s, s:s, s:o, s:b, s:b, s:b, s:b, s:i, s:I, s:i}", "name",
@@ -228,6 +229,10 @@ static json_t *member_json(const struct report *r, const struct report_transport
                 set(o, "class", json_string(health_class_name(m->class)));
                 set(o, "reason", json_string(m->reason));
                 add_checks(o, m);
+        }
+        if (info && r->config->cluster) {
+                set(o, "components", components_json(&info->components));
+                set(o, "registration", json_string(registration_words[info->registration]));
         }
         if (!m->self) {
                 set(o, "session", json_boolean(m->session));
@@ -277,6 +282,8 @@ static json_t *transport_json(const struct report *r, const struct report_transp
                       accepts, "generation", (json_int_t)t->gen, "sent", (json_int_t)t->counters.sent,
                       "received", (json_int_t)t->counters.received, "replays",
                       (json_int_t)t->counters.replays, "refused", bad);
+        if (t->gen_us)
+                set(o, "generationAgeMs", json_integer((json_int_t)report_age_ms(r, t->gen_us)));
         if (t->unknown_sender_us)
                 set(o, "unknownSenderAgeMs",
                     json_integer((json_int_t)report_age_ms(r, t->unknown_sender_us)));

@@ -282,6 +282,30 @@ static void test_old_rejections_are_not_shown(void **state) {
         assert_null(strstr(old, "refused"));
 }
 
+static void test_rejections_during_a_join_are_not_shown(void **state) {
+        CLEANUP(freep)
+        char *ended = summary_with("{'nodes': null, 'transports': [{'refused': {'stranger': 4}, "
+                                   "'unknownSenderAgeMs': 5000, 'generationAgeMs': 6000}]}",
+                                   healthy_findings());
+
+        (void)state;
+        assert_null(strstr(ended, "refused"));
+        expect_summary("{'nodes': null, 'transports': [{'refused': {'stranger': 4}, "
+                       "'unknownSenderAgeMs': 900, 'generationAgeMs': 6000}]}",
+                       healthy_findings(), "is healthy", "refused  4 datagrams");
+}
+
+static void test_components_of_other_masters(void **state) {
+        (void)state;
+        expect_summary("{'members': [{'name': 'n1', 'self': true, 'class': 'healthy'}, "
+                       "{'name': 'n2', 'session': true, 'class': 'healthy', 'registration': 'noNode'}, "
+                       "{'name': 'n3', 'session': true, 'class': 'healthy', "
+                       "'components': [{'name': 'kube-controller-manager', 'state': 'unhealthy'}]}]}",
+                       healthy_findings(),
+                       "1 master: kube-controller-manager fails its liveness probe on n3.",
+                       "liveness probe\n\nproblem  the Node n2 does not exist. Run");
+}
+
 /* What other machines call themselves makes no line and moves no cursor. */
 static void test_text_of_hostile_names(void **state) {
         static const char input[] = "{\"peers\": [{\"name\": \"x\\nclass    healthy\\u001b[A\\u202e\"}],"
@@ -344,6 +368,8 @@ int main(void) {
                 cmocka_unit_test(test_findings_reach_the_summary),
                 cmocka_unit_test(test_problems_reach_the_summary),
                 cmocka_unit_test(test_old_rejections_are_not_shown),
+                cmocka_unit_test(test_rejections_during_a_join_are_not_shown),
+                cmocka_unit_test(test_components_of_other_masters),
                 cmocka_unit_test(test_text_of_hostile_names),
                 cmocka_unit_test(test_text_of_anything),
         };

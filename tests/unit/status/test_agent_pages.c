@@ -19,6 +19,7 @@ static void full_report(struct world *w) {
         };
         static const struct loss_state nodes = { .v = { { .name = "w1" } }, .n = 1 };
         static const struct takeover_problems takeover = { .n = 1 };
+        static const struct member_info info = { .components.v = { { COMPONENT_HEALTHY, LEADER_ELECTED } } };
         static char text[] = "text";
 
         snapshot_sealed(w);
@@ -29,8 +30,9 @@ static void full_report(struct world *w) {
         w->report.summary = &summary;
         w->report.services = &services;
         w->report.nodes = &nodes;
+        w->report.info = &info;
         w->report.takeover = &takeover;
-        w->transport.unknown_sender_us = w->transport.unauthenticated_us = 1;
+        w->transport.unknown_sender_us = w->transport.unauthenticated_us = w->transport.gen_us = 1;
         w->transport.members[0].checks[HEALTH_ETCD].enabled = true;
         w->report.balance_problem = "";
 }
@@ -99,6 +101,10 @@ static void test_pages_list_the_enumerations(void **state) {
                         expect_word(page, vrrp_fsm_state_name(s));
                 for (enum vrrp_seal_verdict v = VRRP_SEAL_OK + 1; v < VRRP_SEAL_N_VERDICTS; v++)
                         expect_word(page, report_seal_verdict(v));
+                for (enum component_state s = 0; s < COMPONENT_STATES; s++)
+                        expect_word(page, component_state_words[s]);
+                for (enum node_registration r = 0; r < REGISTRATION_STATES; r++)
+                        expect_word(page, registration_words[r]);
         }
 }
 

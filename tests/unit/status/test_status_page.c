@@ -221,12 +221,23 @@ static void test_info_message(void **state) {
         fill(info.certificate, INFO_WORD);
         for (size_t i = 0; i < INFO_GROUPS; i++)
                 fill(info.groups[i].reason, INFO_REASON);
+        info.registration = REGISTRATION_NO_LABEL;
+        info.components.v[COMPONENT_SCHEDULER] =
+                (struct component_status){ COMPONENT_NO_ACCESS, LEADER_NONE };
         size = info_encode(&info, message);
         assert_int_equal(size, INFO_MESSAGE_MAX);
         assert_true(40 + 8 + VRRP_SEAL_HEADER + size + VRRP_TAG_SIZE <= 1280);
         assert_true(info_decode(message, size + 1, &got)); /* a newer release may append fields */
         assert_int_equal(got.certificate_ends_s, info.certificate_ends_s);
         assert_string_equal(got.groups[INFO_GROUPS - 1].reason, info.groups[0].reason);
+        assert_int_equal(got.registration, info.registration);
+        assert_memory_equal(&got.components, &info.components, sizeof got.components);
+        message[size - 2] = COMPONENT_STATES; /* from a newer release */
+        assert_true(info_decode(message, size, &got));
+        assert_int_equal(got.components.v[COMPONENT_SCHEDULER].state, COMPONENT_UNKNOWN);
+        assert_true(info_decode(message, size - 5, &got)); /* from an older release */
+        assert_int_equal(got.registration, REGISTRATION_UNKNOWN);
+        assert_false(info_decode(message, size - 6, &got));
         assert_false(info_decode(message, size - 1, &got));
         assert_false(exchange_decode(message, size, &other)); /* the decoder that older releases have */
 }

@@ -6,6 +6,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
+#include "agent/failover/health/component_probe.h"
 #include "agent/failover/health/expiry.h"
 #include "agent/failover/health/identity_probe.h"
 #include "agent/failover/health/kubelet_probe.h"
@@ -228,6 +229,7 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
 int watch_run(struct error *e) {
         CLEANUP(probing_done) struct probing probing = { 0 };
         CLEANUP(identity_probe_stopp) struct identity_probe *identity = NULL;
+        CLEANUP(component_probe_stopp) struct component_probe *components = NULL;
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
         for (bool quiet = false;;) {
@@ -240,7 +242,10 @@ int watch_run(struct error *e) {
                         return r;
                 probe_if_due(&probing);
                 FEATURE_CALL(tick, s.own);
-                if ((r = config_resolve(s.own, e)) >= 0)
+                r = config_resolve(s.own, e);
+                if (r >= 0 && !components && !s.own->witness)
+                        r = component_probe_start(s.own, &components, e);
+                if (r >= 0)
                         r = watch_once(&s, &probing, quiet, e);
                 if (r < 0) { /* `status` and other services report the reason */
                         publish_summary(&s, false, &probing.summary);

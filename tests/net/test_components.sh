@@ -1,0 +1,110 @@
+#!/bin/bash
+# What `triarch status` and the metrics say about the scheduler, the controller manager and the master's Node. The control plane, the
+# agent and its services are real, and the profile is hardened. The cases add the other faults, and a restart and patches.
+# Level: ci, untimed
+# Case faults: long, untimed
+# Case no_alarms: long, untimed
+# shellcheck disable=SC2016 # in patterns
+. "$(dirname "$0")/master.sh"
+isolate "$@"
+manifest=/etc/kubernetes/manifests/kube-scheduler.yaml
+
+create_master() {
+	master_config n1 10.9.0.1 'address: 10.9.0.100/24, interface: eth0' 'kubernetesVersion: v1.33.4' >"$dir/config.yaml"
+	printf '%s\n' 'profile: hardened' 'nodeFailover: disabled' 'stateDir: /run/triarch' \
+		'health: {clock: {enabled: false}, kubelet: {enabled: false}}' >>"$dir/config.yaml"
+	must init_tree
+	sed -i 's/10.9.0.100/10.9.0.1/' "$tree$KUBECONFIG" # the VIP comes only with the agent
+}
+metrics() { curl -s http://127.0.0.1:7645/metrics; }
+has_metric() { prints_line "^triarch_$1\$" metrics; }
+scheduler_is() { has_metric "component_state.component=\"kube-scheduler\",state=\"$1\". 1"; }
+has_leader() { has_metric "component_has_leader.component=\"kube-$1\". $2"; }
+verdict() { "$triarch" status | head -n 1; }
+as_user() { run setpriv --reuid nobody --regid nogroup --clear-groups "$dir/triarch" "$@"; }
+never_alarms() { ! wait_for "$1" prints_line 'kube-scheduler' verdict; } # SECONDS
+
+check_faults() {
+	section=faults
+	kill -STOP "${pid[kube-scheduler]}"
+	eventually "a scheduler that hangs" scheduler_is unhealthy
+	stop kube-scheduler
+	eventually "one that has exited" says 'has no leader.* It is not running on n1. Check `triarch logs kube-scheduler kubelet`' verdict
+	must kubectl -n kube-system delete lease kube-scheduler
+	must kubectl patch clusterrole system:kube-scheduler --type merge \
+		-p '{"rules": [{"apiGroups": ["coordination.k8s.io"], "resources": ["leases"], "verbs": ["get"]}]}'
+	start_pod kube-scheduler
+	eventually "one that runs" scheduler_is healthy
+	eventually "but may not take the Lease" says 'kube-scheduler has no leader, so new pods are not scheduled. Check `triarch logs kube-scheduler`' verdict
+	must kubectl delete clusterrolebinding system:kube-scheduler
+	eventually "one whose user has no rights" says 'It cannot use the API on n1. Check its kubeconfig' verdict
+	must kubectl create clusterrolebinding scheduler --clusterrole cluster-admin --user system:kube-scheduler
+	eventually "and its recovery" says '^Control plane is healthy' verdict
+
+	section='API server'
+	stop kube-scheduler
+	eventually "the scheduler is down" scheduler_is notRunning
+	stop kube-apiserver
+	eventually "but is not blamed without its API server" scheduler_is unknown
+}
+
+check_no_alarms() {
+	section=restart
+	stop kube-scheduler
+	pause 8
+	start_pod kube-scheduler
+	check "it is no alarm, although the new process waits for the Lease" never_alarms 45
+	check "the checks add nothing to the audit log" prints 0 grep -Ec '"verb":"get".*"resource":"leases".*"name":"kube-(sched|contr)' \
+		/var/log/kubernetes/audit/audit.log
+
+	section=patches
+	stop kube-scheduler
+	sed -i -e 's/10259/10300/; s/127.0.0.1/10.9.0.1/' \
+		-e 's/^    - --leader-elect=true/&\n    - --secure-port=10300\n    - --leader-elect-resource-name=other/' "$manifest"
+	start_pod kube-scheduler
+	check "another address, port and Lease are no alarm" never_alarms 45
+	check "the scheduler is healthy" scheduler_is healthy
+	check "and has a leader" has_leader scheduler 1
+	sed -i 's/--leader-elect=true/--leader-elect=false/' "$manifest"
+	start_pod kube-scheduler
+	check "nor is a disabled election" never_alarms 45
+}
+
+start_master
+mv "$manifest" "$dir"
+start_pod kube-controller-manager --controllers=ttl
+mkdir /run/triarch-dns
+spawn agent "$triarch" agent
+spawn dns "$triarch" upkeep dns
+start_watch
+
+section=Node
+eventually "a missing Node has a metric" has_metric 'node_registration.state="noNode". 1'
+eventually "and a remedy" says 'the Node n1 does not exist. Run `systemctl restart kubelet` and then `triarch init phase mark' "$triarch" status
+create '{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: "True"}]}}'
+eventually "so has a Node without its label" says 'the Node n1 lacks its role label.* Run `triarch init phase mark-control-plane` on n1' "$triarch" status
+must "$triarch" init phase mark-control-plane
+eventually "the remedy works" has_metric 'node_registration.state="complete". 1'
+check "and restores the taint" says 'control-plane' kubectl get node n1 -o 'jsonpath={.spec.taints[*].key}'
+must kubectl taint node n1 node-role.kubernetes.io/control-plane-
+
+section='no scheduler'
+eventually "the verdict names it" says '^Control plane is degraded .*: kube-scheduler has no leader, so new pods are not scheduled' verdict
+invoke status --check
+expect "with the cause, the remedy and the exit status" 'It has no valid manifest on n1. Restore it with `triarch config apply' '^status 1$'
+check "its state is a metric" scheduler_is noManifest
+check "and so is the missing leader" has_leader scheduler 0
+eventually "the controller manager has a leader" has_leader controller-manager 1
+eventually "the master stays healthy, and holds the VIP" prints_line '^n1 +10.9.0.1 +healthy +10.9.0.100 .*kube-scheduler has no valid manifest' "$triarch" status
+cp "$triarch" "$dir/triarch"
+chmod 666 /run/triarch/agent.sock
+as_user status
+expect "status needs no root for that" 'kube-scheduler has no leader'
+
+section=restored
+mv "$dir/kube-scheduler.yaml" "$manifest"
+start_pod kube-scheduler
+eventually "the scheduler has a leader" has_leader scheduler 1
+eventually "the control plane is healthy, also without the taint" says '^Control plane is healthy' verdict
+if is_case faults; then check_faults; fi
+if is_case no_alarms; then check_no_alarms; fi

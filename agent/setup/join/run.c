@@ -4,6 +4,7 @@
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/setup/join/options.h"
+#include "agent/setup/join/settle.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
 #include <errno.h>
@@ -214,6 +215,8 @@ int join_run(struct join *j, struct error *e) {
             (r = disk_sync_node(j->root, e)) < 0 || (r = run_steps(j, e)) < 0 ||
             (r = disk_sync_node(j->root, e)) < 0)
                 return r;
+        if (!j->worker && !*j->root)
+                join_settle(j->config->socket_path, j->verbose);
         print_closing_text(j);
         return 0;
 }

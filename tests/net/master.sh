@@ -33,6 +33,12 @@ start_pod() { # NAME [OPTION...]
 	spawn "$1" "${command[@]}" "${@:2}"
 }
 
+# Starts or restarts a controller manager that leads and answers its probes, but has next to no work.
+start_idle_controller_manager() {
+	stop kube-controller-manager
+	spawn kube-controller-manager kube-controller-manager --kubeconfig "$KUBECONFIG" --bind-address 127.0.0.1 --controllers namespace
+}
+
 start_api_server() { # [OPTION...]
 	start_pod kube-apiserver "$@"
 	await_api_server

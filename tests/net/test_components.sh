@@ -22,6 +22,7 @@ scheduler_is() { has_metric "component_state.component=\"kube-scheduler\",state=
 has_leader() { has_metric "component_has_leader.component=\"kube-$1\". $2"; }
 verdict() { "$triarch" status | head -n 1; }
 as_user() { run setpriv --reuid nobody --regid nogroup --clear-groups "$dir/triarch" "$@"; }
+audited_reads() { grep -Ec '"verb":"get".*"resource":"leases".*"name":"kube-(sched|contr)' /var/log/kubernetes/audit/audit.log; }
 never_alarms() { ! wait_for "$1" prints_line 'kube-scheduler' verdict; } # SECONDS
 
 check_faults() {
@@ -49,13 +50,12 @@ check_faults() {
 }
 
 check_no_alarms() {
+	local reads
 	section=restart
-	stop kube-scheduler
-	pause 8
+	reads=$(audited_reads)
 	start_pod kube-scheduler
 	check "it is no alarm, although the new process waits for the Lease" never_alarms 45
-	check "the checks add nothing to the audit log" prints 0 grep -Ec '"verb":"get".*"resource":"leases".*"name":"kube-(sched|contr)' \
-		/var/log/kubernetes/audit/audit.log
+	check "the checks add nothing to the audit log" prints "$reads" audited_reads
 
 	section=patches
 	stop kube-scheduler
@@ -72,7 +72,7 @@ check_no_alarms() {
 
 start_master
 mv "$manifest" "$dir"
-start_pod kube-controller-manager --controllers=ttl
+start_idle_controller_manager
 mkdir /run/triarch-dns
 spawn agent "$triarch" agent
 spawn dns "$triarch" upkeep dns

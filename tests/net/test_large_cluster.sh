@@ -57,7 +57,7 @@ install_master
 admin_pem >/run/admin.pem
 "$triarch" agent 2>"$dir/agent.log" &
 run_example 1000-nodes 1500 100
-start_pod kube-controller-manager --controllers=namespace # the others would only react to the new nodes
+start_idle_controller_manager # its controllers would only react to the new nodes
 start_watch
 authorize_admins
 

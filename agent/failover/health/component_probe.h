@@ -1,7 +1,7 @@
 /* The thread of triarch-watch.service that checks this master's kube-controller-manager and kube-scheduler,
  * and publishes their status (components.h). It sends each pod's own liveness probe, and reads the Lease with
  * the pod's own kubeconfig. It therefore follows patches, finds a kubeconfig that does not work, and adds
- * nothing to the audit log of the hardened profile. */
+ * nothing to the audit log of the hardened profile while both components work. */
 #ifndef AGENT_HEALTH_COMPONENT_PROBE_H
 #define AGENT_HEALTH_COMPONENT_PROBE_H
 

@@ -31,11 +31,12 @@ check_faults() {
 	eventually "a scheduler that hangs" scheduler_is unhealthy
 	stop kube-scheduler
 	eventually "one that has exited" says 'has no leader.* It is not running on n1. Check `triarch logs kube-scheduler kubelet`' verdict
-	must kubectl -n kube-system delete lease kube-scheduler
+	must kubectl -n kube-system delete lease/kube-scheduler rolebinding/system::leader-locking-kube-scheduler
 	must kubectl patch clusterrole system:kube-scheduler --type merge \
 		-p '{"rules": [{"apiGroups": ["coordination.k8s.io"], "resources": ["leases"], "verbs": ["get"]}]}'
 	start_pod kube-scheduler
 	eventually "one that runs" scheduler_is healthy
+	pause 10 # a scheduler with the rights would lead by now
 	eventually "but may not take the Lease" says 'kube-scheduler has no leader, so new pods are not scheduled. Check `triarch logs kube-scheduler`' verdict
 	must kubectl delete clusterrolebinding system:kube-scheduler
 	eventually "one whose user has no rights" says 'It cannot use the API on n1. Check its kubeconfig' verdict

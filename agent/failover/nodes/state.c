@@ -12,8 +12,13 @@ const char *const loss_mode_words[LOSS_MODES] = {
         [NODE_FAILOVER_DISABLED] = "disabled",
 };
 const char *const loss_action_words[LOSS_ACTIONS] = {
-        [LOSS_NONE] = "none",           [LOSS_REPORTED] = "reported",   [LOSS_TOO_MANY] = "too-many",
-        [LOSS_HELD_DOWN] = "held-down", [LOSS_WITHDRAWN] = "withdrawn", [LOSS_NOT_READY] = "marked-not-ready",
+        [LOSS_NONE] = "none",
+        [LOSS_REPORTED] = "reported",
+        [LOSS_TOO_MANY] = "too-many",
+        [LOSS_HELD_DOWN] = "held-down",
+        [LOSS_BLOCKED] = "blocked",
+        [LOSS_WITHDRAWN] = "withdrawn",
+        [LOSS_NOT_READY] = "marked-not-ready",
 };
 
 /* A node reports the time of its Ready condition itself, so any value is possible. */

@@ -21,6 +21,7 @@ enum loss_action {
         LOSS_REPORTED,  /* unreachable, but the mode allows only the failover of CoreDNS */
         LOSS_TOO_MANY,  /* unreachable, but left to Kubernetes: too many nodes are unreachable */
         LOSS_HELD_DOWN, /* unreachable, but left to Kubernetes for now: it has only just returned */
+        LOSS_BLOCKED,   /* unreachable, but some requests of the withdrawal keep failing */
         LOSS_WITHDRAWN, /* its endpoints are removed from the Services */
         LOSS_NOT_READY, /* the Node is marked as not ready, too */
 };

@@ -14,6 +14,7 @@ static const char *action_text(const struct loss_entry *x) {
                 [LOSS_REPORTED] = "only CoreDNS fails over; other pods are left to Kubernetes",
                 [LOSS_TOO_MANY] = "left to Kubernetes, because too many nodes are unreachable",
                 [LOSS_HELD_DOWN] = "its endpoints stay for now, because it had only just returned",
+                [LOSS_BLOCKED] = "failed to withdraw some of its endpoints. See `triarch logs node-failover`",
                 [LOSS_WITHDRAWN] = "its endpoints are withdrawn from the Services",
                 [LOSS_NOT_READY] = "its endpoints are withdrawn, and the Node is marked as not ready",
         };
@@ -58,8 +59,7 @@ const char *report_nodes_limitation(const struct loss_state *s) {
                        ". To remove them within seconds, set it to `enabled`";
         if (s->mode == NODE_FAILOVER_DISABLED)
                 return "nodeFailover is `disabled`: nodes are not probed, and " STAY;
-        return s->too_large ? "nodeFailover only reports, because the cluster exceeds its limits: " STAY
-                            : NULL;
+        return s->too_large ? "nodeFailover exceeds its limits: in some or all namespaces, " STAY : NULL;
 #undef STAY
 }
 

@@ -1,5 +1,6 @@
 /* What an API server answers, and the texts of objects: a verdict always says why, a patch for a node names
  * the version that it is for, objects have a name. */
+#include "agent/base/clients/kube_filter.h"
 #include "agent/base/clients/kube_node.h"
 #include "agent/base/clients/kube_priv.h"
 #include "agent/base/common/jread.h"
@@ -64,6 +65,26 @@ static void objects(const char *text, size_t size) {
         }
 }
 
+/* Valid JSON stays valid and keeps the wanted values, wherever the text is split. */
+static void filter(const char *text, size_t size) {
+        struct kube_filter f =
+                kube_filter_begin("kind metadata{-managedFields *} items{status{conditions{type}}}");
+        CLEANUP(jread_decref) json_t *before = jread_parse(text, size), *after = NULL;
+        CLEANUP(freep) char *out = malloc(size + 1);
+        size_t n;
+
+        if (!out)
+                return;
+        n = kube_filter_feed(&f, text, size / 2, out, 0);
+        n = kube_filter_feed(&f, text + size / 2, size - size / 2, out, n);
+        after = jread_parse(out, n);
+        if (n > size || (before && (!after || json_object_get(after, "spec"))))
+                abort();
+        if (before && !memchr(text, '\\', size) &&
+            strcmp(json_text(before, "kind"), json_text(after, "kind")) != 0)
+                abort();
+}
+
 /* libFuzzer's data does not end with a NUL, replies do. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         char *text = malloc(size + 1);
@@ -76,6 +97,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         warning((const char *)data, size);
         node(text, size);
         objects(text, size);
+        filter((const char *)data, size);
         free(text);
         return 0;
 }

@@ -13,6 +13,7 @@ static void deliver(struct cache *c, kube_object_fn fn, const json_t *objects) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(jread_decref) json_t *input = jread_parse(data, size), *patch = NULL;
         CLEANUP(selection_done) struct selection s = { 0 };
+        CLEANUP(slice_queue_done) struct slice_queue queue = { 0 };
         CLEANUP(cache_done) struct cache c = { 0 };
         const struct cached_node *first;
 
@@ -25,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         ballot_count(&c, "b", input, 1000, 1300);
         if (first->votes > ballot_members(&c, "b"))
                 abort();
-        if (selection_make(&c, first, NULL, &s) == 0 && s.n)
-                selection_patch(&s, s.v[0].slice, &patch);
+        if (selection_make(&c, first, NULL, &s) == 0 && selection_queue(&s, size, &queue) == 0 && queue.n)
+                selection_patch(&s, queue.v[0].slice, &patch);
         return 0;
 }

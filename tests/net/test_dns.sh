@@ -78,6 +78,7 @@ must k apply -f "$here/../unit/golden/addon/coredns.yaml" -f "$here/../unit/gold
 must k expose service kube-dns --name kube-dns-upstream # as NodeLocal DNSCache has it
 eventually "both pods start on the only node" has_pods 2 2
 make_ready 2
+must k -n default create rolebinding triarch-node-loss --clusterrole view --user colleague # as that namespace's admin may
 start_member 1 report
 
 add_node 3
@@ -174,8 +175,9 @@ api PATCH api/v1/nodes/n4/status '{"status": {"conditions": [{"type": "Ready", "
 eventually "the last pod is marked when the grace period of Kubernetes is over" prints "job4 single4 web4" marked default
 is_case full || exit 0
 
-must k taint node n4 n5 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute other=x:NoSchedule
-must k annotate node n4 triarch.dev/out-of-service=true
+must k taint node n4 node.kubernetes.io/out-of-service=triarch:NoExecute other=x:NoSchedule
+must k taint node n5 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
+must k annotate node n4 n5 triarch.dev/out-of-service=true # a kubelet may do that
 must k -n default delete pod job4 --wait=false
 must api PATCH api/v1/namespaces/default/pods/single4/status '{"status": {"conditions": [{"type": "ContainersReady", "status": "False"}]}}'
 kill "${member[1]}" "${member[2]}"
@@ -186,7 +188,7 @@ eventually "restarted masters restore a pod that its kubelet has missed" prints 
 eventually "and remove the record" prints "" recorded
 eventually "no pod stays marked" prints "" marked default
 eventually "a pod whose containers are not ready gets no traffic" prints "" serving single
-eventually "the out-of-service taint stays while a pod is terminating" prints nodeshutdown of_node 4 '.spec.taints[?(@.effect=="NoExecute")].value'
+eventually "the out-of-service taint stays while a pod is terminating" prints triarch of_node 4 '.spec.taints[?(@.effect=="NoExecute")].value'
 must k -n default delete pod job4 --force
 eventually "then only that taint is removed" prints other of_node 4 '.spec.taints[*].key'
 eventually "an operator's own taint stays" prints nodeshutdown of_node 5 '.spec.taints[?(@.effect=="NoExecute")].value'

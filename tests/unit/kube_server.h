@@ -98,12 +98,14 @@ static inline void server_note(struct kube_server *s, SSL *ssl, const char *requ
 static inline void server_write(SSL *ssl, const char *reply) {
         const char *body = strstr(reply, "\r\n\r\n") + 4;
         char text[4096];
-        int n = strstr(reply, "Content-Length")
-                        ? snprintf(text, sizeof text, "%s", reply)
-                        : snprintf(text, sizeof text, "%.*sContent-Length: %zu\r\n\r\n%s",
-                                   (int)(body - 2 - reply), reply, strlen(body), body);
 
-        SSL_write(ssl, text, n);
+        if (strstr(reply, "Content-Length")) {
+                SSL_write(ssl, reply, (int)strlen(reply));
+                return;
+        }
+        SSL_write(ssl, text,
+                  snprintf(text, sizeof text, "%.*sContent-Length: %zu\r\n\r\n%s", (int)(body - 2 - reply),
+                           reply, strlen(body), body));
 }
 
 /* The replies of one connection; false: the script is at its end. */

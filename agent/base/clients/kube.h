@@ -76,12 +76,10 @@ int kube_delete(struct kube *k, const struct kube_ref *ref, struct error *e);
 /* Deletes without a grace period, because only a running kubelet can complete a graceful deletion. */
 int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e);
 /* Lists all objects of a kind, page by page, as one array. The objects lack their managed fields, a pod's
- * containers and a node's images. */
+ * containers and a node's images. A service with a memory limit uses kube_query.h instead. */
 int kube_list(struct kube *k, const struct kube_ref *ref, json_t **ret, struct error *e);
 /* Counts the objects of a kind with one small request. */
 int kube_count(struct kube *k, const struct kube_ref *ref, size_t *ret, struct error *e);
-/* Lists the pods of one node as kube_list() does. */
-int kube_list_pods(struct kube *k, const char *node, json_t **ret, struct error *e);
 /* Lists the objects with one label from the API server's cache, which may lag behind but needs no etcd
  * quorum. The label and its value must need no URL escaping. A NULL value matches any. */
 int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *label, const char *value,

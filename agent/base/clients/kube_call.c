@@ -1,4 +1,5 @@
 /* One Kubernetes API call over libcurl, with retries. */
+#include "agent/base/clients/kube_filter.h"
 #include "agent/base/clients/kube_priv.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/wait.h"
@@ -16,6 +17,7 @@ struct exchange {
         struct kube *k;
         const struct kube_request *q;
         struct kube_reply *reply;
+        struct kube_filter filter;
         size_t room;
         bool too_large;
         char error[CURL_ERROR_SIZE];
@@ -46,6 +48,13 @@ static int grow(struct exchange *x, size_t want) {
         return 0;
 }
 
+static bool is_filtered(const struct exchange *x) {
+        long status = 0;
+
+        curl_easy_getinfo(x->k->easy, CURLINFO_RESPONSE_CODE, &status);
+        return x->q->fields && status / 100 == 2;
+}
+
 static size_t on_body(char *data, size_t size, size_t n, void *userdata) {
         struct exchange *x = userdata;
         struct kube_reply *r = x->reply;
@@ -53,8 +62,12 @@ static size_t on_body(char *data, size_t size, size_t n, void *userdata) {
         x->too_large = n > MAX_REPLY - r->size;
         if (x->too_large || grow(x, r->size + n + 1) < 0)
                 return 0; /* libcurl then returns CURLE_WRITE_ERROR */
-        memcpy(r->body + r->size, data, n * size);
-        r->size += n * size;
+        if (is_filtered(x))
+                r->size = kube_filter_feed(&x->filter, data, n * size, r->body, r->size);
+        else {
+                memcpy(r->body + r->size, data, n * size);
+                r->size += n * size;
+        }
         r->body[r->size] = '\0';
         return n * size;
 }
@@ -148,8 +161,8 @@ static int set_request(struct exchange *x, const char *url, struct curl_slist *h
         curl_set(easy, CURLOPT_WRITEFUNCTION, on_body);
         curl_set(easy, CURLOPT_WRITEDATA, x);
         curl_set(easy, CURLOPT_ERRORBUFFER, x->error);
-        curl_set(easy, CURLOPT_MAXFILESIZE,
-                 (long)MAX_REPLY); /* checks Content-Length; on_body() checks the actual size */
+        if (!x->q->fields) /* checks Content-Length; on_body() checks the size of what is kept */
+                curl_set(easy, CURLOPT_MAXFILESIZE, (long)MAX_REPLY);
         if (x->q->warnings) {
                 curl_set(easy, CURLOPT_HEADERFUNCTION, on_header);
                 curl_set(easy, CURLOPT_HEADERDATA, x);
@@ -287,7 +300,7 @@ int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *r
         unsigned wait = PAUSE_MS, delay_ms;
 
         for (;;) {
-                struct exchange x = { .k = k, .q = q, .reply = ret };
+                struct exchange x = { .k = k, .q = q, .reply = ret, .filter = kube_filter_begin(q->fields) };
                 long status;
                 int r;
 

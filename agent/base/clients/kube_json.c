@@ -1,6 +1,7 @@
 /* The parser for the API server's replies. Workloads control many strings in an object, such as a termination
  * message, and the API server passes on characters that jansson rejects. One such pod must not make a whole
  * list unreadable, so these characters are replaced. */
+#include "agent/base/clients/kube_filter.h"
 #include "agent/base/clients/kube_priv.h"
 #include "agent/base/util/file.h"
 #include <ctype.h>
@@ -65,20 +66,14 @@ static void repair(char *s, size_t n) {
 /* Empties the containers that are nested deeper than jansson can read. The API server allows deeper nesting,
  * for example in an object's managedFields. */
 static void flatten(char *s, size_t n) {
-        bool in_string = false, escaped = false;
-        size_t depth = 0;
+        struct kube_scanner at = { 0 };
 
-        for (size_t at = 0; at < n; at++) {
-                char c = s[at];
+        for (size_t i = 0; i < n; i++) {
+                const size_t before = at.depth;
 
-                if (!in_string && (c == '}' || c == ']') && depth > 0)
-                        depth--;
-                if (depth > DEPTH_MAX)
-                        s[at] = ' ';
-                if (!in_string && (c == '{' || c == '['))
-                        depth++;
-                in_string ^= c == '"' && !escaped;
-                escaped = in_string && c == '\\' && !escaped;
+                kube_scan(&at, s[i]);
+                if (before > DEPTH_MAX && at.depth > DEPTH_MAX)
+                        s[i] = ' ';
         }
 }
 

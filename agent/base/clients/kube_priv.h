@@ -27,6 +27,7 @@ struct kube_request {
         const char *accept;        /* a whole Accept header line, or NULL */
         char *warnings; /* receives those of the response, as kube_warning_add() joins them; or NULL */
         size_t warnings_size;
+        const char *fields; /* to keep of a successful response, as in kube_filter.h; NULL: all */
 };
 struct kube_reply {
         long status;
@@ -37,6 +38,10 @@ void kube_reply_done(struct kube_reply *r);
 /* Parses the body. An escaped NUL or unpaired surrogate becomes U+FFFD, and a byte that is not valid UTF-8
  * becomes '?'. Returns NULL if the body is not JSON. Pure. */
 json_t *kube_reply_json(const struct kube_reply *reply);
+
+enum { KUBE_FIELDS_SIZE = 1024 };
+/* Builds the field list "OUTER{FIELDS}", where `fields` is that of a struct kube_query. Pure. */
+void kube_wrap_fields(const char *outer, const char *fields, char out[KUBE_FIELDS_SIZE]);
 
 /* Sends one request, and retries it after temporary failures. Returns 0 with the API server's final
  * response in *ret, or a negative errno as in kube.h if there is none. */

@@ -128,6 +128,14 @@ static int conflict(const char *subject, const struct line *fields, struct error
         return -EBUSY;
 }
 
+/* The API server reports an object that exceeds etcd's limit as its own failure, with HTTP 500. */
+static bool exceeds_storage_limit(const json_t *status) {
+        const char *message = json_text(status, "message");
+
+        return strstr(message, "etcdserver: request is too large") ||
+               strstr(message, "trying to send message larger than max");
+}
+
 static int refused(const char *server, const char *subject, const json_t *status, long code,
                    struct error *e) {
         const json_t *causes = json_at(status, "details", "causes");
@@ -146,6 +154,8 @@ static int refused(const char *server, const char *subject, const json_t *status
                 add(&why, " %s", json_text(json_array_get(causes, 0), "message"));
         error_set(e, EXIT_FAILED, "%s: the API server at %s returned %s (HTTP %ld)%s%s%s", subject, server,
                   *reason ? reason : "an error", code, why.n ? ": " : "", why.v, v ? v->remedy : "");
+        if (code >= 500 && exceeds_storage_limit(status))
+                return -EINVAL;
         if (v)
                 return v->result;
         return code >= 500 ? -EAGAIN : -EINVAL;
@@ -220,8 +230,15 @@ static bool violates_budget(const struct kube_reply *reply) {
         return !strcmp(json_text(json_array_get(causes, 0), "reason"), "DisruptionBudget");
 }
 
+static bool is_too_large(const struct kube_reply *reply) {
+        CLEANUP(jread_decref) json_t *status = kube_reply_json(reply);
+
+        return exceeds_storage_limit(status);
+}
+
 bool kube_status_is_transient(const struct kube_request *q, const struct kube_reply *reply) {
         if (reply->status == 404)
                 return q->body && missing_namespace(reply);
-        return (reply->status == 429 && !violates_budget(reply)) || reply->status >= 500;
+        return (reply->status == 429 && !violates_budget(reply)) ||
+               (reply->status >= 500 && !is_too_large(reply));
 }

@@ -1,5 +1,7 @@
 #include "agent/base/clients/kube_watch.h"
+#include "agent/base/clients/kube_filter.h"
 #include "agent/base/clients/kube_priv.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
@@ -17,7 +19,8 @@ struct stream {
         struct curl_slist *headers;
         kube_object_fn fn;
         void *userdata;
-        char subject[KUBE_SUBJECT_SIZE];
+        char subject[KUBE_SUBJECT_SIZE], fields[KUBE_FIELDS_SIZE];
+        struct kube_filter filter;
         struct kube_reply line; /* the incomplete event */
         size_t room;
         int failure; /* why the transfer was aborted, or 0 */
@@ -68,6 +71,7 @@ static int deliver(struct stream *s) {
         const char *type = json_text(event, "type");
 
         s->line.size = 0;
+        s->filter = kube_filter_begin(s->fields);
         if (s->room > BUFFER_KEPT) {
                 free(TAKE_PTR(s->line.body));
                 s->room = 0;
@@ -89,8 +93,7 @@ static int append(struct stream *s, const char *data, size_t n) {
                 s->line.body = grown;
                 s->room = room;
         }
-        memcpy(s->line.body + s->line.size, data, n);
-        s->line.size += n;
+        s->line.size = kube_filter_feed(&s->filter, data, n, s->line.body, s->line.size);
         return 0;
 }
 
@@ -127,7 +130,9 @@ static int start(struct kube_watch *w, struct stream *s, const char *path, struc
         return curl_multi_add_handle(w->multi, easy) == CURLM_OK ? 0 : error_memory(e);
 }
 
-int kube_watch_add(struct kube_watch *w, const struct kube_ref *ref, kube_object_fn fn, struct error *e) {
+int kube_watch_add_fields(struct kube_watch *w, const struct kube_ref *ref, const char *fields,
+                          kube_object_fn fn, struct error *e) {
+        const struct kube_query query = { .ref = *ref, .fields = fields };
         char version[KUBE_VERSION_SIZE], path[KUBE_PATH_SIZE], request[2 * KUBE_PATH_SIZE];
         const struct kube_ref collection = { ref->api_version, ref->kind, ref->namespace, NULL };
         struct stream *s = &w->v[w->n];
@@ -141,13 +146,19 @@ int kube_watch_add(struct kube_watch *w, const struct kube_ref *ref, kube_object
         s->fn = fn;
         s->userdata = w->userdata;
         kube_subject(ref, s->subject);
+        kube_wrap_fields("type object", fields, s->fields);
+        s->filter = kube_filter_begin(s->fields);
         kube_limits(s->kube, 0, 0);
-        if ((r = kube_each(s->kube, ref, fn, w->userdata, version, e)) < 0 ||
+        if ((r = kube_query_each(s->kube, &query, fn, w->userdata, version, e)) < 0 ||
             (r = kube_path(&collection, path, e)) < 0)
                 return r;
         snprintf(request, sizeof request, "%s?watch=1&timeoutSeconds=3600&resourceVersion=%s%s%s", path,
                  version, ref->name ? "&fieldSelector=metadata.name%3D" : "", ref->name ? ref->name : "");
         return start(w, s, request, e);
+}
+
+int kube_watch_add(struct kube_watch *w, const struct kube_ref *ref, kube_object_fn fn, struct error *e) {
+        return kube_watch_add_fields(w, ref, NULL, fn, e);
 }
 
 static int ended(const struct kube_watch *w, const CURLMsg *m, struct error *e) {

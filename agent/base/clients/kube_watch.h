@@ -10,14 +10,10 @@ enum { KUBE_VERSION_SIZE = 32 };
 /* Receives one borrowed object. Returns 0 or -ENOMEM. */
 typedef int (*kube_object_fn)(void *userdata, const json_t *object, bool deleted);
 
-/* Calls `fn` for each object of a kind, or only for ref->name if that is set. Only one page is in memory at a
- * time. `ret_version` receives the list's resourceVersion, and may be NULL. */
+/* Calls `fn` for each object of a kind, or only for ref->name if that is set. Only one object is parsed at a
+ * time, without its managed fields. `ret_version` receives the list's resourceVersion, and may be NULL. */
 int kube_each(struct kube *k, const struct kube_ref *ref, kube_object_fn fn, void *userdata,
               char ret_version[KUBE_VERSION_SIZE], struct error *e);
-
-/* Lists the pods of one node from the API server's cache. `namespace` may be NULL. */
-int kube_list_pods_cached(struct kube *k, const char *namespace, const char *node, json_t **ret,
-                          struct error *e);
 
 /* Requests a token that expires after `seconds`. *ret is malloc'ed and secret. */
 int kube_request_token(struct kube *k, const struct kube_ref *account, unsigned seconds, char **ret,

@@ -110,17 +110,28 @@ static int surge(struct kube *k, const struct dns_pods *pods, const struct dns_p
         return (r = kube_create(k, pod, NULL, e)) < 0 ? r : 1;
 }
 
-static int adopt(struct kube *k, const struct dns_pod *pod, struct error *e) {
-        int r = set_metadata(k, pod->replaces, "annotations", DELETION_COST, json_string(LOWEST_COST), e);
+/* Annotates the pod that a surge pod replaces, and consumes `value`. The surge pod's kubelet can change that
+ * name, so it must be one of CoreDNS. */
+static int annotate_replaced(struct kube *k, const struct dns_pods *pods, const struct dns_pod *pod,
+                             const char *key, json_t *value, struct error *e) {
+        for (size_t i = 0; i < pods->n; i++)
+                if (!strcmp(pods->v[i].name, pod->replaces))
+                        return set_metadata(k, pod->replaces, "annotations", key, value, e);
+        json_decref(value);
+        return 0;
+}
+
+static int adopt(struct kube *k, const struct dns_pods *pods, const struct dns_pod *pod, struct error *e) {
+        int r = annotate_replaced(k, pods, pod, DELETION_COST, json_string(LOWEST_COST), e);
 
         if (r == 0 || r == -ENOENT)
                 r = set_metadata(k, pod->name, "labels", DNS_HASH, json_string(pod->surge_hash), e);
         return r < 0 ? r : 1;
 }
 
-static int abandon(struct kube *k, const struct dns_pod *pod, struct error *e) {
+static int abandon(struct kube *k, const struct dns_pods *pods, const struct dns_pod *pod, struct error *e) {
         const struct kube_ref ref = pod_ref(pod->name);
-        int r = set_metadata(k, pod->replaces, "annotations", DNS_FAILED, dns_timestamp(time(NULL)), e);
+        int r = annotate_replaced(k, pods, pod, DNS_FAILED, dns_timestamp(time(NULL)), e);
 
         if (r == 0 || r == -ENOENT)
                 r = kube_delete(k, &ref, e);
@@ -162,8 +173,8 @@ static void describe(const struct dns_plan *plan, struct error *e) {
 
 int dns_perform(struct kube *k, const struct dns_pods *pods, const struct dns_plan *plan, struct error *e) {
         int r = plan->action == DNS_SURGE     ? surge(k, pods, plan, e)
-                : plan->action == DNS_ADOPT   ? adopt(k, plan->pod, e)
-                : plan->action == DNS_ABANDON ? abandon(k, plan->pod, e)
+                : plan->action == DNS_ADOPT   ? adopt(k, pods, plan->pod, e)
+                : plan->action == DNS_ABANDON ? abandon(k, pods, plan->pod, e)
                 : plan->action == DNS_EVICT   ? evict(k, plan->pod, e)
                                               : 0;
 
@@ -194,13 +205,12 @@ void dns_withdraw_drained(struct kube *k, const struct dns_pods *pods) {
 /* ---- evacuation ---- */
 
 int dns_evacuate_step(struct kube *k, const char *node, struct error *e) {
-        const struct kube_ref all_nodes = { .api_version = "v1", .kind = "Node" };
         CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
         CLEANUP(jread_decref) json_t *nodes = NULL;
         struct dns_plan plan;
         int r;
 
-        if ((r = dns_pods_load(k, &pods, e)) < 0 || (pods.n && (r = kube_list(k, &all_nodes, &nodes, e)) < 0))
+        if ((r = dns_pods_load(k, &pods, e)) < 0 || (pods.n && (r = dns_nodes_load(k, &pods, &nodes, e)) < 0))
                 return r;
         dns_withdraw_drained(k, &pods);
         plan = dns_plan_evacuate(&pods, nodes, node, time(NULL));

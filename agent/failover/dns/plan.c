@@ -50,7 +50,8 @@ static bool has_target(const struct dns_pods *pods, const json_t *nodes, const s
         time_t failed = 0;
 
         FOREACH_POD(p, pods) {
-                if (p->move_failed > failed && now - p->move_failed < retry_s)
+                /* The pod's kubelet can write that time too, and one in the far future would never expire. */
+                if (p->move_failed > failed && llabs(now - p->move_failed) < retry_s)
                         failed = p->move_failed;
         }
         for (size_t i = 0; i < json_array_size(nodes); i++) {

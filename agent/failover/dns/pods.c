@@ -1,10 +1,17 @@
 #include "agent/failover/dns/pods.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include <errno.h>
 
 #define APP_LABEL "k8s-app"
 #define APP       "kube-dns"
+
+const char dns_pod_fields[] =
+        "metadata{namespace name uid creationTimestamp deletionTimestamp deletionGracePeriodSeconds "
+        "ownerReferences{kind name uid} labels{" APP_LABEL " " DNS_HASH "} "
+        "annotations{" DNS_REPLACES " " DNS_SURGE_HASH " " DNS_FAILED " " KUBE_MIRROR "}} "
+        "spec{nodeName nodeSelector tolerations} status{phase conditions{type status}}";
 
 json_t *dns_timestamp(time_t t) {
         char text[TIME_TEXT_SIZE];
@@ -39,7 +46,7 @@ bool dns_pod_parse(const json_t *object, struct dns_pod *ret) {
                 .serving = !strcmp(json_text(kube_condition(object, "Ready"), "status"), "True"),
         };
         ret->ready = ret->serving && !ret->terminating;
-        return !strcmp(json_text(meta, "namespace"), DNS_NAMESPACE) &&
+        return !strcmp(json_text(meta, "namespace"), DNS_NAMESPACE) && !kube_is_mirror_pod(object) &&
                !strcmp(json_text(labels, APP_LABEL), APP) && strcmp(phase, "Succeeded") != 0 &&
                strcmp(phase, "Failed") != 0;
 }
@@ -68,10 +75,23 @@ int dns_pods_parse(json_t *objects, struct dns_pods *p) {
         return 0;
 }
 
+static bool is_dns_pod(const json_t *object) {
+        struct dns_pod unused;
+
+        return dns_pod_parse(object, &unused);
+}
+
 int dns_pods_load(struct kube *k, struct dns_pods *p, struct error *e) {
-        const struct kube_ref ref = { "v1", "Pod", DNS_NAMESPACE, NULL };
+        static const struct kube_query q = {
+                .ref = { "v1", "Pod", DNS_NAMESPACE },
+                .label = APP_LABEL,
+                .value = APP,
+                .cached = true,
+                .fields = dns_pod_fields,
+                .keep = is_dns_pod,
+        };
         CLEANUP(jread_decref) json_t *objects = NULL;
-        int r = kube_list_cached(k, &ref, APP_LABEL, APP, &objects, e);
+        int r = kube_query_list(k, &q, &objects, e);
 
         if (r < 0)
                 return r;
@@ -87,6 +107,52 @@ struct dns_node dns_node_parse(const json_t *object) {
                 .cordoned = json_flag(json_object_get(object, "spec"), "unschedulable"),
                 .ready_since = time_text_seconds(json_text(ready, "lastTransitionTime")),
         };
+}
+
+struct node_search {
+        const struct dns_pods *pods;
+        json_t *nodes;
+};
+
+static bool is_selected_on(const struct dns_pods *pods, const char *label) {
+        for (size_t i = 0; i < pods->n; i++)
+                if (json_at(pods->v[i].spec, "nodeSelector", label))
+                        return true;
+        return false;
+}
+
+/* A kubelet can add any number of labels and conditions to its Node, so only the relevant ones are kept. */
+static int add_node(void *userdata, const json_t *object, bool deleted) {
+        const struct node_search *s = userdata;
+        json_t *labels = json_object(), *value;
+        const char *key;
+        int r = 0;
+
+        (void)deleted;
+        json_object_foreach(json_at(object, "metadata", "labels"), key, value) {
+                if (is_selected_on(s->pods, key))
+                        r |= json_object_set(labels, key, value);
+        }
+        r |= json_array_append_new(s->nodes,
+                                   json_pack("{s:{s:O?, s:o}, s:O?, s:{s:[O?]}}", "metadata", "name",
+                                             json_at(object, "metadata", "name"), "labels", labels, "spec",
+                                             json_object_get(object, "spec"), "status", "conditions",
+                                             kube_condition(object, "Ready")));
+        return r < 0 ? -ENOMEM : 0;
+}
+
+int dns_nodes_load(struct kube *k, const struct dns_pods *pods, json_t **ret, struct error *e) {
+        static const struct kube_query q = {
+                .ref = { "v1", "Node" },
+                .fields = "metadata{name labels} spec{unschedulable taints} "
+                          "status{conditions{type status lastTransitionTime}}",
+        };
+        CLEANUP(jread_decref) json_t *nodes = json_array();
+        int r = kube_query_each(k, &q, add_node, &(struct node_search){ pods, nodes }, NULL, e);
+
+        if (r == 0)
+                *ret = TAKE_PTR(nodes);
+        return r;
 }
 
 /* Compares one field of a toleration, where an empty value matches every taint. */

@@ -31,7 +31,10 @@ struct dns_pods {
 };
 void dns_pods_done(struct dns_pods *p);
 
-/* Parses one pod. Returns false if it is not a running or pending CoreDNS pod. */
+/* The fields that dns_pod_parse() and the plans read (kube_filter.h). */
+extern const char dns_pod_fields[];
+/* Parses one pod. Returns false if it is not a running or pending CoreDNS pod. A mirror pod never is, because
+ * any kubelet can create one with CoreDNS's label. */
 bool dns_pod_parse(const json_t *object, struct dns_pod *ret);
 /* Replaces *p with the CoreDNS pods of an array, and keeps a reference to the array. 0 or -ENOMEM. */
 int dns_pods_parse(json_t *objects, struct dns_pods *p);
@@ -45,6 +48,8 @@ struct dns_node {
 };
 /* Parses one Node. The name is borrowed. */
 struct dns_node dns_node_parse(const json_t *object);
+/* Lists the Nodes, reduced to what the plans for these pods need. Errors as in kube.h. */
+int dns_nodes_load(struct kube *k, const struct dns_pods *pods, json_t **ret, struct error *e);
 /* Checks readiness, cordon, nodeSelector and taints. The scheduler has further rules, which it applies to the
  * surge pod. */
 bool dns_node_accepts(const json_t *node, const struct dns_pod *pod);

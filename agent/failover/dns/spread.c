@@ -12,14 +12,13 @@ enum {
 };
 
 static int spread(struct dns_spreader *s, struct kube *k, const struct config *c, struct error *e) {
-        const struct kube_ref all_nodes = { .api_version = "v1", .kind = "Node" };
         CLEANUP(jread_decref) json_t *nodes = NULL;
         char holder[NODE_NAME_SIZE];
         struct dns_plan plan;
         int r;
 
         kube_limits(k, MOVE_MS, 0);
-        if ((r = kube_list(k, &all_nodes, &nodes, e)) < 0)
+        if ((r = dns_nodes_load(k, &s->pods, &nodes, e)) < 0)
                 return r;
         plan = dns_plan_spread(&s->pods, nodes, "", time(NULL));
         if (plan.action == DNS_SURGE) {

@@ -19,6 +19,7 @@ const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOS
 
 // clang-format off
 #define WRITER LOSS_OBJECT "-endpoints"
+#define EVENTS LOSS_OBJECT "-events"
 #define IN(namespace) ", namespace: " namespace
 #define OBJECT(api, kind, name, place) "---\napiVersion: " api "\nkind: " kind "\nmetadata: {name: " name place "}\n"
 #define RBAC(kind, name, place) OBJECT("rbac.authorization.k8s.io/v1", kind, name, place)
@@ -47,7 +48,10 @@ static const char *const objects[] = {
                 "rules: [{apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [" FALLBACK "], verbs: [patch]}]\n"
                 BINDING("RoleBinding", "Role", FALLBACK, IN("kube-system"))
                 GRANT("Role", IN("kube-node-lease"), "apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]")
-                GRANT("Role", IN("default"), "apiGroups: [''], resources: [events], verbs: [create]")
+                /* The events of Nodes are in `default`, but a tenant may control the roles there. */
+                RBAC("ClusterRole", EVENTS, "")
+                "rules: [{apiGroups: [''], resources: [events], verbs: [create]}]\n"
+                BINDING("ClusterRoleBinding", "ClusterRole", EVENTS, "")
                 RBAC("ClusterRole", WRITER, "")
                 "rules:\n"
                 "- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch, patch]}\n"
@@ -70,6 +74,26 @@ static int reconcile_object(struct kube *k, const json_t *object, bool wanted, s
         if ((r = kube_ref_of(object, &ref, e)) == 0)
                 r = kube_delete(k, &ref, e);
         return r == -ENOENT ? 0 : r;
+}
+
+/* Removes the Role and RoleBinding that older releases have in `default`, unless a tenant has replaced or
+ * extended the binding. A failure only leaves them there. */
+static void remove_old_event_role(struct kube *k) {
+        const struct kube_ref binding = { "rbac.authorization.k8s.io/v1", "RoleBinding", "default",
+                                          LOSS_OBJECT };
+        const struct kube_ref role = { binding.api_version, "Role", "default", LOSS_OBJECT };
+        CLEANUP(jread_decref) json_t *live = NULL;
+        const json_t *subjects;
+        struct error unused;
+
+        if (kube_get(k, &binding, &live, &unused) < 0)
+                return;
+        subjects = json_object_get(live, "subjects");
+        if (json_array_size(subjects) != 1 || !json_find(subjects, "name", LOSS_OBJECT) ||
+            strcmp(json_text(json_object_get(live, "roleRef"), "name"), LOSS_OBJECT) != 0)
+                return;
+        if (kube_delete(k, &binding, &unused) == 0)
+                (void)kube_delete(k, &role, &unused);
 }
 
 static const char *note_of(const json_t *workers_map) {
@@ -113,5 +137,8 @@ int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret
                 for (size_t i = 0; i < json_array_size(list) && r == 0; i++)
                         r = reconcile_object(admin, json_array_get(list, i), level <= access, e);
         }
-        return r < 0 ? r : kube_request_token(admin, &account, LOSS_TOKEN_S, ret_token, e);
+        if (r < 0)
+                return r;
+        remove_old_event_role(admin);
+        return kube_request_token(admin, &account, LOSS_TOKEN_S, ret_token, e);
 }

@@ -2,9 +2,25 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/config/settings.h"
 #include "agent/failover/dns/pods.h"
+#include "agent/failover/nodes/out_of_service.h"
 #include <errno.h>
 
 enum { KEY_SIZE = 2 * NODE_NAME_SIZE, TABLE_STEP = 256 };
+
+#define CONTROL_PLANE_ROLE "node-role.kubernetes.io/control-plane"
+#define MANAGED_BY         "endpointslice.kubernetes.io/managed-by"
+#define SERVICE_NAME       "kubernetes.io/service-name"
+#define API_SLICE          "default/kubernetes"
+
+const char cache_node_fields[] =
+        "metadata{name uid resourceVersion annotations{" LOSS_RECORD " " LOSS_OPT_OUT "} "
+        "labels{" CONTROL_PLANE_ROLE " " CONFIG_WITNESS_ROLE " " LOSS_OPT_OUT "}} "
+        "spec{taints{key value}} "
+        "status{addresses nodeInfo{bootID} conditions{type status reason lastTransitionTime}}";
+const char cache_slice_fields[] =
+        "metadata{namespace name resourceVersion labels{" MANAGED_BY " " SERVICE_NAME "}} "
+        "addressType endpoints{addresses nodeName hostname targetRef{name} conditions{ready}}";
+const char cache_service_fields[] = "metadata{namespace name} spec{clusterIP publishNotReadyAddresses}";
 
 /* ---- tables ---- */
 
@@ -65,10 +81,11 @@ static void clear(struct cache_table *t) {
 }
 
 void cache_forget(struct cache *c) {
+        clear(&c->namespaces);
         clear(&c->slices);
         clear(&c->publishing);
         clear(&c->headless);
-        c->endpoints = 0;
+        c->endpoints = c->dropped = 0;
         c->too_large = false;
         for (size_t i = 0; i < c->nodes.n; i++)
                 ((struct cached_node *)c->nodes.v[i])->listed = false;
@@ -123,15 +140,15 @@ static void read_state(struct cached_node *n, const json_t *object) {
         snprintf(n->version, sizeof n->version, "%s", json_text(meta, "resourceVersion"));
         if (update_id(n->record, json_text(notes, LOSS_RECORD)) && *n->record) /* new marks to check */
                 n->evidence.lease.alive_ms = 0;
-        n->member = json_object_get(labels, "node-role.kubernetes.io/control-plane") ||
-                    json_object_get(labels, CONFIG_WITNESS_ROLE);
+        n->member =
+                json_object_get(labels, CONTROL_PLANE_ROLE) || json_object_get(labels, CONFIG_WITNESS_ROLE);
         n->evidence.exempt = opts_out(labels) || opts_out(notes);
         n->ready = parsed.ready;
         n->ready_since = parsed.ready_since;
         n->marked = !n->ready && !strcmp(json_text(kube_condition(object, "Ready"), "reason"), LOSS_REASON);
         n->all_marked &= n->marked;
         n->out_of_service = json_find(json_at(object, "spec", "taints"), "key", OUT_OF_SERVICE_TAINT);
-        n->tainted_by_triarch = json_object_get(notes, OUT_OF_SERVICE_MARK);
+        n->tainted_by_triarch = out_of_service_is_ours(object);
         n->listed = true;
 }
 
@@ -156,6 +173,67 @@ int cache_node(void *userdata, const json_t *object, bool deleted) {
         return 0;
 }
 
+/* ---- namespaces ---- */
+
+bool cache_has_dropped(const struct cache *c, const char *namespace) {
+        const struct cached_namespace *n = cache_find(&c->namespaces, namespace);
+
+        return n && n->dropped;
+}
+
+static void drop_prefix(struct cache_table *t, const char *prefix, const void *except) {
+        size_t kept = position(t, prefix), i = kept;
+
+        for (; i < t->n && !strncmp(key_of(t->v[i]), prefix, strlen(prefix)); i++) {
+                if (t->v[i] == except)
+                        t->v[kept++] = t->v[i];
+                else
+                        free(t->v[i]);
+        }
+        if (i > kept)
+                memmove(t->v + kept, t->v + i, (t->n - i) * sizeof *t->v);
+        t->n -= i - kept;
+}
+
+static void drop_largest_namespace(struct cache *c) {
+        struct cached_namespace *largest = NULL;
+        char prefix[KEY_SIZE];
+
+        for (size_t i = 0; i < c->namespaces.n; i++) {
+                struct cached_namespace *n = c->namespaces.v[i];
+
+                if (n->endpoints > (largest ? largest->endpoints : 0) && strcmp(n->name, DNS_NAMESPACE) != 0)
+                        largest = n;
+        }
+        if (!largest)
+                return;
+        snprintf(prefix, sizeof prefix, "%s/", largest->name);
+        drop_prefix(&c->slices, prefix, cache_find(&c->slices, API_SLICE));
+        drop_prefix(&c->publishing, prefix, cache_find(&c->publishing, API_SLICE));
+        drop_prefix(&c->headless, prefix, cache_find(&c->headless, API_SLICE));
+        c->endpoints -= largest->endpoints;
+        c->dropped++;
+        largest->endpoints = 0;
+        largest->dropped = true;
+}
+
+/* Records that an object has changed its size, and enforces the limit. */
+static int resize(struct cache *c, const char *namespace, size_t before, size_t after) {
+        struct cached_namespace *n = cache_find(&c->namespaces, namespace);
+
+        if (before == after)
+                return 0;
+        if (!n && !(n = add(&c->namespaces, namespace, sizeof *n)))
+                return -ENOMEM;
+        n->endpoints += after - before;
+        c->endpoints += after - before;
+        if (n->endpoints == 0)
+                drop(&c->namespaces, n);
+        if (c->endpoints > LOSS_MAX_ENDPOINTS)
+                drop_largest_namespace(c);
+        return 0;
+}
+
 /* ---- EndpointSlices and Services ---- */
 
 static const char *qualify(const json_t *meta, const char *name, char out[KEY_SIZE]) {
@@ -164,11 +242,11 @@ static const char *qualify(const json_t *meta, const char *name, char out[KEY_SI
 }
 
 static enum slice_owner owner_of(const char *key, const json_t *labels) {
-        const char *manager = json_text(labels, "endpointslice.kubernetes.io/managed-by");
+        const char *manager = json_text(labels, MANAGED_BY);
 
         if (!strcmp(manager, "endpointslice-controller.k8s.io"))
                 return SLICE_OF_CONTROLLER;
-        return !*manager && !strcmp(key, "default/kubernetes") ? SLICE_OF_API_SERVERS : SLICE_FOREIGN;
+        return !*manager && !strcmp(key, API_SLICE) ? SLICE_OF_API_SERVERS : SLICE_FOREIGN;
 }
 
 static const char *target_of(const json_t *endpoint, enum slice_owner owner) {
@@ -193,8 +271,7 @@ static int add_slice(struct cache *c, const char *key, const json_t *object) {
         const enum slice_owner owner = owner_of(key, labels);
         char service[KEY_SIZE], *space;
         struct cached_slice *s;
-        size_t i, size = sizeof *s +
-                         strlen(qualify(meta, json_text(labels, "kubernetes.io/service-name"), service)) + 1;
+        size_t i, size = sizeof *s + strlen(qualify(meta, json_text(labels, SERVICE_NAME), service)) + 1;
 
         json_array_foreach(endpoints, i, endpoint) {
                 size += sizeof *s->v + strlen(json_text(endpoint, "nodeName")) +
@@ -214,25 +291,34 @@ static int add_slice(struct cache *c, const char *key, const json_t *object) {
                 s->v[i].has_hostname = *json_text(endpoint, "hostname");
                 s->v[i].ready = !json_is_false(json_at(endpoint, "conditions", "ready")); /* missing: true */
         }
-        c->endpoints += s->n + 1;
         return 0;
+}
+
+static size_t slice_size(const struct cached_slice *s) {
+        return s ? s->n + 1 : 0;
+}
+
+static int update_slice(struct cache *c, const char *key, const json_t *object) {
+        drop(&c->slices, cache_find(&c->slices, key));
+        return object ? add_slice(c, key, object) : 0;
 }
 
 int cache_slice(void *userdata, const json_t *object, bool deleted) {
         const json_t *meta = json_object_get(object, "metadata");
+        const char *namespace = json_text(meta, "namespace");
         struct cache *c = userdata;
         char key[KEY_SIZE];
-        struct cached_slice *old = cache_find(&c->slices, qualify(meta, json_text(meta, "name"), key));
+        size_t before;
+        int r;
 
-        c->changes++;
-        c->endpoints -= old ? old->n + 1 : 0;
-        drop(&c->slices, old);
-        if (deleted)
+        qualify(meta, json_text(meta, "name"), key);
+        if (strcmp(key, API_SLICE) != 0 && cache_has_dropped(c, namespace))
                 return 0;
-        if (c->endpoints < LOSS_MAX_ENDPOINTS || !strcmp(json_text(meta, "namespace"), DNS_NAMESPACE))
-                return add_slice(c, key, object);
-        c->too_large = true;
-        return 0;
+        c->changes++;
+        before = slice_size(cache_find(&c->slices, key));
+        if ((r = update_slice(c, key, deleted ? NULL : object)) < 0 || !strcmp(key, API_SLICE))
+                return r;
+        return resize(c, namespace, before, slice_size(cache_find(&c->slices, key)));
 }
 
 static int set_membership(struct cache_table *t, const char *key, bool member) {
@@ -240,16 +326,31 @@ static int set_membership(struct cache_table *t, const char *key, bool member) {
         return !member || add(t, key, sizeof(char *)) ? 0 : -ENOMEM;
 }
 
+static int update_service(struct cache *c, const char *key, const json_t *spec) {
+        int r = set_membership(&c->publishing, key, json_flag(spec, "publishNotReadyAddresses"));
+
+        return r < 0 ? r : set_membership(&c->headless, key, !strcmp(json_text(spec, "clusterIP"), "None"));
+}
+
+static size_t service_size(const struct cache *c, const char *key) {
+        return (size_t)(cache_find(&c->publishing, key) != NULL) + (cache_find(&c->headless, key) != NULL);
+}
+
 int cache_service(void *userdata, const json_t *object, bool deleted) {
         const json_t *meta = json_object_get(object, "metadata");
-        const json_t *spec = deleted ? NULL : json_object_get(object, "spec");
+        const char *namespace = json_text(meta, "namespace");
         struct cache *c = userdata;
         char key[KEY_SIZE];
+        size_t before;
         int r;
 
-        c->changes++;
         qualify(meta, json_text(meta, "name"), key);
-        if ((r = set_membership(&c->publishing, key, json_flag(spec, "publishNotReadyAddresses"))) < 0)
+        if (strcmp(key, API_SLICE) != 0 && cache_has_dropped(c, namespace))
+                return 0;
+        c->changes++;
+        before = service_size(c, key);
+        if ((r = update_service(c, key, deleted ? NULL : json_object_get(object, "spec"))) < 0 ||
+            !strcmp(key, API_SLICE))
                 return r;
-        return set_membership(&c->headless, key, !strcmp(json_text(spec, "clusterIP"), "None"));
+        return resize(c, namespace, before, service_size(c, key));
 }

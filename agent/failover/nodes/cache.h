@@ -34,7 +34,8 @@ struct cached_node {
                 enum loss_action action;
                 time_t since;
                 unsigned votes;
-                bool confirmed; /* by a missed renewal of the Lease */
+                int64_t blocked_ms; /* since when the withdrawal fails, or 0 */
+                bool confirmed;     /* by a missed renewal of the Lease */
                 bool slices_changed, recorded, pods_marked, has_master_lease;
         } progress;
         bool all_marked; /* even its last endpoints */
@@ -59,16 +60,27 @@ struct cache_table {
         void **v;
         size_t n;
 };
+/* The part of one namespace in LOSS_MAX_ENDPOINTS. At that limit, the largest namespace is dropped, so that
+ * one tenant cannot stop the failover of the others. kube-system and the API servers' slice always stay. */
+struct cached_namespace {
+        char *name;
+        size_t endpoints;
+        bool dropped; /* until the next list */
+        bool logged;  /* for the caller */
+};
 struct cache {
-        struct cache_table nodes, slices;
+        struct cache_table nodes, namespaces, slices;
         struct cache_table publishing; /* the Services with publishNotReadyAddresses */
         struct cache_table headless;   /* the Services without a cluster IP */
-        size_t endpoints;              /* each slice counts as one more */
-        bool too_large;                /* an object was dropped, because it exceeds a limit */
+        size_t endpoints;              /* each entry of the last three tables counts as one more */
+        size_t dropped;                /* namespaces */
+        bool too_large;                /* a Node was dropped, because of LOSS_MAX_NODES */
         unsigned changes;
 };
 void cache_done(struct cache *c);
 
+/* The fields that the next three functions read (kube_filter.h). */
+extern const char cache_node_fields[], cache_slice_fields[], cache_service_fields[];
 /* These are the kube_object_fn of the three watches. Their userdata is the cache. */
 int cache_node(void *userdata, const json_t *object, bool deleted);
 int cache_slice(void *userdata, const json_t *object, bool deleted);
@@ -80,5 +92,6 @@ void cache_prune(struct cache *c);
 
 /* Returns the object with this key, or NULL. */
 void *cache_find(const struct cache_table *t, const char *key);
+bool cache_has_dropped(const struct cache *c, const char *namespace);
 
 #endif

@@ -17,10 +17,11 @@ enum {
         /* etcd drops a write that it forwarded to a dead leader, and would report that only after 7 s. */
         URGENT_CALL_MS = 600,
         CALL_MS = 3000,
-        URGENT_MS = 6000,  /* from the beginning of a silence */
-        POLL_MS = 800,     /* between two reads of a Lease, and between two ballots when nothing is urgent */
-        WORK_MS = 1000,    /* until no further node is begun in a round, because the ballots would expire */
-        GRACE_USED_S = 15, /* of Kubernetes' grace period, when the Node is marked */
+        URGENT_MS = 6000,   /* from the beginning of a silence */
+        POLL_MS = 800,      /* between two reads of a Lease, and between two ballots when nothing is urgent */
+        WORK_MS = 1000,     /* until no further node is begun in a round, because the ballots would expire */
+        GRACE_USED_S = 15,  /* of Kubernetes' grace period, when the Node is marked */
+        BLOCKED_MS = 10000, /* until a failing withdrawal is reported; an election ends earlier */
         RENEWALS_PER_LEASE = 4, /* as the kubelet does */
         FALLBACK_FAILURES = 4,  /* a webhook that hangs looks like an election in etcd, but lasts longer */
 };
@@ -85,6 +86,7 @@ static void report_action(struct monitor *m, struct cached_node *n, enum loss_ac
                                     "It is left to Kubernetes, because too many nodes are unreachable" },
                 [LOSS_HELD_DOWN] = { LOSS_REASON,
                                      "Its endpoints stay for now, because it has only just returned" },
+                [LOSS_BLOCKED] = { LOSS_REASON, "triarch has failed to withdraw some of its endpoints" },
                 [LOSS_WITHDRAWN] = { "EndpointsWithdrawn", "Its endpoints are withdrawn" },
                 [LOSS_NOT_READY] = { "NodeMarkedNotReady", "Its kubelet has not renewed its Lease, so the "
                                                            "Node is marked as not ready" },
@@ -100,6 +102,19 @@ static void report_action(struct monitor *m, struct cached_node *n, enum loss_ac
         snprintf(text, sizeof text, "is down: %u of %u members get no answer from %s. %s", n->votes, members,
                  vrrp_ip_text(&n->ip).v, reports[action].text);
         announce(m, n, "Warning", reports[action].reason, text);
+}
+
+static void log_dropped_namespaces(struct monitor *m) {
+        for (size_t i = 0; m->cache.dropped > 0 && i < m->cache.namespaces.n; i++) {
+                struct cached_namespace *n = m->cache.namespaces.v[i];
+
+                if (n->dropped && !n->logged)
+                        monitor_log(m,
+                                    "the Services of the namespace %s do not fail over: the cluster has more "
+                                    "than %d endpoints, and this namespace has the most",
+                                    n->name, LOSS_MAX_ENDPOINTS);
+                n->logged = n->dropped;
+        }
 }
 
 static void add_entries(const struct cache *c, bool unreachable, struct loss_state *s) {
@@ -141,7 +156,7 @@ void monitor_state(const struct monitor *m, struct loss_state *ret) {
         memset(ret, 0, sizeof *ret);
         ret->members = ballot_members(&m->cache, m->config->node_name);
         ret->nodes = (unsigned)m->cache.nodes.n;
-        ret->too_large = m->cache.too_large;
+        ret->too_large = m->cache.too_large || m->cache.dropped > 0;
         ret->mode = m->config->node_failover;
         ret->registration = own_registration(m);
         add_entries(&m->cache, true, ret);
@@ -253,7 +268,22 @@ static int read_lease(struct kube *k, struct cached_node *n) {
 
 /* ---- verdicts ---- */
 
-static int perform(struct monitor *m, struct cached_node *n, struct verdict v, unsigned timeout_ms) {
+/* Reports only what the Node shows, whichever master has done it. */
+static enum loss_action achieved(const struct withdrawal *w, enum loss_action action, int result) {
+        const struct cached_node *n = w->node;
+
+        if (action < LOSS_WITHDRAWN)
+                return action;
+        if (n->marked)
+                return LOSS_NOT_READY;
+        if (w->blocked)
+                return now_ms() - n->progress.blocked_ms >= BLOCKED_MS ? LOSS_BLOCKED : LOSS_NONE;
+        return *n->record && (result == 0 || n->progress.slices_changed) ? LOSS_WITHDRAWN : LOSS_NONE;
+}
+
+/* Returns the action to report. */
+static enum loss_action perform(struct monitor *m, struct cached_node *n, struct verdict v,
+                                unsigned timeout_ms) {
         struct withdrawal w = { .kube = m->kube,
                                 .config = m->config,
                                 .timeout_ms = timeout_ms,
@@ -264,22 +294,17 @@ static int perform(struct monitor *m, struct cached_node *n, struct verdict v, u
         int r;
 
         if (m->config->witness || (w.only && (!v.dns || m->config->dns_disabled)))
-                return 0;
+                return achieved(&w, v.action, 0);
         n->progress.confirmed = v.action == LOSS_NOT_READY;
         r = withdraw_node(&w, &m->cache, &e);
+        if (!w.blocked || w.only)
+                n->progress.blocked_ms = 0;
+        else if (n->progress.blocked_ms == 0)
+                n->progress.blocked_ms = now_ms();
         if (w.slices)
                 monitor_log(m, "%s is down: removed its endpoints from %u EndpointSlice%s (%s)", n->name,
                             w.slices, w.slices == 1 ? "" : "s", w.services);
-        return check(m, r, "withdraw the endpoints of a lost node", &e);
-}
-
-/* Reports only what the Node shows, whichever master has done it. */
-static enum loss_action achieved(const struct cached_node *n, enum loss_action action, int result) {
-        if (action < LOSS_WITHDRAWN)
-                return action;
-        if (n->marked)
-                return LOSS_NOT_READY;
-        return *n->record && (result == 0 || n->progress.slices_changed) ? LOSS_WITHDRAWN : LOSS_NONE;
+        return achieved(&w, v.action, check(m, r, "withdraw the endpoints of a lost node", &e));
 }
 
 /* Picks any silent node to begin with, so that the masters do not all write to the same objects at once, and
@@ -316,7 +341,7 @@ static void judge(struct monitor *m, bool has_quorum, unsigned timeout_ms) {
                 view.votes = n->votes;
                 view.vetoed = ballot_agent_vetoes(report, n->name);
                 v = loss_decide(&n->evidence, &view);
-                report_action(m, n, achieved(n, v.action, perform(m, n, v, timeout_ms)), view.members);
+                report_action(m, n, perform(m, n, v, timeout_ms), view.members);
         }
 }
 
@@ -371,6 +396,7 @@ void monitor_act(struct monitor *m, bool urgent) {
         const bool has_suspect = count_silent(&m->cache, LOSS_BALLOT_ROUNDS) > 0;
         int64_t end_ms;
 
+        log_dropped_namespaces(m);
         kube_limits(m->kube, timeout_ms, 0);
         kube_limits(m->admin, timeout_ms, 0);
         if (has_suspect && (urgent || now_ms() - m->exchanged_ms >= POLL_MS))

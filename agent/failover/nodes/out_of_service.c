@@ -18,6 +18,22 @@ enum {
 
 #define SWITCH_OFF "Nothing was changed. Power the machine off, or use `kubectl drain` to move its pods"
 
+bool out_of_service_is_our_taint(const json_t *taint) {
+        return !strcmp(json_text(taint, "key"), OUT_OF_SERVICE_TAINT) &&
+               !strcmp(json_text(taint, "value"), OUT_OF_SERVICE_VALUE);
+}
+
+bool out_of_service_is_ours(const json_t *node) {
+        const json_t *taint;
+        size_t i;
+
+        json_array_foreach(json_at(node, "spec", "taints"), i, taint) {
+                if (out_of_service_is_our_taint(taint))
+                        return true;
+        }
+        return false;
+}
+
 static int read_node(struct kube *k, const char *name, json_t **ret, struct error *e) {
         int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, name }, ret, e);
 
@@ -120,7 +136,7 @@ static void write_event(struct kube *k, const json_t *node, const char *own_node
 }
 
 int out_of_service_set(struct kube *k, const char *name, const char *own_node, struct error *e) {
-        char key[] = OUT_OF_SERVICE_TAINT, value[] = "nodeshutdown", effect[] = "NoExecute";
+        char key[] = OUT_OF_SERVICE_TAINT, value[] = OUT_OF_SERVICE_VALUE, effect[] = "NoExecute";
         const struct taints taints = { &(struct taint){ key, value, effect }, 1 };
         const struct kube_node_marks marks = { .taints = &taints, .annotation = OUT_OF_SERVICE_MARK };
         CLEANUP(jread_decref) json_t *node = NULL;

@@ -6,6 +6,16 @@
 
 #include "agent/base/clients/kube.h"
 
+/* The value of the taint if triarch has set it. The mark has to be in the taint, because a kubelet can write
+ * its Node's annotations, labels and managed fields. */
+#define OUT_OF_SERVICE_VALUE "triarch"
+/* The annotation by which older releases recognize the taint. It is written for them, but never trusted. */
+#define OUT_OF_SERVICE_MARK "triarch.dev/out-of-service"
+
+/* Check whether triarch has set this taint, or one of this Node. Pure. */
+bool out_of_service_is_our_taint(const json_t *taint);
+bool out_of_service_is_ours(const json_t *node);
+
 /* Probes all addresses of the node, and changes nothing. Returns 0 if none answers, 1 if the Node already has
  * the taint, or a negative errno with *e. */
 int out_of_service_check(struct kube *k, const char *name, struct error *e);

@@ -1,8 +1,13 @@
 #include "agent/failover/nodes/restore.h"
 #include "agent/base/clients/kube_admission.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/common/monotonic.h"
+#include "agent/failover/nodes/out_of_service.h"
 #include "agent/failover/nodes/withdraw.h"
 #include <errno.h>
+
+enum { WRITES_US = 2000000 }; /* in one call, during which this member sends no probe */
 
 static bool holds(const json_t *object, const char *condition) {
         return !strcmp(json_text(kube_condition(object, condition), "status"), "True");
@@ -22,71 +27,96 @@ static struct readiness readiness_of(const json_t *pod) {
         return (struct readiness){ "True", NULL, NULL };
 }
 
-/* Returns the number of changed pods. A pod that admission rejects does not keep the others marked. */
-static int unmark(struct kube *k, const json_t *pods, struct error *e) {
-        int changed = 0, failure = 0;
+struct unmarking {
+        struct kube *kube;
+        int64_t spent_us; /* on successful writes, so that each call makes progress */
+        int changed, failure;
+        struct error *error;
+};
 
-        for (size_t i = 0; i < json_array_size(pods) && !admission_api_is_down(failure, e); i++) {
-                const json_t *pod = json_array_get(pods, i);
-                int r;
+static bool is_marked(const json_t *pod) {
+        return !strcmp(json_text(kube_condition(pod, "Ready"), "reason"), LOSS_REASON) &&
+               !holds(pod, "Ready");
+}
 
-                if (strcmp(json_text(kube_condition(pod, "Ready"), "reason"), LOSS_REASON) != 0 ||
-                    holds(pod, "Ready"))
-                        continue;
-                if ((r = pod_set_readiness(k, pod, readiness_of(pod), e)) < 0)
-                        failure = r;
-                changed++;
+/* A pod that admission rejects does not keep the others marked. */
+static int unmark(void *userdata, const json_t *pod, bool deleted) {
+        const int64_t begun_us = monotonic_us();
+        struct unmarking *u = userdata;
+        int r;
+
+        if (deleted || admission_api_is_down(u->failure, u->error))
+                return 0;
+        if (u->spent_us > WRITES_US) {
+                u->failure = error_file(u->error, -EBUSY, NULL, "more pods are left to restore");
+                return 0;
         }
-        return failure < 0 ? failure : changed;
+        if ((r = pod_set_readiness(u->kube, pod, readiness_of(pod), u->error)) < 0)
+                u->failure = r;
+        else
+                u->spent_us += monotonic_us() - begun_us;
+        u->changed++;
+        return 0;
 }
 
 int restore_pods(struct kube *k, const struct cached_node *node, struct error *e) {
-        CLEANUP(jread_decref) json_t *pods = NULL, *patch = NULL;
-        int changed, r = kube_list_pods(k, node->name, &pods, e);
+        const struct kube_query marked = {
+                .ref = { "v1", "Pod" },
+                .node = node->name,
+                .fields = "metadata{namespace name resourceVersion} spec{readinessGates} "
+                          "status{conditions{type status reason}}",
+                .keep = is_marked,
+        };
+        CLEANUP(jread_decref) json_t *patch = NULL;
+        struct unmarking u = { .kube = k, .error = e };
+        int r = kube_query_each(k, &marked, unmark, &u, NULL, e);
 
-        if (r < 0)
-                return r;
-        if ((changed = unmark(k, pods, e)) < 0)
-                return changed;
+        if (r < 0 || u.failure < 0)
+                return r < 0 ? r : u.failure;
         patch = json_pack("{s:{s:s, s:{s:n}}}", "metadata", "resourceVersion", node->version, "annotations",
                           LOSS_RECORD);
         r = patch ? kube_patch_status(k, &(struct kube_ref){ "v1", "Node", NULL, node->name }, patch, e)
                   : error_memory(e);
-        return r < 0 ? r : changed;
+        return r < 0 ? r : u.changed;
 }
 
-static bool is_clean(const json_t *node, const json_t *pods) {
+static int note_terminating(void *userdata, const json_t *pod, bool deleted) {
+        *(bool *)userdata |= !deleted && json_at(pod, "metadata", "deletionTimestamp");
+        return 0;
+}
+
+static bool uses_detached_volume(const json_t *node) {
         const json_t *item;
         size_t i;
 
-        json_array_foreach(pods, i, item) {
-                if (json_at(item, "metadata", "deletionTimestamp"))
-                        return false;
-        }
         json_array_foreach(json_at(node, "status", "volumesInUse"), i, item) {
                 if (json_is_string(item) &&
                     !json_find(json_at(node, "status", "volumesAttached"), "name", json_string_value(item)))
-                        return false;
+                        return true;
         }
-        return true;
+        return false;
 }
 
 int restore_service(struct kube *k, const char *node, struct error *e) {
         const struct kube_ref ref = { "v1", "Node", NULL, node };
-        CLEANUP(jread_decref) json_t *object = NULL, *pods = NULL, *patch = NULL;
+        const struct kube_query pods = { .ref = { "v1", "Pod" },
+                                         .node = node,
+                                         .fields = "metadata{deletionTimestamp}" };
+        CLEANUP(jread_decref) json_t *object = NULL, *patch = NULL;
+        bool terminating = false;
         json_t *taints;
         int r;
 
-        if ((r = kube_get(k, &ref, &object, e)) < 0 || (r = kube_list_pods(k, node, &pods, e)) < 0)
+        if ((r = kube_get(k, &ref, &object, e)) < 0 || !out_of_service_is_ours(object))
                 return r;
-        if (!kube_string(object, "metadata", "annotations", OUT_OF_SERVICE_MARK, NULL))
-                return 0;
-        if (!is_clean(object, pods))
+        if ((r = kube_query_each(k, &pods, note_terminating, &terminating, NULL, e)) < 0)
+                return r;
+        if (terminating || uses_detached_volume(object))
                 return error_file(e, -EINPROGRESS, NULL,
                                   "%s still has a terminating pod, or uses a detached volume", node);
         taints = json_at(object, "spec", "taints");
         for (size_t i = json_array_size(taints); i-- > 0;)
-                if (!strcmp(json_text(json_array_get(taints, i), "key"), OUT_OF_SERVICE_TAINT))
+                if (out_of_service_is_our_taint(json_array_get(taints, i)))
                         json_array_remove(taints, i);
         patch = json_pack("{s:{s:O, s:{s:n}}, s:{s:O?}}", "metadata", "resourceVersion",
                           json_at(object, "metadata", "resourceVersion"), "annotations", OUT_OF_SERVICE_MARK,

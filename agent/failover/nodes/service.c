@@ -1,6 +1,7 @@
 #include "agent/failover/nodes/service.h"
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/kube_admission.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/paths.h"
@@ -89,13 +90,13 @@ static int start_watches(struct service *s, struct error *e) {
 
         cache_forget(&m->cache);
         if ((r = kube_watch_new(&s->who, &m->cache, &s->watch, e)) < 0 ||
-            (r = kube_watch_add(s->watch, &nodes, cache_node, e)) < 0)
+            (r = kube_watch_add_fields(s->watch, &nodes, cache_node_fields, cache_node, e)) < 0)
                 return r;
         cache_prune(&m->cache);
         if (m->config->witness || m->access == LOSS_ACCESS_WATCH)
                 return 0;
-        r = kube_watch_add(s->watch, &services, cache_service, e);
-        return r < 0 ? r : kube_watch_add(s->watch, &slices, cache_slice, e);
+        r = kube_watch_add_fields(s->watch, &services, cache_service_fields, cache_service, e);
+        return r < 0 ? r : kube_watch_add_fields(s->watch, &slices, cache_slice_fields, cache_slice, e);
 }
 
 /* Prefers the local API server, which the loss of another machine does not interrupt. */
@@ -133,6 +134,8 @@ static bool is_detour(const struct service *s) {
 
 /* Finds a revoked token before a failover needs it, and returns to the local API server. */
 static void check_connection(struct service *s) {
+        /* The name is not valid, so no tenant can assign a pod to that node. */
+        static const struct kube_query no_pods = { .ref = { "v1", "Pod" }, .node = "_", .cached = true };
         struct monitor *m = &s->monitor;
         const bool detour = is_detour(s);
         CLEANUP(jread_decref) json_t *none = NULL;
@@ -147,7 +150,7 @@ static void check_connection(struct service *s) {
         s->has_quorum = r != -EAGAIN || detour;
         if (r == 0 &&
             m->access == LOSS_ACCESS_ACT) /* a member with another mode may have removed the binding */
-                r = kube_list_pods_cached(k, NULL, LOSS_OBJECT, &none, &e);
+                r = kube_query_list(k, &no_pods, &none, &e);
         m->rejected |= r != -EAGAIN && (detour || r < 0);
 }
 

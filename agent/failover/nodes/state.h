@@ -14,7 +14,6 @@
 #define LOSS_STATE_FILE "/run/triarch-dns/nodes.json"
 
 #define OUT_OF_SERVICE_TAINT "node.kubernetes.io/out-of-service"
-#define OUT_OF_SERVICE_MARK  "triarch.dev/out-of-service" /* annotation: triarch has set the taint */
 
 enum loss_action {
         LOSS_NONE,      /* no verdict; the node is listed because it is not ready or out of service */
@@ -41,7 +40,7 @@ struct loss_state {
         enum node_failover
                 mode; /* a change does not restart the agent, so its own configuration may be old */
         unsigned members, nodes, not_ready, unreachable; /* totals; unreachable: action is not LOSS_NONE */
-        bool too_large;                        /* the cluster exceeds a limit, so the service only reports */
+        bool too_large; /* the cluster exceeds a limit, so some or all Services do not fail over */
         enum node_registration registration;   /* of this member's own Node */
         struct loss_entry v[LOSS_STATE_NODES]; /* those with an action first, then by name */
         size_t n;

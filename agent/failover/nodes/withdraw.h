@@ -18,11 +18,14 @@ struct withdrawal {
         unsigned timeout_ms; /* for etcd */
         struct cached_node *node;
         const struct dns_pods *only; /* as for selection_make() */
-        bool not_ready;              /* also mark the Node, and its pods that are in no Service */
+        bool not_ready;              /* also mark the Node */
 
         char services[256]; /* result, also after an error: the first Services that lost an endpoint */
         unsigned slices;    /* result: the number of changed slices */
+        bool blocked;       /* result: the API or its admission control has prevented a part of the work */
 };
+/* Also marks the pods that are in no Service, once the loss is confirmed. Leaves the rest of a large amount
+ * of work to the next call, and returns -EBUSY then. */
 int withdraw_node(struct withdrawal *w, const struct cache *c, struct error *e);
 
 /* Marks the pods that were kept as the last endpoints. Kubernetes would do that after its grace period, but

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/node/drain.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/dns/move.h"
@@ -65,8 +66,7 @@ static bool stays(const json_t *pod, const char *since) {
         const char *made = json_text(json_object_get(pod, "metadata"), "creationTimestamp");
         const char *phase = json_text(json_object_get(pod, "status"), "phase");
 
-        return strncmp(made, since, strlen("2000-01-01T00:00:00")) > 0 ||
-               mark_of(pod, "kubernetes.io/config.mirror") ||
+        return strncmp(made, since, strlen("2000-01-01T00:00:00")) > 0 || kube_is_mirror_pod(pod) ||
                !strcmp(drain_controller_of(pod), "DaemonSet") || !strcmp(phase, "Succeeded") ||
                !strcmp(phase, "Failed");
 }
@@ -116,30 +116,45 @@ static bool waits_for_dns(struct kube *k, const struct drain *d, const char *sin
         return r != DNS_DONE && r != DNS_STAYS;
 }
 
-int drain_node(struct kube *k, const struct drain *d, struct error *e) {
-        CLEANUP(jread_decref) json_t *pods = NULL;
+struct pass {
+        struct kube *kube;
+        const struct drain *drain;
         char since[TIME_TEXT_SIZE];
-        bool held = false, left;
-        const json_t *pod;
-        size_t i;
-        int r;
+        bool left; /* a pod has not terminated yet */
+        bool held; /* a pod cannot be evicted, and *error says why */
+        struct error *error;
+};
 
-        if ((r = cordon(k, d, since, e)) < 0 || (r = kube_list_pods(k, d->node, &pods, e)) < 0)
+static int on_pod(void *userdata, const json_t *pod, bool deleted) {
+        struct pass *p = userdata;
+        struct error why;
+        bool goes;
+
+        if (deleted || stays(pod, p->since) || (p->drain->moves_dns && is_movable_dns(pod)))
+                return 0;
+        goes = evict(p->kube, pod, p->drain->no_eviction, &why);
+        if (!p->held)
+                *p->error = why;
+        p->held |= !goes;
+        p->left = true;
+        return 0;
+}
+
+int drain_node(struct kube *k, const struct drain *d, struct error *e) {
+        const struct kube_query pods = {
+                .ref = { "v1", "Pod" },
+                .node = d->node,
+                .fields = "metadata{namespace name creationTimestamp deletionTimestamp labels{k8s-app} "
+                          "annotations{" KUBE_MIRROR "} ownerReferences{kind name controller}} status{phase}",
+        };
+        struct pass p = { .kube = k, .drain = d, .error = e };
+        int r = cordon(k, d, p.since, e);
+
+        if (r < 0)
                 return r;
-        left = waits_for_dns(k, d, since, e);
-        json_array_foreach(pods, i, pod) {
-                struct error why;
-                bool goes;
-
-                if (stays(pod, since) || (d->moves_dns && is_movable_dns(pod)))
-                        continue;
-                goes = evict(k, pod, d->no_eviction, &why);
-                if (!held)
-                        *e = why;
-                held |= !goes;
-                left = true;
-        }
-        return !left;
+        p.left = waits_for_dns(k, d, p.since, e);
+        r = kube_query_each(k, &pods, on_pod, &p, NULL, e);
+        return r < 0 ? r : !p.left;
 }
 
 int drain_end(struct kube *k, const char *name, struct error *e) {

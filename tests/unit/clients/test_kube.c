@@ -1,7 +1,9 @@
 /* The Kubernetes client against a server that plays replies from a script: what it sends, what it takes, when
  * it tries again, what it says. */
 #include "agent/base/clients/kube_apply.h"
+#include "agent/base/clients/kube_filter.h"
 #include "agent/base/clients/kube_priv.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
 #include "tests/unit/kube_server.h"
@@ -130,6 +132,9 @@ static void test_verdicts_are_final(void **state) {
         } cases[] = {
                 { REPLY("403 Forbidden", "{\"kind\":\"Status\",\"reason\":\"Forbidden\"}"), -EPERM,
                   "Node n1: the API server at https://127.0.0.1:" },
+                { REPLY("500 Internal Server Error",
+                        "{\"kind\":\"Status\",\"message\":\"etcdserver: request is too large\"}"),
+                  -EINVAL, "too large" },
                 { REPLY("404 Not Found", ""), -ENOENT, "without a Status object" },
                 { "HTTP/1.1 302 Found\r\nLocation: https://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n",
                   -EBADMSG, "redirect" },
@@ -181,8 +186,7 @@ static void test_too_much_is_not_taken(void **state) {
         }
 }
 
-#define TOO_MANY  REPLY("429 Too Many Requests", "Too many requests, please try again later.")
-#define TOO_LARGE "HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\nConnection: close\r\n\r\n{"
+#define TOO_MANY REPLY("429 Too Many Requests", "Too many requests, please try again later.")
 #define PAGE(name, token)                                                                                    \
         REPLY("200 OK",                                                                                      \
               "{\"metadata\":{\"continue\":\"" token "\"},\"items\":[{\"metadata\":{\"name\":\"" name        \
@@ -190,9 +194,27 @@ static void test_too_much_is_not_taken(void **state) {
 #define PODS(limit, token)                                                                                   \
         "kubernetes-admin GET /api/v1/pods?limit=" limit "&fieldSelector=spec.nodeName%3Dn1" token " - \n"
 
+static const struct kube_query pods_of_n1 = { .ref = { "v1", "Pod" },
+                                              .node = "n1",
+                                              .fields = "metadata{name} spec{nodeName}" };
+
+/* Returns a page with one pod whose member `name` of the metadata has 17 MiB. */
+static char *huge_page(const char *name) {
+        char *body, *reply;
+        int n = asprintf(&body, "{\"items\":[{\"metadata\":{\"%s\":\"%*s\",\"uid\":\"1\"}}]}", name, 17 << 20,
+                         "");
+
+        assert_true(n > 0);
+        assert_true(asprintf(&reply, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s",
+                             n, body) > 0);
+        free(body);
+        return reply;
+}
+
 static void test_list_survives_overload_size_and_compaction(void **state) {
+        CLEANUP(freep) char *too_large = huge_page("name");
         const char *const replies[] = { TOO_MANY,
-                                        TOO_LARGE,
+                                        too_large,
                                         PAGE("stale", "t1"),
                                         REPLY("410 Gone", "{\"kind\":\"Status\",\"reason\":\"Expired\"}"),
                                         PAGE("a", "t2"),
@@ -208,7 +230,7 @@ static void test_list_survives_overload_size_and_compaction(void **state) {
         CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
 
         kube_limits(k, 5000, 0);
-        if (kube_list_pods(k, "n1", &pods, &e) < 0)
+        if (kube_query_list(k, &pods_of_n1, &pods, &e) < 0)
                 fail_msg("%s", e.message);
         server_stop(&s);
         assert_string_equal(s.asked,
@@ -231,9 +253,101 @@ static void test_slow_page_is_made_smaller(void **state) {
         CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
 
         kube_limits(k, 5000, 0);
-        assert_int_equal(kube_list_pods(k, "n1", &pods, &e), 0);
+        assert_int_equal(kube_query_list(k, &pods_of_n1, &pods, &e), 0);
         server_stop(&s);
         assert_string_equal(s.asked, PODS("100", "") PODS("25", ""));
+}
+
+#define CACHED_PODS                                                                                          \
+        "kubernetes-admin GET /api/v1/pods?limit=100&resourceVersion=0&fieldSelector=spec.nodeName%3Dn1 - "  \
+        "\n"
+
+static void test_only_the_wanted_fields_count_toward_the_limit(void **state) {
+        CLEANUP(freep) char *unwanted = huge_page("annotations"), *wanted = huge_page("name");
+        const char *const replies[] = { unwanted, wanted, PAGE("a", ""), NULL };
+        CLEANUP(jread_decref) json_t *first = NULL, *second = NULL;
+        struct kube_query q = pods_of_n1;
+        struct kube_server s;
+        struct error e = { 0 };
+
+        server_make_pki(*state);
+        server_start(&s, *state, replies);
+        CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
+
+        kube_limits(k, 60000, 0);
+        q.cached = true;
+        assert_int_equal(kube_query_list(k, &q, &first, &e), 0);
+        assert_int_equal(json_array_size(first), 1);
+        assert_int_equal(kube_query_list(k, &q, &second, &e), 0);
+        assert_string_equal(kube_string(json_array_get(second, 0), "metadata", "name", NULL), "a");
+        server_stop(&s);
+        assert_string_equal(s.asked, CACHED_PODS CACHED_PODS PODS("100", "")); /* the cache has no pages */
+}
+
+static void test_a_page_is_split_into_its_items(void **state) {
+        static const struct {
+                const char *reply, *items;
+        } cases[] = {
+                { REPLY("200 OK", "{\"items\":null,\"metadata\":{\"a\":{}}}"), "[]" },
+                { REPLY("200 OK", "{\"x\":[{}], \"items\": [ {\"a\":\"}]\\\"\"} ,\n{\"b\":[{}]} ]}"),
+                  "[{\"a\":\"}]\\\"\"},{\"b\":[{}]}]" },
+                { REPLY("200 OK", "{\"items\":[{\"metadata\":{\"managedFields\":[],\"a\":\"\\u0000\"}}]}"),
+                  "[{\"metadata\":{\"a\":\"\uFFFD\"}}]" },
+                { REPLY("200 OK", "{\"items\":[{}"), NULL },
+                { REPLY("200 OK", "{\"items\":[{x}]}"), NULL },
+                { REPLY("200 OK", "<html/>"), NULL },
+        };
+
+        server_make_pki(*state);
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                const char *const replies[] = { cases[i].reply, NULL };
+                CLEANUP(jread_decref) json_t *items = NULL;
+                CLEANUP(freep) char *text = NULL;
+                struct kube_server s;
+                struct error e = { 0 };
+
+                server_start(&s, *state, replies);
+                CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
+
+                assert_int_equal(
+                        kube_query_list(k, &(struct kube_query){ .ref = { "v1", "Pod" } }, &items, &e),
+                        cases[i].items ? 0 : -EBADMSG);
+                server_stop(&s);
+                if (!cases[i].items)
+                        continue;
+                text = json_dumps(items, JSON_COMPACT);
+                assert_string_equal(text, cases[i].items);
+        }
+}
+
+static void test_filter(void **state) {
+        static const char *const cases[][3] = {
+                /* the fields, the input and the output, with single quotes */
+                { "b", "{'a':1,'b':{'x':2},'c':3}", "{'b':{'x':2}}" },
+                { "a c", "{'a':1,'b':[{'a':1},','],'c':3}", "{'a':1,'c':3}" },
+                { "", "{'a':1,'b':2}", "{}" },
+                { "ab", "{'a':1,'abc':2,'ab':3,'':4}", "{'ab':3}" },
+                { "a{x{y}} y", "{'a':[{'x':{'y':1,'z':2},'y':3},{'y':4}],'x':5,'y':6}",
+                  "{'a':[{'x':{'y':1}},{}],'y':6}" },
+                { "a{-x *} *", "{'a':{'x':1,'y':{'x':2}},'x':{'x':3}}", "{'a':{'y':{'x':2}},'x':{'x':3}}" },
+                { "a{x}", "{'a':'\\\\','b':'\\'},:{','a\\'':1}", "{'a':'\\\\'}" },
+                { "a", "{ 'a' : 1 , 'b' : 2 }", "{ 'a' : 1 }" },
+                { "a.b/c", "{'a.b/c':null,'a':null}", "{'a.b/c':null}" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                struct kube_filter f = kube_filter_begin(cases[i][0]);
+                char out[100];
+                size_t size = 0;
+
+                for (const char *c = cases[i][1]; *c; c++)
+                        size = kube_filter_feed(&f, *c == '\'' ? "\"" : c, 1, out, size);
+                out[size] = '\0';
+                for (char *c = out; (c = strchr(c, '"')); c++)
+                        *c = '\'';
+                assert_string_equal(out, cases[i][2]);
+        }
 }
 
 /* Each call that retried would consume the next call's reply. */
@@ -454,6 +568,9 @@ int main(void) {
                 tmp_test(test_patience_ends),
                 tmp_test(test_list_survives_overload_size_and_compaction),
                 tmp_test(test_slow_page_is_made_smaller),
+                tmp_test(test_only_the_wanted_fields_count_toward_the_limit),
+                tmp_test(test_a_page_is_split_into_its_items),
+                cmocka_unit_test(test_filter),
                 tmp_test(test_disruption_budget_is_not_retried),
                 tmp_test(test_any_string_of_a_workload_is_read),
                 cmocka_unit_test(test_any_nesting_of_a_workload_is_read),

@@ -270,8 +270,34 @@ static void test_a_deleted_pod_is_withdrawn_before_it_exits(void **state) {
         }
 }
 
+static void test_a_mirror_pod_is_not_coredns(void **state) {
+        CLEANUP(jread_decref) json_t *object = pod_object(&(struct pod){ .name = "a", .node = "n1" });
+        struct dns_pod pod;
+
+        (void)state;
+        assert_true(dns_pod_parse(object, &pod));
+        json_object_set_new(json_at(object, "metadata", "annotations"), "kubernetes.io/config.mirror",
+                            json_string(""));
+        assert_false(dns_pod_parse(object, &pod));
+}
+
+static void test_a_failure_in_the_far_future_does_not_stop_a_move(void **state) {
+        static const struct row row = { "future",
+                                        { { { .name = "a", .node = "n1" },
+                                            { "b", "n1", .failed_ago = -DAY } },
+                                          { { .name = "n1" }, { .name = "n2" } } },
+                                        "",
+                                        DNS_SURGE,
+                                        "b" };
+
+        (void)state;
+        check(&row, 1, dns_plan_spread);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_a_mirror_pod_is_not_coredns),
+                cmocka_unit_test(test_a_failure_in_the_far_future_does_not_stop_a_move),
                 cmocka_unit_test(test_spread),
                 cmocka_unit_test(test_evacuate),
                 cmocka_unit_test(test_rollout),

@@ -1,4 +1,5 @@
 /* Tests the cases of a node's loss that tests/sim/loss_sim.c and tests/net/test_dns.sh leave out. */
+#include "agent/base/clients/kube_filter.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
 #include "agent/failover/nodes/account.h"
@@ -23,9 +24,16 @@ static json_t *parse(const char *text) {
         return value;
 }
 
+/* Delivers each object of an array as a watch does, with only the fields that the cache asks for. */
 static void deliver(struct cache *c, kube_object_fn fn, const char *array) {
-        CLEANUP(jread_decref) json_t *objects = parse(array);
+        struct kube_filter filter = kube_filter_begin(fn == cache_node    ? cache_node_fields
+                                                      : fn == cache_slice ? cache_slice_fields
+                                                                          : cache_service_fields);
+        CLEANUP(jread_decref) json_t *whole = parse(array), *objects = NULL;
+        CLEANUP(freep) char *text = json_dumps(whole, JSON_COMPACT), *kept = strdup(text);
 
+        objects = jread_parse(kept, kube_filter_feed(&filter, text, strlen(text), kept, 0));
+        assert_non_null(objects);
         for (size_t i = 0; i < json_array_size(objects); i++)
                 assert_int_equal(fn(c, json_array_get(objects, i), false), 0);
 }
@@ -286,15 +294,106 @@ static void test_a_name_stays_until_the_loss_is_confirmed(void **state) {
         }
 }
 
-static void test_above_the_limit_only_kube_system_is_cached(void **state) {
-        CLEANUP(cache_done) struct cache c = { .endpoints = LOSS_MAX_ENDPOINTS };
+/* Adds `count` Services whose slices all have the same pods: one on the node b, and `lost` on the node a. */
+static void add_services(struct cache *c, const char *namespace, unsigned count, unsigned lost) {
+        CLEANUP(jread_decref) json_t *slice = parse(SLICE("", "", "IPv4", ALIVE));
+        json_t *meta = json_object_get(slice, "metadata");
+
+        for (unsigned i = 0; i < lost; i++)
+                json_array_append_new(json_object_get(slice, "endpoints"),
+                                      json_pack("{s:s, s:{s:o}}", "nodeName", "a", "targetRef", "name",
+                                                json_sprintf("p%u", i)));
+        json_object_set_new(meta, "namespace", json_string(namespace));
+        for (unsigned i = 0; i < count; i++) {
+                json_object_set_new(meta, "name", json_sprintf("s%06u", i));
+                json_object_set(json_object_get(meta, "labels"), "kubernetes.io/service-name",
+                                json_object_get(meta, "name"));
+                assert_int_equal(cache_slice(c, slice, false), 0);
+        }
+}
+
+static double cpu_seconds(void) {
+        return (double)clock() / CLOCKS_PER_SEC;
+}
+
+static void test_many_endpoints_do_not_delay_another_namespace(void **state) {
+        static const unsigned shapes[][2] = { { 800, 100 }, { 40000, 1 } };
 
         (void)state;
-        deliver(&c, cache_slice,
-                "[{'metadata': {'namespace': 'a', 'name': 'b'}}," SLICE("1", "kube-dns", "IPv4", LOST) "]");
-        assert_true(c.too_large);
-        assert_null(cache_find(&c.slices, "a/b"));
-        assert_non_null(cache_find(&c.slices, "kube-system/1"));
+        for (size_t i = 0; i < ARRAY_SIZE(shapes); i++) {
+                CLEANUP(slice_queue_done) struct slice_queue queue = { 0 };
+                CLEANUP(selection_done) struct selection s = { 0 };
+                CLEANUP(cache_done) struct cache c = { 0 };
+                const double begun = cpu_seconds();
+                double filled;
+
+                deliver(&c, cache_node, THREE_NODES);
+                add_services(&c, "team", shapes[i][0], shapes[i][1]);
+                add_services(&c, "team-b", 1, 1);
+                filled = cpu_seconds();
+                assert_int_equal(selection_make(&c, cache_find(&c.nodes, "a"), NULL, &s), 0);
+                assert_int_equal(selection_queue(&s, 12345, &queue), 0);
+                /* Filling the cache is the control. A quadratic selection takes hundreds of times as long. */
+                assert_true(cpu_seconds() - filled < 20 * (filled - begun) + 1);
+                assert_int_equal(queue.n, shapes[i][0] + 1);
+                assert_true(queue.v[0].slice == cache_find(&c.slices, "team-b/s000000") ||
+                            queue.v[1].slice == cache_find(&c.slices, "team-b/s000000"));
+                assert_string_equal(selection_find(&s, "team-b", "p0")->slice->key, "team-b/s000000");
+                assert_null(selection_find(&s, "tea", "p0"));
+        }
+}
+
+static void test_a_pod_is_not_kept_for_its_namesake_in_another_namespace(void **state) {
+        CLEANUP(selection_done) struct selection s = { 0 };
+        CLEANUP(cache_done) struct cache c = { 0 };
+
+        (void)state;
+        deliver(&c, cache_node, THREE_NODES);
+        deliver(&c, cache_slice, "[" SLICE("1", "s000000", "IPv4", ON("a", "p0", "")) "]");
+        add_services(&c, "kube", 1, 1);
+        assert_int_equal(selection_make(&c, cache_find(&c.nodes, "a"), NULL, &s), 0);
+        assert_true(selection_find(&s, "kube-system", "p0")->kept);
+        assert_false(selection_find(&s, "kube", "p0")->kept);
+}
+
+static void test_above_the_limit_only_the_largest_namespace_is_dropped(void **state) {
+        CLEANUP(cache_done) struct cache c = { 0 };
+
+        (void)state;
+        deliver(&c, cache_slice, "[{'metadata': {'namespace': 'default', 'name': 'kubernetes'}}]");
+        deliver(&c, cache_service,
+                "[{'metadata': {'namespace': 'default', 'name': 'db'}, 'spec': {'clusterIP': 'None'}}]");
+        add_services(&c, "kube-system", LOSS_MAX_ENDPOINTS / 200 + 10, 98); /* the largest, but it stays */
+        add_services(&c, "default-b", 1, 98);
+        add_services(&c, "default", LOSS_MAX_ENDPOINTS / 200, 98);
+        add_services(&c, "shop", 1, 98);
+        assert_false(c.too_large);
+        assert_int_equal(c.dropped, 1);
+        assert_true(cache_has_dropped(&c, "default"));
+        assert_non_null(cache_find(&c.slices, "default/kubernetes"));
+        assert_int_equal(c.slices.n, LOSS_MAX_ENDPOINTS / 200 + 13);
+        assert_int_equal(c.endpoints, 100 * (c.slices.n - 1));
+        assert_int_equal(c.headless.n, 0);
+        cache_forget(&c);
+        add_services(&c, "default", 1, 1);
+        assert_int_equal(c.slices.n, 1);
+}
+
+#define TAINTED(name, value)                                                                                 \
+        "{'metadata': {'name': '" name "', 'annotations': {'triarch.dev/out-of-service': 'true'}}, 'spec': " \
+        "{'taints': [{'key': 'other', 'value': 'triarch'}, {'key': '" OUT_OF_SERVICE_TAINT                   \
+        "', 'value': '" value "'}]}}"
+
+static void test_an_annotation_does_not_make_a_taint_ours(void **state) {
+        CLEANUP(cache_done) struct cache c = { 0 };
+        const struct cached_node *a, *b;
+
+        (void)state;
+        deliver(&c, cache_node, "[" TAINTED("a", "nodeshutdown") "," TAINTED("b", "triarch") "]");
+        a = cache_find(&c.nodes, "a");
+        b = cache_find(&c.nodes, "b");
+        assert_true(a->out_of_service && !a->tainted_by_triarch);
+        assert_true(b->out_of_service && b->tainted_by_triarch);
 }
 
 #define MEMBERS(b, c)                                                                                        \
@@ -333,7 +432,10 @@ int main(void) {
                 cmocka_unit_test(test_each_member_has_one_vote),
                 cmocka_unit_test(test_workers_learn_the_mode_without_a_request),
                 cmocka_unit_test(test_a_withdrawal_leaves_a_ready_endpoint),
-                cmocka_unit_test(test_above_the_limit_only_kube_system_is_cached),
+                cmocka_unit_test(test_many_endpoints_do_not_delay_another_namespace),
+                cmocka_unit_test(test_a_pod_is_not_kept_for_its_namesake_in_another_namespace),
+                cmocka_unit_test(test_above_the_limit_only_the_largest_namespace_is_dropped),
+                cmocka_unit_test(test_an_annotation_does_not_make_a_taint_ours),
                 cmocka_unit_test(test_the_agents_can_veto),
         };
 

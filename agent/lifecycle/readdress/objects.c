@@ -4,6 +4,7 @@
  * An admission webhook is usually down now, because it needs the pod network and the workers. A rejected
  * write therefore does not stop the others. Only the operator may relax the webhook. */
 #include "agent/base/clients/kube_admission.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
@@ -218,8 +219,10 @@ static int map_daemon(struct mapper *m, const struct daemon *d, struct error *e)
  * worker that has not moved yet. */
 static int delete_pods(struct kube *k, const struct daemon *d, struct error *e) {
         struct kube_ref ref = { "v1", "Pod", d->namespace, NULL };
+        const struct kube_query q = { ref, .label = d->label, .value = d->value, .cached = true,
+                                      .fields = "metadata{name}" };
         CLEANUP(jread_decref) json_t *pods = NULL;
-        int r = kube_list_cached(k, &ref, d->label, d->value, &pods, e);
+        int r = kube_query_list(k, &q, &pods, e);
 
         for (size_t i = 0; i < json_array_size(pods) && (r == 0 || r == -ENOENT); i++) {
                 ref.name = kube_string(json_array_get(pods, i), "metadata", "name", NULL);
@@ -284,15 +287,39 @@ bool readdress_maps_object(const char *key) {
                        "validatingadmissionpolicies/" SERVICES_OBJECT); /* the allocator renders it again */
 }
 
+struct service_pass {
+        struct mapper *mapper;
+        int result;
+        struct error *error;
+};
+
+static int on_service(void *userdata, const json_t *service, bool deleted) {
+        struct service_pass *p = userdata;
+
+        if (!deleted && p->result == 0)
+                p->result =
+                        postpone(p->mapper, map_service(p->mapper, (json_t *)service, p->error), p->error);
+        return 0;
+}
+
+static int map_services(struct mapper *m, struct error *e) {
+        struct service_pass p = { .mapper = m, .error = e };
+        int r = kube_each(m->kube, &(struct kube_ref){ "v1", "Service", NULL, NULL }, on_service, &p, NULL,
+                          e);
+
+        if (r == -ESTALE) /* the list has expired; the next attempt skips the Services that are marked */
+                return -EAGAIN;
+        return r < 0 ? r : p.result;
+}
+
 /* Maps the objects that can wait. kube-proxy and flannel come first, because a webhook may then recover. */
 static int map_others(struct mapper *m, struct error *e) {
-        CLEANUP(jread_decref) json_t *services = NULL;
-        int r = kube_list(m->kube, &(struct kube_ref){ "v1", "Service", NULL, NULL }, &services, e);
+        int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(daemons) && r == 0; i++)
                 r = postpone(m, update_daemon(m, &daemons[i], e), e);
-        for (size_t i = 0; i < json_array_size(services) && r == 0; i++)
-                r = postpone(m, map_service(m, json_array_get(services, i), e), e);
+        if (r == 0)
+                r = map_services(m, e);
         if (r == 0)
                 r = postpone(m, map_config_map(m, &cluster_info, e), e);
         return r;

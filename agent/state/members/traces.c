@@ -1,6 +1,7 @@
 #include "agent/state/members/traces.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_tenant.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
@@ -32,20 +33,33 @@ static bool is_pending_of(const json_t *request, const char *node) {
                json_array_size(json_at(request, "status", "conditions")) == 0;
 }
 
+static const struct kube_query requests = {
+        .ref = { "certificates.k8s.io/v1", "CertificateSigningRequest" },
+        .fields = "metadata{name} spec{username} status{conditions{type}}",
+};
+
+struct removal {
+        struct kube *kube;
+        const char *node;
+        int result;
+        struct error *error;
+};
+
+static int on_request(void *userdata, const json_t *request, bool deleted) {
+        struct removal *x = userdata;
+        struct kube_ref ref = requests.ref;
+
+        ref.name = kube_string(request, "metadata", "name", NULL);
+        if (!deleted && x->result == 0 && is_pending_of(request, x->node))
+                x->result = discard(x->kube, &ref, x->error);
+        return 0;
+}
+
 static int remove_requests(struct kube *k, const char *node, struct error *e) {
-        struct kube_ref ref = { .api_version = "certificates.k8s.io/v1",
-                                .kind = "CertificateSigningRequest" };
-        CLEANUP(jread_decref) json_t *all = NULL;
-        int r = kube_list(k, &ref, &all, e);
+        struct removal x = { .kube = k, .node = node, .error = e };
+        int r = kube_query_each(k, &requests, on_request, &x, NULL, e);
 
-        for (size_t i = 0; i < json_array_size(all) && r == 0; i++) {
-                const json_t *one = json_array_get(all, i);
-
-                ref.name = kube_string(one, "metadata", "name", NULL);
-                if (is_pending_of(one, node))
-                        r = discard(k, &ref, e);
-        }
-        return r;
+        return r < 0 ? r : x.result;
 }
 
 int traces_remove_node(struct kube *k, const char *name, struct error *e) {

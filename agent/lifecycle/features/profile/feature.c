@@ -3,6 +3,7 @@
  * `unmanaged` and `verified` leads through `signed`. */
 #include "agent/lifecycle/node/workers/feature.h"
 #include "agent/base/clients/curl.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/text_file.h"
@@ -148,13 +149,16 @@ static int check_kubelet(const json_t *node, const char *ca_file, struct error *
 }
 
 static int check_kubelets(const struct config *own, struct error *e) {
+        static const struct kube_query q = {
+                .ref = { "v1", "Node" },
+                .fields = "metadata{name} status{addresses daemonEndpoints conditions{type status}}",
+        };
         CLEANUP(jread_decref) json_t *nodes = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
         char ca_file[PATH_MAX];
         int r;
 
-        if ((r = kube_open_local(own, &k, e)) < 0 ||
-            (r = kube_list(k, &(struct kube_ref){ .api_version = "v1", .kind = "Node" }, &nodes, e)) < 0)
+        if ((r = kube_open_local(own, &k, e)) < 0 || (r = kube_query_list(k, &q, &nodes, e)) < 0)
                 return r;
         snprintf(ca_file, sizeof ca_file, "%s/ca.crt", own->cert_dir);
         for (size_t i = 0; i < json_array_size(nodes) && r == 0; i++)

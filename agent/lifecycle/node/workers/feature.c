@@ -1,5 +1,6 @@
 #include "agent/lifecycle/node/workers/feature.h"
 #include "agent/base/clients/kube.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/clients/unit.h"
 #include "agent/lifecycle/node/workers/preview.h"
 #include "agent/machine/images/list.h"
@@ -80,19 +81,23 @@ void workers_wake(void) {
         unit_wake(UNIT_WORKERS, START_S);
 }
 
-static bool has_ready_worker(struct kube *k, const char *label) {
-        CLEANUP(jread_decref) json_t *nodes = NULL;
+static int note_ready_worker(void *userdata, const json_t *node, bool deleted) {
         struct node_view view;
-        struct error unused;
 
-        (void)kube_list_cached(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, NODE_LABEL, label, &nodes,
-                               &unused);
-        for (size_t i = 0; i < json_array_size(nodes); i++) {
-                node_view_read(json_array_get(nodes, i), &view);
-                if (view.syncs && view.ready)
-                        return true;
-        }
-        return false;
+        node_view_read(node, &view);
+        *(bool *)userdata |= !deleted && view.syncs && view.ready;
+        return 0;
+}
+
+static bool has_ready_worker(struct kube *k, const char *label) {
+        const struct kube_query q = {
+                .ref = { "v1", "Node" }, .label = NODE_LABEL, .value = label, .cached = true
+        };
+        struct error unused;
+        bool found = false;
+
+        (void)kube_query_each(k, &q, note_ready_worker, &found, NULL, &unused);
+        return found;
 }
 
 static bool workers_call(const struct config *own, const struct workers_record *r) {

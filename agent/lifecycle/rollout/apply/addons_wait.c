@@ -1,4 +1,5 @@
 #include "agent/lifecycle/rollout/apply/addons_wait.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
@@ -29,9 +30,24 @@ static int64_t number(const json_t *o, const char *outer, const char *inner) {
 
 /* ---- pods ---- */
 
+/* Any kubelet can create a mirror pod with an add-on's label. */
+static bool is_regular_pod(const json_t *pod) {
+        return !kube_is_mirror_pod(pod);
+}
+
 static int list_pods(struct kube *k, const struct workload *x, json_t **ret, struct error *e) {
-        return kube_list_cached(k, &(struct kube_ref){ "v1", "Pod", x->ref.namespace, NULL }, x->key,
-                                x->label, ret, e);
+        const struct kube_query q = {
+                .ref = { "v1", "Pod", x->ref.namespace },
+                .label = x->key,
+                .value = x->label,
+                .cached = true,
+                .fields = "metadata{name deletionTimestamp annotations{" KUBE_MIRROR "}} spec{nodeName} "
+                          "status{conditions{type status reason message} initContainerStatuses{state} "
+                          "containerStatuses{state lastState}}",
+                .keep = is_regular_pod,
+        };
+
+        return kube_query_list(k, &q, ret, e);
 }
 
 static bool has_started(const json_t *pod) {

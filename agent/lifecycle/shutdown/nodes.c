@@ -1,4 +1,5 @@
 #include "agent/lifecycle/shutdown/nodes.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
@@ -34,7 +35,13 @@ struct shutdown_node shutdown_node_of(const json_t *object) {
 }
 
 int shutdown_nodes_list(struct kube *k, json_t **ret, struct error *e) {
-        return kube_list(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, ret, e);
+        static const struct kube_query q = {
+                .ref = { "v1", "Node" },
+                .fields = "metadata{name resourceVersion} spec{unschedulable taints} "
+                          "status{nodeInfo{bootID} conditions{type status}}",
+        };
+
+        return kube_query_list(k, &q, ret, e);
 }
 
 int shutdown_node_taint(struct kube *k, const struct shutdown_node *node, const char *value,

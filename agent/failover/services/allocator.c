@@ -211,12 +211,14 @@ static int follow(struct allocator *a, struct error *e) {
         int r;
 
         services_done(&a->services);
+        a->services.listing = true;
         a->cordoned = false;
         a->dirty = true;
         if ((r = kube_watch_new(&a->who, a, &w, e)) < 0 ||
             (r = kube_watch_add(w, &services, on_service, e)) < 0 ||
             (r = kube_watch_add(w, &node, on_node, e)) < 0)
                 return r;
+        a->services.listing = false;
         while (r >= 0 && monotonic_us() < a->end_us) {
                 int64_t wait_us =
                         (next_round_us(a) < a->pods_us ? next_round_us(a) : a->pods_us) - monotonic_us();

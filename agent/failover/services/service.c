@@ -135,7 +135,8 @@ static int append(struct services *s, const struct service *service) {
 }
 
 int services_update(struct services *s, const json_t *object, bool deleted) {
-        struct service next, *known = services_find(s, json_text(json_object_get(object, "metadata"), "uid"));
+        const char *uid = json_text(json_object_get(object, "metadata"), "uid");
+        struct service next, *known = s->listing ? NULL : services_find(s, uid);
 
         if (deleted || !service_parse(object, s->class_only, &next)) {
                 if (known)

@@ -51,6 +51,7 @@ struct services {
         struct service *v;
         size_t n, room;
         bool class_only;
+        bool listing; /* each object is new, so services_update() need not search for it */
 };
 void services_done(struct services *s);
 struct service *services_find(const struct services *s, const char *uid);

@@ -1,21 +1,24 @@
 #!/bin/bash
 # Measures the CPU time and memory of the node failover (triarch-dns.service) with a real etcd and API server, three members,
-# and simulated workers with ten Services each (simnodes.sh).
+# and simulated workers (simnodes.sh).
 #
-# usage: bench_nodes.sh [WORKERS...]      (default: 100 1000)
+# usage: bench_nodes.sh [WORKERS[xSERVICES]...]      (default: 100 100x100 1000)
+#
+# SERVICES is the number for each worker, by default 10. A Service has three endpoints.
 #
 # Each figure is that of the busiest member. The memory is the peak of its resident set since the start. The CPU time includes
 # the workers' answers, which the same kernel computes. No figure fails the benchmark.
 . "$(dirname "$0")/simnodes.sh"
-[ $# -gt 0 ] || set -- 100 1000
+[ $# -gt 0 ] || set -- 100 100x100 1000
 if [ $# -gt 1 ]; then
-	for workers; do "$0" "$workers" || exit; done
+	for size; do "$0" "$size" || exit; done
 	exit
 fi
-[[ $1 =~ ^[1-9][0-9]+$ ]] || { echo "usage: $0 [WORKERS...], at least 10 each" >&2; exit 2; }
+[[ $1 =~ ^[1-9][0-9]+(x[1-9][0-9]*)?$ ]] || { echo "usage: $0 [WORKERS[xSERVICES]...], with at least 10 workers" >&2; exit 2; }
 needs nft curl python3
 isolate "$@"
-workers=$1 used_ns=() note=
+workers=${1%x*} used_ns=() note=
+[[ $1 != *x* ]] || services=${1#*x}
 
 # Prints the row for the time since the previous one.
 row() { # PHASE
@@ -31,17 +34,19 @@ row() { # PHASE
 	begun=$(now) note=
 }
 
+has_withdrawn() { pause 0.2; [ "$(simulate withdrawn)" -ge "$1" ]; } # ENDPOINTS
 lose() { # COUNT SECONDS
-	local end=$((SECONDS + $2))
+	local end=$((SECONDS + $2)) endpoints=$(($1 * 3 * services))
 	power_off "$1"
-	note="not complete"
-	! wait_for "$2" are_withdrawn "$1" || note="complete after $(since "$begun") ms"
+	note="not reported"
+	! wait_for "$2" are_withdrawn "$1" || note="reported after $(since "$begun") ms"
+	! wait_for $((end > SECONDS ? end - SECONDS : 0)) has_withdrawn $endpoints || note+=", complete after $(since "$begun") ms"
 	[ $SECONDS -ge $end ] || pause $((end - SECONDS))
-	note="$(simulate withdrawn) of $(($1 * endpoints_per_worker)) endpoints withdrawn, $note"
+	note="$(simulate withdrawn) of $endpoints endpoints withdrawn, $note"
 }
 
 start_simulation
-echo "$workers workers, $((10 * workers)) Services, $(nproc) cores, load $(cut -d' ' -f1 /proc/loadavg)"
+echo "$workers workers, $((services * workers)) Services, $(nproc) cores, load $(cut -d' ' -f1 /proc/loadavg)"
 printf '%-24s%9s%13s%8s\n' phase 'CPU s' '% of a core' MiB
 row start
 pause 60

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """The API objects and the kubelet port of simulated workers; see simnodes.sh.
 
-usage: simnodes.py create|run|withdrawn CLIENT_PEM WORKERS
+usage: simnodes.py create|run|withdrawn CLIENT_PEM WORKERS SERVICES
 
-    create     three members, the workers, and ten Services for each worker, with endpoints on three workers.
+    create     three members, the workers, and SERVICES Services for each worker, with endpoints on three workers.
                Only the first tenth of the workers, which a test may cut off, has Pods and Leases.
     run        accepts connections on the kubelet's port, and updates each Node every five minutes, like a kubelet
     withdrawn  prints the number of endpoints that are not ready in the Services of that first tenth
@@ -17,7 +17,6 @@ import sys
 import threading
 import time
 
-SERVICES_PER_WORKER = 10
 REPLICAS = 3
 STATUS_PERIOD_S = 300
 SLICES = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
@@ -26,11 +25,12 @@ IMAGES = [{"names": [f"registry.example/app{i}@sha256:{i:064x}", f"registry.exam
 
 
 class Cluster:
-    def __init__(self, pem, workers):
+    def __init__(self, pem, workers, services):
         context = ssl.create_default_context(cafile="/etc/kubernetes/pki/ca.crt")
         context.load_cert_chain(pem)
         self.connection = http.client.HTTPSConnection("10.77.0.1", 6443, context=context)
         self.workers = workers
+        self.services = services
         self.mortal = range(workers // 10)
 
     def call(self, method, path, body=None):
@@ -61,7 +61,7 @@ class Cluster:
         labels = {"kubernetes.io/service-name": name, "endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io"}
         if any(w in self.mortal for w in workers):
             labels["mortal"] = ""
-        spec = {"clusterIP": "None", "selector": {"app": name}, "ports": [{"port": 80}]}
+        spec = {"selector": {"app": name}, "ports": [{"port": 80}]}
         self.call("POST", "/api/v1/namespaces/default/services", {"metadata": {"name": name}, "spec": spec})
         self.call("POST", SLICES, {"metadata": {"name": name, "labels": labels}, "addressType": "IPv4", "ports": [{"port": 80}],
                                    "endpoints": [self.add_pod(f"{name}-674b8bbfcf-{w}", w) for w in workers]})
@@ -71,7 +71,7 @@ class Cluster:
             self.add_node(f"n{i}", f"10.77.0.{i}", {"node-role.kubernetes.io/control-plane": ""})
         for w in range(self.workers):
             self.add_node(f"w{w}", f"10.78.{w // 250}.{w % 250 + 1}", {})
-            for i in range(SERVICES_PER_WORKER):
+            for i in range(self.services):
                 self.add_service(f"application-{w}-{i}", w)
         for w in self.mortal:
             self.call("POST", "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases",
@@ -98,4 +98,4 @@ def accept():
         listener.accept()[0].close()
 
 
-getattr(Cluster(sys.argv[2], int(sys.argv[3])), sys.argv[1])()
+getattr(Cluster(sys.argv[2], int(sys.argv[3]), int(sys.argv[4])), sys.argv[1])()

@@ -1,14 +1,14 @@
-# Three members, and $workers simulated workers with ten Services each (simnodes.py).
+# Three members, and $workers simulated workers with $services Services each (simnodes.py).
 #
 # The kernel of host 4 answers for all workers. No controller manager runs, so only the members change the objects. No agent
 # runs and no Lease is renewed, so nothing but the probes keeps a node from a verdict.
-# shellcheck disable=SC2154,SC2034 # the caller sets workers, and uses endpoints_per_worker
+# shellcheck disable=SC2154 # the caller sets workers, and may change services
 . "$(dirname "${BASH_SOURCE[0]}")/../net/node_loss.sh"
 
 simulator=$(realpath "$(dirname "${BASH_SOURCE[0]}")/simnodes.py")
-endpoints_per_worker=30
+services=10
 
-simulate() { in_ns 4 python3 "$simulator" "$1" "$dir/admin.pem" "$workers"; } # COMMAND
+simulate() { in_ns 4 python3 "$simulator" "$1" "$dir/admin.pem" "$workers" "$services"; } # COMMAND
 members_watch() { [ "$(grep -ls 'watching the nodes' "$dir"/member?.log | wc -l)" = 3 ]; }
 
 start_simulation() {

@@ -56,6 +56,10 @@ events() { k -n default get events --field-selector "involvedObject.name=n$1,sou
 action() { # I: what member 1 has done about that node
 	json "*(f['action'] for f in s['failures'] if f['name'] == 'n$1' and f['action'] != 'none')" <"$dir/run1/triarch-dns/nodes.json"
 }
+is_back() { # I: reports the Node as ready, as its kubelet would if the members have marked it meanwhile
+	api PATCH "api/v1/nodes/n$1/status" '{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}]}}' >/dev/null
+	prints '' action "$1"
+}
 is_restored() { prints "$all" serving web && prints "" recorded; }
 published_mode() { k get configmap triarch-workers -o 'jsonpath={.metadata.annotations.triarch\.dev/node-failover-enabled}'; }
 rejects_config_maps() { k create configmap x --dry-run=server 2>&1 | grep -q 'failed calling webhook'; }
@@ -217,7 +221,7 @@ eventually "a new firewall makes a node look lost" says 'withdrawn|marked-not-re
 eventually "the members have voted although that webhook hangs" logged "used the Lease"
 must k delete validatingwebhookconfiguration policy
 power_on 6
-eventually "its renewed Lease undoes the verdict" prints '' action 6
+eventually "its renewed Lease undoes the verdict" is_back 6
 
 # ---- nodeFailover: disabled
 

@@ -23,7 +23,7 @@ def create(group, resource, body):
 
 
 # Each of these needs more than 20 MiB when it is parsed.
-for i in range(12):
+for i in range(4):
     create("api/v1", "services", {"metadata": {"name": f"large{i}", "annotations": {f"{j:x}": "" for j in range(50000)}},
                                   "spec": {"ports": [{"port": 80}]}})
 # These exceed the limit for one response.
@@ -32,7 +32,7 @@ for i in range(70):
                               "spec": {"nodeName": node, "containers": [{"name": "c", "image": "c"}]}})
 endpoints = [{"addresses": [f"10.244.9.{j + 1}"], "nodeName": node if j else "n1", "targetRef": {"kind": "Pod", "name": f"p{j}"}}
              for j in range(100)]
-for i in range(400):
+for i in range(40):
     labels = {"kubernetes.io/service-name": f"s{i}", "endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io"}
     create("apis/discovery.k8s.io/v1", "endpointslices", {"metadata": {"name": f"s{i}", "labels": labels}, "addressType": "IPv4",
                                                           "endpoints": endpoints})

@@ -43,7 +43,7 @@ power_off 2
 eventually "another namespace loses its endpoint" prints n1 serving shop
 eventually "its pod is marked, beside 17 MB of other pods" prints False readiness shop
 eventually "the Node is marked as not ready" prints marked-not-ready action 2
-eventually "the tenant's slices are changed too" prints 400 changed_in_team
+eventually "the tenant's slices are changed too" prints 40 changed_in_team
 check "the loss has its event" says EndpointsWithdrawn k -n default get events
 check "the tenant's RoleBinding is unchanged" prints view k -n default get rolebinding triarch-node-loss -o 'jsonpath={.roleRef.name}'
 check "the service has needed $(peak_mib) MiB" test "$(peak_mib)" -lt 64

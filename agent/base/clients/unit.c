@@ -13,6 +13,8 @@
 #define SD_MANAGER SD_NAME ".Manager"
 #define SD_UNIT    SD_NAME ".Unit"
 
+#define SD_PROPERTIES "org.freedesktop.DBus.Properties"
+
 enum { ABSENCE_S = 30, ABSENCE_PAUSE_MS = 100 };
 
 struct unit_bus {
@@ -62,8 +64,7 @@ static int call(struct unit_bus *b, const char *object, const char *interface, c
 /* Reads a property of a basic type. A string is borrowed from *ret_reply. */
 static int get_property(struct unit_bus *b, const char *object, const char *interface, const char *property,
                         const char *type, sd_bus_error *be, sd_bus_message **ret_reply, void *ret) {
-        int r = call(b, object, "org.freedesktop.DBus.Properties", "Get", be, ret_reply, "ss", interface,
-                     property);
+        int r = call(b, object, SD_PROPERTIES, "Get", be, ret_reply, "ss", interface, property);
 
         return r < 0 ? r : sd_bus_message_read(*ret_reply, "v", type, ret);
 }
@@ -404,6 +405,39 @@ int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct er
         if ((r = unit_string(b, object, "SubState", unit, &state, e)) < 0)
                 return r;
         *ret = restarts + !strcmp(state, "auto-restart");
+        return 0;
+}
+
+bool unit_will_start(struct unit_bus *b, const char *unit) {
+        CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *job = NULL, *reply = NULL;
+        CLEANUP(freep) char *object = NULL;
+        const char *path, *type;
+        uint32_t id;
+
+        if (unit_object(b, unit, &object, NULL) < 0)
+                return false;
+        if (call(b, object, SD_PROPERTIES, "Get", &be, &job, "ss", SD_UNIT, "Job") < 0)
+                return false;
+        if (sd_bus_message_read(job, "v", "(uo)", &id, &path) < 0 || id == 0)
+                return false;
+        if (get_property(b, path, SD_NAME ".Job", "JobType", "s", &be, &reply, &type) < 0)
+                return false;
+        return strcmp(type, "stop") != 0;
+}
+
+int unit_mount_source(struct unit_bus *b, const char *unit, char *out, size_t size) {
+        CLEANUP(sd_bus_error_free) sd_bus_error be = SD_BUS_ERROR_NULL;
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
+        CLEANUP(freep) char *object = NULL;
+        const char *what;
+        int r;
+
+        if ((r = unit_object(b, unit, &object, NULL)) < 0)
+                return r;
+        if ((r = get_property(b, object, SD_NAME ".Mount", "What", "s", &be, &reply, &what)) < 0)
+                return r;
+        snprintf(out, size, "%s", what);
         return 0;
 }
 

@@ -68,6 +68,10 @@ int unit_active_since(struct unit_bus *b, const char *unit, uint64_t *ret_us, st
 /* Counts how often a service has exited and been restarted automatically by systemd. A manual restart is
  * not counted, and may reset the count to 0. */
 int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct error *e);
+/* Tests whether a job is queued that starts or restarts the unit. Returns false after an error. */
+bool unit_will_start(struct unit_bus *b, const char *unit);
+/* Reads What= of a mount unit. */
+int unit_mount_source(struct unit_bus *b, const char *unit, char *out, size_t size);
 /* Tests whether the unit is enabled. *ret is also false if the unit file does not exist. */
 int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e);
 DEFINE_CLEANUP(struct unit_bus *, unit_bus_free)

@@ -1,4 +1,5 @@
 #include "agent/setup/reset/retire.h"
+#include "agent/base/clients/unit_stopped.h"
 #include "agent/base/clients/unit_table.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
@@ -20,7 +21,7 @@ static int stop_services(const struct reconcile *x, struct error *e) {
 
         if ((r = unit_bus_open(&b, e)) < 0)
                 return r;
-        if (unit_restart(b, UNIT_AGENT, UNIT_TIMEOUT_S, e) < 0)
+        if (!unit_is_stopped(UNIT_AGENT) && unit_restart(b, UNIT_AGENT, UNIT_TIMEOUT_S, e) < 0)
                 error_print(e);
         if ((r = control_pods_stop_retired(x->config, &x->self, e)) < 0)
                 return r;

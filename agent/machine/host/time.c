@@ -1,5 +1,6 @@
 #include "agent/base/clients/chrony.h"
 #include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
@@ -270,7 +271,9 @@ int host_time_restart(struct phase_ctx *ctx, struct error *e) {
         const char *unit = NULL;
         int r = find_unit(&unit, e);
 
-        return r < 0 ? r : host_converge_unit(ctx, "host", unit, NULL, true, e);
+        if (r < 0 || unit_is_stopped(unit))
+                return r;
+        return host_converge_unit(ctx, "host", unit, NULL, true, e);
 }
 
 int host_time_end(struct phase_ctx *ctx, struct error *e) {
@@ -278,6 +281,8 @@ int host_time_end(struct phase_ctx *ctx, struct error *e) {
 
         if (r <= 0 || *ctx->root || ctx->config->dry_run)
                 return r < 0 ? r : 0;
+        if (unit_is_stopped(units[0]) || unit_is_stopped(units[1]))
+                return 0;
         return restart_chrony(ctx, true, e);
 }
 

@@ -26,8 +26,10 @@ enum identity_state {
 enum { IDENTITY_REASON = 148 }; /* with the check's name, it fits into a health report */
 struct identity {
         enum identity_state state;
-        char reason[IDENTITY_REASON]; /* "" unless the state is a fault */
+        char reason[IDENTITY_REASON]; /* "" unless the state is a fault; a remedy may follow after ". " */
 };
+/* Returns the length of the reason without its remedy. */
+int identity_problem_size(const struct identity *id);
 
 static inline bool identity_is_fault(enum identity_state s) {
         return s >= IDENTITY_NO_DATA;
@@ -41,15 +43,25 @@ int identity_write(const struct identity *id);
 
 /* ---- the rules: pure ---- */
 
-enum identity_evidence { IDENTITY_NO_ANSWER, IDENTITY_SAME, IDENTITY_DIFFERENT };
+enum identity_evidence {
+        IDENTITY_NO_ANSWER,
+        IDENTITY_SAME,
+        IDENTITY_DIFFERENT,
+        IDENTITY_NO_KEY, /* etcd has data, but not the key of the Namespace */
+        IDENTITY_EMPTY,  /* nothing was ever written to etcd */
+};
 struct identity_facts {
         bool recorded;
         const char *missing_from;                /* the directory whose data is missing, or NULL */
         enum identity_evidence etcd, api_server; /* the last answer of each */
-        char apart_from[VRRP_LIST_NAME];         /* a master in another, larger etcd cluster, or "" */
+        bool key_confirmed;              /* the key has held the recorded UID, or an encrypted object */
+        char apart_from[VRRP_LIST_NAME]; /* a master in another, larger etcd cluster, or "" */
 };
+/* etcd's key is a guess from the API server's manifest, and a wrong guess would fail all masters at once.
+ * Until the key is confirmed, its absence therefore proves nothing, and the API server overrules etcd. */
 struct identity identity_judge(const struct identity_facts *f);
-/* Compares the Namespace as etcd stores it. `value` is NULL if the key does not exist. */
-enum identity_evidence identity_of_stored(const char *value, size_t size, const char *uid);
+/* Compares the Namespace as etcd stores it. `value` is NULL if the key does not exist. `revision` is that of
+ * the whole store. */
+enum identity_evidence identity_of_stored(const char *value, size_t size, uint64_t revision, const char *uid);
 
 #endif

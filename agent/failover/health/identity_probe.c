@@ -40,6 +40,7 @@ static bool has_local_etcd(const struct identity_probe *p) {
 
 static void find_key(struct identity_probe *p) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        char key[PATH_MAX];
         const char *prefix;
         int n;
 
@@ -49,9 +50,14 @@ static void find_key(struct identity_probe *p) {
         prefix += strspn(prefix, "/");
         for (n = (int)strlen(prefix); n > 0 && prefix[n - 1] == '/';)
                 n--;
-        snprintf(p->key, sizeof p->key, "%s%.*s/namespaces/kube-system", n ? "/" : "", n, prefix);
+        snprintf(key, sizeof key, "%s%.*s/namespaces/kube-system", n ? "/" : "", n, prefix);
         if (strstr(static_pod_flag(&api, "etcd-servers-overrides") ?: "", "/namespaces#"))
-                *p->key = '\0';
+                *key = '\0';
+        if (!strcmp(key, p->key))
+                return;
+        snprintf(p->key, sizeof p->key, "%s", key);
+        p->facts.etcd = IDENTITY_NO_ANSWER;
+        p->facts.key_confirmed = false;
 }
 
 static void wake_guard(void) {
@@ -142,12 +148,14 @@ static bool ask_etcd(struct identity_probe *p) {
         r = minority_list_checked("", &client, &members, &unused);
         if (r < 0 && r != -ENOLINK)
                 return false;
-        if (*p->uid && *p->key && etcd_get(&client, p->key, &v, &unused) == 0)
-                p->facts.etcd = identity_of_stored(v.data, v.size, p->uid);
+        if (*p->uid && *p->key && etcd_get(&client, p->key, &v, &unused) == 0) {
+                p->facts.etcd = identity_of_stored(v.data, v.size, v.at, p->uid);
+                p->facts.key_confirmed |= v.data && p->facts.etcd != IDENTITY_DIFFERENT;
+        }
         p->members_agree = r == 0;
         if (p->members_agree)
                 *p->facts.apart_from = '\0';
-        else if (!*p->facts.apart_from && p->facts.etcd != IDENTITY_DIFFERENT)
+        else if (!*p->facts.apart_from && identity_judge(&p->facts).state != IDENTITY_OTHER_ETCD)
                 find_larger_cluster(p, client);
         return true;
 }
@@ -200,6 +208,12 @@ static void publish(const struct identity_probe *p) {
                 (void)identity_write(&now);
 }
 
+static bool has_certain_fault(const struct identity_probe *p) {
+        const enum identity_state state = identity_judge(&p->facts).state;
+
+        return state == IDENTITY_OTHER_ETCD ? p->facts.key_confirmed : identity_is_fault(state);
+}
+
 /* Returns the pause before the next round. */
 static unsigned run_round(struct identity_probe *p) {
         bool etcd_answers = true;
@@ -214,7 +228,7 @@ static unsigned run_round(struct identity_probe *p) {
                 p->facts.missing_from =
                         !etcd_answers && etcd_data_find_missing("", &p->dirs) ? p->dirs.data : NULL;
         }
-        if (p->config->witness || identity_is_fault(identity_judge(&p->facts).state))
+        if (p->config->witness || has_certain_fault(p))
                 publish(p); /* without waiting for the API server */
         if (p->config->witness)
                 return EVERY_MS;

@@ -14,7 +14,16 @@ static void test_one_contradiction_fails_the_check(void **state) {
                 { { .recorded = true }, IDENTITY_UNVERIFIED },
                 { { .recorded = true, .etcd = IDENTITY_SAME }, IDENTITY_VERIFIED },
                 { { .recorded = true, .api_server = IDENTITY_SAME }, IDENTITY_VERIFIED },
-                { { .etcd = IDENTITY_DIFFERENT, .api_server = IDENTITY_SAME }, IDENTITY_OTHER_ETCD },
+                { { .etcd = IDENTITY_DIFFERENT, .key_confirmed = true, .api_server = IDENTITY_SAME },
+                  IDENTITY_OTHER_ETCD },
+                { { .etcd = IDENTITY_NO_KEY, .key_confirmed = true }, IDENTITY_OTHER_ETCD },
+                { { .etcd = IDENTITY_NO_KEY, .api_server = IDENTITY_DIFFERENT }, IDENTITY_OTHER_ETCD },
+                { { .etcd = IDENTITY_DIFFERENT }, IDENTITY_OTHER_ETCD },
+                { { .etcd = IDENTITY_EMPTY }, IDENTITY_OTHER_ETCD },
+                /* The key may be a wrong guess. */
+                { { .recorded = true, .etcd = IDENTITY_NO_KEY }, IDENTITY_UNVERIFIED },
+                { { .etcd = IDENTITY_NO_KEY, .api_server = IDENTITY_SAME }, IDENTITY_VERIFIED },
+                { { .etcd = IDENTITY_DIFFERENT, .api_server = IDENTITY_SAME }, IDENTITY_VERIFIED },
                 { { .etcd = IDENTITY_SAME, .api_server = IDENTITY_DIFFERENT }, IDENTITY_OTHER_API_SERVER },
                 { { .etcd = IDENTITY_SAME, .apart_from = "b" }, IDENTITY_SEPARATE_ETCD },
                 { { .etcd = IDENTITY_SAME, .missing_from = "/data" }, IDENTITY_NO_DATA },
@@ -26,6 +35,10 @@ static void test_one_contradiction_fails_the_check(void **state) {
 
                 assert_int_equal(id.state, cases[i].state);
                 assert_int_equal(*id.reason != '\0', identity_is_fault(id.state));
+                assert_true(strlen(id.reason) < sizeof id.reason - 1);
+                if (id.state == IDENTITY_OTHER_ETCD || id.state == IDENTITY_OTHER_API_SERVER)
+                        assert_contains(id.reason + identity_problem_size(&id),
+                                        "delete /etc/triarch/cluster.uid");
         }
 }
 
@@ -33,10 +46,11 @@ static void test_the_stored_namespace(void **state) {
         static const char plain[] = "k8s\0\nkube-system*$1f-2e", encrypted[] = "k8s:enc:aescbc:v1:key:...";
 
         (void)state;
-        assert_int_equal(identity_of_stored(plain, sizeof plain, "1f-2e"), IDENTITY_SAME);
-        assert_int_equal(identity_of_stored(plain, sizeof plain, "3d-4c"), IDENTITY_DIFFERENT);
-        assert_int_equal(identity_of_stored(NULL, 0, "1f-2e"), IDENTITY_DIFFERENT);
-        assert_int_equal(identity_of_stored(encrypted, sizeof encrypted, "1f-2e"), IDENTITY_NO_ANSWER);
+        assert_int_equal(identity_of_stored(plain, sizeof plain, 9, "1f-2e"), IDENTITY_SAME);
+        assert_int_equal(identity_of_stored(plain, sizeof plain, 9, "3d-4c"), IDENTITY_DIFFERENT);
+        assert_int_equal(identity_of_stored(NULL, 0, 9, "1f-2e"), IDENTITY_NO_KEY);
+        assert_int_equal(identity_of_stored(NULL, 0, 1, "1f-2e"), IDENTITY_EMPTY);
+        assert_int_equal(identity_of_stored(encrypted, sizeof encrypted, 9, "1f-2e"), IDENTITY_NO_ANSWER);
 }
 
 static void test_only_a_known_result_is_read(void **state) {

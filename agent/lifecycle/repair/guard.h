@@ -2,7 +2,8 @@
  *
  * The lasting protection is ETCD_GUARD_FLAG in the manifest. Adding it restarts etcd, which one or two
  * masters cannot do without an outage. The service therefore adds it only when that costs nothing: at boot,
- * before the kubelet starts, or as soon as the data is gone. Until then it watches the data. */
+ * before the kubelet starts, or as soon as the data is gone. Until then it sleeps on inotify and the
+ * mount table. */
 #ifndef AGENT_REPAIR_GUARD_H
 #define AGENT_REPAIR_GUARD_H
 

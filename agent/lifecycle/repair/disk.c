@@ -1,8 +1,8 @@
 #include "agent/lifecycle/repair/disk.h"
+#include "agent/base/clients/unit.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/common/text_file.h"
 #include "agent/base/util/text.h"
-#include <glob.h>
+#include <ctype.h>
 #include <libgen.h>
 #include <mntent.h>
 
@@ -54,23 +54,46 @@ static void search_table(const char *root, const char *table, bool mounted, cons
         endmntent(f);
 }
 
-static void search_units(const char *root, const char *dir, struct disk *best) {
-        CLEANUP(globfree) glob_t units = { 0 };
-        char pattern[PATH_MAX];
+static bool is_plain(const char *path, const char *at) {
+        return isalnum((unsigned char)*at) || *at == ':' || *at == '_' || (*at == '.' && at > path + 1);
+}
 
-        if (root_path(pattern, root, "/etc/systemd/system/*.mount") < 0 ||
-            glob(pattern, 0, NULL, &units) != 0)
+bool disk_unit_name(const char *mount_point, char out[DISK_UNIT_SIZE]) {
+        const size_t room = DISK_UNIT_SIZE - sizeof ".mount";
+        size_t n = 0;
+
+        for (const char *at = mount_point + 1; *at && n <= room; at++) {
+                if (*at == '/')
+                        out[n++] = '-';
+                else if (is_plain(mount_point, at))
+                        out[n++] = *at;
+                else
+                        n += (size_t)sprintf(out + n, "\\x%02x", (unsigned char)*at);
+        }
+        if (n > room)
+                return false;
+        memcpy(out + n, ".mount", sizeof ".mount");
+        return true;
+}
+
+/* Only systemd knows the units of packages and generators. A mount unit is named after its mount point. */
+static void search_units(const char *dir, struct disk *best) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        char path[PATH_MAX];
+
+        if (unit_bus_open(&b, NULL) < 0)
                 return;
-        for (size_t i = 0; i < units.gl_pathc; i++) {
-                CLEANUP(freep) char *text = NULL;
-                struct disk unit = { 0 };
+        snprintf(path, sizeof path, "%s", dir);
+        for (char *slash; (slash = strrchr(path, '/')); *slash = '\0') {
+                char unit[DISK_UNIT_SIZE], state[32], device[sizeof best->device];
 
-                (void)text_file_read(units.gl_pathv[i], &text, NULL);
-                for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
-                        (void)sscanf(line, " What = %127s", unit.device);
-                        (void)sscanf(line, " Where = %255s", unit.mount_point);
-                }
-                consider(dir, unit.device, unit.mount_point, false, best);
+                if (!disk_unit_name(path, unit) || unit_state(b, unit, state, NULL) < 0)
+                        continue;
+                if (!strcmp(state, "not-found") || !strcmp(state, "active"))
+                        continue;
+                if (unit_mount_source(b, unit, device, sizeof device) < 0 || !*device)
+                        snprintf(device, sizeof device, "%.127s", unit);
+                consider(dir, device, path, false, best);
         }
 }
 
@@ -80,7 +103,8 @@ struct disk disk_of(const char *root, const char *dir) {
 
         resolve(dir, real);
         search_table(root, "/etc/fstab", false, real, &best);
-        search_units(root, real, &best);
+        if (!*root)
+                search_units(real, &best);
         search_table(root, "/proc/self/mounts", true, real, &best);
         return best;
 }

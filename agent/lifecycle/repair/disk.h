@@ -8,7 +8,13 @@ struct disk {
         char device[128], mount_point[256]; /* "": unknown */
         bool unmounted;                     /* /etc/fstab or a mount unit lists it, but it is not mounted */
 };
-/* Finds the innermost mount that is configured or present for the directory, which need not exist. */
+/* Finds the innermost mount that is configured or present for the directory, which need not exist. Without a
+ * root, it asks systemd for the mount units, and blocks. */
 struct disk disk_of(const char *root, const char *dir);
+
+/* Writes the name of the mount unit for an absolute, normalized path other than "/", escaped as in
+ * systemd.unit(5). Returns false if the name is too long for a unit. */
+enum { DISK_UNIT_SIZE = 256 };
+bool disk_unit_name(const char *mount_point, char out[DISK_UNIT_SIZE]);
 
 #endif

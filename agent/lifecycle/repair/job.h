@@ -19,6 +19,8 @@ struct repair {
 
 /* Returns true if this machine's files show damage or an open repair. Fills only those facts. */
 bool repair_is_needed(struct repair_facts *ret);
+/* Returns the value for repair_facts.stopped. */
+const char *repair_stopped_unit(const struct config *c);
 /* Collects all facts without changing anything. Fails if no repair could work on this machine. */
 int repair_probe(struct repair *x, struct error *e);
 /* Decides, and then begins or completes a repair. Prints its progress to standard output. */

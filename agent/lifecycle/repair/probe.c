@@ -3,6 +3,7 @@
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/clients/etcd_snapshot.h"
 #include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
@@ -13,6 +14,7 @@
 #include "agent/lifecycle/repair/job.h"
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
+#include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/pods/data_dir.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/minority.h"
@@ -41,10 +43,11 @@ static void probe_damage(struct repair_facts *f) {
         f->missing = etcd_data_find_missing("", &dirs);
         f->other_cluster =
                 !f->missing && (id.state == IDENTITY_OTHER_ETCD || id.state == IDENTITY_SEPARATE_ETCD);
+        f->other_uid = f->other_cluster && id.state == IDENTITY_OTHER_ETCD;
         if (f->missing)
                 describe_missing(f, dirs.wal);
         else if (f->other_cluster)
-                snprintf(f->last_error, sizeof f->last_error, "%s", id.reason);
+                snprintf(f->last_error, sizeof f->last_error, "%.*s", identity_problem_size(&id), id.reason);
         f->damaged = f->missing || f->other_cluster || damage_find("", f->last_error);
 }
 
@@ -53,6 +56,12 @@ bool repair_is_needed(struct repair_facts *ret) {
 
         probe_damage(ret);
         return (repair_journal_load(&ret->journal, &unused) == 0 && ret->journal.open) || ret->damaged;
+}
+
+const char *repair_stopped_unit(const struct config *c) {
+        if (unit_is_stopped_or_failed(UNIT_KUBELET))
+                return UNIT_KUBELET;
+        return runtime_is_containerd(c) && unit_is_stopped_or_failed(RUNTIME_UNIT) ? RUNTIME_UNIT : NULL;
 }
 
 /* The first sign only starts a delay, in which the kubelet restarts etcd: a single crash is not damage. */
@@ -64,6 +73,10 @@ void repair_wake(uint64_t *due_us) {
 
         if (now_us < *due_us || !repair_is_needed(&facts))
                 return;
+        if (unit_is_stopped_or_failed(UNIT_KUBELET)) {
+                *due_us = 0; /* etcd gets the same delay to start with the operator's data */
+                return;
+        }
         if (*due_us == 0 || now_us > *due_us + UINT64_C(2) * RETRY_US) {
                 *due_us = now_us + CONFIRM_US;
                 return;
@@ -102,6 +115,19 @@ static int probe_disk(struct repair *x, struct error *e) {
                 return error_errno(e, -errno, NULL, "cannot write to %.256s", x->data_dir);
         x->facts.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
         return 0;
+}
+
+/* The database and the write-ahead log may each have a disk. One that is not mounted comes first. */
+static struct disk disk_of_data(const struct repair *x) {
+        char dir[PATH_MAX + sizeof "/member/snap"];
+        struct disk disk;
+
+        snprintf(dir, sizeof dir, "%s/member/snap", x->data_dir);
+        disk = disk_of("", dir);
+        if (disk.unmounted)
+                return disk;
+        snprintf(dir, sizeof dir, "%s/member/wal", x->data_dir);
+        return disk_of("", *x->wal_dir ? x->wal_dir : dir);
 }
 
 static int probe_pod(struct repair *x, struct error *e) {
@@ -229,7 +255,8 @@ int repair_probe(struct repair *x, struct error *e) {
         if ((r = probe_disk(x, e)) < 0)
                 return r;
         probe_damage(f);
-        f->disk = disk_of("", *x->wal_dir ? x->wal_dir : x->data_dir);
+        f->disk = disk_of_data(x);
+        f->stopped = repair_stopped_unit(x->config);
         if (members_id_load(TRIARCH_MASTER_ID, &f->id) < 0)
                 (void)members_id_load(TRIARCH_MEMBER_ID, &f->id);
         if ((r = find_majority(x, &has_majority, e)) < 0)

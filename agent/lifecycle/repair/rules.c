@@ -88,6 +88,7 @@ static const char *why_not_automatic(const struct repair_facts *f, const struct 
 
 enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode mode, struct error *why) {
         const struct membership_master *own = repair_own_member(&f->members);
+        const bool healthy = !f->journal.open && own && own->up && !f->other_cluster;
         const char *reason;
 
         /* First, because the data probably still exists, and no other advice should be followed. */
@@ -96,6 +97,12 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
                               "mount %s, and etcd starts by itself. If that disk is lost, mount "
                               "a new one there",
                               f->disk.mount_point);
+        /* Likewise, the operator may be moving or restoring the data. */
+        if (f->stopped && !healthy && mode == REPAIR_AUTOMATIC)
+                return refuse(REPAIR_BLOCKED,
+                              "%s is stopped, so nothing is repaired automatically. Start it when your work "
+                              "on this machine is done",
+                              f->stopped);
         if (!f->members.agreed)
                 return refuse(
                         REPAIR_NO_MAJORITY,
@@ -111,7 +118,7 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
                               "kubectl that those masters have your data. If so, run `triarch reset` here "
                               "and then join the cluster",
                               f->node);
-        if (!f->journal.open && own && own->up && !f->other_cluster)
+        if (healthy)
                 return refuse(REPAIR_HEALTHY, "the etcd member of %s is healthy", f->node);
         if (!f->journal.open && !f->damaged && mode != REPAIR_FORCED)
                 return refuse(

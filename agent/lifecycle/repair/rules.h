@@ -20,8 +20,10 @@ struct repair_facts {
         uint64_t id; /* its member ID when etcd last worked; 0: unknown */
         bool enabled, damaged;
         bool missing, other_cluster; /* two kinds of damage: no data, or data that fails the identity check */
+        bool other_uid;              /* the latter, because the data has another cluster's UID */
         char last_error[LOG_TAIL_SIZE]; /* from etcd's log; for those two kinds, their description */
         struct disk disk;
+        const char *stopped; /* the unit of the kubelet or the runtime, if someone has stopped it; or NULL */
         struct repair_journal journal;
         uint64_t free_bytes;
         unsigned minor; /* of its etcd version; 0: unknown */

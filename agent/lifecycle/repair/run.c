@@ -23,6 +23,7 @@ enum { PAUSE_MS = 500, SIGN_US = 5000000, FILE_LOCK_US = 60000000, FILE_LOCK_PAU
 
 struct attempt {
         struct repair *repair;
+        enum repair_mode mode;
         struct join join;
         bool has_remedy; /* one of join's waits has failed, and their errors end with REMEDY */
 };
@@ -31,6 +32,16 @@ struct attempt {
 static int waited(struct attempt *a, int r) {
         a->has_remedy = r < 0;
         return r;
+}
+
+/* This restarts the kubelet, which the operator may have stopped since the repair began. */
+static int stop_member(const struct attempt *a, struct error *e) {
+        const struct repair *x = a->repair;
+        const char *stopped = a->mode == REPAIR_AUTOMATIC ? repair_stopped_unit(x->config) : NULL;
+
+        if (stopped)
+                return error_set(e, EXIT_FAILED, "%s was stopped during the repair", stopped);
+        return control_pods_stop_member(x->config, x->data_dir, e);
 }
 
 /* ---- replacing the member ---- */
@@ -134,7 +145,7 @@ static int rebuild(struct attempt *a, struct error *e) {
         int r;
 
         say("stopping etcd%s", x->config->witness ? "" : " and the API server");
-        if ((r = control_pods_stop_member(x->config, x->data_dir, e)) < 0)
+        if ((r = stop_member(a, e)) < 0)
                 return r;
         if ((r = replace_member(a, e)) < 0)
                 return r;
@@ -155,7 +166,7 @@ static int promote(struct attempt *a, struct error *e) {
         int r;
 
         say("restarting etcd without the temporary flags");
-        if ((r = control_pods_stop_member(a->repair->config, a->repair->data_dir, e)) < 0)
+        if ((r = stop_member(a, e)) < 0)
                 return r;
         if ((r = repair_manifest_guard(e)) < 0)
                 return r;
@@ -253,8 +264,8 @@ static int finish(struct repair *x, struct error *e) {
         return repair_journal_store(&x->facts.journal, e);
 }
 
-static int complete(struct repair *x, struct error *e) {
-        struct attempt a = { .repair = x };
+static int complete(struct repair *x, enum repair_mode mode, struct error *e) {
+        struct attempt a = { .repair = x, .mode = mode };
         int r;
 
         describe_join(x, &a.join);
@@ -309,14 +320,14 @@ static int wait_until_healthy(const struct repair *x, struct error *e) {
                 probe.unhealthy_reason);
 }
 
-static int repair(struct repair *x, struct error *e) {
+static int repair(struct repair *x, enum repair_mode mode, struct error *e) {
         int r;
 
         if (x->facts.damaged)
                 say("etcd's data is %s: %s", repair_damage_name(&x->facts), x->facts.last_error);
         if ((r = begin(x, e)) < 0)
                 return r;
-        if ((r = complete(x, e)) < 0)
+        if ((r = complete(x, mode, e)) < 0)
                 return r;
         if ((r = wait_until_healthy(x, e)) < 0)
                 return r;
@@ -344,7 +355,7 @@ int repair_run(struct repair *x, enum repair_mode mode, struct error *e) {
         if (verdict != REPAIR_ALLOWED)
                 return refuse(verdict, mode, e);
 
-        r = repair(x, e);
+        r = repair(x, mode, e);
         progress_clear();
         return r;
 }

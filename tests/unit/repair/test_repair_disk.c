@@ -1,5 +1,6 @@
 /* Which disk is named for etcd's directory, and whether it counts as mounted. */
 #include "tests/unit/tree_file.h"
+#include "tests/unit/unit_states.h"
 
 #include "agent/lifecycle/repair/disk.h"
 
@@ -15,8 +16,8 @@ static void test_the_innermost_mount_counts(void **state) {
 
         tree_put(*state, "/proc/self/mounts", "/dev/a / ext4 rw 0 0\n/dev/b /disks/b ext4 rw 0 0\n");
         tree_put(*state, "/etc/fstab",
-                 "UUID=b /disks/b/ ext4 rw\nUUID=c /disks/b/c ext4 nofail\n#/dev/x /disks ext4\n");
-        tree_put(*state, "/etc/systemd/system/disks-d.mount", "[Mount]\nWhat = /dev/d\nWhere=/disks/d\n");
+                 "UUID=b /disks/b/ ext4 rw\nUUID=c /disks/b/c ext4 nofail\n#/dev/x /disks ext4\n"
+                 "/dev/d /disks/d ext4\n");
         expect(*state, "/disks/bb", "/dev/a", false);
         expect(*state, "/disks/b/member", "/dev/b", false);
         expect(*state, "/disks/b/c", "UUID=c", true);
@@ -24,8 +25,40 @@ static void test_the_innermost_mount_counts(void **state) {
         expect(*state, tmp_path(*state, "link/member/wal", link), "/dev/d", true);
 }
 
+static void test_systemd_knows_the_mount_units(void **state) {
+        static const struct unit_status units[] = {
+                { .name = "no\\x2dsuch-late.mount", .state = "activating", .what = "tank/etcd" },
+                { .name = "no\\x2dsuch-new.mount", .state = "active", .what = "/dev/new" },
+                { 0 },
+        };
+        const pid_t systemd = unit_states_start(*state, units);
+
+        expect("", "/no-such/late/etcd/member/wal", "tank/etcd", true);
+        assert_string_equal(disk_of("", "/no-such/late/etcd").mount_point, "/no-such/late");
+        assert_false(disk_of("", "/no-such/new/etcd").unmounted);
+        assert_false(disk_of("", "/no-such/later").unmounted);
+        unit_states_stop(systemd);
+}
+
+/* As `systemd-escape --path --suffix=mount` prints them. */
+static void test_unit_names(void **state) {
+        char name[DISK_UNIT_SIZE], path[PATH_MAX] = "/";
+
+        (void)state;
+        assert_true(disk_unit_name("/.a b/.c_d:e-\xc3\xa9", name));
+        assert_string_equal(name, "\\x2ea\\x20b-.c_d:e\\x2d\\xc3\\xa9.mount");
+        memset(path + 1, 'a', DISK_UNIT_SIZE - sizeof ".mount");
+        assert_true(disk_unit_name(path, name));
+        memset(path + strlen(path), '-', DISK_UNIT_SIZE);
+        assert_false(disk_unit_name(path, name));
+}
+
 int main(void) {
-        const struct CMUnitTest tests[] = { tmp_test(test_the_innermost_mount_counts) };
+        const struct CMUnitTest tests[] = {
+                tmp_test(test_the_innermost_mount_counts),
+                tmp_test(test_systemd_knows_the_mount_units),
+                cmocka_unit_test(test_unit_names),
+        };
 
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -169,6 +169,19 @@ static void test_missing_data_waits_for_its_disk(void **state) {
         expect_only_by_command(&f, "not mounted");
 }
 
+static void test_a_stopped_kubelet_blocks_only_the_automatic_repair(void **state) {
+        struct repair_facts f[] = { damaged_beside("uu"), interrupted(), damaged_beside("") };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(f); i++) {
+                f[i].stopped = "kubelet.service";
+                expect(&f[i], REPAIR_AUTOMATIC, REPAIR_BLOCKED, "kubelet.service is stopped");
+        }
+        expect(&f[0], REPAIR_BY_COMMAND, REPAIR_ALLOWED, "");
+        f[0].members.v[2].up = true;
+        expect_always(&f[0], REPAIR_HEALTHY, "");
+}
+
 static void test_data_of_another_cluster_needs_the_command(void **state) {
         struct repair_facts f = damaged_beside("uu");
 
@@ -184,6 +197,7 @@ int main(void) {
                 cmocka_unit_test(test_the_member_must_be_damaged),
                 cmocka_unit_test(test_a_former_master_stays_out),
                 cmocka_unit_test(test_obstacles),
+                cmocka_unit_test(test_a_stopped_kubelet_blocks_only_the_automatic_repair),
                 cmocka_unit_test(test_missing_data_waits_for_its_disk),
                 cmocka_unit_test(test_data_of_another_cluster_needs_the_command),
                 cmocka_unit_test(test_limits_of_the_automatic_repair),

@@ -54,6 +54,16 @@ static void advise_snapshot(bool restore, struct error *advice) {
                             "FILE`");
 }
 
+/* Puts the remedy that keeps the data before the others, which all replace it. */
+static void advise_accepting(struct error *advice) {
+        const struct error otherwise = *advice;
+
+        error_set(advice, EXIT_FAILED,
+                  "if you restored this data on purpose, keep it: run `rm " TRIARCH_CLUSTER_UID
+                  "` on each master. Otherwise: %s",
+                  otherwise.message);
+}
+
 static void own_member(struct config *c, const struct repair_facts *seen, struct status_repair *ret) {
         struct repair x = { .config = c };
         const char *node = c->node_name;
@@ -84,6 +94,8 @@ static void own_member(struct config *c, const struct repair_facts *seen, struct
         }
         if (!x.facts.members.agreed && (seen->missing || seen->other_cluster))
                 advise_snapshot(verdict == REPAIR_NO_MAJORITY && is_only_master(), &why);
+        if (seen->other_uid)
+                advise_accepting(&why);
         describe(ret, repair_damage_name(seen), node, why.message);
         text_append(ret->problem, sizeof ret->problem, "The etcd data of %s is %s (%s)", node, ret->state,
                     seen->last_error);

@@ -38,6 +38,10 @@ static enum lock_why blocking_reason(const struct lock_state *s, const struct lo
 
         if (f->paused && !due->by_command)
                 return LOCK_WHY_PAUSED;
+        if (f->stopped && !due->by_command) {
+                *whom = f->stopped;
+                return LOCK_WHY_STOPPED;
+        }
         if (due->step == LOCK_STEP_DEFRAGMENT && f->no_disk && LOCK_RULE(DISK))
                 return LOCK_WHY_DISK;
         if (due->step == LOCK_STEP_DEFRAGMENT && f->sending)

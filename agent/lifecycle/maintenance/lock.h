@@ -76,6 +76,7 @@ struct lock_step_state {
         bool drift;          /* rule 9: the step's files were changed or deleted externally */
         bool may_break_etcd; /* rule 7: it has acted, so it is to blame if not even the member list is
                                 readable */
+        const char *stopped; /* rule 13: a stopped unit that its rollback needs, or NULL; static */
 };
 
 struct lock_facts {
@@ -95,6 +96,7 @@ struct lock_facts {
 
         struct lock_due due; /* planned again with each probe */
         bool paused;         /* automatic maintenance is paused: only commands begin */
+        const char *stopped; /* rule 13: a stopped unit that an automatic step needs, or NULL; static */
         bool healthy;        /* all components of this master are healthy, under this boot ID */
         bool standby;        /* in standby; also true if there is no VIP */
         bool address;        /* this master still holds the VIP */
@@ -149,6 +151,7 @@ enum lock_why {
         LOCK_WHY_VERIFYING,   /* waiting for the verification to pass */
         LOCK_WHY_UNVERIFIED,  /* * verification is long overdue, and the step cannot be rolled back */
         LOCK_WHY_DRIFT,       /* * the step's files were changed externally */
+        LOCK_WHY_STOPPED,     /* the unit `whom` is stopped. The service stays, to notice its start */
         LOCK_WHY_LATER,       /* the step was inconclusive and will be retried */
         LOCK_WHYS,            /* * marks reasons that need the operator: lock_why_needs_operator() */
 };

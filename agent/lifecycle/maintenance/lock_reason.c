@@ -68,6 +68,7 @@ static const struct {
                                   "Check `triarch status`, then retry with --again" },
         [LOCK_WHY_DRIFT] = { "files of this step were changed externally while it was in progress",
                              "Fix the files, then run `triarch maintenance end`" },
+        [LOCK_WHY_STOPPED] = { "%s is stopped. The step continues when you start it", NULL },
         [LOCK_WHY_LATER] = { "the step did not complete and will be retried within an hour", NULL },
 };
 

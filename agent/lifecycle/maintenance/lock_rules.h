@@ -35,7 +35,7 @@
  *
  * The rules and their files in agent/lifecycle/maintenance:
  *
- *   3, 7              lock_verify.c
+ *   3, 7, 13          lock_verify.c
  *   4                 lock_hold.c; the record is in lock_record.h
  *   5                 lock_budget.c
  *   6, 9, 10, 11      lock.c; the journal is in lock_journal.h
@@ -123,7 +123,11 @@
  *       operator's maintenance.
  *     - If that frees no room, live data fills the quota. The operator is notified, and the other members
  *       are left untouched.
- *     - Any master that sees that all voters have room disarms the alarm. No other alarm is ever disarmed. */
+ *     - Any master that sees that all voters have room disarms the alarm. No other alarm is ever disarmed.
+ *
+ * 13. A unit that someone has stopped stays stopped. While the kubelet is stopped, no automatic step begins,
+ *     because nothing would start a component again. A step that has begun is neither failed nor rolled
+ *     back while its unit is stopped. tests/unit/maintenance checks this rule; the simulation does not. */
 #ifndef AGENT_MAINTENANCE_LOCK_RULES_H
 #define AGENT_MAINTENANCE_LOCK_RULES_H
 

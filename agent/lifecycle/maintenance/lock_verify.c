@@ -54,6 +54,12 @@ bool lock_within_timeout(const struct lock_state *s, const struct lock_facts *f)
         return f->now_us < s->phase_us + LOCK_TIMEOUT_US;
 }
 
+/* Rule 13. The operator's work says nothing about the step, so the timeout starts again. */
+static void wait_for_unit(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
+        s->phase_us = f->now_us;
+        lock_wait(f, a, LOCK_WHY_STOPPED, f->step.stopped);
+}
+
 void lock_verifying(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
         const struct lock_due *due = &s->journal.due;
         bool rebooted =
@@ -72,6 +78,8 @@ void lock_verifying(struct lock_state *s, const struct lock_facts *f, struct loc
                 lock_write_journal(s, f, a, LOCK_ENDING, LOCK_OPEN);
         else if (f->step.drift && LOCK_RULE(FOREIGN)) /* rule 9 */
                 lock_wait(f, a, LOCK_WHY_DRIFT, "");
+        else if (f->step.stopped)
+                wait_for_unit(s, f, a);
         else if (!failed && !over)
                 keep_verifying(s, f, a);
         else if (due->can_roll_back)
@@ -131,6 +139,8 @@ void lock_rolling_back(struct lock_state *s, const struct lock_facts *f, struct 
                 return;
         if (is_rolled_back(s, f))
                 lock_write_journal(s, f, a, LOCK_ENDING, outcome);
+        else if (f->step.stopped)
+                wait_for_unit(s, f, a);
         else if (f->step.effect == LOCK_NOT_DONE && !ineffective)
                 roll_back(s, f, a);
         else if (f->step.effect == LOCK_FAILED || f->step.check == LOCK_CHECK_FAILED ||
@@ -141,8 +151,8 @@ void lock_rolling_back(struct lock_state *s, const struct lock_facts *f, struct 
 }
 
 void lock_halted(struct lock_state *s, const struct lock_facts *f, struct lock_action *a) {
-        bool old_files =
-                s->journal.due.can_roll_back && f->step.effect != LOCK_DONE && f->step.effect != LOCK_RUNNING;
+        bool old_files = s->journal.due.can_roll_back && !f->step.stopped && f->step.effect != LOCK_DONE &&
+                         f->step.effect != LOCK_RUNNING;
 
         assert(s->journal.phase == LOCK_HALTED);
         if (lock_publish_failure(s, f, a) || lock_hold(s, f, a, true) || !lock_ensure_standby(s, f, a))

@@ -2,6 +2,8 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_maintenance.h"
+#include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/nospace_alarm.h"
@@ -294,6 +296,14 @@ static void plan_space(const struct runner *r, struct lock_facts *f) {
         }
 }
 
+/* Asks systemd only while an automatic step is due. A rollout checks the units of its steps itself. */
+static void probe_kubelet(struct lock_facts *f) {
+        if (f->due.step == LOCK_STEP_NONE || f->due.by_command)
+                return;
+        f->stopped = unit_is_stopped_or_failed(UNIT_KUBELET) ? UNIT_KUBELET : NULL;
+        f->now_us = facts_now_us();
+}
+
 static bool is_settling(const struct runner *r, enum lock_why why) {
         return why == LOCK_WHY_VERIFYING && r->lock_state.steady_us != 0;
 }
@@ -325,6 +335,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
         facts_gather(r->config, &r->etcd, &r->connections, &r->lock_state.journal, &r->probe, &r->facts);
         plan(r, &r->facts);
         plan_space(r, &r->facts);
+        probe_kubelet(&r->facts);
         lock_next(&r->lock_state, &r->facts, ret);
         pace_wait(r, ret);
         result = perform(r, ret, e);

@@ -275,9 +275,15 @@ static int put_kubelet(const struct sync *s, const struct sync_plan *p, struct e
 int sync_change(struct sync *s, const struct sync_plan *p, struct error *e) {
         int r;
 
-        if ((p->changes & NODE_CHANGE_CA && (r = sync_ca_put(s, e)) < 0) || (r = put_host(s, false, e)) < 0 ||
-            (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION &&
-             (r = replace_programs(s->desired.spec.config->kubernetes_version, e)) < 0))
+        if (p->changes & NODE_CHANGE_CA && (r = sync_ca_put(s, e)) < 0)
+                return r;
+        if ((r = put_host(s, false, e)) < 0) {
+                s->runtime_failed =
+                        p->changes & (NODE_CHANGE_REGISTRIES | NODE_CHANGE_SANDBOX | NODE_CHANGE_RUNTIME);
+                return r;
+        }
+        if (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION &&
+            (r = replace_programs(s->desired.spec.config->kubernetes_version, e)) < 0)
                 return r;
         return put_kubelet(s, p, e);
 }

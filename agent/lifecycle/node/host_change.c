@@ -1,7 +1,10 @@
 #include "agent/lifecycle/node/host_change.h"
+#include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/disk_reserve.h"
+#include "agent/base/util/text.h"
 #include "agent/machine/bundle/runtime_update.h"
 #include "agent/machine/host/checkpoint.h"
+#include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"
 
@@ -13,6 +16,26 @@ static const struct {
         [HOST_TIME] = { CHECKPOINT_TIME, { "chrony.service", "chronyd.service" } },
         [HOST_RUNTIME] = { CHECKPOINT_RUNTIME, { RUNTIME_UNIT } },
 };
+
+static const char *stopped_unit_of(enum host_part p) {
+        for (const char *const *unit = parts[p].units; *unit; unit++)
+                if (unit_is_stopped(*unit))
+                        return *unit;
+        return NULL;
+}
+
+const char *host_change_stopped_unit(const struct config *c, bool time) {
+        if (unit_is_stopped(UNIT_KUBELET))
+                return UNIT_KUBELET;
+        /* Behind another socket, containerd may have a unit of another name. */
+        if (text_has_suffix(c->cri_socket ?: "", "/run/containerd/containerd.sock") &&
+            unit_is_stopped(RUNTIME_UNIT))
+                return RUNTIME_UNIT;
+        /* The first timeSync.servers asks for chrony to be started. */
+        if (time && managed_noted("", "file", HOST_CHRONY_FILE))
+                return stopped_unit_of(HOST_TIME);
+        return NULL;
+}
 
 int host_change_begin(const char *root, struct error *e) {
         int r = 0;
@@ -40,7 +63,7 @@ static int restart(const struct host_change *c, enum host_part p, struct error *
         char state[32];
         int r;
 
-        if (*ctx.root || !*parts[p].units)
+        if (*ctx.root || !*parts[p].units || stopped_unit_of(p))
                 return 0;
         r = unit_bus_open(&b, e);
         for (const char *const *unit = parts[p].units; *unit && r == 0; unit++)

@@ -14,11 +14,15 @@ struct host_change {
         bool programs; /* the runtime gets the programs of the bundle in config->bundle.id */
 };
 
+/* Returns a unit that someone has stopped, and that a change needs or would start: the kubelet,
+ * containerd, or chrony if the change sets other time servers (`time`). Returns NULL if there is none. */
+const char *host_change_stopped_unit(const struct config *c, bool time);
 /* Makes the current files the state that a rollback restores. */
 int host_change_begin(const char *root, struct error *e);
 int host_change_apply(const struct host_change *c, struct error *e);
-/* Restores the files, and restarts their programs. A program whose files were edited after the change gets
- * the previous settings instead, which keeps the edit. An error in one part does not stop the others. */
+/* Restores the files, and restarts their programs unless those are stopped. A program whose files were edited
+ * after the change gets the previous settings instead, which keeps the edit. An error in one part does not
+ * stop the others. */
 int host_change_roll_back(const struct host_change *c, struct error *e);
 
 #endif

@@ -3,6 +3,7 @@
 #include "agent/base/config/automation.h"
 #include "agent/base/config/context.h"
 #include "agent/failover/nodes/account.h"
+#include "agent/lifecycle/node/host_change.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/host/syn_timeout.h"
 #include <errno.h>
@@ -75,6 +76,21 @@ static int apply(struct sync *s, struct sync_plan *p, struct error *e) {
                        : r;
 }
 
+static int check_units(const struct sync *s, const struct sync_plan *p, struct error *e) {
+        CLEANUP(sync_config_done) struct sync_config goal;
+        const char *stopped;
+
+        sync_config_make(s, &s->desired.spec, &goal);
+        if (*s->root)
+                return 0;
+        stopped =
+                host_change_stopped_unit(&goal.c, p->changes & NODE_CHANGE_TIME && goal.c.time_servers.n > 0);
+        if (stopped)
+                return error_set(e, EXIT_FAILED, "%s is stopped. The update continues when you start it",
+                                 stopped);
+        return 0;
+}
+
 /* Handles a spec that this worker does not have yet. */
 static int advance(struct sync *s, enum sync_mode mode, struct error *e) {
         CLEANUP(sync_plan_done) struct sync_plan p = { 0 };
@@ -91,6 +107,11 @@ static int advance(struct sync *s, enum sync_mode mode, struct error *e) {
                 return report_blocked(s, state, e);
         if (state == SYNC_PREPARED && !p.changes)
                 return confirm(s, &p, e);
+        /* A failure stays on the Node until the masters signal a retry. */
+        if (state == SYNC_PREPARED && (is_signaled(s) || !sync_has_failed(s))) {
+                if ((r = check_units(s, &p, e)) < 0)
+                        return report_blocked(s, r, e);
+        }
         if (state == SYNC_PREPARED && is_signaled(s))
                 return apply(s, &p, e);
         r = state == SYNC_PREPARED && sync_has_failed(s) ? report_result(s, e)

@@ -19,6 +19,7 @@ struct sync {
         struct config *joined; /* from the join journal; NULL if kubeadm joined this worker */
         struct sync_journal journal;
         struct node_desired desired; /* its spec's config is NULL if nothing is published */
+        bool runtime_failed; /* in this run's change. That stops a kubelet whose unit requires the runtime */
 };
 void sync_done(struct sync *s);
 
@@ -126,6 +127,7 @@ void sync_note_incomplete(struct sync_journal *j, const struct error *e);
 
 /* ---- verify.c ---- */
 
+/* Leaves a kubelet alone that someone has stopped. */
 int sync_restart_kubelet(const struct sync *s, struct error *e);
 /* Waits until the restarted kubelet has been healthy for the settle time. Otherwise *e gives the reason. */
 int sync_verify(struct sync *s, time_t began, struct error *e);

@@ -1,5 +1,6 @@
 /* The restart of the kubelet, and the check that the node is healthy afterwards. */
 #include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/runtime/log_tail.h"
@@ -17,6 +18,8 @@ int sync_restart_kubelet(const struct sync *s, struct error *e) {
                 return 0;
         if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_daemon_reload(b, e)) < 0)
                 return r;
+        if (!s->runtime_failed && unit_is_stopped(UNIT_KUBELET))
+                return 0;
         return unit_restart(b, UNIT_KUBELET, RESTART_S, e);
 }
 
@@ -101,6 +104,9 @@ int sync_verify(struct sync *s, time_t began, struct error *e) {
                 bool healthy = is_healthy(s, &v, e);
 
                 if (has_exited(&v)) {
+                        if (unit_is_stopped(UNIT_KUBELET))
+                                return error_set(e, EXIT_FAILED,
+                                                 UNIT_KUBELET " was stopped during the change");
                         wait_pause(PAUSE_MS); /* for the journal */
                         log_tail_of_kubelet(began, text);
                         return error_set(e, EXIT_FAILED, "the kubelet exited%s%s", *text ? ": " : "", text);

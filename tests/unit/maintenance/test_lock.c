@@ -218,6 +218,42 @@ static void test_files_that_a_person_has_mended_stay(void **state) {
         }
 }
 
+static void test_no_automatic_step_begins_without_the_kubelet(void **state) {
+        struct host h;
+
+        (void)state;
+        for (enum lock_step step = LOCK_STEP_CONTROLLER_MANAGER; step <= LOCK_STEP_DEFRAGMENT; step++) {
+                host_init(&h, step);
+                h.facts.stopped = "kubelet.service";
+                run(&h, LOCK_WHY_STOPPED);
+                assert_string_equal(h.story, "");
+                h.facts.due.by_command = true;
+                run(&h, LOCK_WHY_VERIFYING);
+        }
+}
+
+static void test_a_stopped_unit_delays_the_verification_and_the_rollback(void **state) {
+        static const enum lock_phase phases[] = { LOCK_VERIFYING, LOCK_ROLLING_BACK, LOCK_HALTED };
+        struct host h;
+
+        (void)state;
+        for (size_t i = 0; i < sizeof phases / sizeof *phases; i++) {
+                host_init(&h, LOCK_STEP_ROLLOUT);
+                h.facts.due.can_roll_back = true;
+                run(&h, LOCK_WHY_VERIFYING);
+                h.lock_state.journal.phase = phases[i];
+                h.facts.step = (struct lock_step_state){ .stopped = "kubelet.service" };
+                h.facts.masters[0].answers = false;
+                h.facts.probed_us = h.facts.now_us += S(3600);
+                run(&h, phases[i] == LOCK_HALTED ? LOCK_WHY_HALTED : LOCK_WHY_STOPPED);
+                assert_null(strstr(h.story, "TAKE BACK"));
+                h.facts.step.stopped = NULL;
+                run(&h, phases[i] == LOCK_HALTED ? LOCK_WHY_HALTED : LOCK_WHY_VERIFYING);
+                assert_int_equal(h.lock_state.journal.phase, phases[i]);
+                assert_int_equal(strstr(h.story, "TAKE BACK") != NULL, phases[i] != LOCK_VERIFYING);
+        }
+}
+
 static void test_killed_after_the_stop_it_goes_on_with_the_proof(void **state) {
         struct lock_journal disk;
         struct host h;
@@ -440,6 +476,8 @@ int main(void) {
                 cmocka_unit_test(test_a_holder_without_its_etcd_member_is_named_with_a_remedy),
                 cmocka_unit_test(test_a_record_of_a_later_release_is_left_alone),
                 cmocka_unit_test(test_an_ending_step_names_the_record_of_a_later_release),
+                cmocka_unit_test(test_no_automatic_step_begins_without_the_kubelet),
+                cmocka_unit_test(test_a_stopped_unit_delays_the_verification_and_the_rollback),
                 cmocka_unit_test(test_budgets),
                 cmocka_unit_test(test_a_step_that_broke_etcd_rolls_back_without_a_member_list),
         };

@@ -4,6 +4,7 @@
 #include "agent/lifecycle/rollout/apply/stage.h"
 #include "agent/lifecycle/rollout/apply/step.h"
 #include "agent/lifecycle/rollout/apply/step_priv.h"
+#include "agent/lifecycle/rollout/apply/stopped.h"
 #include "agent/lifecycle/rollout/apply/vacate.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/runtime/cri_container.h"
@@ -292,6 +293,8 @@ static struct lock_step_state probe(struct step_ops *base, const struct facts_et
                 plan_free(dr->plan);
                 dr->plan = plan_load();
                 step_verify(dr->config, &client, dr->plan, j, &dr->watch, f, &state);
+                if (j->phase >= LOCK_VERIFYING && state.check != LOCK_CHECK_PASSED)
+                        state.stopped = stopped_during_step(dr->plan, step_part(j));
                 snprintf(base->why, sizeof base->why, "%.500s", dr->watch.missing.message);
         }
         if (f->read == LOCK_RECORD_READ && f->n_masters > 0 && !f->full)

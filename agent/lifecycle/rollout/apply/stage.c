@@ -7,6 +7,7 @@
 #include "agent/lifecycle/rollout/apply/addons_wait.h"
 #include "agent/lifecycle/rollout/apply/publish.h"
 #include "agent/lifecycle/rollout/apply/step.h"
+#include "agent/lifecycle/rollout/apply/stopped.h"
 #include "agent/lifecycle/rollout/core/change_files.h"
 #include "agent/lifecycle/rollout/core/change_images.h"
 #include "agent/lifecycle/rollout/core/feature.h"
@@ -317,8 +318,18 @@ static const char *drift_in(const struct plan *plan, unsigned parts) {
         return file;
 }
 
+static bool has_stopped_unit(struct stage *x, enum plan_part p) {
+        const char *unit = stopped_before_step(x->config, *x->plan, p, direction_of(x));
+
+        if (unit)
+                error_set(&x->why, EXIT_FAILED, "%s is stopped. The rollout continues when you start it",
+                          unit);
+        return unit != NULL;
+}
+
 /* Returns STAGE_NOTHING if the part needed no step, and is applied now. */
 static enum stage_result move_part(struct stage *x, enum plan_part p) {
+        const bool needs_step = p != PLAN_AGENT || (*x->plan)->parts[p].restarts;
         struct record *rec = x->record;
         const char *drifted;
 
@@ -335,6 +346,8 @@ static enum stage_result move_part(struct stage *x, enum plan_part p) {
                                 "the file was changed externally after the rollout began. Restore "
                                 "it, run `triarch rollout retry --overwrite`, or roll back with "
                                 "`triarch rollout undo`");
+        if (needs_step && has_stopped_unit(x, p))
+                return STAGE_WAIT;
         /* Before any change, because a rollback includes only the masters that the record names. */
         if (!rec->back && progress_touch(rec, x->config->node_name))
                 return STAGE_RECORD;
@@ -349,7 +362,7 @@ static enum stage_result move_part(struct stage *x, enum plan_part p) {
                 rec->passed = true;
                 return STAGE_RECORD;
         }
-        if (p != PLAN_AGENT || (*x->plan)->parts[p].restarts)
+        if (needs_step)
                 return step(x, &step_types[x->pace.lead], pace_name(&x->pace));
         return step_put(*x->plan, p, direction_of(x), &x->why) < 0 ? STAGE_WAIT : STAGE_NOTHING;
 }

@@ -25,8 +25,6 @@ static const char *stopped_unit_of(enum host_part p) {
 }
 
 const char *host_change_stopped_unit(const struct config *c, bool time) {
-        if (unit_is_stopped(UNIT_KUBELET))
-                return UNIT_KUBELET;
         /* Behind another socket, containerd may have a unit of another name. */
         if (text_has_suffix(c->cri_socket ?: "", "/run/containerd/containerd.sock") &&
             unit_is_stopped(RUNTIME_UNIT))

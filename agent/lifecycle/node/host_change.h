@@ -14,8 +14,8 @@ struct host_change {
         bool programs; /* the runtime gets the programs of the bundle in config->bundle.id */
 };
 
-/* Returns a unit that someone has stopped, and that a change needs or would start: the kubelet,
- * containerd, or chrony if the change sets other time servers (`time`). Returns NULL if there is none. */
+/* Returns a unit that someone has stopped, and that a change needs or would start: containerd, or chrony if
+ * the change sets other time servers (`time`). Returns NULL if there is none. */
 const char *host_change_stopped_unit(const struct config *c, bool time);
 /* Makes the current files the state that a rollback restores. */
 int host_change_begin(const char *root, struct error *e);

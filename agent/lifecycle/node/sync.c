@@ -1,4 +1,5 @@
 #include "agent/base/clients/unit.h"
+#include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/config/automation.h"
 #include "agent/base/config/context.h"
@@ -76,18 +77,21 @@ static int apply(struct sync *s, struct sync_plan *p, struct error *e) {
                        : r;
 }
 
-static int check_units(const struct sync *s, const struct sync_plan *p, struct error *e) {
+static const char *find_stopped_unit(const struct sync *s, const struct sync_plan *p) {
         CLEANUP(sync_config_done) struct sync_config goal;
-        const char *stopped;
 
         sync_config_make(s, &s->desired.spec, &goal);
-        if (*s->root)
-                return 0;
-        stopped =
-                host_change_stopped_unit(&goal.c, p->changes & NODE_CHANGE_TIME && goal.c.time_servers.n > 0);
-        if (stopped)
+        if (unit_is_stopped_or_failed(UNIT_KUBELET))
+                return UNIT_KUBELET;
+        return host_change_stopped_unit(&goal.c, p->changes & NODE_CHANGE_TIME && goal.c.time_servers.n > 0);
+}
+
+static int check_units(const struct sync *s, const struct sync_plan *p, struct error *e) {
+        const char *unit = *s->root ? NULL : find_stopped_unit(s, p);
+
+        if (unit)
                 return error_set(e, EXIT_FAILED, "%s is stopped. The update continues when you start it",
-                                 stopped);
+                                 unit);
         return 0;
 }
 

@@ -67,11 +67,23 @@ static void test_a_kubelet_that_the_step_may_have_stopped_is_not_awaited(void **
         unit_states_stop(systemd);
 }
 
+static void test_only_a_rollback_starts_a_failed_kubelet(void **state) {
+        static const struct unit_status units[] = { { .name = UNIT_KUBELET, .state = "failed" }, { 0 } };
+        const pid_t systemd = unit_states_start(*state, units);
+        const struct plan plan = plan_with_all_parts();
+
+        assert_string_equal(before(&plan, PLAN_KUBELET), UNIT_KUBELET);
+        assert_string_equal(during(&plan, PLAN_KUBELET), "");
+        assert_null(stopped_before_step(&config, &plan, PLAN_KUBELET, PLAN_OLD));
+        unit_states_stop(systemd);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_every_step_waits_for_the_kubelet_and_the_runtime),
                 tmp_test(test_only_its_own_step_waits_for_the_agent),
                 tmp_test(test_a_kubelet_that_the_step_may_have_stopped_is_not_awaited),
+                tmp_test(test_only_a_rollback_starts_a_failed_kubelet),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

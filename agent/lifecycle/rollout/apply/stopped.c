@@ -20,6 +20,9 @@ const char *stopped_before_step(const struct config *c, const struct plan *plan,
 
         if (has_stopped_kubelet(plan, p))
                 return NULL;
+        /* A rollback may be what a failed kubelet needs. */
+        if (w == PLAN_NEW ? unit_is_stopped_or_failed(UNIT_KUBELET) : unit_is_stopped(UNIT_KUBELET))
+                return UNIT_KUBELET;
         if (p == PLAN_AGENT && unit_is_stopped(UNIT_AGENT))
                 return UNIT_AGENT;
         /* An interrupted step may have configured chrony for the first time, and not started it yet. */

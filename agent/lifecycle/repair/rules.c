@@ -45,6 +45,9 @@ static enum repair_verdict check_rebuild(const struct repair_facts *f, const str
 
         if (membership_may_replace(&f->members, own, false, why) < 0)
                 return REPAIR_BLOCKED;
+        if (f->no_directory)
+                return refuse(REPAIR_BLOCKED,
+                              "etcd's data directory does not exist. Put it back, or create an empty one");
         if (f->free_bytes < needed)
                 return refuse(REPAIR_BLOCKED,
                               "etcd's disk has %" PRIu64 " MiB free, but the repair needs %" PRIu64
@@ -100,7 +103,8 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
         /* Likewise, the operator may be moving or restoring the data. */
         if (f->stopped && !healthy && mode == REPAIR_AUTOMATIC)
                 return refuse(REPAIR_BLOCKED,
-                              "%s is stopped, so nothing is repaired automatically. Start it when your work "
+                              "the unit %s is stopped, so nothing is repaired automatically. Start it when "
+                              "your work "
                               "on this machine is done",
                               f->stopped);
         if (!f->members.agreed)

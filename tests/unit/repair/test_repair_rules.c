@@ -116,6 +116,8 @@ static void test_obstacles(void **state) {
         expect_always(&f, REPAIR_BLOCKED, "run etcd 3.6");
         f.database_bytes = f.free_bytes;
         expect_always(&f, REPAIR_BLOCKED, "1024 MiB free, but the repair needs 1280 MiB");
+        f.no_directory = true;
+        expect_always(&f, REPAIR_BLOCKED, "directory does not exist");
 }
 
 static void test_limits_of_the_automatic_repair(void **state) {

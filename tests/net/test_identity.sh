@@ -8,7 +8,16 @@
 isolate "$@"
 result=/run/triarch-watch/identity
 
+# The kubeconfig names the VIP, which is not always there.
+kubectl() { command kubectl --server https://10.9.0.1:6443 "$@"; }
 identity_is() { grep -q "^$1" $result; }
+has_vip() { [ -n "$(ip -o address show to 10.9.0.100)" ]; }
+lacks_vip() { ! has_vip; }
+
+create_master() {
+	master_config n1 10.9.0.1 'address: 10.9.0.100/24, interface: eth0' 'kubernetesVersion: v1.33.4' >"$dir/config.yaml"
+	must init_tree
+}
 
 # The prefix is an option of the process, and not in its manifest.
 other_prefix() {
@@ -43,17 +52,22 @@ restore() {
 
 	start_master
 	must kubectl create namespace shop
-	must etcdctl --cacert $pki/etcd/ca.crt --cert $pki/etcd/peer.crt --key $pki/etcd/peer.key --endpoints https://127.0.0.1:2379 snapshot save "$dir/old.db"
+	must etcdctl --cacert "$pki/etcd/ca.crt" --cert "$pki/etcd/peer.crt" --key "$pki/etcd/peer.key" --endpoints https://127.0.0.1:2379 snapshot save "$dir/old.db"
 	replace_data true
+	must "$triarch" reconcile
+	spawn agent "$triarch" agent
 	start_watch
 	eventually "the new installation is verified" identity_is verified
+	eventually "and has the VIP" has_vip
 	replace_data restore_snapshot
 	eventually "the restored data is a fault" identity_is otherEtcd
+	eventually "the VIP is released" lacks_vip
 	invoke status
 	expect "status begins with the remedy that keeps the data" 'is wrong \([^.]*\)' 'If you restored this data on purpose, keep it: run .rm /etc/triarch/cluster.uid.'
 	read -ra command < <(grep -Eo 'rm /etc/[a-z/.]+' <<<"$out")
 	must "${command[@]}"
 	eventually "after that command, the data is verified" identity_is verified
+	eventually "the VIP returns" has_vip
 	check "it is the restored data" kubectl get namespace shop
 }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# `cluster shutdown` with a real API server and StatefulSet controller: pods that depend on each other, and admission webhooks
-# that are down. The full case adds webhooks that hang, the waits of `check`, and workers that start long after the master.
+# `cluster shutdown` with a real API server and StatefulSet controller: pods that depend on each other, admission webhooks
+# that are down, and single objects that are in the way. The full case adds webhooks that hang, the waits of `check`, and workers that start long after the master.
 # No kubelet runs, so a pod has no grace period unless it is meant to hang.
 # Level: ci, untimed
 # Case full: long, untimed
@@ -56,15 +56,22 @@ start_stateful_set() {
 	done
 }
 
+set_running() { must kubectl patch pod "$@" --subresource status -p '{"status": {"phase": "Running"}}'; } # POD [OPTION...]
+
+expose() { # POD CLUSTER_IP PORT
+	get '{.metadata.uid}' pod "$1"
+	create "{apiVersion: v1, kind: Service, metadata: {name: $1}, spec: {clusterIP: $2, ports: [{port: $3}]}}" \
+		"{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: IPv4, metadata: {name: $1, labels: {kubernetes.io/service-name: $1}},
+  endpoints: [{addresses: [10.244.0.2], targetRef: {uid: $out}}]}"
+}
+
 create_storage() {
 	create "$(pod default/nfs ReplicaSet 'nodeName: w1')" "$(pod other/disks ReplicaSet 'nodeName: w1')" \
 		"$(pod other/driver DaemonSet 'nodeName: w1, volumes: [{name: v, hostPath: {path: /var/lib/kubelet/plugins_registry}}]')" \
 		"$(pod default/unknown DaemonSet 'nodeName: w1')" "$(pod default/bare '' "nodeName: w1, $claim")"
-	get '{.metadata.uid}' pod nfs
-	create '{apiVersion: v1, kind: Service, metadata: {name: nfs}, spec: {clusterIP: 10.96.0.50, ports: [{port: 2049}]}}' \
-		"{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: IPv4, metadata: {name: nfs, labels: {kubernetes.io/service-name: nfs}},
-  endpoints: [{addresses: [10.244.0.2], targetRef: {uid: $out}}]}" \
-		'{apiVersion: v1, kind: PersistentVolume, metadata: {name: data},
+	set_running bare
+	expose nfs 10.96.0.50 2049
+	create '{apiVersion: v1, kind: PersistentVolume, metadata: {name: data},
   spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteMany], nfs: {server: 10.96.0.50, path: /}}}'
 }
 
@@ -120,6 +127,73 @@ resume_with_webhooks() {
 	start_watch
 	wait_for 120 becomes 300 '{.spec.tolerations[*].tolerationSeconds}' pod bare
 	expect "the master restores the tolerations later" '^300 300$'
+}
+
+# Updates the annotations of the objects in turn, as a client that reports its progress would.
+start_updates() { # API_PATH...
+	local part
+	for part in certificate key; do sed -n "s/.*client-$part-data: //p" /etc/kubernetes/admin.conf | base64 -d; done >"$dir/admin.pem"
+	spawn updates python3 -uc '
+import http.client, itertools, json, ssl, sys, time
+tls = ssl.create_default_context(cafile="/etc/kubernetes/pki/ca.crt")
+tls.verify_flags = 0
+tls.load_cert_chain(sys.argv[1])
+api = http.client.HTTPSConnection("10.9.0.1", 6443, context=tls)
+for i, path in enumerate(itertools.cycle(sys.argv[2:])):
+    api.request("PATCH", path, json.dumps({"metadata": {"annotations": {"progress": str(i)}}}), {"Content-Type": "application/merge-patch+json"})
+    response = api.getresponse()
+    response.read()
+    print(response.status)
+    time.sleep(0.005)' "$dir/admin.pem" "$@"
+	must wait_for 60 grep -qx 200 "$dir/updates.log"
+}
+
+is_locked() { ! kubectl label node locked a=b --dry-run=server; }
+lock_node() {
+	create "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: lock}, spec: {validations: [{expression: 'false'}],
+  matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], operations: [UPDATE], resources: [nodes], resourceNames: [locked]}]}}}" \
+		'{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: lock}, spec: {policyName: lock, validationActions: [Deny]}}'
+	must wait_for 120 run is_locked
+}
+
+single_objects() {
+	local running name
+	for name in locked odd; do add_node "$name"; done
+	report odd True 'not a boot ID'
+	lock_node
+	for name in db files unused; do create "$(pod "default/$name" ReplicaSet 'nodeName: odd' 'labels: {test: single}')"; done
+	expose db 10.96.0.51 5432
+	expose files 10.96.0.52 2049
+	expose unused 10.96.0.53 2049
+	create "$(pod default/held ReplicaSet 'nodeName: locked' 'labels: {test: single}')" \
+		"$(pod other/busy '' 'nodeName: w1, volumes: [{name: a, nfs: {server: 10.96.0.51, path: /}}, {name: b, nfs: {server: 10.96.0.52, path: /}}]')" \
+		"$(pod other/pending '' 'nodeName: w1, volumes: [{name: a, nfs: {server: 10.96.0.53, path: /}}]')"
+	set_running busy -n other
+	start_updates /api/v1/namespaces/other/pods/busy /api/v1/nodes/w1
+
+	"$triarch" cluster shutdown --yes >"$dir/shutdown.log" 2>&1 &
+	running=$!
+	wait_for 120 becomes '^files held$' '{.items[*].metadata.name}' pods -l test=single
+	expect "only a file server in use and the pod of an untainted node remain" '^files held$'
+	must kubectl delete validatingadmissionpolicybinding lock
+	wait "$running" || bad "the shutdown succeeds once that node accepts the taint" "$(<"$dir/shutdown.log")"
+	out=$(<"$dir/shutdown.log")
+	expect "the node is named, and its pod stops later" 'failed to taint node locked: .*Policy' '!default/held .*because' '!may delete pod'
+	invoke cluster shutdown --cancel
+	expect "objects that keep changing do not fail the cancellation" '^status 0' '!warning'
+	stop updates
+	must kubectl delete node locked odd
+	must kubectl delete pod -n other busy pending
+}
+
+timeout_names_the_rest() {
+	local name
+	create "$(pod default/slow1 ReplicaSet 'nodeName: w1' 'finalizers: [example.com/keep]')" \
+		"$(pod default/slow2 ReplicaSet 'nodeName: w1' 'finalizers: [example.com/keep]')"
+	invoke cluster shutdown --yes --timeout 20s
+	expect "a timeout names every pod that still runs" '^status 1' 'slow1 on w1, because it is still terminating' 'slow2 on w1, because' 'default/bare on w1'
+	for name in slow1 slow2; do must kubectl patch pod "$name" --type merge -p '{"metadata": {"finalizers": null}}'; done
+	must "$triarch" cluster shutdown --cancel
 }
 
 stop_with_webhooks() {
@@ -188,7 +262,9 @@ create '{apiVersion: v1, kind: Namespace, metadata: {name: other}}' '{apiVersion
 add_node w1
 dependencies
 resume_with_webhooks
+single_objects
 if is_case full; then
+	timeout_names_the_rest
 	python3 -c "import signal, socket; s = socket.create_server(('127.0.0.1', $silent_port)); signal.pause()" &
 	stop_with_webhooks
 	check_waits

@@ -10,30 +10,36 @@
 
 enum { REPLACEMENT_US = 30000000 }; /* covers the election of another controller manager */
 
-struct round {
+struct shutdown_round {
         struct shutdown_applications *applications;
-        json_t *objects, *sets; /* the Pods and the StatefulSets */
-        json_t *incomplete;     /* the StatefulSets that lack a pod */
-        json_t *ready;          /* the names of the ready nodes, as keys */
+        json_t *objects, *sets;  /* the Pods and the StatefulSets */
+        json_t *incomplete;      /* the StatefulSets that lack a pod */
+        json_t *ready, *tainted; /* the names of such nodes, as keys */
         struct shutdown_pods pods;
 };
 
-static void round_done(struct round *x) {
+static void round_free(struct shutdown_round *x) {
+        if (!x)
+                return;
         json_decref(x->objects);
         json_decref(x->sets);
         json_decref(x->incomplete);
         json_decref(x->ready);
+        json_decref(x->tainted);
         free(x->pods.v);
+        free(x);
 }
+DEFINE_CLEANUP(struct shutdown_round *, round_free)
 
 void shutdown_applications_done(struct shutdown_applications *a) {
         shutdown_providers_done(&a->providers);
         json_decref(a->original);
+        round_free(a->last);
         *a = (struct shutdown_applications){ 0 };
 }
 
 /* Returns why a pod is not stopped, "" if that needs no explanation, or NULL if it must stop. */
-static const char *exemption(const struct round *x, const struct shutdown_pod *pod) {
+static const char *exemption(const struct shutdown_round *x, const struct shutdown_pod *pod) {
         static const char *const reasons[] = {
                 [SHUTDOWN_POD_IDLE] = "",
                 [SHUTDOWN_POD_SYSTEM] = "",
@@ -50,42 +56,23 @@ static const char *exemption(const struct round *x, const struct shutdown_pod *p
                 return "it belongs to a storage system";
         if (!json_object_get(x->ready, pod->node))
                 return "its node is not ready";
+        if (!json_object_get(x->tainted, pod->node))
+                return "its node lacks the shutdown taint";
         return json_object_get(x->applications->original, pod->uid) ? NULL
                                                                     : "it was created with a fixed nodeName";
 }
 
-static int begin(struct shutdown_applications *a, struct kube *k, const json_t *pods,
-                 const struct waiting *deadline, struct error *e) {
-        CLEANUP(shutdown_writer_done) struct shutdown_writer w = { .api.kube = k };
-        CLEANUP(jread_decref) json_t *uids = json_object();
-        int r;
+static int begin(struct shutdown_applications *a, struct kube *k, const json_t *pods, struct error *e) {
+        int r = shutdown_providers_find(&a->providers, k, pods, e);
 
-        for (size_t i = 0; i < json_array_size(pods); i++) {
-                const struct shutdown_pod pod = shutdown_pod_of(json_array_get(pods, i), NULL);
-
-                if (json_object_set(uids, pod.uid, json_true()) < 0)
-                        return error_memory(e);
-                if (pod.role != SHUTDOWN_POD_BARE)
-                        continue;
-                if (wait_is_over(deadline))
-                        return error_set(e, EXIT_FAILED, "the timeout expired before a pod was stopped");
-                if ((r = shutdown_pod_protect(&w, &pod)) == -EBUSY) {
-                        *e = w.failure;
-                        return r;
-                }
-                if (r < 0)
-                        clean_line(stderr,
-                                   "warning: Kubernetes may delete pod %s/%s if its node starts late: %s",
-                                   pod.ref.namespace, pod.ref.name, w.failure.message);
-        }
-        if ((r = shutdown_providers_find(&a->providers, k, pods, e)) < 0)
+        if (r < 0)
                 return r;
-        a->original = TAKE_PTR(uids);
         a->replacement = wait_begin(REPLACEMENT_US, 0);
-        return 0;
+        a->original = json_object();
+        return a->original ? 0 : error_memory(e);
 }
 
-static int read_cluster(struct round *x, struct kube *k, const json_t *nodes, struct error *e) {
+static int read_cluster(struct shutdown_round *x, struct kube *k, const json_t *nodes, struct error *e) {
         const json_t *object;
         size_t i;
         int r;
@@ -95,6 +82,8 @@ static int read_cluster(struct round *x, struct kube *k, const json_t *nodes, st
 
                 if (node.ready && json_object_set(x->ready, node.name, json_true()) < 0)
                         return error_memory(e);
+                if (node.taint && json_object_set(x->tainted, node.name, json_true()) < 0)
+                        return error_memory(e);
         }
         if ((r = kube_list(k, &(struct kube_ref){ "apps/v1", "StatefulSet", NULL, NULL }, &x->sets, e)) < 0)
                 return r;
@@ -102,7 +91,7 @@ static int read_cluster(struct round *x, struct kube *k, const json_t *nodes, st
 }
 
 /* Decides which pods are exempt, and which wait for others. */
-static int plan(struct round *x, struct error *e) {
+static int plan(struct shutdown_round *x, struct error *e) {
         struct shutdown_applications *a = x->applications;
         json_t *object;
         size_t i;
@@ -112,7 +101,10 @@ static int plan(struct round *x, struct error *e) {
                 return error_memory(e);
         json_array_foreach(x->objects, i, object) {
                 struct shutdown_pod pod = shutdown_pod_of(object, a->providers.webhooks);
+                const bool was_tainted = a->last && json_object_get(a->last->tainted, pod.node);
 
+                if (!was_tainted && json_object_set(a->original, pod.uid, json_true()) < 0)
+                        return error_memory(e);
                 pod.exemption = exemption(x, &pod);
                 /* A pod's own condition can lag behind its node's. */
                 pod.ready = pod.ready && json_object_get(x->ready, pod.node);
@@ -146,8 +138,8 @@ static int stop_pod(struct shutdown_writer *marks, struct shutdown_writer *delet
 }
 
 /* Stops the pods up to that rank. A failure is left in *e, and does not hold up the other pods. */
-static void stop_pods(struct kube *k, const struct round *x, int64_t rank, const struct waiting *deadline,
-                      struct error *e) {
+static void stop_pods(struct kube *k, const struct shutdown_round *x, int64_t rank,
+                      const struct waiting *deadline, struct error *e) {
         CLEANUP(shutdown_writer_done)
         struct shutdown_writer marks = { .api.kube = k }, deletions = { .api.kube = k };
 
@@ -163,8 +155,30 @@ static void stop_pods(struct kube *k, const struct round *x, int64_t rank, const
         }
 }
 
+static int protect_bare_pods(struct kube *k, const struct shutdown_round *x, const struct waiting *deadline,
+                             struct error *e) {
+        CLEANUP(shutdown_writer_done) struct shutdown_writer w = { .api.kube = k };
+
+        for (size_t i = 0; i < x->pods.n; i++) {
+                const struct shutdown_pod *pod = &x->pods.v[i];
+
+                if (pod->role != SHUTDOWN_POD_BARE)
+                        continue;
+                if (wait_is_over(deadline))
+                        return error_set(e, EXIT_FAILED,
+                                         "the timeout expired before the tolerationSeconds of pod %s/%s were "
+                                         "suspended",
+                                         pod->ref.namespace, pod->ref.name);
+                if (shutdown_pod_protect(&w, pod) < 0)
+                        clean_line(stderr,
+                                   "warning: Kubernetes may delete pod %s/%s if its node starts late: %s",
+                                   pod->ref.namespace, pod->ref.name, w.failure.message);
+        }
+        return 0;
+}
+
 /* Counts the pods that must stop, and finds one with the lowest rank, if possible one that does not wait. */
-static size_t count_remaining(const struct round *x, struct shutdown_pod *ret_first) {
+static size_t count_remaining(const struct shutdown_round *x, struct shutdown_pod *ret_first) {
         size_t n = 0;
 
         for (size_t i = 0; i < x->pods.n; i++) {
@@ -180,13 +194,25 @@ static size_t count_remaining(const struct round *x, struct shutdown_pod *ret_fi
         return n;
 }
 
-static void print_exemptions(const struct round *x) {
+static const char *why_running(const struct shutdown_pod *pod) {
+        if (pod->exemption)
+                return pod->exemption;
+        if (pod->terminating)
+                return "it is still terminating";
+        return pod->waits ? "it waits for other pods" : "its deletion has not completed";
+}
+
+void shutdown_applications_report(const struct shutdown_applications *a) {
+        const struct shutdown_round *x = a->last;
+
+        if (!x)
+                return;
         for (size_t i = 0; i < x->pods.n; i++) {
                 const struct shutdown_pod *pod = &x->pods.v[i];
 
-                if (pod->exemption && *pod->exemption)
+                if (*why_running(pod))
                         clean_line(stdout, "Not stopped: pod %s/%s on %s, because %s", pod->ref.namespace,
-                                   pod->ref.name, pod->node, pod->exemption);
+                                   pod->ref.name, pod->node, why_running(pod));
         }
         for (size_t i = 0; i < json_array_size(x->incomplete); i++) {
                 const json_t *meta = json_object_get(json_array_get(x->incomplete, i), "metadata");
@@ -199,32 +225,61 @@ static void print_exemptions(const struct round *x) {
         }
 }
 
-int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
-                               const struct waiting *deadline, struct error *e) {
-        CLEANUP(round_done)
-        struct round x = { .applications = a, .incomplete = json_array(), .ready = json_object() };
-        struct shutdown_pod first = { 0 };
-        int64_t rank;
-        size_t n;
+/* Replaces a->last with the current state of the cluster. */
+static int begin_round(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
+                       struct error *e) {
+        CLEANUP(round_freep) struct shutdown_round *x = calloc(1, sizeof *x);
         int r;
 
-        if ((r = read_cluster(&x, k, nodes, e)) < 0)
+        if (!x)
+                return error_memory(e);
+        *x = (struct shutdown_round){ .applications = a,
+                                      .incomplete = json_array(),
+                                      .ready = json_object(),
+                                      .tainted = json_object() };
+        if ((r = read_cluster(x, k, nodes, e)) < 0)
                 return r;
         if (!a->original) {
-                if ((r = begin(a, k, x.objects, deadline, e)) < 0)
+                if ((r = begin(a, k, x->objects, e)) < 0)
                         return r;
         }
-        if ((r = plan(&x, e)) < 0)
+        if ((r = plan(x, e)) < 0)
                 return r;
-        if ((n = count_remaining(&x, &first)) == 0) {
-                print_exemptions(&x);
+        round_free(a->last);
+        a->last = TAKE_PTR(x);
+        return 0;
+}
+
+/* Returns an enum shutdown_progress. */
+static int stop_next(struct kube *k, const struct shutdown_round *x, const struct waiting *deadline,
+                     struct error *e) {
+        struct shutdown_pod first = { 0 };
+        const size_t n = count_remaining(x, &first);
+        int64_t rank;
+
+        if (n == 0)
                 return SHUTDOWN_STEP_DONE;
-        }
         error_set(e, EXIT_FAILED, "%zu %s %s/%s on %s", n,
                   n == 1 ? "pod is still running:" : "pods are still running, including", first.ref.namespace,
                   first.ref.name, first.node);
         /* The ranks end at half time, so that a slow pod cannot use up the time of more important ones. */
         rank = wait_seconds(deadline) < wait_left_s(deadline) ? first.rank : INT64_MAX;
-        stop_pods(k, &x, rank, deadline, e);
+        stop_pods(k, x, rank, deadline, e);
         return SHUTDOWN_STEP_WAITING;
+}
+
+int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
+                               const struct waiting *deadline, struct error *e) {
+        const bool is_first = !a->last;
+        int progress, r;
+
+        if ((r = begin_round(a, k, nodes, e)) < 0)
+                return r;
+        progress = stop_next(k, a->last, deadline, e);
+        /* After the first deletions, so that the grace periods run meanwhile. */
+        if (is_first) {
+                if ((r = protect_bare_pods(k, a->last, deadline, e)) < 0)
+                        return r;
+        }
+        return progress;
 }

@@ -9,9 +9,10 @@
 
 struct shutdown_applications { /* initially zero */
         struct shutdown_providers providers;
-        /* The UIDs of the first step's pods, as keys. A later pod that has a node has bypassed the taint. */
+        /* The UIDs of the pods that their nodes had before the taint, as keys. Others have bypassed it. */
         json_t *original;
-        struct waiting replacement; /* for a StatefulSet's missing pod */
+        struct shutdown_round *last; /* what the last step saw */
+        struct waiting replacement;  /* for a StatefulSet's missing pod */
 };
 void shutdown_applications_done(struct shutdown_applications *a);
 
@@ -19,9 +20,11 @@ enum shutdown_progress {
         SHUTDOWN_STEP_DONE,
         SHUTDOWN_STEP_WAITING, /* *e says for what */
 };
-/* Deletes the pods that are next. Returns an enum shutdown_progress, or a negative errno with *e. When no pod
- * remains, it prints those that it has not stopped. */
+/* Deletes the pods that are next. Returns an enum shutdown_progress, or a negative errno with *e. The pods
+ * of a node that lacks the taint keep running. */
 int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
                                const struct waiting *deadline, struct error *e);
+/* Prints the pods that were still running in the last step, each with the reason. */
+void shutdown_applications_report(const struct shutdown_applications *a);
 
 #endif

@@ -1,7 +1,10 @@
 #include "agent/lifecycle/shutdown/nodes.h"
 #include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
+#include <ctype.h>
 #include <errno.h>
+
+enum { LABEL_VALUE_MAX = 63 };
 
 static bool is_general(const json_t *spec) {
         const json_t *taint;
@@ -18,6 +21,17 @@ static bool is_general(const json_t *spec) {
         return !json_flag(spec, "unschedulable");
 }
 
+/* A kubelet can report any text, but a taint's value must be a valid label value. */
+static const char *boot_of(const json_t *object) {
+        static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+        const char *id = json_text(json_at(object, "status", "nodeInfo"), "bootID");
+        const size_t n = strlen(id);
+
+        if (n == 0 || n > LABEL_VALUE_MAX || strspn(id, allowed) != n)
+                return "";
+        return isalnum((unsigned char)id[0]) && isalnum((unsigned char)id[n - 1]) ? id : "";
+}
+
 struct shutdown_node shutdown_node_of(const json_t *object) {
         const json_t *taints = json_at(object, "spec", "taints");
         const json_t *own = json_find(taints, "key", SHUTDOWN_TAINT);
@@ -25,7 +39,7 @@ struct shutdown_node shutdown_node_of(const json_t *object) {
         return (struct shutdown_node){
                 .object = object,
                 .name = json_text(json_object_get(object, "metadata"), "name"),
-                .boot = json_text(json_at(object, "status", "nodeInfo"), "bootID"),
+                .boot = boot_of(object),
                 .taint = own ? json_text(own, "value") : NULL,
                 .ready = !strcmp(json_text(kube_condition(object, "Ready"), "status"), "True") &&
                          !json_find(taints, "key", "node.kubernetes.io/not-ready") &&
@@ -44,9 +58,38 @@ int shutdown_nodes_list(struct kube *k, json_t **ret, struct error *e) {
         return kube_query_list(k, &q, ret, e);
 }
 
+static bool taints_have_changed(struct kube *k, const struct kube_ref *ref, const json_t *old) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        const json_t *now;
+
+        if (kube_get(k, ref, &node, &(struct error){ 0 }) < 0)
+                return false;
+        now = json_at(node, "spec", "taints");
+        return now != old && !json_equal(now, old); /* both may be NULL */
+}
+
+/* The precondition is the old list, not the resourceVersion, which the node's kubelet can change at any rate.
+ */
+static int replace_taints(struct kube *k, const struct shutdown_node *node, json_t *taints, struct error *e) {
+        const struct kube_ref ref = { "v1", "Node", NULL, node->name };
+        const json_t *old = json_at(node->object, "spec", "taints");
+        CLEANUP(jread_decref) json_t *patch = NULL;
+        int r;
+
+        patch = json_pack("[{s:s, s:s, s:O?}, {s:s, s:s, s:O}]", "op", "test", "path", "/spec/taints",
+                          "value", old, "op", "add", "path", "/spec/taints", "value", taints);
+        if (!patch)
+                return error_memory(e);
+        r = kube_patch(k, &ref, KUBE_PATCH_JSON, patch, NULL, e);
+        /* The API server reports a failed test like any invalid request. */
+        if (r == -EINVAL && taints_have_changed(k, &ref, old))
+                return error_file(e, -EBUSY, NULL, "the taints of node %s have just changed", node->name);
+        return r == -ENOENT ? 0 : r;
+}
+
 int shutdown_node_taint(struct kube *k, const struct shutdown_node *node, const char *value,
                         struct error *e) {
-        CLEANUP(jread_decref) json_t *taints = json_array(), *patch = NULL;
+        CLEANUP(jread_decref) json_t *taints = json_array();
         json_t *taint;
         size_t i;
         int r = 0;
@@ -60,13 +103,7 @@ int shutdown_node_taint(struct kube *k, const struct shutdown_node *node, const 
         if (value)
                 r |= json_array_append_new(taints, json_pack("{s:s, s:s, s:s}", "key", SHUTDOWN_TAINT,
                                                              "value", value, "effect", "NoSchedule"));
-        patch = json_pack("{s:{s:O}, s:{s:O}}", "metadata", "resourceVersion",
-                          json_at(node->object, "metadata", "resourceVersion"), "spec", "taints", taints);
-        if (r < 0 || !patch)
-                return error_memory(e);
-        r = kube_patch(k, &(struct kube_ref){ "v1", "Node", NULL, node->name }, KUBE_PATCH_MERGE, patch, NULL,
-                       e);
-        return r == -ENOENT ? 0 : r;
+        return r < 0 ? error_memory(e) : replace_taints(k, node, taints, e);
 }
 
 struct shutdown_census shutdown_census_of(const json_t *nodes) {

@@ -1,6 +1,7 @@
 /* The taint that keeps stopped applications off the nodes. It is not a cordon, which DaemonSets ignore, and
  * which the operator or a drain may own. Its value is the node's boot ID, so a restart is detected without a
- * clock. The value is empty if the node was down already. Errors are as in agent/base/clients/kube.h. */
+ * clock. The value is empty if the node was down already, or reports no valid ID. Errors are as in
+ * agent/base/clients/kube.h. */
 #ifndef AGENT_SHUTDOWN_NODES_H
 #define AGENT_SHUTDOWN_NODES_H
 
@@ -19,7 +20,8 @@ struct shutdown_node { /* borrows from the Node */
 struct shutdown_node shutdown_node_of(const json_t *object);
 
 int shutdown_nodes_list(struct kube *k, json_t **ret, struct error *e);
-/* Sets the taint to `value`, or removes it if that is NULL. Returns -EBUSY if the Node has changed. */
+/* Sets the taint to `value`, or removes it if that is NULL. Returns -EBUSY if the Node's taints have changed.
+ */
 int shutdown_node_taint(struct kube *k, const struct shutdown_node *node, const char *value, struct error *e);
 
 struct shutdown_census {

@@ -4,7 +4,7 @@
 /* ---- StatefulSets ---- */
 
 struct set {
-        const char *uid;
+        const char *namespace, *uid;
         int64_t start, replicas;
 };
 
@@ -13,6 +13,8 @@ static int64_t position(const struct set *set, const struct shutdown_pod *pod) {
         const char *dash = strrchr(pod->ref.name, '-');
         int64_t at;
 
+        if (strcmp(pod->ref.namespace, set->namespace) != 0) /* any pod can name any owner */
+                return -1;
         if (!dash || !json_find(json_at(pod->object, "metadata", "ownerReferences"), "uid", set->uid))
                 return -1;
         at = strtoll(dash + 1, NULL, 10) - set->start;
@@ -60,8 +62,9 @@ static void hold(const struct set *set, struct shutdown_pods pods, const struct 
 enum shutdown_set_state shutdown_order_set(struct shutdown_pods pods, const json_t *object, bool patient) {
         static const char reason[] =
                 "its StatefulSet is degraded, and might not recreate it (podManagementPolicy: OrderedReady)";
-        const json_t *spec = json_object_get(object, "spec");
-        const struct set set = { .uid = json_text(json_object_get(object, "metadata"), "uid"),
+        const json_t *meta = json_object_get(object, "metadata"), *spec = json_object_get(object, "spec");
+        const struct set set = { .namespace = json_text(meta, "namespace"),
+                                 .uid = json_text(meta, "uid"),
                                  .start = json_int(json_object_get(spec, "ordinals"), "start"),
                                  .replicas = json_int(spec, "replicas") };
         struct members m;
@@ -103,7 +106,7 @@ void shutdown_order_volumes(struct shutdown_pods pods, const struct shutdown_pro
                 const struct shutdown_pod *pod = &pods.v[i];
                 int64_t *lowest = pod->exemption ? &staying : &stopping;
 
-                if (pod->role != SHUTDOWN_POD_IDLE && pod->rank < *lowest &&
+                if (shutdown_pod_has_started(pod->object) && pod->rank < *lowest &&
                     shutdown_mounts_of(providers, pod->object).served)
                         *lowest = pod->rank;
         }

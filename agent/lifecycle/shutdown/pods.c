@@ -50,3 +50,12 @@ struct shutdown_pod shutdown_pod_of(const json_t *object, const json_t *webhooks
                 pod.role = SHUTDOWN_POD_WEBHOOK;
         return pod;
 }
+
+bool shutdown_pod_has_started(const json_t *object) {
+        const char *phase = json_text(json_object_get(object, "status"), "phase");
+
+        if (!strcmp(phase, "Pending")) /* its init containers may be running */
+                return !strcmp(json_text(kube_condition(object, "PodReadyToStartContainers"), "status"),
+                               "True");
+        return strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0;
+}

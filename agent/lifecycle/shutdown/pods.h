@@ -29,4 +29,7 @@ struct shutdown_pod { /* borrows from the Pod */
 /* Classifies a Pod. `webhooks` has the UIDs of the webhooks' pods as its keys, or is NULL. */
 struct shutdown_pod shutdown_pod_of(const json_t *object, const json_t *webhooks);
 
+/* Tests whether a Pod may have mounted its volumes: it runs, or has at least its sandbox. */
+bool shutdown_pod_has_started(const json_t *object);
+
 #endif

@@ -5,6 +5,8 @@
 #include "agent/lifecycle/shutdown/pods.h"
 #include <errno.h>
 
+enum { PORT_SMB = 445, PORT_NFS = 2049, PORT_ISCSI = 3260 };
+
 void shutdown_providers_done(struct shutdown_providers *p) {
         json_decref(p->webhooks);
         json_decref(p->storage);
@@ -191,6 +193,8 @@ static int read_inline_volumes(const json_t *pods, json_t *servers, struct error
         int r;
 
         json_array_foreach(pods, i, pod) {
+                if (!shutdown_pod_has_started(pod))
+                        continue;
                 json_array_foreach(json_at(pod, "spec", "volumes"), j, volume) {
                         if ((r = shutdown_servers_add(servers, volume, e)) < 0)
                                 return r;
@@ -201,17 +205,36 @@ static int read_inline_volumes(const json_t *pods, json_t *servers, struct error
 
 /* ---- storage systems ---- */
 
-static int add_server_pods(struct shutdown_providers *p, struct kube *k, json_t *servers, struct error *e) {
+static bool has_storage_port(const json_t *service) {
+        const json_t *port;
+        size_t i;
+
+        json_array_foreach(json_at(service, "spec", "ports"), i, port) {
+                const json_int_t number = json_int(port, "port");
+
+                if (number == PORT_NFS || number == PORT_SMB || number == PORT_ISCSI)
+                        return true;
+        }
+        return false;
+}
+
+/* Any tenant can name any Service in a pod, and the kubelet ignores a volume that no container mounts. So
+ * a Service among the `inline_servers` counts only if it could serve a volume. */
+static int add_server_pods(struct shutdown_providers *p, struct kube *k, json_t *servers,
+                           json_t *inline_servers, struct error *e) {
         CLEANUP(jread_decref) json_t *services = NULL;
         const json_t *service;
         size_t i;
         int r;
 
-        if (json_object_size(servers) == 0)
+        if (json_object_size(servers) + json_object_size(inline_servers) == 0)
                 return 0;
         r = kube_list(k, &(struct kube_ref){ "v1", "Service", NULL, NULL }, &services, e);
         json_array_foreach(services, i, service) {
-                if (!shutdown_servers_have(servers, service))
+                const bool serves_inline =
+                        has_storage_port(service) && shutdown_servers_have(inline_servers, service);
+
+                if (!serves_inline && !shutdown_servers_have(servers, service))
                         continue;
                 if ((r = add_endpoints(k, json_object_get(service, "metadata"), p->storage, e)) < 0)
                         return r;
@@ -258,7 +281,7 @@ static int add_driver_pods(struct shutdown_providers *p, const json_t *pods, str
 
 int shutdown_providers_find(struct shutdown_providers *p, struct kube *k, const json_t *pods,
                             struct error *e) {
-        CLEANUP(jread_decref) json_t *servers = json_object();
+        CLEANUP(jread_decref) json_t *servers = json_object(), *inline_servers = json_object();
         int r;
 
         shutdown_providers_done(p);
@@ -267,10 +290,10 @@ int shutdown_providers_find(struct shutdown_providers *p, struct kube *k, const 
             (r = add_webhooks(k, "MutatingWebhookConfiguration", p->webhooks, e)) < 0)
                 return r;
         if ((r = read_persistent_volumes(p, k, servers, e)) < 0 ||
-            (r = read_inline_volumes(pods, servers, e)) < 0)
+            (r = read_inline_volumes(pods, inline_servers, e)) < 0)
                 return r;
         /* The volumes have named the servers and the local claims, which these two need. */
-        if ((r = add_server_pods(p, k, servers, e)) < 0)
+        if ((r = add_server_pods(p, k, servers, inline_servers, e)) < 0)
                 return r;
         return add_driver_pods(p, pods, e);
 }

@@ -19,10 +19,12 @@ struct job {
         struct kube *kube;
         struct waiting deadline;
         struct shutdown_applications applications;
+        json_t *attempted; /* the names of the nodes that this process has tried to taint, as keys */
 };
 
 static void job_done(struct job *j) {
         shutdown_applications_done(&j->applications);
+        json_decref(j->attempted);
         kube_free(j->kube);
 }
 
@@ -121,34 +123,64 @@ static int load_unless_canceled(struct job *j, struct shutdown_record *ret, stru
         return ret->state == SHUTDOWN_STOPPING || ret->state == SHUTDOWN_STOPPED ? 0 : -ECANCELED;
 }
 
+struct tainting {
+        bool has_new; /* a node was tried for the first time */
+        int result;   /* negative if a node may still get pods */
+        struct error failure;
+};
+
+/* Tries every node, whatever happens to the others. */
+static int taint_nodes(struct job *j, const json_t *nodes, struct tainting *ret, struct error *e) {
+        const json_t *object;
+        size_t i;
+
+        json_array_foreach(nodes, i, object) {
+                const struct shutdown_node node = shutdown_node_of(object);
+                const bool is_new = !node.taint && !json_object_get(j->attempted, node.name);
+                int r;
+
+                if (is_new && json_object_set(j->attempted, node.name, json_true()) < 0)
+                        return error_memory(e);
+                ret->has_new |= is_new;
+                r = shutdown_node_taint(j->kube, &node, node.ready ? node.boot : "", e);
+                if (r < 0 && r != -EBUSY && is_new)
+                        clean_line(stderr, "warning: failed to taint node %s: %s", node.name, e->message);
+                if (r == 0 && !node.taint && !is_new)
+                        r = error_file(e, -EBUSY, NULL, "node %s does not keep the taint " SHUTDOWN_TAINT,
+                                       node.name);
+                if (r < 0) {
+                        ret->result = r;
+                        ret->failure = *e;
+                }
+                if (!node.taint && wait_is_over(&j->deadline))
+                        return r < 0 ? r
+                                     : error_set(e, EXIT_FAILED,
+                                                 "the timeout expired while the nodes were being tainted");
+        }
+        return 0;
+}
+
 /* Renews the taints in each round, because a node may fail, restart or join meanwhile. */
 static int stop_applications(struct job *j, struct error *e) {
         CLEANUP(jread_decref) json_t *nodes = NULL;
+        struct tainting tainting = { 0 };
         struct shutdown_record record;
-        const json_t *object;
-        bool new_taint = false;
-        size_t i;
         int r;
 
         if ((r = shutdown_nodes_list(j->kube, &nodes, e)) < 0 ||
-            (r = load_unless_canceled(j, &record, e)) < 0)
+            (r = load_unless_canceled(j, &record, e)) < 0 || (r = taint_nodes(j, nodes, &tainting, e)) < 0)
                 return r;
-        json_array_foreach(nodes, i, object) {
-                const struct shutdown_node node = shutdown_node_of(object);
-
-                if ((r = shutdown_node_taint(j->kube, &node, node.ready ? node.boot : "", e)) < 0)
-                        return r;
-                new_taint |= !node.taint;
-                if (!node.taint && wait_is_over(&j->deadline))
-                        return error_set(e, EXIT_FAILED,
-                                         "the timeout expired while the nodes were being tainted");
-        }
-        /* The scheduler places pods until it has seen the taint, so they are listed a round later. */
-        if (new_taint) {
+        /* The scheduler places pods until it has seen the taint, so they are listed a round later. Each node
+         * causes that delay only once. */
+        if (tainting.has_new) {
                 shutdown_applications_done(&j->applications);
-                return error_file(e, -EBUSY, NULL, "the nodes are tainted, but pods are still running");
-        }
-        return shutdown_applications_step(&j->applications, j->kube, nodes, &j->deadline, e);
+                r = error_file(e, -EBUSY, NULL, "the nodes are tainted, but pods are still running");
+        } else
+                r = shutdown_applications_step(&j->applications, j->kube, nodes, &j->deadline, e);
+        if (tainting.result == 0 || r == SHUTDOWN_STEP_WAITING)
+                return r;
+        *e = tainting.failure;
+        return tainting.result;
 }
 
 /* A step under the lock has a journal, and survives a power loss. So the wait is only a precaution. */
@@ -193,14 +225,18 @@ static int run_steps(struct job *j, const struct config *c, struct error *e) {
                 return r;
         shutdown_warn_about_rollout(c);
         puts("Paused automatic maintenance. Stopping the applications.");
-        if ((r = repeat(j, stop_applications, e)) < 0)
+        r = repeat(j, stop_applications, e);
+        if (r != -ECANCELED)
+                shutdown_applications_report(&j->applications);
+        if (r < 0)
                 return r;
         await_lock(j);
         return repeat(j, complete, e);
 }
 
 int shutdown_stop(const struct config *c, uint64_t timeout_us, struct error *e) {
-        CLEANUP(job_done) struct job j = { .deadline = wait_begin(timeout_us, POLL_MS) };
+        CLEANUP(job_done)
+        struct job j = { .deadline = wait_begin(timeout_us, POLL_MS), .attempted = json_object() };
         /* First, so that the snapshot has the running cluster. */
         const bool saved = save_snapshot_within(c, timeout_us / 4);
         struct error why;

@@ -65,13 +65,14 @@ int shutdown_pod_delete(struct shutdown_writer *w, const struct shutdown_pod *po
 
 /* ---- tolerations ---- */
 
+/* Needs no resourceVersion, with which a pod that keeps changing would always conflict: the API server
+ * rejects a list that lacks one of the pod's tolerations. */
 static int write_tolerations(struct shutdown_writer *w, const struct shutdown_pod *pod, json_t *tolerations,
                              const char *saved) {
         CLEANUP(jread_decref) json_t *patch = NULL;
 
-        patch = json_pack("{s:{s:O, s:{s:s?}}, s:{s:O?}}", "metadata", "resourceVersion",
-                          json_at(pod->object, "metadata", "resourceVersion"), "annotations", SAVED_LIMITS,
-                          saved, "spec", "tolerations", tolerations);
+        patch = json_pack("{s:{s:s, s:{s:s?}}, s:{s:O?}}", "metadata", "uid", pod->uid, "annotations",
+                          SAVED_LIMITS, saved, "spec", "tolerations", tolerations);
         return write_pod(w, pod, PATCH, patch);
 }
 

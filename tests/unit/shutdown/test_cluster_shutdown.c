@@ -95,6 +95,7 @@ static void test_an_ordered_set_loses_only_a_pod_that_will_be_replaced(void **st
 
                         if (c != 'm')
                                 v[n++] = (struct shutdown_pod){ .object = owned,
+                                                                .ref.namespace = "",
                                                                 .ref.name = names[j],
                                                                 .node = c == 'p' ? "" : "a",
                                                                 .role = idle ? SHUTDOWN_POD_IDLE
@@ -109,6 +110,29 @@ static void test_an_ordered_set_loses_only_a_pod_that_will_be_replaced(void **st
                         decisions[j] = decision(&v[j]);
                 assert_string_equal(decisions, cases[i].decisions);
         }
+}
+
+static void test_a_pod_of_another_namespace_is_not_a_member(void **state) {
+        CLEANUP(jread_decref)
+        json_t *owned = json_pack("{s:{s:[{s:s}]}}", "metadata", "ownerReferences", "uid", "u");
+        CLEANUP(jread_decref)
+        json_t *set = json_pack("{s:{s:s, s:s}, s:{s:i}}", "metadata", "namespace", "shop", "uid", "u",
+                                "spec", "replicas", 2);
+        struct shutdown_pod v[] = {
+                { .object = owned, .ref = { .namespace = "other", .name = "a-1" }, .node = "a" },
+                { .object = owned,
+                  .ref = { .namespace = "shop", .name = "a-0" },
+                  .node = "a",
+                  .ready = true },
+                { .object = owned,
+                  .ref = { .namespace = "shop", .name = "a-1" },
+                  .node = "a",
+                  .ready = true },
+        };
+
+        (void)state;
+        shutdown_order_set((struct shutdown_pods){ v, ARRAY_SIZE(v) }, set, true);
+        assert_int_equal(decision(&v[2]), 'x');
 }
 
 static json_t *make_client(const char *claim) {
@@ -138,6 +162,38 @@ static void test_possible_storage_outlives_its_clients(void **state) {
         assert_int_equal(beside_client(remote, "stays", NULL, 0), 'x');
         assert_int_equal(beside_client(remote, NULL, local, 1), 'x');
         assert_int_equal(beside_client(local, "stays", NULL, 1), 'x');
+}
+
+static void test_a_pod_is_a_client_only_after_it_has_started(void **state) {
+        CLEANUP(jread_decref) json_t *client = make_client("remote");
+
+        (void)state;
+        json_object_set_new(client, "status", json_pack("{s:s}", "phase", "Pending"));
+        assert_int_equal(beside_client(client, "stays", NULL, 1), 'x');
+        json_object_set_new(json_object_get(client, "status"), "conditions",
+                            json_pack("[{s:s, s:s}]", "type", "PodReadyToStartContainers", "status", "True"));
+        assert_int_equal(beside_client(client, "stays", NULL, 1), 'e');
+}
+
+static void test_only_a_valid_boot_id_becomes_the_value_of_a_taint(void **state) {
+        static const struct {
+                const char *id;
+                bool valid;
+        } cases[] = {
+                { "0f8f3c1e-52c1-4a0b-9d4e-7b1d6f0a2c55", true },
+                { "not a boot ID", false },
+                { "-a", false },
+                { "a.", false },
+                { "0123456789012345678901234567890123456789012345678901234567890123", false },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(jread_decref)
+                json_t *node = json_pack("{s:{s:{s:s}}}", "status", "nodeInfo", "bootID", cases[i].id);
+
+                assert_string_equal(shutdown_node_of(node).boot, cases[i].valid ? cases[i].id : "");
+        }
 }
 
 static void test_a_file_server_is_found_under_each_name_of_its_service(void **state) {
@@ -283,7 +339,10 @@ int main(void) {
                 cmocka_unit_test(test_only_applications_that_return_are_stopped),
                 cmocka_unit_test(test_pods_stop_by_priority_and_daemon_sets_last),
                 cmocka_unit_test(test_an_ordered_set_loses_only_a_pod_that_will_be_replaced),
+                cmocka_unit_test(test_a_pod_of_another_namespace_is_not_a_member),
                 cmocka_unit_test(test_possible_storage_outlives_its_clients),
+                cmocka_unit_test(test_a_pod_is_a_client_only_after_it_has_started),
+                cmocka_unit_test(test_only_a_valid_boot_id_becomes_the_value_of_a_taint),
                 cmocka_unit_test(test_a_file_server_is_found_under_each_name_of_its_service),
                 cmocka_unit_test(test_the_workers_have_a_wait_of_their_own),
                 cmocka_unit_test(test_a_node_has_returned_when_it_is_ready_with_a_new_boot_id),

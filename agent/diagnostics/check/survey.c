@@ -157,6 +157,16 @@ void check_read_mirror_pods(struct check_survey *s, const json_t *pods) {
         }
 }
 
+/* A tenant can pull an image of any name onto a node, so only the repository makes one trustworthy. */
+static bool is_trusted_pause(const char *name, const char *preferred) {
+        static const char upstream[] = "registry.k8s.io/pause:", suffix[] = "/pause:";
+        const char *own = strstr(preferred, suffix);
+
+        if (!strncmp(name, upstream, strlen(upstream)))
+                return true;
+        return own && !strncmp(name, preferred, (size_t)(own - preferred) + strlen(suffix));
+}
+
 const char *check_pause_image(const json_t *node, const char *preferred) {
         const char *found = preferred;
         const json_t *image, *name;
@@ -168,7 +178,7 @@ const char *check_pause_image(const json_t *node, const char *preferred) {
 
                         if (text && !strcmp(text, preferred))
                                 return preferred;
-                        if (text && strstr(text, "/pause:"))
+                        if (text && is_trusted_pause(text, preferred))
                                 found = text;
                 }
         }

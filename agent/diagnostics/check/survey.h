@@ -74,7 +74,8 @@ int check_choose_nodes(struct check_survey *s, const json_t *nodes, const char *
                        struct error *e);
 /* Takes each master's address from the control plane's mirror pods, because it may not be the kubelet's. */
 void check_read_mirror_pods(struct check_survey *s, const json_t *pods);
-/* Returns a pause image that the Node reports, or `preferred`. A Node lists only its 50 largest images. */
+/* Returns `preferred`, or a pause image that the Node reports instead, from the same repository or from
+ * registry.k8s.io. A Node lists only its 50 largest images. */
 const char *check_pause_image(const json_t *node, const char *preferred);
 /* Reads an array of strings, or of objects with the key "ip". */
 struct check_addresses check_read_addresses(const json_t *array);

@@ -288,6 +288,29 @@ static void test_fsync_histogram(void **state) {
         assert_int_equal(check_fsync_reading("", "404 page not found").outcome, CHECK_UNTESTED);
 }
 
+static void test_only_a_trusted_pause_image_replaces_the_default(void **state) {
+        static const char preferred[] = "mirror.lan:5000/k8s/pause:3.10";
+        static const struct {
+                const char *name;
+                bool used;
+        } cases[] = {
+                { "mirror.lan:5000/k8s/pause:3.9", true },
+                { "registry.k8s.io/pause:3.6", true },
+                { "mirror.lan:5000/team/pause:3.10", false },
+                { "mirror.lan:5000/k8s/team/pause:3.10", false },
+                { "registry.example/registry.k8s.io/pause:3.6", false },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(jread_decref)
+                json_t *node = json_pack("{s:{s:[{s:[s]}]}}", "status", "images", "names", cases[i].name);
+
+                assert_string_equal(check_pause_image(node, preferred),
+                                    cases[i].used ? cases[i].name : preferred);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_measured_tests_pass),
@@ -299,6 +322,7 @@ int main(void) {
                 cmocka_unit_test(test_master_without_default_route),
                 cmocka_unit_test(test_largest_message_fits),
                 cmocka_unit_test(test_pod_states),
+                cmocka_unit_test(test_only_a_trusted_pause_image_replaces_the_default),
                 cmocka_unit_test(test_advertised_address),
                 cmocka_unit_test(test_fsync_histogram),
         };

@@ -36,14 +36,14 @@ exec 3<>"$dir/pipe"
 saver=$!
 wait_for 60 sends yes
 expect "etcd's metrics show a snapshot in progress" '^yes$'
-out=$(flock --nonblock --exclusive "$data" echo free || echo held)
+out=$(flock --nonblock --exclusive "$data/member" echo free || echo held)
 expect "the snapshot holds the lock that a defragmentation needs" '^held$'
 exec 3>&-
 wait $saver
 wait_for 60 sends no
 expect "an aborted snapshot no longer counts" '^no$'
 
-flock --exclusive "$data" cat "$dir/pipe" &
+flock --exclusive "$data/member" cat "$dir/pipe" &
 exec 3>"$dir/pipe" # returns when cat runs, that is, with the lock held
 "$triarch" snapshot save "$dir/late" --root "$root" >/dev/null 3>&- &
 saver=$!

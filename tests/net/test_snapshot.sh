@@ -3,7 +3,7 @@
 # a killed run, a cut or altered file and a wrong key do.
 # Level: ci, untimed
 . "$(dirname "$0")/fixture.sh"
-needs etcd etcdctl zstd
+needs etcd etcdctl zstd flock
 isolate "$@"
 root=$dir/m etcd_pki=$dir/m/etc/kubernetes/pki/etcd state=$dir/m/var/lib/triarch/snapshots
 snapshot() { run "$triarch" snapshot "$@"; }
@@ -20,6 +20,12 @@ await_etcd
 etcd_ctl put /registry/a one >/dev/null
 head -c 1000000 /dev/urandom >"$dir/large"
 for i in {1..24}; do etcd_ctl put /registry/large$i <"$dir/large" >/dev/null; done
+
+# Every account can open and lock the data directory if it is a mount point with the default mode.
+run flock --exclusive "$root/var/lib/etcd" timeout 120 "$triarch" snapshot save "$dir/locked" --root "$root"
+exits "a lock on etcd's data directory does not block a snapshot" 0
+is "only etcd's user can open the directory that triarch locks" "$(stat -c %a "$root/var/lib/etcd/member")" 700
+rm -f "$dir/locked"
 
 snapshot save "$dir/a" --root "$root"
 exits "saved" 0

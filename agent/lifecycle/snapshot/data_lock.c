@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 
-/* Locks etcd's data directory, which etcd itself does not lock, so that no lock file has to be written. */
+/* Locks a directory that etcd itself does not lock, so that no lock file has to be written. etcd creates it
+ * with mode 0700, whereas the data directory may be a mount point that every account can open and lock. */
 int snapshot_data_lock(const char *root, const struct config *c, int how) {
         char path[PATH_MAX];
-        int fd, r = c->etcd_external.endpoints.n ? -ENOENT : root_path(path, root, c->etcd_data_dir);
+        int fd, r = c->etcd_external.endpoints.n ? -ENOENT
+                                                 : root_path_below(path, root, c->etcd_data_dir, "member");
 
         if (r < 0)
                 return r;

@@ -1,4 +1,5 @@
 #include "agent/failover/status/control.h"
+#include "agent/base/common/monotonic.h"
 #include "agent/failover/status/control_listen.h"
 #include <errno.h>
 #include <jansson.h>
@@ -14,7 +15,9 @@ enum {
         CONNECTION_TIMEOUT_S = 3,
         ACCURACY_US = 1000,
         REMOTE_PER_ADDRESS = 8, /* connections */
-        REMOTE_PAUSE_US = 20000,
+        CPU_DIVISOR = 20,       /* a TCP server gets one part in this many of a CPU */
+        BURST_US = 2000000,     /* it can save up its share for this long */
+        PAUSE_MIN_US = 20000,
 };
 
 struct control {
@@ -23,8 +26,9 @@ struct control {
         const struct control_route *routes;
         void *userdata;
         bool check_host, remote;
-        int listening; /* owned by `server` */
-        char *path;    /* of the Unix socket, for its removal */
+        int64_t paid_until_us; /* when its share covers the CPU time that it has used; CLOCK_MONOTONIC */
+        int listening;         /* owned by `server` */
+        char *path;            /* of the Unix socket, for its removal */
         struct control_ticket *tickets;
 };
 
@@ -238,56 +242,60 @@ static unsigned connections(struct control *c) {
         return info ? info->num_connections : 0;
 }
 
-/* Runs one iteration of the server, then sets the timer to its next timeout. At the connection limit,
- * libmicrohttpd removes the listening socket from its epoll set, and only adds it back at the start of an
- * iteration. An iteration that closed connections must therefore be followed by another one, or the server
- * would never listen again. */
+static int64_t cpu_us(void) {
+        struct timespec t;
+
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+        return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
+}
+
+/* Accounts for CPU time, and tells whether the server has exceeded its share. The loop has real-time
+ * priority, so a flood of requests must not keep it busy. The Unix socket has no limit, because its mode
+ * restricts it. */
+static bool charge(struct control *c, int64_t used_us) {
+        const int64_t now_us = monotonic_us();
+
+        if (c->paid_until_us < now_us - BURST_US)
+                c->paid_until_us = now_us - BURST_US;
+        c->paid_until_us += used_us * CPU_DIVISOR;
+        return !c->path && c->paid_until_us > now_us;
+}
+
+/* Runs one iteration of the server, then sets the timer to its next timeout, or to the end of a pause. At the
+ * connection limit, libmicrohttpd removes the listening socket from its epoll set, and only adds it back at
+ * the start of an iteration. An iteration that closed connections must therefore be followed by another one,
+ * or the server would never listen again. */
 static void run(struct control *c) {
+        const int64_t begun_us = cpu_us();
         MHD_UNSIGNED_LONG_LONG ms = 0;
         unsigned before = connections(c);
+        bool pauses, has_timeout;
 
         MHD_run(c->server);
         if (connections(c) < before)
                 MHD_run(c->server);
-        if (MHD_get_timeout(c->server, &ms) != MHD_YES) {
-                sd_event_source_set_enabled(c->timer, SD_EVENT_OFF);
-                return;
-        }
-        sd_event_source_set_time_relative(c->timer, ms * 1000);
-        sd_event_source_set_enabled(c->timer, SD_EVENT_ONESHOT);
-}
-
-/* The loop has real-time priority, so a flood of requests from the network must not keep it busy. After each
- * iteration, the server ignores its sockets until the timer fires. */
-static void pause_remote(struct control *c) {
-        sd_event_source_set_enabled(c->io, SD_EVENT_OFF);
-        sd_event_source_set_time_relative(c->timer, REMOTE_PAUSE_US);
-        sd_event_source_set_enabled(c->timer, SD_EVENT_ONESHOT);
+        pauses = charge(c, cpu_us() - begun_us);
+        has_timeout = MHD_get_timeout(c->server, &ms) == MHD_YES;
+        if (pauses)
+                sd_event_source_set_time(c->timer, (uint64_t)c->paid_until_us + PAUSE_MIN_US);
+        else
+                sd_event_source_set_time_relative(c->timer, ms * 1000);
+        sd_event_source_set_enabled(c->timer, pauses || has_timeout ? SD_EVENT_ONESHOT : SD_EVENT_OFF);
+        sd_event_source_set_enabled(c->io, pauses ? SD_EVENT_OFF : SD_EVENT_ON);
 }
 
 static int on_io(sd_event_source *s, int fd, uint32_t events, void *userdata) {
-        struct control *c = userdata;
-
         (void)s;
         (void)fd;
         (void)events;
-        run(c);
-        if (c->remote)
-                pause_remote(c);
+        run(userdata);
         return 0;
 }
 
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
-        struct control *c = userdata;
-        MHD_UNSIGNED_LONG_LONG ms;
-
         (void)s;
         (void)usec;
-        run(c);
-        if (c->remote && MHD_get_timeout(c->server, &ms) == MHD_YES && ms == 0) /* more work is ready */
-                pause_remote(c);
-        else if (c->remote)
-                sd_event_source_set_enabled(c->io, SD_EVENT_ON);
+        run(userdata);
         return 0;
 }
 

@@ -1,7 +1,7 @@
 /* An HTTP server on the event loop, for the control socket and the TCP port. It runs libmicrohttpd
  * without a thread, with its epoll descriptor as one low-priority event source. The number of connections,
- * their memory and their idle time are limited, so that a stuck client cannot affect others. Every GET
- * route also supports HEAD. */
+ * their memory and their idle time are limited, so that a stuck client cannot affect others. Each TCP
+ * server also has a bounded share of the loop's time. Every GET route also supports HEAD. */
 #ifndef AGENT_STATUS_CONTROL_H
 #define AGENT_STATUS_CONTROL_H
 
@@ -41,8 +41,8 @@ int control_new_unix(sd_event *loop, const char *path, const struct control_rout
 int control_new_loopback(sd_event *loop, uint16_t port, const struct control_route *routes, void *userdata,
                          struct control **ret);
 /* Listens on the port of a loopback server, on all other addresses: AF_INET for IPv4, AF_INET6 for IPv4 and
- * IPv6. Other machines may connect, so this server has its own connection limits and a bounded share of the
- * loop's time. Routes that need root are not available. */
+ * IPv6. Other machines may connect, so this server has its own limits.
+ * Routes that need root are not available. */
 int control_new_remote(const struct control *loopback, int family, const struct control_route *routes,
                        struct control **ret);
 /* Returns the value of an argument in the request's URL, or NULL. Borrowed. */

@@ -109,6 +109,8 @@ static void report_write(struct run *x, const struct kube_ref *ref, const struct
 
         if (result->outcome == WRITE_SKIPPED)
                 print_change("left", ref, " unchanged, because this hook is only for the installation");
+        else if (result->outcome == WRITE_OMITTED)
+                print_change("skipped", ref, ", because a rollback does not run this hook");
         else if (result->outcome != WRITE_UNCHANGED)
                 note_change(x, verbs[result->outcome], ref);
         if (*result->remarks.conflicts)
@@ -126,7 +128,8 @@ static int apply_one(struct run *x, const struct manifest *m, struct error *e) {
         if (item->state == INVENTORY_APPLIED)
                 return 0;
         do
-                r = manifest_write(&x->api, m, false, &result, &why);
+                r = manifest_write(&x->api, m, (struct write_options){ .undo = x->mode == MANIFESTS_UNDO },
+                                   &result, &why);
         while (r < 0 && should_retry(x, m, r, &why, &tries));
         if (r < 0) {
                 set_state(item, INVENTORY_FAILED, &why);

@@ -9,7 +9,8 @@
 
 enum manifests_mode {
         MANIFESTS_CHANGES,
-        MANIFESTS_UNDO,  /* also bypasses an unreachable webhook of the manifests, to restore its pods */
+        MANIFESTS_UNDO,  /* runs no hooks, and bypasses an unreachable webhook of the manifests to restore its
+                            pods */
         MANIFESTS_ALL,   /* also applies the unchanged objects */
         MANIFESTS_PRUNE, /* applies all, also prunes protected objects, and prunes after a rejected object */
 };

@@ -19,7 +19,7 @@ enum { CONFLICTS_MAX = 5, DELETED_S = 10, POLL_MS = 250 };
 struct write {
         struct kube_any *api;
         const struct manifest *m;
-        bool dry_run;
+        bool dry_run, undo;
         struct write_result *result;
 };
 
@@ -251,6 +251,19 @@ static bool may_run_again(const json_t *hook) {
                strstr(manifest_annotation(hook, "helm.sh/hook-delete-policy"), "before-hook-creation");
 }
 
+/* Like `helm rollback`, an undo does not run the older version's hooks against the newer version's data. */
+static bool is_omitted(const struct write *w) {
+        return w->undo && is_hook(w->m) &&
+               !strstr(manifest_annotation(w->m->object, "helm.sh/hook"), "rollback");
+}
+
+static int create_unless_omitted(const struct write *w, struct error *e) {
+        if (!is_omitted(w))
+                return create(w, e);
+        w->result->outcome = WRITE_OMITTED;
+        return 0;
+}
+
 static bool may_replace(const struct manifest *m, const json_t *live) {
         return is_hook(m) && (manifest_is_ours(live) || *manifest_annotation(live, "helm.sh/hook"));
 }
@@ -280,14 +293,19 @@ static int replace(const struct write *w, const json_t *live, struct error *e) {
 
         if (r < 0)
                 return r;
-        w->result->outcome = may_run_again(w->m->object) ? WRITE_REPLACED : WRITE_SKIPPED;
-        if (w->dry_run || w->result->outcome == WRITE_SKIPPED)
+        if (!may_run_again(w->m->object)) {
+                w->result->outcome = WRITE_SKIPPED;
                 return 0;
+        }
+        w->result->outcome = is_omitted(w) ? WRITE_OMITTED : WRITE_REPLACED;
+        if (w->dry_run)
+                return 0;
+        /* Also in an undo, so that the newer hook runs again with its version. */
         r = kube_any_delete(w->api, &w->m->ref, manifest_metadata(live, "uid"), e);
         while (r == 0 && wait_more(&deleted))
                 r = kube_any_get(w->api, &w->m->ref, NULL, e);
         if (r == -ENOENT)
-                return create(w, e);
+                return create_unless_omitted(w, e);
         return r < 0 ? r : still_deleting(w->m, e);
 }
 
@@ -344,7 +362,7 @@ static int attempt(const struct write *w, struct error *e) {
         *w->result = (struct write_result){ .outcome = live ? WRITE_UNCHANGED : WRITE_CREATED,
                                             .existed = live != NULL };
         if (r < 0)
-                return r == -ENOENT ? create(w, e) : r;
+                return r == -ENOENT ? create_unless_omitted(w, e) : r;
         if (*manifest_metadata(live, "deletionTimestamp")) /* the apply would succeed, and then vanish */
                 return still_deleting(w->m, e);
         r = update(w, live, e);
@@ -361,9 +379,9 @@ static void classify_failure(const struct error *e, struct write_result *result)
                 result->inexact = false;
 }
 
-int manifest_write(struct kube_any *api, const struct manifest *m, bool dry_run, struct write_result *ret,
-                   struct error *e) {
-        const struct write w = { api, m, dry_run, ret };
+int manifest_write(struct kube_any *api, const struct manifest *m, struct write_options options,
+                   struct write_result *ret, struct error *e) {
+        const struct write w = { api, m, options.dry_run, options.undo, ret };
         int r = -EBUSY;
 
         for (unsigned i = 0; r == -EBUSY && i < CONFLICTS_MAX; i++)

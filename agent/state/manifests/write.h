@@ -10,6 +10,11 @@ enum write_outcome {
         WRITE_UPDATED,
         WRITE_REPLACED, /* a Helm hook that cannot be changed in place */
         WRITE_SKIPPED,  /* such a hook that is only for the installation */
+        WRITE_OMITTED,  /* a hook that an undo does not run */
+};
+struct write_options {
+        bool dry_run;
+        bool undo; /* the object is that of an earlier generation */
 };
 struct write_result {
         enum write_outcome outcome; /* only after a success */
@@ -21,7 +26,7 @@ struct write_result {
 
 /* Applies the object. Returns 0, or a negative errno as in agent/base/clients/kube_any.h with the file and
  * line in *e. *ret is set in every case. Neither has a value of a Secret. */
-int manifest_write(struct kube_any *api, const struct manifest *m, bool dry_run, struct write_result *ret,
-                   struct error *e);
+int manifest_write(struct kube_any *api, const struct manifest *m, struct write_options options,
+                   struct write_result *ret, struct error *e);
 
 #endif

@@ -143,7 +143,8 @@ static void try_object(struct dry_run *x, const struct manifest *m) {
         const bool rollback = p->undoes || p->kind == RECORD_DOWNGRADE;
         struct write_result result;
         struct error e;
-        int r = manifest_write(&x->api, m, true, &result, &e);
+        int r = manifest_write(&x->api, m, (struct write_options){ .dry_run = true, .undo = rollback },
+                               &result, &e);
 
         if (r < 0) {
                 const bool may_pass = result.inexact || cause_changes(x, m, &result, &e);
@@ -159,6 +160,8 @@ static void try_object(struct dry_run *x, const struct manifest *m) {
                 warn(x, m, "this hook is replaced, and runs again", "");
         if (result.outcome == WRITE_SKIPPED)
                 warn(x, m, "this hook stays unchanged, because it is only for the installation", "");
+        if (result.outcome == WRITE_OMITTED)
+                warn(x, m, "a rollback does not run this hook", "");
         if (*result.remarks.conflicts)
                 warn(x, m, "the change also overwrites ", result.remarks.conflicts);
         if (*result.remarks.warnings)

@@ -1,5 +1,6 @@
 #include "agent/cli/change/content.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/util/text.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/lifecycle/node/report.h"
 #include "agent/machine/images/edit.h"
@@ -8,6 +9,9 @@
 
 /* A worker without a watch asks for the list about once a minute. */
 enum { SILENT_S = 150, POLL_MS = 1000, LOCK_WAIT_S = 600 };
+/* How long the next node may take. The rate is for the size on disk, which is 2 to 4 times the download. */
+enum { PATIENCE_S = 300, SLOWEST_BYTES_PER_S = 2 << 20 };
+enum { NAMED_NODES = 3 };
 
 int stdout_divert(bool json) {
         int saved = json ? dup(STDOUT_FILENO) : -1;
@@ -89,18 +93,47 @@ static bool is_awaited(const struct image_progress *p, double seconds) {
                (p->report.state != IMAGES_UNKNOWN || seconds < SILENT_S);
 }
 
-/* Returns false if no node is awaited. */
-static bool describe_wait(const struct image_progresses *all, double seconds, char out[160]) {
-        size_t count[IMAGES_STATES] = { 0 }, awaited = 0;
+struct image_wait image_wait_begin(const struct image_list *list) {
+        struct image_wait w = { .patience_s = PATIENCE_S };
 
-        for (size_t i = 0; i < all->n; i++)
-                if (is_awaited(&all->v[i], seconds)) {
-                        count[all->v[i].report.state]++;
-                        awaited++;
-                }
-        snprintf(out, 160, "for %zu of %zu nodes: %zu copying, %zu loading, %zu not started", awaited, all->n,
-                 count[IMAGES_COPYING], count[IMAGES_LOADING], count[IMAGES_UNKNOWN]);
-        return awaited;
+        for (size_t i = 0; i < list->n; i++)
+                w.patience_s += (double)list->v[i].disk_size / SLOWEST_BYTES_PER_S;
+        return w;
+}
+
+static void describe_wait(struct image_wait *w, const struct image_progresses *all, double seconds,
+                          size_t awaited) {
+        size_t named = 0;
+
+        snprintf(w->what, sizeof w->what, "for %zu of %zu nodes", awaited, all->n);
+        for (const struct image_progress *p = all->v; p < all->v + all->n && named < NAMED_NODES; p++)
+                if (is_awaited(p, seconds))
+                        text_append(w->what, sizeof w->what, "%s %.63s (%s)", named++ ? "," : ":", p->name,
+                                    image_state_word(p->report.state));
+        if (awaited > named)
+                text_append(w->what, sizeof w->what, " and %zu more", awaited - named);
+}
+
+bool image_wait_continues(struct image_wait *w, const struct image_progresses *all, double seconds) {
+        size_t awaited = 0, done = 0;
+
+        for (size_t i = 0; i < all->n; i++) {
+                awaited += is_awaited(&all->v[i], seconds);
+                done += is_done(&all->v[i]);
+        }
+        /* The nodes share the masters' bandwidth, so the time counts from the last completion. */
+        if (done > w->most_done) {
+                w->most_done = done;
+                w->completed_s = seconds;
+        }
+        describe_wait(w, all, seconds, awaited);
+        return awaited > 0 && seconds < w->completed_s + w->patience_s;
+}
+
+static const char *why_unfinished(const struct image_progress *p) {
+        return p->report.state == IMAGES_UNKNOWN
+                       ? "it has not responded. Check that it has this release of triarch"
+                       : "it has not finished, and continues in the background";
 }
 
 static int conclude(const struct image_progresses *all, bool strict, struct error *e) {
@@ -112,10 +145,7 @@ static int conclude(const struct image_progresses *all, bool strict, struct erro
                 ready += p->report.state == IMAGES_READY;
                 failed += p->report.state == IMAGES_FAILED || (strict && !is_done(p) && !p->offline);
                 if (p->report.state != IMAGES_READY)
-                        progress_print(
-                                "[images] %s (%s): %s", p->name, word,
-                                *why ? why
-                                     : "it has not responded. Check that it has this release of triarch");
+                        progress_print("[images] %s (%s): %s", p->name, word, *why ? why : why_unfinished(p));
         }
         progress_print("[images] %zu of %zu nodes have all images", ready, all->n);
         return failed ? error_set(e, EXIT_FAILED,
@@ -138,7 +168,7 @@ int content_await_images(const struct session *s, struct kube *k, const struct i
         CLEANUP(image_progresses_done) struct image_progresses all = { 0 };
         struct waiting w = wait_begin(UINT32_MAX * UINT64_C(1000), POLL_MS);
         struct progress progress = { .phase = "images" };
-        char what[160];
+        struct image_wait nodes = image_wait_begin(list);
         int r = content_announce(s, list, e);
 
         kube_limits(k, 0, KUBE_PATIENCE_MS);
@@ -147,9 +177,9 @@ int content_await_images(const struct session *s, struct kube *k, const struct i
 
                 if ((r = image_list_load(k, &now, e)) < 0 ||
                     (r = image_progresses_read(k, &now, &all, e)) < 0 ||
-                    !describe_wait(&all, wait_seconds(&w), what))
+                    !image_wait_continues(&nodes, &all, wait_seconds(&w)))
                         break;
-                progress_update(&progress, &w, what, NULL);
+                progress_update(&progress, &w, nodes.what, NULL);
                 wait_pause(poll_pause_ms(wait_seconds(&w), all.n));
         }
         progress_clear();

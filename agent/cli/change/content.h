@@ -31,8 +31,19 @@ int image_progresses_read(struct kube *k, const struct image_list *list, struct 
                           struct error *e);
 /* Returns the state of a node for the operator, and its explanation, which may be "". */
 const char *image_progress_word(const struct image_progress *p, const char **ret_why);
-/* Waits until each node that is ready has the images. Fails if one reports a failure. With `strict`, also
- * fails if one does not take part. */
+
+/* The time limit of a wait for the nodes. Times count from the beginning of the wait. */
+struct image_wait {
+        double patience_s;  /* for the next node to finish */
+        double completed_s; /* when `most_done` last grew */
+        size_t most_done;
+        char what[320]; /* names the awaited nodes, for progress_update() */
+};
+struct image_wait image_wait_begin(const struct image_list *list);
+/* Decides whether to keep waiting, and updates `what`. Pure. */
+bool image_wait_continues(struct image_wait *w, const struct image_progresses *all, double seconds);
+/* Waits until each node that is ready has the images, or the time limit expires. Fails if one reports a
+ * failure. With `strict`, also fails if one does not take part or does not finish. */
 int content_await_images(const struct session *s, struct kube *k, const struct image_list *list, bool strict,
                          struct error *e);
 

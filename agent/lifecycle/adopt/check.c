@@ -4,6 +4,7 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/text.h"
+#include "agent/lifecycle/adopt/listen.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "vrrp/link/address.h"
 #include <errno.h>
@@ -171,6 +172,37 @@ static void check_networks(struct adopt *a) {
         freeifaddrs(all);
 }
 
+/* Silence is not an error, because no other router may be running. */
+static void check_advertisements(struct adopt *a) {
+        static const char name[] = "Keepalived-Advertisement";
+
+        if (*a->root || a->found.rerun)
+                return;
+        for (size_t i = 0; i < a->keepalived->n_instances; i++) {
+                const struct keepalived_instance *k = &a->keepalived->instances[i];
+                struct adopt_advertisement seen;
+                int r = adopt_listen(k, &seen);
+
+                if (r < 0)
+                        preflight_add(&a->found, PREFLIGHT_WARNING, name,
+                                      "%s: failed to listen for advertisements on \"%s\": %s", k->name,
+                                      k->interface, strerror(-r));
+                else if (seen.verdict != VRRP_ACCEPT)
+                        preflight_add(&a->found, PREFLIGHT_ERROR, name,
+                                      "%s:%u: triarch would drop the advertisements of %s for VRID %u (%s), "
+                                      "so the VIP would get two holders. "
+                                      "Make sure that all routers run with this file's settings, and that "
+                                      "the password has only letters and digits",
+                                      k->file, k->line, vrrp_ip_text(&seen.sender).v, k->vrid,
+                                      vrrp_wire_reject_text(seen.verdict));
+                else if (vrrp_ip_none(&seen.sender))
+                        clean_line(stdout,
+                                   "[keepalived] %s: no router advertises VRID %u on %s, so its settings are "
+                                   "not verified",
+                                   k->name, k->vrid, k->interface);
+        }
+}
+
 /* Checks the static pods. With --root nothing is running, so only the manifests are checked. */
 static void check_pods(struct adopt *a) {
         const struct adopt_pods *p = &a->pods;
@@ -263,6 +295,7 @@ int adopt_check(struct adopt *a, struct error *e) {
         a->found.rerun = adopt_state_load(a->root, &unused, e) == 0;
         check_notes(a);
         check_networks(a);
+        check_advertisements(a);
         check_host(a);
         if ((r = check_files(a, e)) < 0 || (r = adopt_check_pki(a, e)) < 0)
                 return r;

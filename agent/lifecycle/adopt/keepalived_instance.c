@@ -250,6 +250,8 @@ const struct keepalived_keyword keepalived_words[] = {
         { "mcast_src_ip", TAKEN, NULL, take_source },
         { "unicast_peer", TAKEN, NULL, take_peers },
         { "authentication", TAKEN, NULL, keepalived_take_authentication },
+        { "auth_hmac", REFUSED,
+          "triarch does not support this authentication. Remove the block. " KEEPALIVED_SAFE_CHANGE, NULL },
         { "virtual_ipaddress", TAKEN, NULL, keepalived_take_addresses },
         { "track_script", LATER, NULL, NULL },
         { "track_interface", LATER, NULL, NULL },

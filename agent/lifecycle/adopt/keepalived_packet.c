@@ -45,6 +45,17 @@ static void take_password(struct keepalived_parsing *p) {
                                             k->name);
 }
 
+/* Tests for a backslash before a comment character, which keepalived's versions read differently. The word
+ * ends at that character unless it is quoted. */
+static bool has_escape(const char *password) {
+        const size_t used = strnlen(password, sizeof(struct vrrp_password));
+
+        for (size_t i = 0; i < used; i++)
+                if (password[i] == '\\' && (!password[i + 1] || strchr("#!", password[i + 1])))
+                        return true;
+        return false;
+}
+
 static void finish_authentication(struct keepalived_parsing *p) {
         const char *why = why_unauthenticated(p);
 
@@ -55,6 +66,10 @@ static void finish_authentication(struct keepalived_parsing *p) {
                 keepalived_add_note(
                         p, p->authentication, "Authentication",
                         "auth_type AH is not supported. Change it to PASS. " KEEPALIVED_SAFE_CHANGE);
+        else if (has_escape(p->auth_pass))
+                keepalived_add_note(p, p->authentication, "Authentication",
+                                    "auth_pass has a backslash whose meaning depends on keepalived's "
+                                    "version. Choose a password without one. " KEEPALIVED_SAFE_CHANGE);
         else
                 take_password(p);
 }

@@ -120,6 +120,11 @@ static void what_cannot_be_left_is_refused(void **state) {
         expect_refusal(MINIMAL " vmac_xmit_base\n use_vmac\n}", 5, "vmac_xmit_base");
         expect_refusal(MINIMAL " old_unicast_checksum\n version 3\n unicast_peer { 10.0.0.2 }\n}", 5,
                        "old_unicast_checksum");
+        expect_refusal(MINIMAL " authentication { auth_type PASS\n auth_pass K8s\\#pw\n }\n}", 5,
+                       "Authentication");
+        expect_refusal(MINIMAL " authentication { auth_type PASS\n auth_pass \"a\\!b\"\n }\n}", 5,
+                       "Authentication");
+        expect_refusal(MINIMAL " auth_hmac {\n key 1 hex:00\n active_key 1\n }\n}", 5, "auth_hmac");
         expect_refusal(MINIMAL " authentication { auth_type AH\n auth_pass x\n }\n}", 5, "Authentication");
         expect_refusal(MINIMAL " unicast_ttl 64\n unicast_peer { 10.0.0.2 }\n}", 5, "unicast_ttl");
         expect_refusal("vrrp_instance a {\n interface eth0\n virtual_router_id 51\n"

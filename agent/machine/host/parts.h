@@ -63,11 +63,15 @@ const char *host_names_block(const char *hosts, const char **ret_end);
 /* Returns true if `name` is in triarch's block. */
 bool host_names_ours(const char *hosts, const char *name);
 
+enum host_time_role {
+        HOST_TIME_MASTER,            /* serves the time to all addresses */
+        HOST_TIME_RESTRICTED_MASTER, /* the operator's own rules say whom it serves */
+        HOST_TIME_WORKER,            /* serves no clients */
+};
 /* Renders chrony's configuration: the servers except the node IP `self` (may be NULL), and the other masters.
- * A master serves the time to all nodes, and a worker serves no clients. The result is malloc'ed; NULL means
- * out of memory. */
+ * The result is malloc'ed; NULL means out of memory. */
 char *host_time_text(const struct str_list *servers, const char *const *peers, size_t n_peers,
-                     const char *self, bool worker);
+                     const char *self, enum host_time_role role);
 
 /* Parses one line of a sysctl.d file into key and value. Returns false if the line is not an assignment. */
 bool host_sysctl_line(const char *line, char key[128], char value[128]);

@@ -6,6 +6,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
+#include "agent/machine/host/time_access.h"
 #include "agent/state/members/list.h"
 #include <ctype.h>
 #include <errno.h>
@@ -30,7 +31,8 @@ static const char old_directive[] = "confdir /etc/chrony/conf.d\n"; /* older rel
  * maxslewrate limits the slewing, because the agent's timers run on the slewed clock and must stay within the
  * lease's tolerance (lease rule 1). */
 char *host_time_text(const struct str_list *servers, const char *const *peers, size_t n_peers,
-                     const char *self, bool worker) {
+                     const char *self, enum host_time_role role) {
+        const bool worker = role == HOST_TIME_WORKER;
         char *text = NULL;
         size_t size;
         FILE *f = open_memstream(&text, &size);
@@ -45,8 +47,10 @@ char *host_time_text(const struct str_list *servers, const char *const *peers, s
                 fputs(worker ? "# The masters.\n" : "# The other masters.\n", f);
         for (size_t i = 0; i < n_peers; i++)
                 fprintf(f, "server %s iburst\n", peers[i]);
+        if (role == HOST_TIME_MASTER)
+                fputs("allow\n", f);
         if (!worker)
-                fprintf(f, "allow\nlocal stratum %d orphan\n", CHRONY_ORPHAN_STRATUM);
+                fprintf(f, "local stratum %d orphan\n", CHRONY_ORPHAN_STRATUM);
         fputs("maxslewrate 500\n", f);
         if (fclose(f) == 0)
                 return text;
@@ -212,14 +216,50 @@ static void wait_for_time(const struct config *c) {
                   WAIT_S, s.reason);
 }
 
+static enum host_time_role find_role(const struct phase_ctx *ctx, struct time_access *ret) {
+        *ret = (struct time_access){ 0 };
+        if (ctx->worker)
+                return HOST_TIME_WORKER;
+        for (size_t i = 0; i < ARRAY_SIZE(mains); i++)
+                if (root_has(ctx->root, mains[i])) {
+                        time_access_read(ctx->root, mains[i], ret);
+                        break;
+                }
+        time_access_read(ctx->root, patterns[0], ret); /* the main file may not include these yet */
+        return ret->deny_all.line ? HOST_TIME_RESTRICTED_MASTER : HOST_TIME_MASTER;
+}
+
+static void report_access(const struct time_access *access) {
+        if (access->deny_all.line)
+                host_warn("%s:%u: \"deny\" applies to all NTP clients, so triarch adds no \"allow\". The "
+                          "nodes need the masters' time "
+                          "while no time server responds, so make sure that \"allow SUBNET\" follows it for "
+                          "their networks",
+                          access->deny_all.file, access->deny_all.line);
+        else if (access->allow.line)
+                host_warn(
+                        "%s:%u: \"allow\" names a subnet, but " HOST_CHRONY_FILE
+                        " allows all NTP clients. To keep the "
+                        "restriction, put \"deny all\" before that line, and run `triarch reconcile --time`",
+                        access->allow.file, access->allow.line);
+}
+
 static int put_file(struct phase_ctx *ctx, struct error *e) {
         const struct config *c = ctx->config;
         CLEANUP(freep) char *text = NULL;
         struct peers peers = { 0 };
+        struct time_access access;
+        const enum host_time_role role = find_role(ctx, &access);
+        int r;
 
         find_peers(ctx, &peers);
-        text = host_time_text(&c->time_servers, peers.v, peers.n, c->advertise_address, ctx->worker);
-        return text ? managed_own(ctx, "host", HOST_CHRONY_FILE, text, e) : error_memory(e);
+        text = host_time_text(&c->time_servers, peers.v, peers.n, c->advertise_address, role);
+        if (!text)
+                return error_memory(e);
+        r = managed_own(ctx, "host", HOST_CHRONY_FILE, text, e);
+        if (r > 0)
+                report_access(&access);
+        return r;
 }
 
 static int restart_chrony(struct phase_ctx *ctx, bool changed, struct error *e) {

@@ -1,3 +1,4 @@
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
@@ -72,8 +73,8 @@ static void test_file_of_chrony(void **state) {
         char *items[] = { (char[]){ "ntp1.lan" }, (char[]){ "10.0.0.5" }, (char[]){ "10.0.0.1" } };
         const struct str_list servers = { items, 3 };
         const char *const peers[] = { "10.0.0.2" };
-        CLEANUP(freep) char *master = host_time_text(&servers, peers, 1, "10.0.0.1", false);
-        CLEANUP(freep) char *worker = host_time_text(&servers, peers, 1, NULL, true);
+        CLEANUP(freep) char *master = host_time_text(&servers, peers, 1, "10.0.0.1", HOST_TIME_MASTER);
+        CLEANUP(freep) char *worker = host_time_text(&servers, peers, 1, NULL, HOST_TIME_WORKER);
 
         (void)state;
         assert_string_equal(master, "# Written by triarch from timeSync; `triarch reset` removes it.\n"
@@ -244,7 +245,7 @@ static void test_chrony_files_of_an_older_release(void **state) {
         char *items[] = { (char[]){ "ntp1.lan" } };
         struct config c = { .time_servers = { items, 1 } };
         struct phase_ctx ctx = { .config = &c, .root = *state };
-        CLEANUP(freep) char *current = host_time_text(&c.time_servers, NULL, 0, NULL, false);
+        CLEANUP(freep) char *current = host_time_text(&c.time_servers, NULL, 0, NULL, HOST_TIME_MASTER);
         struct error e = { 0 };
         unsigned n;
 
@@ -265,6 +266,37 @@ static void test_chrony_files_of_an_older_release(void **state) {
         put(ctx.root, conf.path, old); /* the distribution's own directive */
         assert_int_equal(phase_host(&ctx, "time", &e), 0);
         expect_text(ctx.root, conf.path, old);
+}
+
+static void test_chrony_keeps_the_operators_deny_all(void **state) {
+        static const struct {
+                const char *main, *site, *other;
+                bool allows;
+        } cases[] = {
+                { "deny all\n", "", "", false },
+                { "rtcsync\n  DENY\r\nallow 10.0.0.0/8", "", "", false },
+                { "", "deny 0.0.0.0/0\n", "", false },
+                { "include /etc/chrony/other.*\n", "", "deny all ::/0\n", false },
+                { "# deny all\ncmddeny all\ndeny all 10.1.0.0/16\n", "allow 10.0.0.0/8\n", "deny all\n",
+                  true },
+                { "include /etc/chrony.conf\ninclude /etc/chrony.conf\n", "", "", true },
+        };
+        char *items[] = { (char[]){ "ntp1.lan" } };
+        struct config c = { .time_servers = { items, 1 } };
+        struct phase_ctx ctx = { .config = &c, .root = *state };
+        struct error e = { 0 };
+
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(freep) char *text = NULL;
+
+                put(ctx.root, "/etc/chrony.conf", cases[i].main);
+                put(ctx.root, "/etc/chrony/conf.d/10-site.conf", cases[i].site);
+                put(ctx.root, "/etc/chrony/other.rules", cases[i].other);
+                assert_int_equal(phase_host(&ctx, "time", &e), 0);
+                assert_int_equal(root_load(ctx.root, HOST_CHRONY_FILE, 4096, &text, NULL), 0);
+                assert_int_equal(strstr(text, "\nallow\n") != NULL, cases[i].allows);
+                assert_non_null(strstr(text, " orphan\n"));
+        }
 }
 
 static void test_swap_may_stay(void **state) {
@@ -333,6 +365,7 @@ int main(void) {
                 tmp_test(test_tree),
                 tmp_test(test_reset_leaves_chrony_able_to_start),
                 tmp_test(test_chrony_files_of_an_older_release),
+                tmp_test(test_chrony_keeps_the_operators_deny_all),
                 tmp_test(test_swap_may_stay),
                 cmocka_unit_test(test_kinds_of_links),
         };

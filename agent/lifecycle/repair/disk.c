@@ -68,7 +68,7 @@ bool disk_unit_name(const char *mount_point, char out[DISK_UNIT_SIZE]) {
                 else if (is_plain(mount_point, at))
                         out[n++] = *at;
                 else
-                        n += (size_t)sprintf(out + n, "\\x%02x", (unsigned char)*at);
+                        n += (size_t)snprintf(out + n, DISK_UNIT_SIZE - n, "\\x%02x", (unsigned char)*at);
         }
         if (n > room)
                 return false;

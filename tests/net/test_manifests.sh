@@ -80,13 +80,19 @@ expect "--prune spares what is in use" 'pruned Namespace unused' '!pruned (Names
 invoke manifests status
 expect "the status says why" 'shop +kept +Deployment shop/user still' 'data +kept +Deployment shop/user still' 'kept +Shelf first still'
 
-sed -i 's/web:2/web:3/; s/job:2/job:3/; s/name: seed/name: seed3/' "$site/a.yaml"
+sed -i 's/web:2/web:3/' "$site/a.yaml"
 webhook guard "'*'" "'*'" >"$site/guard.yaml"
 deliver
 expect "a webhook for everything does not lock triarch out" '^status 0' || exit 1
 must wait_for 60 rejects 'failed calling webhook' deployment/web
 change undo
 expect "undo removes it" 'pruned ValidatingWebhookConfiguration guard' '^status 0'
-expect "it runs no hook of the previous version" 'Job seed: a rollback does not run' 'skipped Job seed,' 'skipped Job migrate,' 'pruned Job seed3'
-check "and removes those of the newer one" prints job.batch/once kubectl get jobs -o name
 field_is "and restores the previous version" deployment/web '{..image}' web:2
+
+rm "$site/guard.yaml"
+sed -i 's/job:2/job:3/; s/name: seed/name: seed3/' "$site/a.yaml"
+deliver
+expect "a third version runs its hooks" 'replaced Job migrate' 'created Job seed3' '^status 0'
+change undo
+expect "undo runs no hook of the previous version" 'Job seed: a rollback does not run' 'skipped Job seed,' 'skipped Job migrate,' '^status 0'
+check "and removes those of the newer one" prints job.batch/once kubectl get jobs -o name

@@ -19,9 +19,10 @@ worker_is_blocked() {
 rollout() {
         on host2 systemctl stop kubelet
         on "$worker" systemctl stop kubelet
-        edit host1 'docs[:] = [d for d in docs if d["kind"] != "KubeletConfiguration"]
-docs.append({"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "maxPods": 99})'
-        run host1 config apply /root/F "${quickly[@]}" --no-wait
+        edit host1 'if all(d["kind"] != "KubeletConfiguration" for d in docs):
+    docs.append({"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"})
+next(d for d in docs if d["kind"] == "KubeletConfiguration")["maxPods"] = 99'
+        run host1 config apply -f /root/F "${quickly[@]}" --no-wait
         exited 0 || give_up "the change is refused"
         expect "the rollout waits for the master's kubelet" poll 120 told '"kubelet.service is stopped" in host2["why"]'
         expect "which stays stopped" has_ended host2 kubelet
@@ -30,7 +31,6 @@ docs.append({"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConf
         expect "the worker is blocked" poll 120 worker_is_blocked
         expect "and its kubelet stays stopped" has_ended "$worker" kubelet
         on "$worker" systemctl start kubelet
-        expect "it is updated after the start" poll 180 has_setting "$worker"
         expect "the lock is free" poll 120 lock_is_free host1
 }
 
@@ -74,4 +74,5 @@ for case in rollout late_disk automatic_restart; do
         say "$case"
         "$case"
 done
+expect "the worker has caught up" poll 180 has_setting "$worker"
 finish

@@ -13,8 +13,8 @@
 struct http;
 struct http_call;
 
-struct http_request {                               /* borrowed: must outlive the calls made with it */
-        const char *url;                            /* http or https; the host must be an IP address */
+struct http_request {    /* borrowed: must outlive the calls made with it */
+        const char *url; /* http or https; an IP address, unless connect_to is set */
         const char *ca_file, *cert_file, *key_file; /* for https; cert_file and key_file may be NULL */
         uint32_t timeout_us;
         bool fresh;      /* use a new connection, because open ones use an older client certificate */

@@ -21,7 +21,8 @@ static size_t pick(struct history *h, size_t n) {
 }
 
 static enum takeover_answer pick_failure(struct history *h) {
-        return TAKEOVER_ANSWER_TIMEOUT + pick(h, TAKEOVER_ANSWERS - TAKEOVER_ANSWER_TIMEOUT);
+        return (enum takeover_answer)(TAKEOVER_ANSWER_TIMEOUT +
+                                      pick(h, TAKEOVER_ANSWERS - TAKEOVER_ANSWER_TIMEOUT));
 }
 
 static size_t masters(const struct history *h) {

@@ -83,7 +83,7 @@ static bool is_dns_pod(const json_t *object) {
 
 int dns_pods_load(struct kube *k, struct dns_pods *p, struct error *e) {
         static const struct kube_query q = {
-                .ref = { "v1", "Pod", DNS_NAMESPACE },
+                .ref = { .api_version = "v1", .kind = "Pod", .namespace = DNS_NAMESPACE },
                 .label = APP_LABEL,
                 .value = APP,
                 .cached = true,
@@ -143,7 +143,7 @@ static int add_node(void *userdata, const json_t *object, bool deleted) {
 
 int dns_nodes_load(struct kube *k, const struct dns_pods *pods, json_t **ret, struct error *e) {
         static const struct kube_query q = {
-                .ref = { "v1", "Node" },
+                .ref = { .api_version = "v1", .kind = "Node" },
                 .fields = "metadata{name labels} spec{unschedulable taints} "
                           "status{conditions{type status lastTransitionTime}}",
         };

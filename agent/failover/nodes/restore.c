@@ -61,7 +61,7 @@ static int unmark(void *userdata, const json_t *pod, bool deleted) {
 
 int restore_pods(struct kube *k, const struct cached_node *node, struct error *e) {
         const struct kube_query marked = {
-                .ref = { "v1", "Pod" },
+                .ref = { .api_version = "v1", .kind = "Pod" },
                 .node = node->name,
                 .fields = "metadata{namespace name resourceVersion} spec{readinessGates} "
                           "status{conditions{type status reason}}",
@@ -99,7 +99,7 @@ static bool uses_detached_volume(const json_t *node) {
 
 int restore_service(struct kube *k, const char *node, struct error *e) {
         const struct kube_ref ref = { "v1", "Node", NULL, node };
-        const struct kube_query pods = { .ref = { "v1", "Pod" },
+        const struct kube_query pods = { .ref = { .api_version = "v1", .kind = "Pod" },
                                          .node = node,
                                          .fields = "metadata{deletionTimestamp}" };
         CLEANUP(jread_decref) json_t *object = NULL, *patch = NULL;

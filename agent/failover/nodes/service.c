@@ -135,7 +135,9 @@ static bool is_detour(const struct service *s) {
 /* Finds a revoked token before a failover needs it, and returns to the local API server. */
 static void check_connection(struct service *s) {
         /* The name is not valid, so no tenant can assign a pod to that node. */
-        static const struct kube_query no_pods = { .ref = { "v1", "Pod" }, .node = "_", .cached = true };
+        static const struct kube_query no_pods = { .ref = { .api_version = "v1", .kind = "Pod" },
+                                                   .node = "_",
+                                                   .cached = true };
         struct monitor *m = &s->monitor;
         const bool detour = is_detour(s);
         CLEANUP(jread_decref) json_t *none = NULL;

@@ -178,7 +178,7 @@ static int on_pod(void *userdata, const json_t *pod, bool deleted) {
 /* `namespace` may be NULL. */
 static int find_pods(struct marking *m, const char *namespace, struct error *e) {
         const struct kube_query q = {
-                .ref = { "v1", "Pod", namespace },
+                .ref = { .api_version = "v1", .kind = "Pod", .namespace = namespace },
                 .node = m->node,
                 .unfinished = true,
                 .cached = true,

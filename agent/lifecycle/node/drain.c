@@ -142,7 +142,7 @@ static int on_pod(void *userdata, const json_t *pod, bool deleted) {
 
 int drain_node(struct kube *k, const struct drain *d, struct error *e) {
         const struct kube_query pods = {
-                .ref = { "v1", "Pod" },
+                .ref = { .api_version = "v1", .kind = "Pod" },
                 .node = d->node,
                 .fields = "metadata{namespace name creationTimestamp deletionTimestamp labels{k8s-app} "
                           "annotations{" KUBE_MIRROR "} ownerReferences{kind name controller}} status{phase}",

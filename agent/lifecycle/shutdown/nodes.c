@@ -50,7 +50,7 @@ struct shutdown_node shutdown_node_of(const json_t *object) {
 
 int shutdown_nodes_list(struct kube *k, json_t **ret, struct error *e) {
         static const struct kube_query q = {
-                .ref = { "v1", "Node" },
+                .ref = { .api_version = "v1", .kind = "Node" },
                 .fields = "metadata{name resourceVersion} spec{unschedulable taints} "
                           "status{nodeInfo{bootID} conditions{type status}}",
         };

@@ -34,7 +34,7 @@ static bool is_pending_of(const json_t *request, const char *node) {
 }
 
 static const struct kube_query requests = {
-        .ref = { "certificates.k8s.io/v1", "CertificateSigningRequest" },
+        .ref = { .api_version = "certificates.k8s.io/v1", .kind = "CertificateSigningRequest" },
         .fields = "metadata{name} spec{username} status{conditions{type}}",
 };
 

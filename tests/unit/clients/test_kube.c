@@ -194,7 +194,7 @@ static void test_too_much_is_not_taken(void **state) {
 #define PODS(limit, token)                                                                                   \
         "kubernetes-admin GET /api/v1/pods?limit=" limit "&fieldSelector=spec.nodeName%3Dn1" token " - \n"
 
-static const struct kube_query pods_of_n1 = { .ref = { "v1", "Pod" },
+static const struct kube_query pods_of_n1 = { .ref = { .api_version = "v1", .kind = "Pod" },
                                               .node = "n1",
                                               .fields = "metadata{name} spec{nodeName}" };
 
@@ -310,7 +310,9 @@ static void test_a_page_is_split_into_its_items(void **state) {
                 CLEANUP(kube_freep) struct kube *k = open_admin(*state, &s);
 
                 assert_int_equal(
-                        kube_query_list(k, &(struct kube_query){ .ref = { "v1", "Pod" } }, &items, &e),
+                        kube_query_list(k,
+                                        &(struct kube_query){ .ref = { .api_version = "v1", .kind = "Pod" } },
+                                        &items, &e),
                         cases[i].items ? 0 : -EBADMSG);
                 server_stop(&s);
                 if (!cases[i].items)

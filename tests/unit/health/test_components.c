@@ -127,6 +127,7 @@ static void test_election_follows_the_configuration_file(void **state) {
         CLEANUP(closep) int fd = mkstemp(path);
 
         (void)state;
+        assert_true(fd >= 0);
         assert_int_equal(file_write_text(path, 0600,
                                          "leaderElection: {leaderElect: false, resourceName: own}\n"
                                          "clientConnection: {kubeconfig: /mnt/own.conf}\n"),

@@ -150,7 +150,7 @@ static int check_kubelet(const json_t *node, const char *ca_file, struct error *
 
 static int check_kubelets(const struct config *own, struct error *e) {
         static const struct kube_query q = {
-                .ref = { "v1", "Node" },
+                .ref = { .api_version = "v1", .kind = "Node" },
                 .fields = "metadata{name} status{addresses daemonEndpoints conditions{type status}}",
         };
         CLEANUP(jread_decref) json_t *nodes = NULL;

@@ -90,9 +90,10 @@ static int note_ready_worker(void *userdata, const json_t *node, bool deleted) {
 }
 
 static bool has_ready_worker(struct kube *k, const char *label) {
-        const struct kube_query q = {
-                .ref = { "v1", "Node" }, .label = NODE_LABEL, .value = label, .cached = true
-        };
+        const struct kube_query q = { .ref = { .api_version = "v1", .kind = "Node" },
+                                      .label = NODE_LABEL,
+                                      .value = label,
+                                      .cached = true };
         struct error unused;
         bool found = false;
 

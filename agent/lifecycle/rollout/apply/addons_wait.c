@@ -37,7 +37,7 @@ static bool is_regular_pod(const json_t *pod) {
 
 static int list_pods(struct kube *k, const struct workload *x, json_t **ret, struct error *e) {
         const struct kube_query q = {
-                .ref = { "v1", "Pod", x->ref.namespace },
+                .ref = { .api_version = "v1", .kind = "Pod", .namespace = x->ref.namespace },
                 .label = x->key,
                 .value = x->label,
                 .cached = true,

@@ -9,8 +9,10 @@ lab_enter "$@"
 # shellcheck source=tests/lab/rotation.sh
 source "$lab_dir/rotation.sh"
 
+# A pod that has ended on a removed node can stay in the API until the garbage collector deletes it.
 pods() {
-        k get pods -o custom-columns=:metadata.name,:status.containerStatuses[0].containerID --no-headers -l app=web,!place
+        k get pods -o custom-columns=:metadata.name,:status.containerStatuses[0].containerID --no-headers -l app=web,!place \
+                --field-selector status.phase=Running
 }
 
 in_standby() {

@@ -194,6 +194,19 @@ int unit_failures(struct unit_bus *b, const char *unit, unsigned *ret, struct er
         return 0;
 }
 
+bool unit_will_start(struct unit_bus *b, const char *unit) {
+        (void)b;
+        (void)unit;
+        return false;
+}
+
+int unit_mount_source(struct unit_bus *b, const char *unit, char *out, size_t size) {
+        (void)b;
+        (void)unit;
+        snprintf(out, size, "%s", "");
+        return -ENOENT;
+}
+
 int unit_enabled(struct unit_bus *b, const char *unit, bool *ret, struct error *e) {
         (void)b;
         (void)e;

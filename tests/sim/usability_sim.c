@@ -17,7 +17,7 @@ struct history {
 };
 
 static size_t pick(struct history *h, size_t n) {
-        return sim_splitmix(&h->random) % n;
+        return n ? sim_splitmix(&h->random) % n : 0;
 }
 
 static enum takeover_answer pick_failure(struct history *h) {

@@ -1,7 +1,8 @@
-/* Reads any JSON as Nodes, EndpointSlices, Services and ballots, and selects the endpoints of the first node.
- * It must not get more votes than there are members. */
+/* Reads any JSON as Nodes, EndpointSlices, Services, ballots and a notice, and selects the endpoints of the
+ * first node. It must not get more votes than there are members. */
 #include "agent/base/common/jread.h"
 #include "agent/failover/nodes/ballot.h"
+#include "agent/failover/nodes/notice.h"
 #include "agent/failover/nodes/selection.h"
 #include "tests/fuzz/exact.h"
 
@@ -15,14 +16,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(selection_done) struct selection s = { 0 };
         CLEANUP(slice_queue_done) struct slice_queue queue = { 0 };
         CLEANUP(cache_done) struct cache c = { 0 };
-        const struct cached_node *first;
+        CLEANUP(loss_notice_done) struct loss_notice received = { 0 }, sent = { 0 };
+        struct cached_node *first;
 
+        loss_notice_read(input, &received);
         deliver(&c, cache_node, json_object_get(input, "nodes"));
         deliver(&c, cache_slice, json_object_get(input, "slices"));
         deliver(&c, cache_service, json_object_get(input, "services"));
         if (!c.nodes.n)
                 return 0;
         first = c.nodes.v[0];
+        first->stage = LOSS_STAGE_DEAD;
+        loss_notice_make(&c, &sent);
         ballot_count(&c, "b", input, 1000, 1300);
         if (first->votes > ballot_members(&c, "b"))
                 abort();

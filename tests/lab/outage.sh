@@ -72,14 +72,6 @@ outage_clients_start() { # NODE...
         done
 }
 
-has_syn_timeout() { # NODE...
-        local name
-
-        for name; do
-                nsenter --net="/proc/$(machine_child "$name")/ns/net" nft list table ip triarch_failover || return 1
-        done
-}
-
 # The latest requests of each client began after `mark`, and succeeded without a retry. A missing number is a request that hangs.
 outage_is_over() {
         local client
@@ -92,8 +84,10 @@ outage_is_over() {
         done
 }
 
-# Starts the clients on a master and the worker, if it survives. Waits until all their requests succeed, and cuts the power. Calls `mark`.
-outage_begin() { # NODE
+# Starts the clients on a master and the worker, if it survives. Waits until all their requests succeed, and takes the node's link
+# down. Calls `mark`.
+outage_disconnect() { # NODE
+        lost_pod=$(k get pods -l app=shop --field-selector "spec.nodeName=$1" -o 'jsonpath={.items[0].metadata.name}')
         survivors=("$(other_masters "$1" | sed -n 1p)")
         [ "$1" = "$worker" ] || survivors+=("$worker")
         outage_clients_start "${survivors[@]}"
@@ -102,7 +96,27 @@ outage_begin() { # NODE
         mark
         ip link set "vb-$1" down
         off_ns=$(($(now_ns) + 50000000)) # the clock has steps of 10 ms, and a client needs time to notice its connection
+}
+
+# The same, but the node loses power.
+outage_begin() { # NODE
+        outage_disconnect "$1"
         machine_kill "$1"
+}
+
+# Counts the connections that the clients had open to the lost node's pod, those that got an error, the seconds until the last such
+# error, and the broken connections to other pods.
+count_open_connections() {
+        read -r open_count open_broken open_last_s open_others < <(awk -v pod="$lost_pod" -v from="$mark_ns" '
+                $2 != pod { others += $1 == "broken"; next }
+                { count[$1]++ }
+                $3 - from > last { last = $3 - from }
+                END { printf "%d %d %.1f %d\n", count["open"], count["broken"], last / 1e9, others }' "$outage_logs"/*/*.open)
+}
+
+open_connections_are_released() {
+        count_open_connections
+        [ "$open_count" -gt 0 ] && [ "$open_broken" = "$open_count" ]
 }
 
 # Waits for at least that long, and then until the requests succeed again.
@@ -134,7 +148,7 @@ outage_report() {
                 done
                 [ "$slowest" -le "${outage_totals[slowest]}" ] || outage_totals[slowest]=$slowest
         done
-        [ "${outage_totals[accepted]}" = 0 ] || say "    Connections that were already open at the power loss, and broke: ${outage_totals[accepted]}"
+        [ "${outage_totals[accepted]}" = 0 ] || say "    Requests that were in progress at the power loss, and broke: ${outage_totals[accepted]}"
         [ "${outage_totals[failed]}" = 0 ] || cut -d' ' -f2- "$outage_logs"/*/*.errors | sort | uniq -c
 }
 

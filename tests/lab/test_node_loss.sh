@@ -95,7 +95,6 @@ is_withdrawn() { # NODE
 
 lose() { # NODE SERVICES_REGEX
         remember_slices
-        expect "all nodes have the timeout for unanswered SYNs" poll 120 has_syn_timeout "${machines[@]}" "$worker"
         outage_begin "$1"
         expect "$1 loses power, and leaves every Service" wait_until 60 is_withdrawn "$1"
         expect_output "triarch has changed the endpoints" 10 "$2" changed_by_triarch
@@ -110,6 +109,8 @@ lose() { # NODE SERVICES_REGEX
 
 expect_served() {
         expect "all requests succeed again" outage_watch 0
+        expect "the open connections to the dead pod get an error" wait_until 60 open_connections_are_released
+        expect "those to other pods stay" [ "$open_others" = 0 ]
         outage_report
         [ "$TEST_CASE" != holder ] || expect "no new connection has failed" [ "${outage_totals[failed]}" = 0 ]
         outage_end >/dev/null

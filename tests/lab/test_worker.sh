@@ -70,10 +70,9 @@ join_worker $(worker_words) --node-name other
 expect "nor does one under another name" [ "$status" = 3 ]
 
 expect "the worker runs kube-proxy" wait_until 60 on "$worker" pgrep -x kube-proxy
-failover_tables() { [ "$(nsenter --net="/proc/$(machine_child "$worker")/ns/net" nft list tables | grep -c triarch_failover)" = "$1" ]; }
-expect "and has the tables for the node failover" wait_until 90 failover_tables 2
+expect "and watches for lost nodes" wait_until 90 on "$worker" systemctl -q is-active triarch-node-images
 timed on "$worker" triarch reset --force
-expect "reset removes them" failover_tables 0
+expect "reset stops that watch" on "$worker" sh -c '! systemctl -q is-active triarch-node-images'
 expect "reset stops its containers" [ -z "$(on "$worker" ctr -n k8s.io tasks list -q 2>&1)" ]
 say "  reset: status $status: $(tail -n 1 "$log")"
 expect "reset takes it back" [ "$status" = 0 ]

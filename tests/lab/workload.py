@@ -14,7 +14,11 @@ is "NUMBER STARTED_NS DONE_NS ok|failed [CONNECTED_NS]" (CLOCK_MONOTONIC); exper
 the TCP handshake has the last field. LOG.errors has the cause of each failure.
 
 A request times out after 3 s. The clients with a RATE measure an outage: they wait 10 s, and /livez does not check etcd for them.
+They also keep four connections open to each of the application's four pods. Two send twice a second, and two have only keepalive.
+LOG.open has a line "open POD" for each, and "broken POD NS" after an error.
 """
+import collections
+import contextlib
 import http.client
 import itertools
 import os
@@ -27,6 +31,9 @@ import time
 
 TIMEOUT_S = 3
 OUTAGE_TIMEOUT_S = 10
+PODS = 4
+OPEN_PER_POD = 4
+KEEPALIVE_S = 15  # as in Go
 CA = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt"
 current = threading.local()  # the request of this thread
 
@@ -35,7 +42,9 @@ def answer(connection, client):
     with connection:
         try:
             connection.settimeout(2 * OUTAGE_TIMEOUT_S)  # only the client decides that a request is too slow
-            connection.recv(4096)
+            while connection.recv(4096) == b"?":
+                connection.settimeout(None)
+                connection.sendall(socket.gethostname().encode())
             connection.sendall(f"HTTP/1.0 200 OK\r\n\r\n{socket.gethostname()} {client}\n".encode())
         except OSError:
             pass
@@ -80,7 +89,33 @@ def repeat(directory, rate, requests):
         time.sleep(1 / int(rate))
 
 
+def hold(log, connection, pod, sends):
+    os.write(log, f"open {pod}\n".encode())
+    connection.settimeout(None)
+    connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, not sends)
+    for option in socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL:
+        connection.setsockopt(socket.IPPROTO_TCP, option, KEEPALIVE_S)
+    with contextlib.suppress(OSError):
+        while (not sends or connection.send(b"?")) and connection.recv(4096):
+            time.sleep(0.5)
+    os.write(log, f"broken {pod} {time.monotonic_ns()}\n".encode())
+
+
+def open_connections(path, address):
+    log, held = os.open(f"{path}.open", os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND, 0o644), collections.Counter()
+    host, _, port = address.partition(":")
+    while sum(held.values()) < PODS * OPEN_PER_POD:
+        time.sleep(0.01)
+        with contextlib.suppress(OSError), socket.create_connection((host, port or 80), TIMEOUT_S) as connection:
+            connection.send(b"?")
+            pod = connection.recv(4096).decode()
+            if pod and held[pod] < OPEN_PER_POD:
+                held[pod] += 1
+                threading.Thread(target=hold, args=(log, connection.dup(), pod, held[pod] % 2), daemon=True).start()
+
+
 def outside(log, address, rate):
+    open_connections(log, address)
     repeat(os.path.dirname(log), rate, {os.path.basename(log): lambda: get(address, "/", OUTAGE_TIMEOUT_S)})
 
 
@@ -88,6 +123,8 @@ def clients(directory, service="web", rate=None):
     timeout, livez = (OUTAGE_TIMEOUT_S, "/livez?exclude=etcd") if rate else (TIMEOUT_S, "/livez")
     address, api = os.environ[f"{service.upper()}_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_HOST"]
     context = ssl.create_default_context(cafile=CA)
+    if rate:
+        open_connections(f"{directory}/application", address)
     repeat(directory, rate or 5, {
         "dns": lambda: socket.getaddrinfo(f"{service}.default.svc.cluster.local.", 80, socket.AF_INET)[0][4][0] == address,
         "application": lambda: get(f"{address}:80", "/", timeout),

@@ -152,7 +152,7 @@ static void *run_watch(void *userdata) {
 
         put(w, "/run/triarch-node-images/started", "");
         wait_pause(20 * w->number);
-        must(node_watch_images(w->root, &e), &e);
+        must(node_watch(w->root, &e), &e);
         return NULL;
 }
 

@@ -132,3 +132,45 @@ int vrrp_tickle_send(const struct vrrp_endpoint *server, const struct vrrp_endpo
         }
         return 0;
 }
+
+static void set_source(struct msghdr *m, const struct vrrp_ip *ip) {
+        struct cmsghdr *c = m->msg_control;
+
+        if (ip->family == AF_INET) {
+                const struct in_pktinfo info = { .ipi_spec_dst = vrrp_ip_in(ip) };
+
+                *c = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof info),
+                                       .cmsg_level = IPPROTO_IP,
+                                       .cmsg_type = IP_PKTINFO };
+                memcpy(CMSG_DATA(c), &info, sizeof info);
+        } else {
+                const struct in6_pktinfo info = { .ipi6_addr = vrrp_ip_in6(ip) };
+
+                *c = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof info),
+                                       .cmsg_level = IPPROTO_IPV6,
+                                       .cmsg_type = IPV6_PKTINFO };
+                memcpy(CMSG_DATA(c), &info, sizeof info);
+        }
+        m->msg_controllen = c->cmsg_len;
+}
+
+/* Older kernels do not let a raw socket bind to another host's address, so the message names its source. */
+int vrrp_tickle_send_as(const struct vrrp_endpoint *server, const struct vrrp_endpoint *client) {
+        CLEANUP(closep)
+        int fd = socket(server->ip.family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
+        _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = { 0 };
+        const bool ipv4 = server->ip.family == AF_INET;
+        struct tcphdr h = segment(server, client);
+        struct sockaddr_storage to;
+        struct msghdr m = { .msg_name = &to,
+                            .msg_namelen = vrrp_ip_sockaddr(&client->ip, 0, 0, &to),
+                            .msg_iov = &(struct iovec){ &h, sizeof h },
+                            .msg_iovlen = 1,
+                            .msg_control = control };
+
+        if (fd < 0 || setsockopt(fd, ipv4 ? IPPROTO_IP : IPPROTO_IPV6,
+                                 ipv4 ? IP_TRANSPARENT : IPV6_TRANSPARENT, &(int){ 1 }, sizeof(int)) < 0)
+                return -errno;
+        set_source(&m, &server->ip);
+        return sendmsg(fd, &m, 0) < 0 ? -errno : 0;
+}

@@ -23,6 +23,8 @@ int vrrp_tickle_list(const struct vrrp_endpoint *server, struct vrrp_endpoint *c
 /* Sends one segment from `server` to each client, without blocking. Needs CAP_NET_RAW, and the server's
  * address on this host. Returns 0 or a negative errno; a segment that cannot be sent is skipped. */
 int vrrp_tickle_send(const struct vrrp_endpoint *server, const struct vrrp_endpoint *clients, size_t n);
+/* Works likewise for one client, from an address that this host only translates, such as a cluster IP. */
+int vrrp_tickle_send_as(const struct vrrp_endpoint *server, const struct vrrp_endpoint *client);
 
 /* Aborts the connections that this host opened to `server` before it got the server's address. A tickle does
  * not help them with IPv6, where a socket keeps its cached route and sends its answer out of the interface.

@@ -3,6 +3,7 @@
 #include "agent/base/clients/kube_priv.h"
 #include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
+#include <assert.h>
 #include <errno.h>
 
 enum {
@@ -115,11 +116,18 @@ static size_t on_data(char *data, size_t size, size_t n, void *userdata) {
 
 /* ---- transfers ---- */
 
-static int start(struct kube_watch *w, struct stream *s, const char *path, struct error *e) {
+static int start(struct kube_watch *w, struct stream *s, const struct kube_ref *ref, const char *version,
+                 struct error *e) {
+        const struct kube_ref collection = { ref->api_version, ref->kind, ref->namespace, NULL };
+        char path[KUBE_PATH_SIZE], request[2 * KUBE_PATH_SIZE];
         CURL *easy = s->kube->easy;
-        int r = kube_prepare_stream(s->kube, path, &s->headers);
+        int r = kube_path(&collection, path, e);
 
         if (r < 0)
+                return r;
+        snprintf(request, sizeof request, "%s?watch=1&timeoutSeconds=3600&resourceVersion=%s%s%s", path,
+                 version, ref->name ? "&fieldSelector=metadata.name%3D" : "", ref->name ? ref->name : "");
+        if ((r = kube_prepare_stream(s->kube, request, &s->headers)) < 0)
                 return error_errno(e, r, NULL, "%s: failed to start a watch", s->subject);
         curl_set(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
         curl_set(easy, CURLOPT_TCP_KEEPALIVE, 1L);
@@ -130,31 +138,55 @@ static int start(struct kube_watch *w, struct stream *s, const char *path, struc
         return curl_multi_add_handle(w->multi, easy) == CURLM_OK ? 0 : error_memory(e);
 }
 
-int kube_watch_add_fields(struct kube_watch *w, const struct kube_ref *ref, const char *fields,
-                          kube_object_fn fn, struct error *e) {
-        const struct kube_query query = { .ref = *ref, .fields = fields };
-        char version[KUBE_VERSION_SIZE], path[KUBE_PATH_SIZE], request[2 * KUBE_PATH_SIZE];
-        const struct kube_ref collection = { ref->api_version, ref->kind, ref->namespace, NULL };
-        struct stream *s = &w->v[w->n];
-        int r;
+/* Takes over the client. */
+static struct stream *add_stream(struct kube_watch *w, struct kube *k, const struct kube_ref *ref,
+                                 const char *fields, kube_object_fn fn) {
+        struct stream *s = &w->v[w->n++];
 
-        if (w->n == STREAMS)
-                return error_set(e, EXIT_FAILED, "too many watches");
-        if ((r = kube_new(w->who, &s->kube, e)) < 0)
-                return r;
-        w->n++;
+        s->kube = k;
         s->fn = fn;
         s->userdata = w->userdata;
         kube_subject(ref, s->subject);
         kube_wrap_fields("type object", fields, s->fields);
         s->filter = kube_filter_begin(s->fields);
-        kube_limits(s->kube, 0, 0);
-        if ((r = kube_query_each(s->kube, &query, fn, w->userdata, version, e)) < 0 ||
-            (r = kube_path(&collection, path, e)) < 0)
+        kube_limits(k, 0, 0);
+        return s;
+}
+
+int kube_watch_add_fields(struct kube_watch *w, const struct kube_ref *ref, const char *fields,
+                          kube_object_fn fn, struct error *e) {
+        const struct kube_query query = { .ref = *ref, .fields = fields };
+        char version[KUBE_VERSION_SIZE];
+        struct stream *s;
+        struct kube *k;
+        int r;
+
+        if (w->n == STREAMS)
+                return error_set(e, EXIT_FAILED, "too many watches");
+        if ((r = kube_new(w->who, &k, e)) < 0)
                 return r;
-        snprintf(request, sizeof request, "%s?watch=1&timeoutSeconds=3600&resourceVersion=%s%s%s", path,
-                 version, ref->name ? "&fieldSelector=metadata.name%3D" : "", ref->name ? ref->name : "");
-        return start(w, s, request, e);
+        s = add_stream(w, k, ref, fields, fn);
+        if ((r = kube_query_each(k, &query, fn, w->userdata, version, e)) < 0)
+                return r;
+        return start(w, s, ref, version, e);
+}
+
+int kube_watch_add_object(struct kube_watch *w, const char *kubeconfig, const char *server,
+                          const struct kube_ref *ref, kube_object_fn fn, struct error *e) {
+        struct kube *k;
+        int r;
+
+        assert(w->n == 0 && ref->name);
+        if ((r = kube_open(kubeconfig, server, &k, e)) < 0)
+                return r;
+        return start(w, add_stream(w, k, ref, NULL, fn), ref, "0", e);
+}
+
+bool kube_watch_is_open(const struct kube_watch *w) {
+        long status = 0;
+
+        curl_easy_getinfo(w->v->kube->easy, CURLINFO_RESPONSE_CODE, &status);
+        return status == 200;
 }
 
 int kube_watch_add(struct kube_watch *w, const struct kube_ref *ref, kube_object_fn fn, struct error *e) {

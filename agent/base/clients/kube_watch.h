@@ -34,6 +34,12 @@ void kube_watch_keepalive(struct kube_watch *w, unsigned seconds);
 /* Calls `fn` for the existing objects as kube_each() does, and from kube_watch_run() for each later change.
  */
 int kube_watch_add(struct kube_watch *w, const struct kube_ref *ref, kube_object_fn fn, struct error *e);
+/* Adds the only watch of a set without an identity, and does not block. kube_watch_run() also delivers the
+ * existing object. `server` is as for kube_open(). See kube_follow.h. */
+int kube_watch_add_object(struct kube_watch *w, const char *kubeconfig, const char *server,
+                          const struct kube_ref *ref, kube_object_fn fn, struct error *e);
+/* Checks whether the API server has accepted that watch. */
+bool kube_watch_is_open(const struct kube_watch *w);
 /* Waits up to timeout_ms, and delivers the changes that have arrived. Returns a negative errno once a watch
  * has ended, which the API server does after an hour at the latest. Changes may then be lost, so the caller
  * must start again with a new set. */

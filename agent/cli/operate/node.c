@@ -188,7 +188,7 @@ static int run_sync(const struct input *in, struct error *e) {
 
 static int watch_images(const struct input *in, struct error *e) {
         (void)in;
-        return node_watch_images("", e);
+        return node_watch("", e);
 }
 
 static int enable(const struct input *in, struct error *e) {

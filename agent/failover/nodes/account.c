@@ -6,12 +6,14 @@
 #include <errno.h>
 
 #define FALLBACK LOSS_OBJECT "-votes"
+#define NOTICE   LOSS_OBJECT "-addresses"
 
 const struct kube_ref loss_fallback_ref = { "coordination.k8s.io/v1", "Lease", "kube-system", FALLBACK };
+const struct kube_ref loss_notice_ref = { "coordination.k8s.io/v1", "Lease", "kube-system", NOTICE };
 const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOSS_OBJECT };
 
-/* An empty ConfigMap that exists only with LOSS_ACCESS_ACT. It serves the first workers of a cluster, whose
- * own ConfigMap does not exist yet. */
+/* Workers of older releases learn the mode from the next two. This is an empty ConfigMap that exists only
+ * with LOSS_ACCESS_ACT. It serves the first workers of a cluster, whose own ConfigMap does not exist yet. */
 #define ENABLED LOSS_OBJECT "-enabled"
 /* An annotation of the workers' ConfigMap: "true" or "false". Its data would not do: that changes only in a
  * rollout, and an upgrade of the package starts none. */
@@ -28,24 +30,26 @@ const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOS
         "subjects: [{kind: ServiceAccount, name: " LOSS_OBJECT ", namespace: kube-system}]\n"
 #define GRANT(role, place, rule) \
         RBAC(role, LOSS_OBJECT, place) "rules: [{" rule "}]\n" BINDING(role "Binding", role, LOSS_OBJECT, place)
+#define GRANT_NODES(name, rule) \
+        RBAC("Role", name, IN("kube-system")) "rules: [{" rule "}]\n" RBAC("RoleBinding", name, IN("kube-system")) \
+        "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: " name "}\n" \
+        "subjects: [{apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:nodes'}]\n"
+#define ON_LEASE(name, verb) "apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [" name "], verbs: [" verb "]"
 
 static const char *const objects[] = {
         [LOSS_ACCESS_WATCH] =
                 OBJECT("v1", "ServiceAccount", LOSS_OBJECT, IN("kube-system"))
                 "automountServiceAccountToken: false\n"
                 GRANT("ClusterRole", "", "apiGroups: [''], resources: [nodes], verbs: [list, watch]")
-                RBAC("Role", ENABLED, IN("kube-system"))
-                "rules: [{apiGroups: [''], resources: [configmaps], resourceNames: [" ENABLED "], verbs: [get]}]\n"
-                RBAC("RoleBinding", ENABLED, IN("kube-system"))
-                "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: " ENABLED "}\n"
-                "subjects: [{apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:nodes'}]\n",
+                GRANT_NODES(ENABLED, "apiGroups: [''], resources: [configmaps], resourceNames: [" ENABLED "], verbs: [get]")
+                GRANT_NODES(NOTICE "-reader", ON_LEASE(NOTICE, "watch")),
         [LOSS_ACCESS_REPORT] =
                 OBJECT("v1", "ConfigMap", LOSS_OBJECT, IN("kube-system"))
                 GRANT("Role", IN("kube-system"),
                       "apiGroups: [''], resources: [configmaps], resourceNames: [" LOSS_OBJECT "], verbs: [get, patch]")
                 OBJECT("coordination.k8s.io/v1", "Lease", FALLBACK, IN("kube-system"))
                 RBAC("Role", FALLBACK, IN("kube-system")) /* older releases overwrite the Role above */
-                "rules: [{apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [" FALLBACK "], verbs: [patch]}]\n"
+                "rules: [{" ON_LEASE(FALLBACK, "patch") "}]\n"
                 BINDING("RoleBinding", "Role", FALLBACK, IN("kube-system"))
                 GRANT("Role", IN("kube-node-lease"), "apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]")
                 /* The events of Nodes are in `default`, but a tenant may control the roles there. */
@@ -61,6 +65,10 @@ static const char *const objects[] = {
                 BINDING("RoleBinding", "ClusterRole", WRITER, IN("kube-system")), /* for CoreDNS */
         [LOSS_ACCESS_ACT] =
                 BINDING("ClusterRoleBinding", "ClusterRole", WRITER, "")
+                OBJECT("coordination.k8s.io/v1", "Lease", NOTICE, IN("kube-system"))
+                RBAC("Role", NOTICE, IN("kube-system"))
+                "rules: [{" ON_LEASE(NOTICE, "patch") "}]\n"
+                BINDING("RoleBinding", "Role", NOTICE, IN("kube-system"))
                 OBJECT("v1", "ConfigMap", ENABLED, IN("kube-system")),
 };
 // clang-format on
@@ -112,18 +120,6 @@ int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e) {
                 return 0;
         patch = json_pack("{s:{s:{s:s}}}", "metadata", "annotations", ENABLED_NOTE, note);
         return patch ? kube_patch(admin, &ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
-}
-
-int loss_read_enabled(struct kube *k, const json_t *workers_map, bool *ret, struct error *e) {
-        int r;
-
-        if (*note_of(workers_map)) {
-                *ret = !strcmp(note_of(workers_map), "true");
-                return 0;
-        }
-        r = kube_get(k, &(struct kube_ref){ "v1", "ConfigMap", "kube-system", ENABLED }, NULL, e);
-        *ret = r == 0;
-        return r == -ENOENT ? 0 : r;
 }
 
 int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e) {

@@ -11,14 +11,13 @@ enum loss_access { LOSS_ACCESS_WATCH, LOSS_ACCESS_REPORT, LOSS_ACCESS_ACT }; /* 
 enum { LOSS_TOKEN_S = 7200 };                                                /* longer than a watch lasts */
 
 extern const struct kube_ref loss_ballots_ref, loss_fallback_ref; /* see ballot.h */
+extern const struct kube_ref loss_notice_ref;                     /* see notice.h */
 
 /* Grants this access, revokes any wider one, and requests a token. *ret_token is malloc'ed and secret. Errors
  * are as in agent/base/clients/kube.h. */
 int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e);
-/* Notes in the workers' ConfigMap, if that exists, whether nodeFailover is enabled. */
+/* Notes in the workers' ConfigMap, if that exists, whether nodeFailover is enabled. Only older releases read
+ * it. */
 int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e);
-/* Reads whether nodeFailover is enabled, with a kubelet's credentials. Sends a request only if `workers_map`
- * is NULL or lacks the note. Returns -EPERM if all masters run an older release. */
-int loss_read_enabled(struct kube *k, const json_t *workers_map, bool *ret, struct error *e);
 
 #endif

@@ -80,6 +80,12 @@ static void clear(struct cache_table *t) {
         *t = (struct cache_table){ 0 };
 }
 
+static void drop_node(struct cache *c, struct cached_node *n) {
+        if (n)
+                ip_set_done(&n->addresses);
+        drop(&c->nodes, n);
+}
+
 void cache_forget(struct cache *c) {
         clear(&c->namespaces);
         clear(&c->slices);
@@ -94,12 +100,13 @@ void cache_forget(struct cache *c) {
 void cache_prune(struct cache *c) {
         for (size_t i = c->nodes.n; i-- > 0;)
                 if (!((struct cached_node *)c->nodes.v[i])->listed)
-                        drop(&c->nodes, c->nodes.v[i]);
+                        drop_node(c, c->nodes.v[i]);
 }
 
 void cache_done(struct cache *c) {
-        clear(&c->nodes);
         cache_forget(c);
+        cache_prune(c);
+        clear(&c->nodes);
 }
 
 /* ---- nodes ---- */
@@ -159,7 +166,7 @@ int cache_node(void *userdata, const json_t *object, bool deleted) {
 
         c->changes++;
         if (deleted || !*name) {
-                drop(&c->nodes, n);
+                drop_node(c, n);
                 return 0;
         }
         if (!n && c->nodes.n == LOSS_MAX_NODES) {
@@ -249,12 +256,15 @@ static enum slice_owner owner_of(const char *key, const json_t *labels) {
         return !*manager && !strcmp(key, API_SLICE) ? SLICE_OF_API_SERVERS : SLICE_FOREIGN;
 }
 
-static const char *target_of(const json_t *endpoint, enum slice_owner owner) {
+static const char *address_of(const json_t *endpoint) {
         const char *address = json_string_value(json_array_get(json_object_get(endpoint, "addresses"), 0));
 
-        return owner == SLICE_OF_API_SERVERS && address
-                       ? address
-                       : json_text(json_object_get(endpoint, "targetRef"), "name");
+        return address ? address : "";
+}
+
+static const char *target_of(const json_t *endpoint, enum slice_owner owner) {
+        return owner == SLICE_OF_API_SERVERS ? address_of(endpoint)
+                                             : json_text(json_object_get(endpoint, "targetRef"), "name");
 }
 
 static char *pack(char **space, const char *text) {
@@ -290,6 +300,8 @@ static int add_slice(struct cache *c, const char *key, const json_t *object) {
                 s->v[i].pod = pack(&space, target_of(endpoint, owner));
                 s->v[i].has_hostname = *json_text(endpoint, "hostname");
                 s->v[i].ready = !json_is_false(json_at(endpoint, "conditions", "ready")); /* missing: true */
+                if (vrrp_ip_parse(address_of(endpoint), &s->v[i].ip) < 0)
+                        s->v[i].ip = (struct vrrp_ip){ 0 };
         }
         return 0;
 }

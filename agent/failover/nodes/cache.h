@@ -4,8 +4,8 @@
 #define AGENT_NODES_CACHE_H
 
 #include "agent/base/clients/kube_watch.h"
+#include "agent/failover/nodes/ip_set.h"
 #include "agent/failover/nodes/verdict.h"
-#include "vrrp/protocol/ip.h"
 
 #define LOSS_REASON "NodeUnreachable" /* of the Ready conditions that triarch sets, in pods and Nodes */
 /* The annotation of a Node whose pods may be marked. Any master can therefore restore them. */
@@ -14,6 +14,8 @@
 #define LOSS_OPT_OUT "triarch.dev/node-failover"
 
 enum { LOSS_MAX_NODES = 5000, LOSS_MAX_ENDPOINTS = 200000, LOSS_ID_SIZE = 40 };
+
+enum loss_stage { LOSS_STAGE_NONE, LOSS_STAGE_SILENT, LOSS_STAGE_DEAD }; /* see notice.h */
 
 struct cached_node {
         char *name;
@@ -39,11 +41,14 @@ struct cached_node {
                 bool slices_changed, recorded, pods_marked, has_master_lease;
         } progress;
         bool all_marked; /* even its last endpoints */
+        enum loss_stage stage;
+        struct ip_set addresses; /* its own and those of its pods, while it has a stage */
 };
 
 struct cached_endpoint {
         char *node, *pod; /* "" if missing. An API server has its address in place of the pod */
         bool ready, has_hostname;
+        struct vrrp_ip ip; /* may be unset */
 };
 enum slice_owner { SLICE_OF_CONTROLLER, SLICE_OF_API_SERVERS, SLICE_FOREIGN };
 struct cached_slice {

@@ -7,6 +7,7 @@
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/nodes/ballot.h"
+#include "agent/failover/nodes/notice.h"
 #include "agent/failover/nodes/restore.h"
 #include "agent/failover/nodes/withdraw.h"
 #include <errno.h>
@@ -268,6 +269,30 @@ static int read_lease(struct kube *k, struct cached_node *n) {
 
 /* ---- verdicts ---- */
 
+/* Sends a changed notice within a round, and repeats one that is not empty. */
+static void notify_nodes(struct monitor *m) {
+        CLEANUP(loss_notice_done) struct loss_notice notice = { 0 };
+        CLEANUP(jread_decref) json_t *patch = NULL;
+        struct error e;
+        int r;
+
+        if (m->config->witness || m->access != LOSS_ACCESS_ACT || now_ms() - m->notified_ms < LOSS_ROUND_MS)
+                return;
+        if (loss_stages_update(&m->cache, now_ms(), time(NULL)))
+                m->notice_due_ms = now_ms();
+        if (m->notice_due_ms == 0 || now_ms() < m->notice_due_ms)
+                return;
+        loss_notice_make(&m->cache, &notice);
+        patch = loss_notice_patch(&notice, monotonic_us());
+        r = patch ? kube_patch(m->kube, &loss_notice_ref, KUBE_PATCH_MERGE, patch, NULL, &e)
+                  : error_memory(&e);
+        m->rejected |= check(m, r, "publish the addresses of a lost node", &e) == -ENOENT;
+        m->notified_ms = now_ms();
+        m->notice_due_ms = 0;
+        if (notice.silent.n + notice.dead.n > 0)
+                m->notice_due_ms = now_ms() + (r < 0 ? POLL_MS : LOSS_NOTICE_REPEAT_MS);
+}
+
 /* Reports only what the Node shows, whichever master has done it. */
 static enum loss_action achieved(const struct withdrawal *w, enum loss_action action, int result) {
         const struct cached_node *n = w->node;
@@ -341,6 +366,8 @@ static void judge(struct monitor *m, bool has_quorum, unsigned timeout_ms) {
                 view.votes = n->votes;
                 view.vetoed = ballot_agent_vetoes(report, n->name);
                 v = loss_decide(&n->evidence, &view);
+                if (v.action >= LOSS_WITHDRAWN) /* first, because marking many pods takes seconds */
+                        notify_nodes(m);
                 report_action(m, n, perform(m, n, v, timeout_ms), view.members);
         }
 }
@@ -404,6 +431,7 @@ void monitor_act(struct monitor *m, bool urgent) {
         else if (!has_suspect && m->voted)
                 exchange_ballots(m, timeout_ms); /* if this fails, the old ballot expires */
         m->voted = has_suspect;
+        notify_nodes(m);
         end_ms = now_ms() + LOSS_ROUND_MS;
         for (size_t i = 0; i < m->cache.nodes.n && now_ms() < end_ms; i++)
                 follow_up(m, m->cache.nodes.v[m->next_followed++ % m->cache.nodes.n]);

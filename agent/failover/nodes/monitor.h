@@ -20,12 +20,13 @@ struct monitor {
         struct cache cache;
         bool rejected; /* set if the account or its objects have to be prepared again */
 
-        int64_t exchanged_ms; /* when the last successful exchange of ballots began */
-        bool used_fallback;   /* in that exchange */
-        bool fallback_works;  /* at the last attempt, while the ConfigMap did not */
-        unsigned failures;    /* consecutive writes of the ConfigMap without a result */
-        bool voted;           /* the stored ballot may name a node */
-        size_t next_followed; /* where the follow-up continues if a round has run out of time */
+        int64_t exchanged_ms;               /* when the last successful exchange of ballots began */
+        bool used_fallback;                 /* in that exchange */
+        bool fallback_works;                /* at the last attempt, while the ConfigMap did not */
+        unsigned failures;                  /* consecutive writes of the ConfigMap without a result */
+        bool voted;                         /* the stored ballot may name a node */
+        int64_t notified_ms, notice_due_ms; /* the last notice; the next one, or 0 */
+        size_t next_followed;               /* where the follow-up continues if a round has run out of time */
         char logged[sizeof((struct error){ 0 }).message];
 };
 

@@ -56,22 +56,34 @@ void prober_done(struct prober *b) {
         *b = (struct prober){ 0 };
 }
 
-static void start(struct probe *p, struct cached_node *node, uint16_t port, int64_t now_ms) {
+bool node_probe_is_silence(int error) {
+        return outcome_of(error) == SILENT;
+}
+
+int node_probe_connect(const struct vrrp_ip *ip, uint16_t port) {
         const struct linger reset = { .l_onoff = 1 }; /* leaves no TIME_WAIT entry in conntrack */
         struct sockaddr_storage to;
-        socklen_t size = vrrp_ip_sockaddr(&node->ip, port, 0, &to);
-        int fd = socket(node->ip.family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        socklen_t size = vrrp_ip_sockaddr(ip, port, 0, &to);
+        CLEANUP(closep) int fd = socket(ip->family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-        *p = (struct probe){ .node = node, .ip = node->ip, .port = port, .fd = fd, .sent_ms = now_ms };
-        if (fd < 0) {
-                p->outcome = NOT_SENT;
-                return;
-        }
+        if (fd < 0)
+                return -ENOBUFS;
         setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
         /* Delays the last ACK of the handshake by 200 ms, so that the reset comes first. */
         setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &(int){ 0 }, sizeof(int));
         if (connect(fd, (struct sockaddr *)&to, size) < 0 && errno != EINPROGRESS)
-                finish(p, errno);
+                return -errno;
+        return TAKE_FD(fd);
+}
+
+static void start(struct probe *p, struct cached_node *node, uint16_t port, int64_t now_ms) {
+        const int fd = node_probe_connect(&node->ip, port);
+
+        *p = (struct probe){
+                .node = node, .ip = node->ip, .port = port, .fd = fd < 0 ? -1 : fd, .sent_ms = now_ms
+        };
+        if (fd < 0)
+                finish(p, -fd);
 }
 
 /* Waits for answers until the round is over. Returns false if it cannot wait. */

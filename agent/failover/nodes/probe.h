@@ -23,4 +23,9 @@ void node_probe_round(struct prober *b, struct cache *c, const char *own_node, u
 /* Probes one machine for as long as a verdict takes. Returns true, too, if the probes cannot be sent. */
 bool node_answers(const struct vrrp_ip *ip);
 
+/* Starts a single probe. Returns its socket, which is writable once it has a result, or a negative errno. */
+int node_probe_connect(const struct vrrp_ip *ip, uint16_t port);
+/* Checks whether the positive errno of a probe, or 0, is evidence against its target. */
+bool node_probe_is_silence(int error);
+
 #endif

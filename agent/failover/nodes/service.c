@@ -8,9 +8,9 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/config/service_loop.h"
 #include "agent/base/util/file.h"
+#include "agent/failover/nodes/listener.h"
 #include "agent/failover/nodes/monitor.h"
 #include "agent/failover/nodes/probe.h"
-#include "agent/machine/host/syn_timeout.h"
 #include <errno.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -31,6 +31,7 @@ struct service {
         struct monitor monitor; /* has a client only while its cache is complete */
         struct prober prober;
         struct dns_spreader dns;
+        struct loss_listener *listener;
         struct kube_watch *watch;
         struct kube_identity who; /* borrows the next three */
         char server[CONFIG_URL_SIZE], *ca, *token;
@@ -55,6 +56,7 @@ static void disconnect(struct service *s) {
 
 static void service_done(struct service *s) {
         disconnect(s);
+        loss_listener_free(s->listener);
         kube_free(s->monitor.admin);
         prober_done(&s->prober);
         cache_done(&s->monitor.cache);
@@ -278,7 +280,8 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
         m->config = c;
         s->inform_attempts = INFORM_ATTEMPTS;
         m->grace = node_grace_read("", c);
-        if (syn_timeout_set(c->node_failover == NODE_FAILOVER_ENABLED, e) < 0)
+        if (!s->listener &&
+            loss_listener_start(KUBE_ADMIN_CONF, c->witness ? NULL : server, &s->listener, e) < 0)
                 monitor_log(m, "%s", e->message);
         if (m->access != access_of(c)) {
                 m->access = access_of(c);

@@ -15,7 +15,6 @@
 enum { CALL_MS = 5000, ROOT_MAX = PATH_MAX / 2 };
 
 void sync_done(struct sync *s) {
-        json_decref(s->config_map);
         kube_free(s->kube);
         json_decref(s->node_object);
         config_free(s->joined);
@@ -51,7 +50,7 @@ static bool name_in(const char *pem, char out[NODE_NAME_SIZE]) {
         return !strncmp(subject, prefix, strlen(prefix));
 }
 
-int sync_read_kubeconfig(const struct sync *s, struct pki_kubeconfig *ret, struct error *e) {
+static int read_kubeconfig(const struct sync *s, struct pki_kubeconfig *ret, struct error *e) {
         CLEANUP(secret_freep) char *text = NULL;
         char path[PATH_MAX], why[200];
         int r = text_file_read(sync_path(s, KUBE_KUBELET_CONF, path), &text, e);
@@ -72,7 +71,7 @@ static int read_name(struct sync *s, struct error *e) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         CLEANUP(secret_freep) char *pem = NULL;
         char path[PATH_MAX];
-        int r = sync_read_kubeconfig(s, &k, e);
+        int r = read_kubeconfig(s, &k, e);
 
         if (r < 0)
                 return r;
@@ -178,8 +177,6 @@ int sync_read_desired(struct sync *s, struct error *e) {
 
         node_desired_done(&s->desired);
         s->desired = (struct node_desired){ 0 };
-        json_decref(s->config_map);
-        s->config_map = json_incref(map);
         if (r < 0)
                 return r == -ENOENT || r == -EPERM ? 0 : r;
         return node_desired_parse(text, strlen(text), &s->desired, e);

@@ -3,10 +3,8 @@
 #include "agent/base/common/progress.h"
 #include "agent/base/config/automation.h"
 #include "agent/base/config/context.h"
-#include "agent/failover/nodes/account.h"
 #include "agent/lifecycle/node/host_change.h"
 #include "agent/lifecycle/node/sync_priv.h"
-#include "agent/machine/host/syn_timeout.h"
 #include <errno.h>
 
 /* A run that waits for its signal reads the ConfigMap again every RELOAD_S. It ends after WAIT_S, so that an
@@ -123,19 +121,6 @@ static int advance(struct sync *s, enum sync_mode mode, struct error *e) {
         return r < 0 ? r : state == SYNC_IDLE ? FINISHED : WAITING;
 }
 
-/* This needs no rollout, and a failure does not block one. The timer does not repeat a permanent warning. */
-static void follow_node_failover(struct sync *s, enum sync_mode mode) {
-        struct error e;
-        bool enabled;
-        int r;
-
-        if (*s->root || mode == SYNC_REPORT || loss_read_enabled(s->kube, s->config_map, &enabled, &e) < 0)
-                return;
-        r = syn_timeout_set(enabled, &e);
-        if (r < 0 && (r != -EOPNOTSUPP || mode != SYNC_WAIT))
-                progress_print("[sync] warning: %s", e.message);
-}
-
 static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
         int r;
 
@@ -145,7 +130,6 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
                 return error_set(e, EXIT_FAILED, "node %s is a master. Run the command on a worker", s->name);
         if ((r = sync_read_desired(s, e)) == -EAGAIN)
                 return r;
-        follow_node_failover(s, mode);
         if (r < 0)
                 return report_blocked(s, r, e);
         if (!s->desired.spec.config)
@@ -261,6 +245,5 @@ int node_sync_disable(struct error *e) {
             (r = unit_stop(b, UNIT_NODE_SYNC, UNIT_S, e)) < 0 || (r = sync_open("", &s, e)) < 0 ||
             (s.journal.undo.spec.config && (r = finish_interrupted(&s, e)) < 0))
                 return r;
-        (void)syn_timeout_set(false, e); /* it would no longer follow the cluster */
         return withdraw_report(&s, e);
 }

@@ -25,9 +25,9 @@ int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, str
 /* Returns -EBUSY if another process is running it. */
 int node_sync(const char *root, enum sync_mode mode, struct error *e);
 
-/* Watches the cluster's list of images, and follows each change at once. It outlasts failed requests, and
- * returns after about an hour, so that an upgraded triarch takes over. */
-int node_watch_images(const char *root, struct error *e);
+/* Watches the cluster's list of images and its lost nodes, and follows each change at once. It outlasts
+ * failed requests, and returns after about an hour, so that an upgraded triarch takes over. */
+int node_watch(const char *root, struct error *e);
 
 /* Reports to the masters, then enables and starts the timer. */
 int node_sync_enable(struct error *e);

@@ -15,7 +15,6 @@ struct sync {
         struct kube *kube;
         struct node_view node;
         json_t *node_object;   /* as sync_read_node() has read it */
-        json_t *config_map;    /* as sync_read_desired() has read it; may be NULL */
         struct config *joined; /* from the join journal; NULL if kubeadm joined this worker */
         struct sync_journal journal;
         struct node_desired desired; /* its spec's config is NULL if nothing is published */
@@ -40,8 +39,6 @@ void sync_plan_done(struct sync_plan *p);
 int sync_open(const char *root, struct sync *s, struct error *e);
 /* Loads only the name and the configuration of the join, without the lock. */
 int sync_identify(const char *root, struct sync *s, struct error *e);
-struct pki_kubeconfig;
-int sync_read_kubeconfig(const struct sync *s, struct pki_kubeconfig *ret, struct error *e);
 /* Replaces the client with one for the current kubelet.conf. */
 int sync_connect(struct sync *s, struct error *e);
 int sync_read_node(struct sync *s, struct error *e);
@@ -97,7 +94,7 @@ void sync_images(struct sync *s);
 /* Deletes the bundle, and the files that were kept for a rollback. */
 void sync_clean_up(const struct sync *s);
 
-/* ---- image_watch.c ---- */
+/* ---- watch.c ---- */
 
 /* Tests whether this run need not ask for the list of images, because a running watch sees none. */
 bool sync_may_skip_images(const struct sync *s);

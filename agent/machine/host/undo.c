@@ -53,7 +53,7 @@ int host_undo(const char *root, struct unit_bus *b, void (*on_warning)(void *use
         };
         struct undoing u = { b, on_warning, userdata };
 
-        if (!*root && syn_timeout_set(false, e) < 0)
+        if (!*root && syn_timeout_remove(e) < 0)
                 on_warning(userdata, e->message);
         checkpoint_discard_all(root);
         return managed_undo(root, undoers, &u, warn, ret, e);

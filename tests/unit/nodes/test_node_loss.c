@@ -2,9 +2,9 @@
 #include "agent/base/clients/kube_filter.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
-#include "agent/failover/nodes/account.h"
 #include "agent/failover/nodes/ballot.h"
 #include "agent/failover/nodes/grace.h"
+#include "agent/failover/nodes/notice.h"
 #include "agent/failover/nodes/selection.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -181,17 +181,79 @@ static void test_a_longer_grace_period_leaves_the_node_ready(void **state) {
         }
 }
 
-static void test_workers_learn_the_mode_without_a_request(void **state) {
-        CLEANUP(jread_decref) json_t *on = NULL, *off = NULL;
-        bool enabled = false;
+#define NODE_AT(name, ip)                                                                                    \
+        "{'metadata': {'name': '" name "'}, 'status': {'addresses': [{'type': 'InternalIP', 'address': '" ip \
+        "'}]}}"
+#define POD_AT(node, ip) "{'nodeName': '" node "', 'addresses': ['" ip "'], 'conditions': {'ready': false}}"
+#define SLICE_BY(manager, pods)                                                                              \
+        "[{'metadata': {'namespace': 'n', 'name': '" manager                                                 \
+        "', 'labels': {'endpointslice.kubernetes.io/managed-by': '" manager "'}}, 'endpoints': [" pods "]}]"
+#define SLICE_WITH(pods) SLICE_BY("endpointslice-controller.k8s.io", pods)
+
+static void expect_notice(struct cache *c, int64_t now_ms, const char *silent, const char *dead) {
+        CLEANUP(loss_notice_done) struct loss_notice notice = { 0 };
+        CLEANUP(jread_decref) json_t *patch = NULL;
+
+        loss_stages_update(c, now_ms, now_ms / 1000);
+        loss_notice_make(c, &notice);
+        patch = loss_notice_patch(&notice, 1);
+        assert_string_equal(json_text(json_at(patch, "metadata", "annotations"), "triarch.dev/silent"),
+                            silent);
+        assert_string_equal(json_text(json_at(patch, "metadata", "annotations"), "triarch.dev/dead"), dead);
+}
+
+static void test_notice_follows_the_verdict(void **state) {
+        CLEANUP(cache_done) struct cache c = { 0 };
+        struct cached_node *a;
 
         (void)state;
-        on = parse("{'metadata': {'annotations': {'triarch.dev/node-failover-enabled': 'true'}}}");
-        off = parse("{'metadata': {'annotations': {'triarch.dev/node-failover-enabled': 'false'}}}");
-        assert_int_equal(loss_read_enabled(NULL, on, &enabled, NULL), 0);
-        assert_true(enabled);
-        assert_int_equal(loss_read_enabled(NULL, off, &enabled, NULL), 0);
-        assert_false(enabled);
+        deliver(&c, cache_node, "[" NODE_AT("a", "10.0.0.1") "," NODE_AT("b", "10.0.0.2") "]");
+        /* a also claims the IP of b for a pod, and a foreign slice names any address. */
+        deliver(&c, cache_slice,
+                SLICE_WITH(POD_AT("a", "10.1.0.1") "," POD_AT("a", "fd00::1") "," POD_AT(
+                        "a", "10.0.0.2") "," POD_AT("b", "10.2.0.1")));
+        deliver(&c, cache_slice, SLICE_BY("other", POD_AT("a", "10.9.0.1") "," POD_AT("b", "fd00::1")));
+        a = cache_find(&c.nodes, "a");
+        play(&a->evidence, "+-----", 1000);
+        expect_notice(&c, 3000, "", "");
+
+        /* The Node is not ready, but its kubelet may have been stopped before the silence. */
+        a->evidence.lost = true;
+        expect_notice(&c, 3000, "10.0.0.1 10.1.0.1 fd00::1", "");
+
+        /* Both pods are deleted, and a new pod takes one of their addresses. */
+        deliver(&c, cache_slice, SLICE_WITH(POD_AT("b", "10.1.0.1")));
+        a->progress.confirmed = true;
+        expect_notice(&c, 18000, "", "10.0.0.1 fd00::1");
+        expect_notice(&c, 100000, "", "");
+
+        /* With an extended grace period, Kubernetes marks the Node later. */
+        for (int64_t ms = 3000; ms < 30000; ms += 1000)
+                evidence_lease(&a->evidence, 1, 10000, ms);
+        a->ready_since = 300;
+        expect_notice(&c, 301000, "", "10.0.0.1");
+        play(&a->evidence, "+", 302000);
+        expect_notice(&c, 302000, "", "");
+}
+
+static void test_notice_fits_its_lease(void **state) {
+        CLEANUP(loss_notice_done) struct loss_notice full = { 0 }, copy = { 0 };
+        CLEANUP(jread_decref) json_t *patch = NULL;
+        struct vrrp_ip ip = { .family = AF_INET6 };
+
+        (void)state;
+        memset(ip.b, 0xfd, sizeof ip.b);
+        for (unsigned i = 0; i <= LOSS_NOTICE_ADDRESSES; i++) {
+                ip.b[13] = (uint8_t)(i >> 8);
+                ip.b[15] = (uint8_t)i;
+                ip_set_add(&full.silent, &ip, LOSS_NOTICE_ADDRESSES);
+                ip_set_add(&full.dead, &ip, LOSS_NOTICE_ADDRESSES);
+        }
+        patch = loss_notice_patch(&full, 7);
+        assert_true(json_dumpb(patch, NULL, 0, 0) < 256 << 10);
+        assert_string_equal(loss_notice_read(patch, &copy), "7");
+        assert_int_equal(copy.dead.n, LOSS_NOTICE_ADDRESSES);
+        assert_memory_equal(copy.dead.v, full.dead.v, copy.dead.n * sizeof ip);
 }
 
 static void test_each_member_has_one_vote(void **state) {
@@ -430,7 +492,8 @@ int main(void) {
                                                 tmp_teardown),
                 cmocka_unit_test(test_a_name_stays_until_the_loss_is_confirmed),
                 cmocka_unit_test(test_each_member_has_one_vote),
-                cmocka_unit_test(test_workers_learn_the_mode_without_a_request),
+                cmocka_unit_test(test_notice_follows_the_verdict),
+                cmocka_unit_test(test_notice_fits_its_lease),
                 cmocka_unit_test(test_a_withdrawal_leaves_a_ready_endpoint),
                 cmocka_unit_test(test_many_endpoints_do_not_delay_another_namespace),
                 cmocka_unit_test(test_a_pod_is_not_kept_for_its_namesake_in_another_namespace),

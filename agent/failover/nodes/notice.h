@@ -1,0 +1,40 @@
+/* The notice with which the masters tell all nodes the addresses of lost nodes and their pods. Pure.
+ *
+ * It is stored in three annotations of a Lease, because admission webhooks rarely match Leases (ballot.h):
+ *
+ *      triarch.dev/silent    the addresses on withdrawn nodes, separated by blanks
+ *      triarch.dev/dead      likewise, but the kubelet has also missed a renewal, so the loss is confirmed
+ *      triarch.dev/serial    any text that differs in each write
+ *
+ * A notice is a message, not a state. Each master with a verdict repeats its own, and a node uses the latest
+ * one for LOSS_NOTICE_LIFE_MS. So a notice that no master has cleared expires, and no clocks are compared. */
+#ifndef AGENT_NODES_NOTICE_H
+#define AGENT_NODES_NOTICE_H
+
+#include "agent/failover/nodes/cache.h"
+
+enum {
+        LOSS_NOTICE_REPEAT_MS = 3000,
+        LOSS_NOTICE_LIFE_MS = 8000,
+        LOSS_NOTICE_ADDRESSES = 3000, /* in each set, because annotations are limited to 256 KiB */
+        LOSS_NODE_ADDRESSES = 512,    /* so that one node cannot fill the notice */
+};
+
+struct loss_notice {
+        struct ip_set silent, dead;
+};
+void loss_notice_done(struct loss_notice *n);
+
+/* Sets the stage of each node from its verdict. Returns true if one has changed. `now` is the wall clock. */
+bool loss_stages_update(struct cache *c, int64_t now_ms, time_t now);
+/* Fills an empty notice from the stages. Each node remembers its addresses, because its pods may be deleted
+ * before the loss is confirmed. An address that another node or its pod has now is left out. */
+void loss_notice_make(struct cache *c, struct loss_notice *ret);
+
+/* Builds the merge patch for the Lease. Returns NULL if memory runs out. */
+json_t *loss_notice_patch(const struct loss_notice *n, int64_t serial);
+/* Fills an empty notice from the Lease, and skips words that are not addresses. Returns the serial, which is
+ * borrowed. */
+const char *loss_notice_read(const json_t *lease, struct loss_notice *ret);
+
+#endif

@@ -291,8 +291,7 @@ bool agent_takeover_fails(const struct agent *a, uint64_t id) {
         node = takeover_index(t, id);
         if (self == t->list.n || node == t->list.n)
                 return false;
-        return takeover_answer_fails(takeover_answer(t, self, node, TAKEOVER_BY_NODE_IP)) ||
-               takeover_votes(t, node, TAKEOVER_BY_NODE_IP).unusable;
+        return takeover_cannot_forward(t, self, node);
 }
 
 const struct takeover_problems *agent_takeover_problems(const struct agent *a) {

@@ -90,6 +90,9 @@ enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, 
                 return is_blocked(report, id, TAKEOVER_API) ? TAKEOVER_ANSWER_BROKEN : TAKEOVER_ANSWER_NONE;
         if (route == TAKEOVER_BY_VIP && observer != node)
                 return a->holder == id ? a->vip : TAKEOVER_ANSWER_NONE;
+        /* A server that was down is not probed, so any answer is outdated. It may be healthy again by now. */
+        if (!t->members[node].report.ports[TAKEOVER_API])
+                return TAKEOVER_ANSWER_NONE;
         for (size_t i = 0; i < a->n_nodes; i++)
                 if (a->nodes[i].id == id)
                         return a->nodes[i].answer;
@@ -131,6 +134,14 @@ struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum
         v.works = !v.unusable && (others.working || !others.probing);
         v.quick = others.quick && 2 * (own.quick + others.quick) > own.probing + others.probing;
         return v;
+}
+
+bool takeover_cannot_forward(const struct takeover *t, size_t self, size_t node) {
+        /* The result of a handshake is a round old, and would drop a server that has just returned. */
+        if (!t->members[self].report.answers.present)
+                return t->members[self].rounds[node][TAKEOVER_API] == TAKEOVER_HOLD_ROUNDS;
+        return takeover_answer_fails(takeover_answer(t, self, node, TAKEOVER_BY_NODE_IP)) ||
+               takeover_votes(t, node, TAKEOVER_BY_NODE_IP).unusable;
 }
 
 /* ---- the problems ---- */

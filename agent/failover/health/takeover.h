@@ -79,6 +79,8 @@ struct takeover_votes {
         size_t observer;            /* a member with that failure */
 };
 struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum takeover_route route);
+/* Checks whether the member `self` must leave the API server of `node` out of its load balancing. */
+bool takeover_cannot_forward(const struct takeover *t, size_t self, size_t node);
 const char *takeover_failure_text(enum takeover_answer failure); /* "the connection is refused" */
 
 const char *takeover_kind_name(enum takeover_kind kind);  /* as in the JSON report */

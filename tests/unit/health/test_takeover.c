@@ -248,9 +248,31 @@ static void test_older_release_votes_with_its_handshake(void **state) {
         assert_false(takeover_votes(&w.takeover, 0, TAKEOVER_BY_VIP).unusable);
 }
 
+static void test_outdated_failures_do_not_end_the_load_balancing(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 3);
+        block(&w, 1, 0, TAKEOVER_API);
+        tolerance_after(&w, 2);
+        assert_false(takeover_cannot_forward(&w.takeover, 1, 0));
+        tolerance_after(&w, TAKEOVER_HOLD_ROUNDS);
+        assert_true(takeover_cannot_forward(&w.takeover, 1, 0));
+
+        setup(&w, 3);
+        answer(&w, 0, TAKEOVER_ANSWER_REFUSED);
+        answer(&w, 1, TAKEOVER_ANSWER_NONE);
+        tolerance_after(&w, 1);
+        assert_true(takeover_cannot_forward(&w.takeover, 1, 0));
+        w.reports[0].ports[TAKEOVER_API] = 0; /* it was down a round ago */
+        tolerance_after(&w, 1);
+        assert_false(takeover_cannot_forward(&w.takeover, 1, 0));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_a_lasting_fault_counts),
+                cmocka_unit_test(test_outdated_failures_do_not_end_the_load_balancing),
                 cmocka_unit_test(test_no_false_alarm),
                 cmocka_unit_test(test_spare_masters_do_not_make_up_for_a_bad_successor),
                 cmocka_unit_test(test_vips_may_differ_only_in_a_rollout),

@@ -1,8 +1,8 @@
 #!/bin/bash
 # The README's offline quick start, typed without pauses on an untouched machine with its own kernel. A pod with a memory limit
 # runs. In the case "power_cut", it runs again after one.
-# Level: ci, untimed
-# Case power_cut: long, untimed
+# Level: ci, timed
+# Case power_cut: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh
@@ -23,7 +23,7 @@ type_in host1 'uname -r; containerd --version'
 expect "the runtime is containerd 2" said 'containerd.* v?2\.[0-9]+\.'
 
 use_kubeconfig_of host1
-start_pod host1
+require host1 "the API accepts a pod" start_pod host1
 require host1 "a pod reaches its Service by name" pod_works host1
 expect "it has its memory limit" [ "$(k exec daemonset/on-host1 -- cat /sys/fs/cgroup/memory.max)" = $((64 << 20)) ]
 expect "and more than 1,024 open files" [ "$(k exec daemonset/on-host1 -- sh -c 'ulimit -n')" -gt 1024 ]

@@ -2,6 +2,7 @@
 #
 # Such a machine is a minimal Debian 13 (tree-vm) with an address and an SSH key, and none of the containers' workarounds. It has
 # cgroups and a clock of its own, and machine_kill is a true power cut: whatever its kernel has not written to the disk is lost.
+# The tests are timed, so that they run alone: User-mode Linux is many times slower beside a busy process on its core.
 #
 #   LAB_HYPERVISOR  kvm: QEMU with Debian's kernel; the default if the processor supports it
 #                   uml: User-mode Linux; the default otherwise. It has one CPU, and iptables-legacy instead of nftables

@@ -20,6 +20,7 @@ outcome() { # CODE
 is "passed" "2 passed, 0 failed, 0 skipped: 0" "$(outcome 'one a true; one b true')"
 is "failed in the background" "1 passed, 1 failed, 0 skipped: 1" "$(outcome 'one a ls missing & one b true; wait')"
 holds "the failed test's log is shown" grep -q "cannot access 'missing'" output
+holds "and its end again after the list" grep -q "^    | .*cannot access 'missing'" output
 is "a check that failed early" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'one a sh -c "echo cause; echo FAILED: check; seq 100; exit 1"')"
 is "is shown at the end, with its cause" "    | cause,    | FAILED: check" "$(tail -n 3 output | head -n 2 | paste -sd,)"
 is "a test that hangs" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'limit_s=1 one a sleep 100')"

@@ -54,13 +54,63 @@ int cri_call(struct cri *c, const char *method, struct pb_out *request, const st
         return r;
 }
 
-int cri_failed(struct cri *c, int r, const struct grpc_status *s, struct error *e) {
-        if (r == -EREMOTEIO && s->code == GRPC_UNIMPLEMENTED)
+enum { PLUGINS_S = 5 };
+struct plugin_errors {
+        char cri[300], snapshotter[300];
+};
+
+static void copy_field(struct pb_in in, unsigned field, char *out, size_t size) {
+        struct pb_value v;
+
+        if (pb_find(in, field, &v) > 0)
+                (void)cri_copy(&v, out, size);
+}
+
+/* PluginsResponse.plugins{type, id, init_err.message}. containerd 2 has several CRI plugins. */
+static int read_plugin_errors(void *target, struct pb_in *in) {
+        struct plugin_errors *errors = target;
+        struct pb_value plugin, error;
+
+        while (pb_next(in, &plugin) > 0) {
+                char type[64] = "", id[32] = "";
+
+                if (pb_find(pb_within(&plugin), 7, &error) <= 0)
+                        continue;
+                copy_field(pb_within(&plugin), 1, type, sizeof type);
+                copy_field(pb_within(&plugin), 2, id, sizeof id);
+                if (!strcmp(id, "overlayfs"))
+                        copy_field(pb_within(&error), 2, errors->snapshotter, sizeof errors->snapshotter);
+                else if (!*errors->cri && (!strcmp(id, "cri") || strstr(type, ".cri.")))
+                        copy_field(pb_within(&error), 2, errors->cri, sizeof errors->cri);
+        }
+        return 0;
+}
+
+static void explain_missing_service(struct cri *c, const struct grpc_status *s, struct error *e) {
+        struct plugin_errors errors = { "", "" };
+        struct grpc_status unused;
+
+        (void)cri_call(
+                c, "/containerd.services.introspection.v1.Introspection/Plugins", &(struct pb_out){ 0 },
+                &(struct cri_answer){ .read = read_plugin_errors, .target = &errors }, PLUGINS_S, &unused);
+        if (*errors.cri)
+                error_set(e, EXIT_FAILED,
+                          "containerd is running, but its CRI plugin failed to load: %s%s%s. Fix the cause, "
+                          "and restart "
+                          "containerd. See `journalctl -u containerd`",
+                          errors.cri, *errors.snapshotter ? ". Its snapshotter failed too: " : "",
+                          errors.snapshotter);
+        else
                 error_set(e, EXIT_FAILED,
                           "the server at %s does not support CRI v1 (%.400s). Use containerd 1.6 or later, "
                           "and make sure that disabled_plugins in /etc/containerd/config.toml does not "
                           "contain \"cri\"",
                           grpc_socket(c->grpc), s->message);
+}
+
+int cri_failed(struct cri *c, int r, const struct grpc_status *s, struct error *e) {
+        if (r == -EREMOTEIO && s->code == GRPC_UNIMPLEMENTED)
+                explain_missing_service(c, s, e);
         else if (r == -EREMOTEIO)
                 error_set(e, EXIT_FAILED, "the container runtime at %s returned an error: %.800s",
                           grpc_socket(c->grpc), s->message);

@@ -26,6 +26,8 @@ struct pull {
 static const struct {
         const char *contains, *remedy;
 } remedies[] = {
+        { "proxyconnect",
+          "containerd cannot reach its proxy. Check HTTPS_PROXY in `systemctl cat containerd`" },
         { "x509: certificate signed by unknown authority",
           "Configure the registry's CA (registries: caFile) and run the runtime phase" },
         { "x509:", "The registry's certificate must be valid for the host name that is used to reach it" },
@@ -53,16 +55,40 @@ static const char *without_image(const char *text) {
         return text;
 }
 
-static void explain(const struct config *c, struct image_result *r) {
-        char places[IMAGES_PLACES], cause[560];
+static bool shell_has_proxy(void) {
+        static const char *const names[] = { "https_proxy", "HTTPS_PROXY", "http_proxy",
+                                             "HTTP_PROXY",  "all_proxy",   "ALL_PROXY" };
+
+        for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+                const char *value = getenv(names[i]);
+
+                if (value && *value)
+                        return true;
+        }
+        return false;
+}
+
+static const char *remedy_for(const char *message) {
         size_t i = 0;
 
-        while (!strstr(r->error.message, remedies[i].contains))
+        while (!strstr(message, remedies[i].contains))
                 i++;
+        if (!*remedies[i].contains && shell_has_proxy())
+                return "This shell has a proxy, but the container runtime does not inherit it. If the "
+                       "registry needs "
+                       "that proxy, set HTTPS_PROXY and NO_PROXY with `systemctl edit containerd`, and "
+                       "restart containerd";
+        return remedies[i].remedy;
+}
+
+static void explain(const struct config *c, struct image_result *r) {
+        const char *remedy = remedy_for(r->error.message);
+        char places[IMAGES_PLACES], cause[560];
+
         snprintf(cause, sizeof cause, "%.559s", without_image(r->error.message));
         images_places(c, r->image, places);
         error_set(&r->error, EXIT_FAILED, "failed to pull %s: %s. Tried %s. %s", r->image, cause, places,
-                  remedies[i].remedy);
+                  remedy);
 }
 
 static int read_password(const char *file, char **ret, struct error *e) {
@@ -189,8 +215,8 @@ static void show_progress(const struct pull *p, struct progress *progress, const
 
         for (size_t i = 0; i < p->next; i++)
                 if (p->results[i].outcome == IMAGE_WAITING) {
-                        snprintf(what, sizeof what, "for %s, %zu of %zu done", p->results[i].image, p->done,
-                                 p->n);
+                        snprintf(what, sizeof what, "for the images, %zu of %zu done: %s", p->done, p->n,
+                                 basename(p->results[i].image));
                         progress_update(progress, w, what, NULL);
                         return;
                 }

@@ -3,7 +3,8 @@
 
 usage: ballast.py ARCHIVE NAME SEED:MIB...
 
-Each SEED:MIB is a layer with that many files of one MiB. The same argument gives the same layer.
+Each SEED:MIB is a layer with that many files of one MiB. The same argument gives the same layer. The layer of the seed "cut"
+lacks its end. As with Docker 29, the index also has an attestation if ATTESTATION is set.
 """
 import hashlib
 import io
@@ -44,6 +45,8 @@ def layer(archive, seed, mib):
             info.size = 1 << 20
             stream.write(info.tobuf() + source.randbytes(info.size))
         stream.write(bytes(1024))
+        if seed == "cut":
+            stream.truncate(100000)
         return blob(archive, "layer.v1.tar", stream)
 
 
@@ -53,7 +56,11 @@ def main(target, name, *specs):
         rootfs = {"type": "layers", "diff_ids": [each["digest"] for each in layers]}
         config = blob(archive, "config.v1+json", document({"architecture": ARCHITECTURE, "os": "linux", "rootfs": rootfs}))
         manifest = blob(archive, "manifest.v1+json", document({"schemaVersion": 2, "config": config, "layers": layers}))
-        put(archive, "index.json", document({"schemaVersion": 2, "manifests": [{**manifest, "annotations": {"io.containerd.image.name": name}}]}))
+        entries = [{**manifest, "annotations": {"io.containerd.image.name": name}}]
+        if os.environ.get("ATTESTATION"):
+            attestation = blob(archive, "manifest.v1+json", document({"schemaVersion": 2, "config": config, "layers": []}))
+            entries.append({**attestation, "annotations": {"io.containerd.manifest.subject": manifest["digest"]}})
+        put(archive, "index.json", document({"schemaVersion": 2, "manifests": entries}))
         put(archive, "oci-layout", document({"imageLayoutVersion": "1.0.0"}))
 
 

@@ -1,6 +1,7 @@
 /* The steps of `images add` that need no cluster, on this machine's store. The master is 127.0.0.1.
  *
  *      imageblobs add FILE           stores an archive, and prints ARCHIVE TOC
+ *      imageblobs space FILE         prints the MiB that containerd needs for its images
  *      imageblobs load ARCHIVE TOC   fetches the blobs that containerd lacks, and loads the images
  *      imageblobs whole ARCHIVE TOC  fetches the whole archive, as an older release does
  *      imageblobs keep ARCHIVE TOC   deletes all other archives */
@@ -24,6 +25,18 @@ static int add(const char *file, struct error *e) {
         if ((r = image_ingest(a, &x, e)) == 0)
                 printf("%s %s\n", x.archive, x.toc);
         return r;
+}
+
+static int print_space(const char *file, struct error *e) {
+        CLEANUP(containerd_freep) struct containerd *containerd = NULL;
+        CLEANUP(image_archive_freep) struct image_archive *a = NULL;
+        int r;
+
+        if ((r = image_archive_skim(file, &a, e)) < 0 || (r = image_archive_select(a, &all, e)) < 0 ||
+            (r = containerd_open("/run/containerd/containerd.sock", &containerd, e)) < 0)
+                return r;
+        printf("%u\n", (unsigned)(image_space_needed(a, containerd) >> 20));
+        return 0;
 }
 
 static int load(const struct listed_image *x, struct error *e) {
@@ -60,6 +73,8 @@ int main(int argc, char **argv) {
         snprintf(x.toc, sizeof x.toc, "%s", argv[argc - 1]);
         if (!strcmp(argv[1], "add"))
                 r = add(argv[2], &e);
+        else if (!strcmp(argv[1], "space"))
+                r = print_space(argv[2], &e);
         else if (!strcmp(argv[1], "load"))
                 r = load(&x, &e);
         else if (!strcmp(argv[1], "whole"))

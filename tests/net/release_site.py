@@ -43,6 +43,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_header(name.replace("_", "-"), value)
         self.end_headers()
         self.wfile.write(data[:cut])
+        if cut is not None and (TOP / "fault").read_text().strip() == "stalls":
+            self.rfile.read()
         self.close_connection = cut is not None
 
     def do_CONNECT(self):
@@ -104,7 +106,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if fault == "dies" and start:
             return self.answer(403)
         headers = {"Content_Range": f"bytes {start}-{len(data) - 1}/{len(data)}"} if start else {}
-        cut = 4000 if fault in ("cut", "dies") and not start and self.path.endswith("/kubelet") else None
+        cut = 4000 if fault in ("cut", "dies", "stalls") and not start and self.path.endswith("/kubelet") else None
         self.answer(206 if start else 200, data[start:], cut, **headers)
 
     def log_message(self, *args):

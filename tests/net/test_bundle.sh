@@ -2,6 +2,7 @@
 # `bundle create` and `init --download` against a local stand-in for the release sites, their mirrors and a proxy
 # (release_site.py); then `bundle check` and `init --bundle` with bad input. The network namespace has only a loopback interface.
 # Level: ci, untimed
+# Case stall: long, untimed
 . "$(dirname "$0")/fixture.sh"
 needs openssl python3
 isolate "$@"
@@ -84,6 +85,13 @@ check "only digests and manifests came from the original hosts" \
         [ -z "$(grep -Ev '^127|\.sha256 $|/manifests/[^:]* $|/token' requests)" ]
 check "and no digest came from the mirror" [ -z "$(grep -E '^127.*(\.sha256|/manifests/[^:]*) $' requests)" ]
 
+if is_case stall; then
+	begun=$SECONDS
+	create stalls stalls.tar --mirror $mirror
+	check "a transfer that falls silent is resumed" cmp origin.tar stalls.tar
+	check "without the wait for a caching mirror" [ $((SECONDS - begun)) -lt 200 ]
+	exit
+fi
 create dies resumed.tar --mirror $mirror
 check "an interrupted download is kept" exited 1 'Run the command again to resume'
 cp -r resumed.tar.partial no-range.tar.partial

@@ -26,6 +26,8 @@ loads_both_versions() { # PROGRAM SHARING_POLICY
 	start_containerd "$@"
 	as "$worker" load "${one[@]}"
 	check "$1, $2: the first version is loaded" is_unpacked 1
+	as "$worker" space 2.tar.gz
+	expect "the second needs space only for its own layer" '^2$'
 	rm -r "$worker/bundles"
 	as "$worker" load "${two[@]}"
 	check "so is the second" is_unpacked 2
@@ -93,3 +95,12 @@ check "pruning keeps the shared layer" has_layers "$master" 2
 rm "$base"
 as "$worker" whole "${two[@]}"
 expect "a master that lacks a blob does not offer the archive" 'no master serves'
+
+# --- archives as other tools write them
+ATTESTATION=1 "$here/../lab/ballast.py" hub.tar index.docker.io/ballast:1 hub:1
+invoke config images load hub.tar
+expect "an attestation is skipped, and the name is the one that pods look up" 'loaded docker.io/library/ballast:1' 'status 0'
+"$here/../lab/ballast.py" broken.tar lab.invalid/ballast:3 cut:1
+invoke config images load broken.tar
+expect "an image that does not unpack fails" 'failed to unpack lab.invalid/ballast:3' 'status 1'
+check "and gets no name, so that no node reports it" prints '' ctr -n k8s.io images ls -q name==lab.invalid/ballast:3

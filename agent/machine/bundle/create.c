@@ -58,7 +58,10 @@ static int add_downloaded(struct assembly *a, const struct program *p, struct er
         struct store_part whole = STORE_PART;
         char path[PATH_MAX];
         struct stat st;
-        int r = download_program(&a->download, p->component, a->bundle->version, whole.digest, e);
+        const struct meter_item position = { .kind = "program",
+                                             .number = (size_t)(p - programs) + 1,
+                                             .count = ARRAY_SIZE(programs) };
+        int r = download_program(&a->download, p->component, a->bundle->version, position, whole.digest, e);
 
         if (r < 0)
                 return r;

@@ -79,11 +79,11 @@ static int ask_origin(const struct download *d, const char *place, const char *n
 }
 
 int download_program(const struct download *d, const char *component, const char *kubernetes,
-                     char ret_digest[OCI_DIGEST], struct error *e) {
+                     struct meter_item position, char ret_digest[OCI_DIGEST], struct error *e) {
         char place[512], url[MIRROR_URL];
         const char *version = place_of(d->digests, component, kubernetes, place);
         const char *name = strrchr(place, '/') + 1;
-        const struct web_file f = { mirror_file(d->mirror, place, url), ret_digest, name, 0 };
+        const struct web_file f = { mirror_file(d->mirror, place, url), ret_digest, name, 0, position };
         const bool given = digests_find(d->digests, name, ret_digest);
         const char *source = "--digests";
         int r;
@@ -112,6 +112,7 @@ struct image_download {
         const struct config *config;
         const struct str_list *images;
         const char **sources; /* for each image, the URL of registryMirrors that has it, or NULL */
+        struct meter_item progress;
 };
 
 static const char **source_of(const struct image_download *x, const char *image) {
@@ -215,8 +216,8 @@ static int read_blob(void *userdata, const char *image, const struct oci_blob *b
                      void *target, struct error *e) {
         bool document = oci_is_manifest(blob->media_type) || oci_is_index(blob->media_type);
         char repository[MIRROR_URL], url[MIRROR_URL + 128], path[PATH_MAX], block[STORE_BLOCK];
-        const struct web_file f = { url, blob->digest, image, blob->size };
         const struct image_download *x = userdata;
+        const struct web_file f = { url, blob->digest, image, blob->size, x->progress };
         const struct download *d = x->d;
         CLEANUP(closep) int fd = -1;
         ssize_t n;
@@ -237,8 +238,8 @@ static int read_blob(void *userdata, const char *image, const struct oci_blob *b
 int download_images(const struct download *d, const struct config *c, const struct str_list *images,
                     const char *file, struct error *e) {
         CLEANUP(freep) const char **sources = calloc(images->n, sizeof *sources);
-        struct image_download x = { d, c, images, sources };
-        const struct image_source registries = { find_image, read_blob, &x };
+        struct image_download x = { .d = d, .config = c, .images = images, .sources = sources };
+        const struct image_source registries = { find_image, read_blob, &x, &x.progress };
 
         return sources ? images_write(&registries, images, file, NULL, e) : error_memory(e);
 }

@@ -20,7 +20,7 @@ struct download { /* all borrowed */
 /* Downloads the release file of a component into the store. `kubernetes` is the version for the kubelet and
  * kubectl. The operator's digests may select a newer release of any other component. */
 int download_program(const struct download *d, const char *component, const char *kubernetes,
-                     char ret_digest[OCI_DIGEST], struct error *e);
+                     struct meter_item position, char ret_digest[OCI_DIGEST], struct error *e);
 /* Downloads images for this machine's architecture, and writes them to a new image archive. The store keeps
  * their layers, so that a second attempt does not download them again. */
 int download_images(const struct download *d, const struct config *c, const struct str_list *images,

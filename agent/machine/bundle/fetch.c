@@ -3,6 +3,7 @@
 #include "agent/base/tls/tcp.h"
 #include "agent/machine/bundle/wire.h"
 #include "agent/machine/runtime/images.h"
+#include "agent/machine/runtime/meter.h"
 #include "pki/cert.h"
 #include "pki/key.h"
 #include <errno.h>
@@ -80,7 +81,7 @@ static int get_manifest(struct fetch *f, struct error *e) {
 
 static int get_rest(struct fetch *f, const struct bundle_file *file, struct store_part *part,
                     struct error *e) {
-        char block[STORE_BLOCK], what[160], have[24], all[24];
+        char block[STORE_BLOCK], what[METER_TEXT];
         uint64_t left = 0;
         int r = ask(f, file->digest, part->size, file->size, &left, e);
 
@@ -92,8 +93,8 @@ static int get_rest(struct fetch *f, const struct bundle_file *file, struct stor
                         return r;
                 left -= n;
                 f->received += n;
-                snprintf(what, sizeof what, "for %s, %s of %s", file->name, images_size(part->size, have),
-                         images_size(file->size, all));
+                meter_describe(&(struct meter_item){ .done = part->size, .total = file->size }, file->name,
+                               what);
                 progress_update(&f->progress, &f->since, what, NULL);
         }
         if (r == 0 && (r = store_part_end(part, e)) == -EBADMSG)

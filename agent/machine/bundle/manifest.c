@@ -82,7 +82,8 @@ static int read_file(const json_t *o, const char *what, struct bundle *b, struct
         return 0;
 }
 
-static int check_contents(const struct bundle *b, const char *what, struct error *e) {
+/* Also corrects the image names of older releases. The text, and so the ID, stays the same. */
+static int check_contents(struct bundle *b, const char *what, struct error *e) {
         char full[OCI_NAME];
 
         if (!bundle_name_valid(b->version) || *b->version != 'v')
@@ -90,8 +91,10 @@ static int check_contents(const struct bundle *b, const char *what, struct error
         for (size_t i = 0; i < json_array_size(b->images); i++) {
                 const char *name = json_string_value(json_array_get(b->images, i));
 
-                if (!name || !oci_name_full(name, full) || strcmp(name, full) != 0)
+                if (!name || !oci_name_stored(name, full))
                         return invalid(what, "image name", name ? name : "", e);
+                if (json_string_set(json_array_get(b->images, i), full) < 0)
+                        return error_memory(e);
         }
         for (size_t i = 0; i < ARRAY_SIZE(required); i++)
                 if (!bundle_find(b, required[i].component, required[i].name))

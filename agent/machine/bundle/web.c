@@ -11,9 +11,11 @@
 #define ACCEPT           "Accept: " OCI_INDEX ", " DOCKER_INDEX ", " OCI_MANIFEST ", " DOCKER_SCHEMA ", */*"
 #define MAX_UNKNOWN_SIZE (UINT64_C(1) << 30)
 
-/* A caching mirror sends nothing until it has fetched the file itself, so a stall may take minutes. */
-enum { TRIES = 4, CONNECT_S = 20, STALL_S = 300, MAX_REDIRECTS = 10, RETRY_PAUSE_MS = 250 };
-enum { TRIES_AFTER_TIMEOUT = 2, MAX_RETRY_AFTER_S = 60, GRANTS = 4, MAX_TOKEN = 1 << 16 };
+/* A silent connection is usually lost. But a caching mirror sends nothing until it has fetched the file
+ * itself, so the attempt after one without progress waits for minutes. */
+enum { STALL_S = 30, PATIENT_STALL_S = 300 };
+enum { TRIES = 4, CONNECT_S = 20, MAX_REDIRECTS = 10, RETRY_PAUSE_MS = 250 };
+enum { MAX_RETRY_AFTER_S = 60, GRANTS = 4, MAX_TOKEN = 1 << 16 };
 
 /* An authorization for a repository or a single URL; see challenge_extent(). */
 struct grant {
@@ -27,6 +29,7 @@ struct web {
         struct challenge challenge;       /* of the last response */
         struct grant grants[GRANTS];      /* the newest first */
         const struct web_host *anonymous; /* rejected its credentials, but served a request without them */
+        bool stalled;                     /* the last request has timed out */
         char why[CURL_ERROR_SIZE];
 };
 
@@ -34,6 +37,8 @@ struct web {
 struct transfer {
         struct web *web;
         const char *url, *label;
+        struct meter_item item;
+        bool patient;
         char *redirect;       /* owned; the URL that replaces `url` in this attempt, or NULL */
         const char *ca_file;  /* for hosts that have none of their own, or "" */
         const char *username; /* for messages */
@@ -141,12 +146,14 @@ static size_t on_body(char *data, size_t one, size_t n, void *userdata) {
 
 static int on_progress(void *userdata, curl_off_t total, curl_off_t now, curl_off_t up_total, curl_off_t up) {
         struct transfer *t = userdata;
-        char what[256], have[24], all[24];
+        struct meter_item item = t->item;
+        char what[METER_TEXT];
 
         (void)now, (void)up_total, (void)up;
-        snprintf(what, sizeof what, "for %.150s, %s%s%s", t->label, images_size(t->size, have),
-                 total ? " of " : "", total ? images_size(t->offset + (uint64_t)total, all) : "");
-        progress_update(&t->progress, &t->since, what, NULL);
+        item.done += t->size;
+        if (item.total == 0 && total > 0)
+                item.total = t->offset + (uint64_t)total;
+        progress_update(&t->progress, &t->since, meter_describe(&item, t->label, what), NULL);
         return 0;
 }
 
@@ -166,7 +173,7 @@ static void set_options(struct transfer *t, struct curl_slist *headers, const ch
         curl_set(easy, CURLOPT_RANGE, t->offset ? range : NULL);
         curl_set(easy, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_S);
         curl_set(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
-        curl_set(easy, CURLOPT_LOW_SPEED_TIME, (long)STALL_S);
+        curl_set(easy, CURLOPT_LOW_SPEED_TIME, (long)(t->patient ? PATIENT_STALL_S : STALL_S));
         curl_set(easy, CURLOPT_ERRORBUFFER, t->web->why);
         curl_set(easy, CURLOPT_HEADERFUNCTION, on_header);
         curl_set(easy, CURLOPT_HEADERDATA, t->web);
@@ -216,6 +223,16 @@ static int add_grant(struct web *h, const char *url, const char *scheme, const c
         return 0;
 }
 
+/* With HTTP/2, libcurl would use a silent connection again. */
+static void drop_connections(struct web *h) {
+        CURL *fresh = curl_easy_init();
+
+        if (!fresh)
+                return;
+        curl_easy_cleanup(h->easy);
+        h->easy = fresh;
+}
+
 static int send_request(struct transfer *t, const char *ca_file) {
         struct web *h = t->web;
         const struct grant *g = find_grant(h, current_url(t));
@@ -229,8 +246,11 @@ static int send_request(struct transfer *t, const char *ca_file) {
         h->challenge = (struct challenge){ 0 };
         *h->why = '\0';
         snprintf(range, sizeof range, "%llu-", (unsigned long long)t->offset);
+        if (h->stalled)
+                drop_connections(h);
         set_options(t, &headers, range, ca_file);
         code = curl_easy_perform(h->easy);
+        h->stalled = code == CURLE_OPERATION_TIMEDOUT;
         curl_easy_getinfo(h->easy, CURLINFO_RESPONSE_CODE, &t->status);
         progress_clear();
         return outcome(t, code);
@@ -283,6 +303,8 @@ static int get_token(const struct transfer *t, const struct challenge *c, const 
         struct transfer ask = { .web = t->web,
                                 .url = url,
                                 .label = t->label,
+                                .item = t->item,
+                                .patient = t->patient,
                                 .ca_file = t->ca_file,
                                 .username = t->username,
                                 .https_only = basic && is_https(current_url(t)),
@@ -382,16 +404,22 @@ static int perform(struct transfer *t) {
 
         t->since = wait_begin(0, 0);
         for (unsigned try = 1;; try++) {
+                bool has_progressed, may_retry;
                 int r;
 
                 t->ca_file = "";
                 r = follow(t, request_authorized);
-                if (t->part && t->part->size > most) {
+                has_progressed = t->part && t->part->size > most;
+                if (has_progressed) {
                         most = t->part->size;
                         try = 1;
                 }
-                if (try >= (r == -EAGAIN ? TRIES : r == -ETIMEDOUT ? TRIES_AFTER_TIMEOUT : 1))
+                may_retry = r == -EAGAIN || (r == -ETIMEDOUT && !t->patient);
+                if (!may_retry || try >= TRIES)
                         return r;
+                t->patient = t->web->stalled && !has_progressed;
+                if (t->web->stalled)
+                        progress_print("[bundle] the server does not respond. Requesting %s again", t->label);
                 pause_before_retry(t->web, try);
         }
 }
@@ -424,7 +452,9 @@ int web_get_original(struct web *h, const char *url, char **ret, struct error *e
 int web_download(struct web *h, const struct web_file *f, const struct store *into, struct error *e) {
         CLEANUP(store_part_done) struct store_part part = STORE_PART;
         CLEANUP(transfer_done)
-        struct transfer t = { .web = h, .url = f->url, .label = f->label, .part = &part, .e = e };
+        struct transfer t = {
+                .web = h, .url = f->url, .label = f->label, .item = f->item, .part = &part, .e = e
+        };
         char size[24];
         int r;
 

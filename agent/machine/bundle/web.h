@@ -7,6 +7,7 @@
 
 #include "agent/base/config/settings.h"
 #include "agent/machine/bundle/store.h"
+#include "agent/machine/runtime/meter.h"
 
 struct web;
 /* Borrows `registries`, and `root`, which is "" or the --root directory. */
@@ -24,6 +25,8 @@ struct web_file {
         const char *url, *digest;
         const char *label; /* names the file in progress output */
         uint64_t size;     /* 0: unknown */
+        struct meter_item
+                item; /* the progress before this file. Without a total, that of the file is shown */
 };
 /* Downloads a file into the store unless it is there, and continues an interrupted download. Returns
  * -EBADMSG if the server sends other content. */

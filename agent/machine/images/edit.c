@@ -4,12 +4,14 @@
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/images/archives.h"
 #include "agent/machine/images/ingest.h"
+#include "agent/machine/images/needs.h"
+#include "agent/machine/runtime/containerd.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/machine/runtime/images.h"
 #include <errno.h>
 #include <sys/stat.h>
 
-enum { TRIES = 5, INFLATION = 3 }; /* a compressed layer unpacks to about three times its size */
+enum { TRIES = 5 };
 
 struct addition {
         struct image_archive *archive;
@@ -22,36 +24,13 @@ static void addition_done(struct addition *a) {
         image_list_done(&a->images);
 }
 
-static bool has_layer(const struct archive_image *image, const char *digest) {
-        for (size_t i = 0; i < image->manifest.n_layers; i++)
-                if (!strcmp(image->manifest.layers[i].digest, digest))
-                        return true;
-        return false;
-}
-
-/* containerd keeps a layer both as a blob and unpacked. A shared layer counts for the first image. */
-static int64_t disk_size_of(const struct image_archive *a, size_t at) {
-        const struct oci_manifest *m = &a->images[at]->manifest;
-        uint64_t bytes = 0;
-
-        for (const struct oci_blob *layer = m->layers; layer < m->layers + m->n_layers; layer++) {
-                bool shared = false,
-                     compressed = strstr(layer->media_type, "gzip") || strstr(layer->media_type, "zstd");
-
-                for (size_t i = 0; i < at; i++)
-                        shared |= a->images[i]->wanted && has_layer(a->images[i], layer->digest);
-                bytes += shared ? 0 : layer->size * (compressed ? 1 + INFLATION : 2);
-        }
-        return (int64_t)bytes;
-}
-
 /* Turns the wanted images of the archive into entries, which still lack the archive's digest. */
 static int describe(struct addition *a, struct error *e) {
         int r = 0;
 
         for (size_t i = 0; r == 0 && i < a->archive->n_images; i++) {
                 const struct archive_image *image = a->archive->images[i];
-                struct listed_image x = { .disk_size = disk_size_of(a->archive, i) };
+                struct listed_image x = { .disk_size = (int64_t)image_disk_size(a->archive, i) };
 
                 memcpy(x.name, image->name, sizeof x.name);
                 memcpy(x.digest, image->blob.digest, sizeof x.digest);
@@ -62,11 +41,12 @@ static int describe(struct addition *a, struct error *e) {
 
 static int check_space(const struct config *c, const struct addition *a, uint64_t archive_bytes,
                        struct error *e) {
-        uint64_t bytes = 0;
+        CLEANUP(containerd_freep) struct containerd *runtime = NULL;
+        struct error unused;
 
-        for (size_t i = 0; i < a->images.n; i++)
-                bytes += (uint64_t)a->images.v[i].disk_size;
-        return image_archives_check_space(c->cri_socket, archive_bytes, bytes, e);
+        (void)containerd_open(cri_socket_path(c->cri_socket), &runtime, &unused);
+        return image_archives_check_space(c->cri_socket, archive_bytes,
+                                          image_space_needed(a->archive, runtime), e);
 }
 
 /* Deletes the blobs that a failed addition has stored. */

@@ -72,9 +72,9 @@ static int read_image(const json_t *o, struct image_list *l, struct error *e) {
         char full[OCI_NAME];
 
         if (jread_object(o, fields, NULL) < 0 || !oci_digest_valid(image.digest) ||
-            !oci_digest_valid(image.archive) || !oci_name_full(image.name, full) ||
-            strcmp(full, image.name) != 0)
+            !oci_digest_valid(image.archive) || !oci_name_stored(image.name, full))
                 return invalid(-EBADMSG, e);
+        snprintf(image.name, sizeof image.name, "%s", full);
         read_optional_digest(o, "toc", image.toc);
         read_optional_digest(o, "bundled", image.bundled);
         return image_list_put(l, &image, e);

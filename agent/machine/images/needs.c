@@ -5,6 +5,50 @@
 #include <errno.h>
 #include <fcntl.h>
 
+enum { INFLATION = 3 }; /* a compressed layer unpacks to about three times its size */
+
+/* ---- disk space ---- */
+
+static bool has_layer(const struct archive_image *image, const char *digest) {
+        for (size_t i = 0; i < image->manifest.n_layers; i++)
+                if (!strcmp(image->manifest.layers[i].digest, digest))
+                        return true;
+        return false;
+}
+
+/* containerd keeps a layer both as a blob and unpacked. */
+static uint64_t new_bytes(const struct image_archive *a, size_t at, struct containerd *runtime) {
+        const struct oci_manifest *m = &a->images[at]->manifest;
+        struct error unused;
+        uint64_t bytes = 0;
+
+        for (const struct oci_blob *layer = m->layers; layer < m->layers + m->n_layers; layer++) {
+                const bool compressed =
+                        strstr(layer->media_type, "gzip") || strstr(layer->media_type, "zstd");
+                bool shared = runtime && containerd_has(runtime, layer->digest, &unused) > 0;
+
+                for (size_t i = 0; i < at; i++)
+                        shared |= a->images[i]->wanted && has_layer(a->images[i], layer->digest);
+                bytes += shared ? 0 : layer->size * (compressed ? 1 + INFLATION : 2);
+        }
+        return bytes;
+}
+
+uint64_t image_disk_size(const struct image_archive *a, size_t at) {
+        return new_bytes(a, at, NULL);
+}
+
+uint64_t image_space_needed(const struct image_archive *a, struct containerd *runtime) {
+        uint64_t bytes = 0;
+
+        for (size_t i = 0; i < a->n_images; i++)
+                if (a->images[i]->wanted)
+                        bytes += new_bytes(a, i, runtime);
+        return bytes;
+}
+
+/* ---- blobs ---- */
+
 void image_needs_done(struct image_needs *n) {
         toc_done(&n->toc);
         image_archive_free(n->archive);
@@ -110,7 +154,7 @@ static int want_blobs_of(const struct image_needs *n, const struct image_archive
 /* Sets n->archive, in which the needed blobs are wanted. */
 static int plan(struct image_needs *n, struct error *e) {
         CLEANUP(image_archive_freep) struct image_archive *a = calloc(1, sizeof *a);
-        uint64_t bytes = 0;
+        uint64_t bytes = 0, runtime_bytes = 0;
         int r;
 
         if (!a)
@@ -123,7 +167,9 @@ static int plan(struct image_needs *n, struct error *e) {
         for (size_t i = 0; i < a->n_blobs; i++)
                 if (a->blobs[i].wanted)
                         bytes += store_lacks(&image_blobs, a->blobs[i].digest, a->blobs[i].size);
-        if (r < 0 || (r = image_archives_check_space(n->cri_socket, bytes, n->runtime_bytes, e)) < 0)
+        if (n->names->n > 0)
+                runtime_bytes = image_space_needed(a, n->containerd);
+        if (r < 0 || (r = image_archives_check_space(n->cri_socket, bytes, runtime_bytes, e)) < 0)
                 return r;
         n->archive = TAKE_PTR(a);
         return 0;

@@ -9,7 +9,6 @@ struct image_needs {
         /* Set by the caller, and borrowed: */
         const struct listed_image *of; /* any image of the archive */
         const struct str_list *names;  /* the images to load */
-        uint64_t runtime_bytes;        /* the space that they need */
         const char *cri_socket;
         struct containerd *containerd;
         bool all; /* every blob is needed, not only those that containerd lacks for these images */
@@ -25,5 +24,10 @@ void image_needs_done(struct image_needs *n);
 int image_needs_next(void *needs, struct bundle_file *ret, struct error *e);
 /* Deletes the archive's stored blobs that do not match their digests. */
 void image_needs_drop_damaged(const struct listed_image *of);
+
+/* Estimates the space of one image in the runtime. A shared layer counts for the first wanted image. */
+uint64_t image_disk_size(const struct image_archive *a, size_t at);
+/* Does the same for all wanted images, without the layers that `runtime` has. It may be NULL. */
+uint64_t image_space_needed(const struct image_archive *a, struct containerd *runtime);
 
 #endif

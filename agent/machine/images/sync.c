@@ -85,7 +85,6 @@ static int load_blobs(struct pass *p, struct job *j, enum images_origin origin, 
         struct image_needs needs = {
                 .of = j->of,
                 .names = &j->missing,
-                .runtime_bytes = j->bytes,
                 .cri_socket = p->node->config->cri_socket,
                 .containerd = p->containerd,
                 .all = p->node->serves || origin != IMAGES_TRUSTED_BLOBS,

@@ -166,6 +166,23 @@ static int add_image(struct image_archive *a, const struct oci_entry *entry, con
         return 0;
 }
 
+/* Recognizes an attestation, a signature or another manifest about an image. No runtime needs them. */
+static bool is_referrer(const struct image_archive *a, const struct oci_entry *entry,
+                        const json_t *annotations) {
+        const struct archive_blob *blob = image_archive_blob(a, entry->blob.digest);
+        CLEANUP(jread_decref) json_t *manifest = NULL;
+
+        if (!strcmp(entry->os, "unknown"))
+                return true;
+        if (*entry->name)
+                return false;
+        if (blob && blob->document)
+                manifest = jread_parse(blob->document, blob->size);
+        return json_object_get(annotations, "io.containerd.manifest.subject") ||
+               json_object_get(annotations, "vnd.docker.reference.digest") ||
+               json_object_get(manifest, "subject");
+}
+
 int image_archive_resolve(struct image_archive *a, const char *text, struct error *e) {
         CLEANUP(freep) struct oci_index *index = calloc(1, sizeof *index);
         CLEANUP(jread_decref) json_t *o = text ? jread_parse(text, strlen(text)) : NULL;
@@ -179,10 +196,14 @@ int image_archive_resolve(struct image_archive *a, const char *text, struct erro
                 return error_memory(e);
         if (oci_index_parse(text, strlen(text), "index.json", index, e) < 0)
                 return image_archive_bad(a, e, "%s", e->message);
-        if (!index->n)
+        for (size_t i = 0; r == 0 && i < index->n; i++) {
+                const json_t *annotations = json_object_get(json_array_get(entries, i), "annotations");
+
+                if (!is_referrer(a, &index->v[i], annotations))
+                        r = add_image(a, &index->v[i], annotations, e);
+        }
+        if (r == 0 && a->n_images == 0)
                 return image_archive_bad(a, e, "the archive contains no images");
-        for (size_t i = 0; r == 0 && i < index->n; i++)
-                r = add_image(a, &index->v[i], json_object_get(json_array_get(entries, i), "annotations"), e);
         return r;
 }
 

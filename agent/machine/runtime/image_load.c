@@ -239,15 +239,21 @@ static int name_image(struct load *l, const struct archive_image *image, bool re
         return 0;
 }
 
-/* Unpacks the image, as a pull does, and returns 1 if it needed a repair. If a new layer fails, containerd
- * tries again when a container first needs it, so that is only a warning, unless the cause may be a damaged
- * blob. */
+/* Only the CRI plugin has the keys for such an image. It unpacks the image for the first container. */
+static bool is_encrypted(const struct oci_manifest *m) {
+        for (size_t i = 0; i < m->n_layers; i++)
+                if (strstr(m->layers[i].media_type, "+encrypted"))
+                        return true;
+        return false;
+}
+
+/* Unpacks the image, as a pull does, and returns 1 if it needed a repair. */
 static int unpack(struct load *l, const struct archive_image *image, struct error *e) {
         const bool trusted = l->origin == IMAGES_TRUSTED_BLOBS;
         struct error why;
         int r;
 
-        if (!*l->store.snapshotter)
+        if (!*l->store.snapshotter || is_encrypted(&image->manifest))
                 return 0;
         r = containerd_unpack(l->c, &image->manifest, &(struct containerd_unpack){ &l->store, !trusted },
                               &why);
@@ -257,13 +263,10 @@ static int unpack(struct load *l, const struct archive_image *image, struct erro
                           "image "
                           "and its containers, then run the command again",
                           image->name, why.message);
-        else if (r == -EIO || (r < 0 && trusted)) /* the kernel reports a failed sync only once */
-                *e = why;
-        else if (r < 0) {
-                clean_line(stderr, "triarch: warning: failed to unpack %s in advance: %s", image->name,
-                           why.message);
-                return 0;
-        }
+        else if (r < 0)
+                error_file(e, r, NULL,
+                           "failed to unpack %.200s, so no container can start from it: %.100s%s%.600s",
+                           image->name, why.file, *why.file ? ": " : "", why.message);
         return r;
 }
 
@@ -282,6 +285,28 @@ static int finish_image(struct load *l, const struct archive_image *image, struc
         return r;
 }
 
+/* An image that fails does not hold up the others, unless the disk is the cause: the kernel reports a failed
+ * sync only once. */
+static int finish_images(struct load *l, const struct config *c, struct error *e) {
+        struct error later;
+        int failure = 0, r;
+
+        for (size_t i = 0; i < l->a->n_images; i++) {
+                struct archive_image *image = l->a->images[i];
+
+                if (!image->wanted)
+                        continue;
+                r = finish_image(l, image, failure < 0 ? &later : e);
+                image->wanted = r == 0;
+                if (failure == 0)
+                        failure = r;
+                if (r == -EIO || r == -ENOSPC)
+                        return failure;
+        }
+        r = image_pin_archive(l->c, c, l->a, failure < 0 ? &later : e);
+        return failure < 0 ? failure : r;
+}
+
 static int import_images(struct load *l, const struct config *c, struct error *e) {
         int r;
 
@@ -290,11 +315,7 @@ static int import_images(struct load *l, const struct config *c, struct error *e
             (r = check_free_space(l, e)) < 0 || (r = take_wanted(l, e)) < 0 ||
             (r = image_store_sync(&l->store, e)) < 0)
                 return r;
-        for (size_t i = 0; r == 0 && i < l->a->n_images; i++)
-                if (l->a->images[i]->wanted)
-                        r = finish_image(l, l->a->images[i], e);
-        if (r == 0)
-                r = image_pin_archive(l->c, c, l->a, e);
+        r = finish_images(l, c, e);
         fflush(stdout);
         return r;
 }

@@ -96,7 +96,7 @@ int image_pin_listed(struct containerd *c, const struct str_list *names, struct 
 
 bool image_pin_is_honored(const char *version) {
         version += *version == 'v';
-        return strverscmp(version, strncmp(version, "1.7.", 4) == 0 ? "1.7.3" : "1.6.22") >= 0;
+        return strverscmp(version, strncmp(version, "1.7.", 4) == 0 ? "1.7.10" : "1.6.25") >= 0;
 }
 
 int image_pin_archive(struct containerd *c, const struct config *config, const struct image_archive *a,
@@ -119,7 +119,7 @@ int image_pin_archive(struct containerd *c, const struct config *config, const s
         if (has_cri && !image_pin_is_honored(runtime.version))
                 clean_line(
                         stdout,
-                        "[images] containerd %s ignores pins (supported from 1.6.22 and 1.7.3), so the "
+                        "[images] containerd %s ignores pins (supported from 1.6.25 and 1.7.10), so the "
                         "kubelet "
                         "may delete unused images when the disk is 85%% full. Keep the archive on this node",
                         runtime.version);

@@ -3,6 +3,7 @@
 #include "agent/machine/runtime/image_archive.h"
 #include "agent/machine/runtime/image_archive_write.h"
 #include "agent/machine/runtime/images.h"
+#include "agent/machine/runtime/meter.h"
 #include <errno.h>
 #include <jansson.h>
 
@@ -22,7 +23,7 @@ struct save {
         size_t n;
         char (*written)[OCI_DIGEST]; /* blobs already in the archive; images share layers */
         size_t n_written;
-        uint64_t bytes;
+        uint64_t bytes, total;
         struct error *e;
 };
 
@@ -156,14 +157,34 @@ static int to_archive(void *userdata, const void *data, size_t size) {
         return archive_writer_data(s->w, data, size, s->e);
 }
 
+/* Records a blob as written. Returns false if it already was. */
+static bool claim(struct save *s, const struct oci_blob *blob) {
+        for (size_t i = 0; i < s->n_written; i++)
+                if (!strcmp(s->written[i], blob->digest))
+                        return false;
+        memcpy(s->written[s->n_written++], blob->digest, OCI_DIGEST);
+        return true;
+}
+
+static void add_up_sizes(struct save *s) {
+        for (const struct saved *image = s->images; image < s->images + s->n; image++) {
+                s->total += image->blob.size + image->manifest.config.size;
+                for (size_t i = 0; i < image->manifest.n_layers; i++)
+                        if (claim(s, &image->manifest.layers[i]))
+                                s->total += image->manifest.layers[i].size;
+        }
+        s->n_written = 0;
+}
+
 static int write_blob(struct save *s, const struct saved *image, const struct oci_blob *blob,
                       struct error *e) {
         int r;
 
-        for (size_t i = 0; i < s->n_written; i++)
-                if (!strcmp(s->written[i], blob->digest))
-                        return 0;
-        memcpy(s->written[s->n_written++], blob->digest, OCI_DIGEST);
+        if (!claim(s, blob))
+                return 0;
+        if (s->from->progress)
+                *s->from->progress = (struct meter_item){ "image", (size_t)(image - s->images) + 1, s->n,
+                                                          s->bytes, s->total };
         s->e = e;
         if ((r = archive_writer_blob(s->w, blob, e)) < 0)
                 return r;
@@ -201,8 +222,10 @@ static int save_all(struct save *s, const struct str_list *images, struct error 
                 s->images[s->n].name = images->items[s->n];
                 r = find_image(s, &s->images[s->n], e);
         }
-        if (r == 0)
-                r = write_documents(s, e);
+        if (r < 0)
+                return r;
+        add_up_sizes(s);
+        r = write_documents(s, e);
         for (size_t i = 0; r == 0 && i < s->n; i++)
                 r = write_image(s, &s->images[i], e);
         return r < 0 ? r : archive_writer_end(s->w, e);
@@ -251,7 +274,7 @@ static int read_from_containerd(void *userdata, const char *image, const struct 
 int images_save(const struct config *c, const struct str_list *images, const char *file, struct error *e) {
         CLEANUP(containerd_freep) struct containerd *containerd = NULL;
         int r = containerd_open(cri_socket_path(c->cri_socket), &containerd, e);
-        const struct image_source from = { find_in_containerd, read_from_containerd, containerd };
+        const struct image_source from = { find_in_containerd, read_from_containerd, containerd, NULL };
         uint64_t bytes = 0;
         char size[24];
 

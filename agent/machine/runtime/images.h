@@ -57,6 +57,7 @@ struct image_source {
         int (*read)(void *userdata, const char *image, const struct oci_blob *blob, image_sink_fn sink,
                     void *target, struct error *e);
         void *userdata;
+        struct meter_item *progress; /* if set, it has the position before each read of a layer */
 };
 /* Writes `images` to a new archive, and verifies every blob. ret_bytes may be NULL. */
 int images_write(const struct image_source *from, const struct str_list *images, const char *file,

@@ -1,4 +1,5 @@
 #include "agent/machine/runtime/meter.h"
+#include "agent/base/util/text.h"
 #include "agent/machine/runtime/images.h"
 
 enum { STEP = 4 << 20 }; /* limits the output on a slow serial console */
@@ -25,4 +26,19 @@ void meter_end(struct meter *m) {
         if (m->what)
                 progress_clear();
         m->what = NULL;
+}
+
+const char *meter_describe(const struct meter_item *item, const char *name, char out[METER_TEXT]) {
+        const double mib = 1 << 20;
+
+        snprintf(out, METER_TEXT, "for ");
+        if (item->kind)
+                text_append(out, METER_TEXT, "%s %zu/%zu, ", item->kind, item->number, item->count);
+        else
+                text_append(out, METER_TEXT, "data, ");
+        text_append(out, METER_TEXT, "%.1f", (double)item->done / mib);
+        if (item->total > 0)
+                text_append(out, METER_TEXT, " of %.1f", (double)item->total / mib);
+        text_append(out, METER_TEXT, " MiB: %s", item->kind ? basename(name) : name);
+        return out;
 }

@@ -176,20 +176,33 @@ static bool is_host(const char *part, size_t size) {
                (size == strlen("localhost") && !memcmp(part, "localhost", size));
 }
 
+/* Returns the part of a name after Docker Hub's host, or NULL for another registry. */
+static const char *hub_path(const char *name) {
+        const size_t first = strcspn(name, "/");
+
+        if (!name[first] || !is_host(name, first))
+                return name;
+        if (!strncmp(name, "docker.io/", first + 1) || !strncmp(name, "index.docker.io/", first + 1))
+                return name + first + 1;
+        return NULL;
+}
+
+/* Follows ParseDockerRef of distribution/reference, which the runtimes use. */
 bool oci_name_full(const char *name, char ret[OCI_NAME]) {
-        size_t first = strcspn(name, "/");
-        const char *last = strrchr(name, '/'), *host = "", *tag;
+        const char *last = strrchr(name, '/'), *path = hub_path(name), *host = "", *tag;
 
         if (!*name || name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
                                         "._-/:@[]+")])
                 return false;
-        if (!name[first])
-                host = "docker.io/library/";
-        else if (!is_host(name, first))
-                host = "docker.io/";
+        if (path)
+                host = strchr(path, '/') ? "docker.io/" : "docker.io/library/";
         last = last ? last + 1 : name;
         tag = strpbrk(last, ":@") ? "" : ":latest";
-        return *last && snprintf(ret, OCI_NAME, "%s%s%s", host, name, tag) < OCI_NAME;
+        return *last && snprintf(ret, OCI_NAME, "%s%s%s", host, path ? path : name, tag) < OCI_NAME;
+}
+
+bool oci_name_stored(const char *name, char ret[OCI_NAME]) {
+        return oci_name_full(name, ret) && hub_path(name) != name && strpbrk(strrchr(name, '/'), ":@");
 }
 
 void oci_name_host(const char *name, char ret[256]) {

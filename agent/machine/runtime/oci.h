@@ -65,6 +65,9 @@ const struct oci_entry *oci_index_pick(const struct oci_index *index);
 /* Expands a name to the form that runtimes store, such as "busybox" to "docker.io/library/busybox:latest".
  * Returns false if the name is invalid or too long. */
 bool oci_name_full(const char *name, char ret[OCI_NAME]);
+/* Does the same for a name in one of triarch's files, which must have a host and a tag or digest. Older
+ * releases stored Docker Hub's names as they were written. */
+bool oci_name_stored(const char *name, char ret[OCI_NAME]);
 /* Extracts the registry's HOST[:PORT] from a full name. */
 void oci_name_host(const char *name, char ret[256]);
 

@@ -27,8 +27,18 @@ static void test_slow_pass_shows_its_bytes(void **state) {
         assert_string_equal(output_of((struct meter){ 0 }, 5), "");
 }
 
+static void test_figures_come_before_the_name(void **state) {
+        const struct meter_item item = { "image", 3, 9, 12 << 20, 161 << 19 };
+        char text[METER_TEXT];
+
+        (void)state;
+        assert_string_equal(meter_describe(&item, "registry.k8s.io/etcd:3.6", text),
+                            "for image 3/9, 12.0 of 80.5 MiB: etcd:3.6");
+}
+
 int main(void) {
-        const struct CMUnitTest tests[] = { cmocka_unit_test(test_slow_pass_shows_its_bytes) };
+        const struct CMUnitTest tests[] = { cmocka_unit_test(test_slow_pass_shows_its_bytes),
+                                            cmocka_unit_test(test_figures_come_before_the_name) };
 
         return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,6 +21,10 @@ static void test_names(void **state) {
                 { "a.b/c@sha256:" HEX64, "a.b/c@sha256:" HEX64, "a.b" },
                 { "", NULL, NULL },
                 { "a.b/", NULL, NULL },
+                { "docker.io/traefik:v3", "docker.io/library/traefik:v3", "docker.io" },
+                { "index.docker.io/traefik", "docker.io/library/traefik:latest", "docker.io" },
+                { "index.docker.io/a/b:1", "docker.io/a/b:1", "docker.io" },
+                { "docker.io.example/a:1", "docker.io.example/a:1", "docker.io.example" },
                 { "a b", NULL, NULL },
                 { "http://a/b;c", NULL, NULL },
                 { "a.b/c\n", NULL, NULL },
@@ -39,6 +43,10 @@ static void test_names(void **state) {
         memset(longest, 'a', sizeof longest - 1);
         longest[sizeof longest - 1] = '\0';
         assert_false(oci_name_full(longest, full));
+        assert_true(oci_name_stored("index.docker.io/a:1", full));
+        assert_string_equal(full, "docker.io/library/a:1");
+        assert_false(oci_name_stored("a:1", full));
+        assert_false(oci_name_stored("docker.io/a", full));
 }
 
 static int parse_index(const char *text, struct oci_index *ret) {

@@ -26,6 +26,9 @@ set_ready n3 False
 eventually "status names a node that is not ready, also with the failover disabled" says \
 	'node +n3 is not ready.*left to Kubernetes.*failover nodeFailover is `disabled`.*exit 0$' master status
 set_ready n3 True
+must api PATCH api/v1/nodes/n3/status '{"status": {"conditions": [{"type": "DiskPressure", "status": "True"}]}}'
+eventually "and one under disk pressure" says 'node +n3 is under disk pressure' master status
+must api PATCH api/v1/nodes/n3/status '{"status": {"conditions": [{"type": "DiskPressure", "status": "False"}]}}'
 configure_member 1 enabled "$no_checks" 'stateDir: /run'
 eventually "a new mode needs no restart" says 'nodes_not_ready 0.*mode="enabled". 1' get /metrics
 

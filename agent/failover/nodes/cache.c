@@ -153,6 +153,7 @@ static void read_state(struct cached_node *n, const json_t *object) {
         n->ready = parsed.ready;
         n->ready_since = parsed.ready_since;
         n->marked = !n->ready && !strcmp(json_text(kube_condition(object, "Ready"), "reason"), LOSS_REASON);
+        n->disk_pressure = !strcmp(json_text(kube_condition(object, "DiskPressure"), "status"), "True");
         n->all_marked &= n->marked;
         n->out_of_service = json_find(json_at(object, "spec", "taints"), "key", OUT_OF_SERVICE_TAINT);
         n->tainted_by_triarch = out_of_service_is_ours(object);

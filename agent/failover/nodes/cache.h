@@ -22,7 +22,7 @@ struct cached_node {
         char uid[LOSS_ID_SIZE], boot_id[LOSS_ID_SIZE], record[LOSS_ID_SIZE], version[KUBE_VERSION_SIZE];
         struct vrrp_ip ip; /* the first InternalIP; may be unset */
         time_t ready_since;
-        bool member, ready;
+        bool member, ready, disk_pressure;
         bool marked; /* triarch has set the Ready condition */
         bool out_of_service, tainted_by_triarch;
         bool listed; /* since cache_forget() */

@@ -35,6 +35,7 @@ struct loss_entry {
 };
 
 enum { LOSS_STATE_NODES = 64, LOSS_STATE_REFRESH_S = 30, LOSS_STATE_STALE_S = 2 * LOSS_STATE_REFRESH_S };
+enum { LOSS_STATE_PRESSURED = 8 };
 struct loss_state {
         time_t updated; /* at least every LOSS_STATE_REFRESH_S while the service reaches an API server */
         enum node_failover
@@ -44,6 +45,8 @@ struct loss_state {
         enum node_registration registration;   /* of this member's own Node */
         struct loss_entry v[LOSS_STATE_NODES]; /* those with an action first, then by name */
         size_t n;
+        char pressured[LOSS_STATE_PRESSURED][NODE_NAME_SIZE]; /* the first ready nodes with DiskPressure */
+        size_t n_pressured;
 };
 
 /* The stable words of the JSON output and the metrics. */

@@ -86,12 +86,12 @@ static bool has(const struct tmpl_values *v, enum tmpl_trait trait) {
 
 /* Adds kubeadm's own arguments, sorted by name. An argument whose value is NULL is omitted. */
 static int add_defaults(struct words *w, const struct tmpl_values *v) {
+        const bool overrides = v->pin_node_name || (v->host_name && strcmp(v->host_name, v->node_name) != 0);
         char pause[1024];
         int r = tmpl_pause_image(v, pause, sizeof pause);
         const struct tmpl_pair args[] = {
                 { "container-runtime-endpoint", has(v, TMPL_INSTANCE_CONFIG) ? NULL : v->cri_socket },
-                { "hostname-override",
-                  v->host_name && strcmp(v->host_name, v->node_name) != 0 ? v->node_name : NULL },
+                { "hostname-override", overrides ? v->node_name : NULL },
                 { "node-ip", v->node_ip },
                 { "pod-infra-container-image", has(v, TMPL_NO_PAUSE_FLAG) ? NULL : pause },
                 { "register-with-taints", v->register_taints },

@@ -61,6 +61,7 @@ struct tmpl_values {
         const char *resolv_conf;          /* NULL or /run/systemd/resolve/resolv.conf */
         const char *node_ip;              /* for the kubelet; NULL: it detects the node IP */
         const char *host_name;            /* decides whether --hostname-override is needed */
+        bool pin_node_name;               /* it is needed in any case */
         bool witness;                     /* only etcd's static pod, and no images for the others */
         const char *register_taints;      /* "KEY=VALUE:EFFECT,..." of a worker or witness; NULL: none */
         const struct tmpl_pair *kubelet_extra_args;

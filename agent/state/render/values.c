@@ -6,6 +6,7 @@
 #include "agent/base/config/profile.h"
 #include "agent/state/render/addon.h"
 #include "agent/state/render/file_set.h"
+#include "agent/state/render/host_name.h"
 #include "agent/state/render/no_proxy.h"
 #include "agent/state/render/resolver.h"
 #include "agent/state/render/rotation_pods.h"
@@ -26,7 +27,7 @@ struct render_values {
         char *etcd_servers, *register_taints;
         struct patches patches;
         struct profiled profiled;
-        char host_name[256];
+        char host_name[HOST_NAME_SIZE];
         char encryption_file[PATH_MAX];
         struct rotation_marks marks;
         struct rotation_signing signing;
@@ -125,26 +126,9 @@ static void find_ca_dirs(const struct phase_ctx *ctx, struct render_values *v) {
         v->v.ca_host_dirs = v->ca_dirs;
 }
 
-/* Reads the host name that the tree under --root will have after boot. Without the file, systemd uses
- * localhost. */
-static void read_host_name(const struct phase_ctx *ctx, char *out, size_t size) {
-        CLEANUP(freep) char *text = NULL;
-
-        if (root_load(ctx->root, "/etc/hostname", 4096, &text, NULL) == 0)
-                snprintf(out, size, "%.*s", (int)strcspn(text, "\n"), text);
-}
-
-/* Finds the host name in lower case, which is the kubelet's default node name. */
 static void find_host_name(const struct phase_ctx *ctx, struct render_values *v) {
-        if (*ctx->root)
-                read_host_name(ctx, v->host_name, sizeof v->host_name);
-        else if (gethostname(v->host_name, sizeof v->host_name - 1) < 0)
-                *v->host_name = '\0';
-        if (!*v->host_name)
-                snprintf(v->host_name, sizeof v->host_name, "localhost");
-        for (char *s = v->host_name; *s; s++)
-                if (*s >= 'A' && *s <= 'Z')
-                        *s = (char)(*s - 'A' + 'a');
+        host_name_find(ctx->root, v->host_name);
+        v->v.pin_node_name = host_name_needs_pin(ctx->root, v->host_name);
         v->v.host_name = v->host_name;
 }
 

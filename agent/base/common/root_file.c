@@ -97,3 +97,19 @@ unsigned root_grep(const char *root, const char *path, const char *expression) {
         regfree(&re);
         return found;
 }
+
+bool root_grep_files(const char *root, const char *pattern, const char *expression, char *ret_place) {
+        CLEANUP(globfree) glob_t g = { 0 };
+
+        root_glob(root, pattern, &g);
+        for (size_t i = 0; i < g.gl_pathc; i++) {
+                const unsigned line = root_grep(root, g.gl_pathv[i], expression);
+
+                if (line == 0)
+                        continue;
+                if (ret_place)
+                        snprintf(ret_place, ROOT_PLACE_SIZE, "%.300s:%u", g.gl_pathv[i], line);
+                return true;
+        }
+        return false;
+}

@@ -20,5 +20,8 @@ void root_glob(const char *root, const char *pattern, glob_t *ret);
 /* Returns the number of the first line of a file that matches an extended regular expression and is not a
  * comment, or 0. */
 unsigned root_grep(const char *root, const char *path, const char *expression);
+/* Searches the files that match a pattern in the same way. `ret_place` gets "FILE:LINE", and may be NULL. */
+enum { ROOT_PLACE_SIZE = 320 };
+bool root_grep_files(const char *root, const char *pattern, const char *expression, char *ret_place);
 
 #endif

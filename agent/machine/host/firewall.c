@@ -1,5 +1,6 @@
 #include "agent/machine/host/firewall.h"
-#include "agent/base/common/ports.h"
+#include "agent/base/config/fields.h"
+#include "agent/base/config/local_addresses.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include <systemd/sd-bus.h>
@@ -13,82 +14,7 @@
 #define FW_CONFIG FW_NAME ".config"
 #define FW_STORE  FW_NAME ".config.zone"
 
-enum { MAX_CHAINS = 8 };
-
-static void add_port(struct host_port *out, size_t *n, unsigned port, const char *protocol,
-                     const char *what) {
-        if (*n == HOST_MAX_PORTS)
-                return;
-        snprintf(out[*n].port, sizeof out[*n].port, "%u", port);
-        snprintf(out[*n].protocol, sizeof out[*n].protocol, "%s", protocol);
-        out[(*n)++].what = what;
-}
-
-static void add_vips(const struct config *c, struct host_port *out, size_t *n) {
-        bool ip = false;
-
-        for (size_t i = 0; i < c->vips.n; i++) {
-                const struct vip_config *v = &c->vips.items[i];
-                bool sealed = v->transport == VIP_TRANSPORT_SEALED, seen = false;
-
-                ip |= !sealed;
-                for (size_t k = 0; k < i; k++)
-                        seen |= c->vips.items[k].transport == VIP_TRANSPORT_SEALED &&
-                                c->vips.items[k].port == v->port;
-                if (sealed && !seen)
-                        add_port(out, n, v->port, "udp", "VIP, authenticated transport");
-        }
-        if (ip && *n < HOST_MAX_PORTS)
-                out[(*n)++] = (struct host_port){ "", "vrrp", "VIP, VRRP (protocol 112)" };
-}
-
-size_t host_ports(const struct config *c, bool worker, struct host_port out[HOST_MAX_PORTS]) {
-        size_t n = 0;
-
-        add_port(out, &n, PORT_KUBELET, "tcp", "kubelet");
-        if (c->cni == CNI_FLANNEL && c->flannel_backend == FLANNEL_VXLAN)
-                add_port(out, &n, PORT_FLANNEL_VXLAN, "udp", "flannel, VXLAN");
-        if (c->cni == CNI_FLANNEL && c->flannel_backend == FLANNEL_WIREGUARD) {
-                add_port(out, &n, PORT_FLANNEL_WIREGUARD, "udp", "flannel, WireGuard");
-                add_port(out, &n, PORT_FLANNEL_WIREGUARD_6, "udp", "flannel, WireGuard over IPv6");
-        }
-        if (worker)
-                return n;
-        if (!c->witness)
-                add_port(out, &n, c->bind_port, "tcp", "API server");
-        if (c->etcd_external.endpoints.n == 0) {
-                add_port(out, &n, PORT_ETCD_CLIENTS, "tcp", "etcd, clients");
-                add_port(out, &n, PORT_ETCD_MEMBERS, "tcp", "etcd, peers");
-        }
-        add_port(out, &n, c->enroll_port, "tcp", "enrollment");
-        if (c->metrics_family)
-                add_port(out, &n, c->metrics_port, "tcp", "metrics");
-        add_port(out, &n, PORT_BUNDLE, "tcp", "bundles for other nodes");
-        add_port(out, &n, PORT_LOGS, "tcp", "logs between the masters");
-        if (c->time_servers.n > 0)
-                add_port(out, &n, 123, "udp", "NTP between the masters");
-        add_vips(c, out, &n);
-        return n;
-}
-
-static bool needs_port(const struct config *c, bool worker, const struct host_port *p) {
-        struct host_port ports[HOST_MAX_PORTS];
-
-        for (size_t i = host_ports(c, worker, ports); i-- > 0;)
-                if (!strcmp(ports[i].port, p->port) && !strcmp(ports[i].protocol, p->protocol))
-                        return true;
-        return false;
-}
-
-size_t host_ports_added(const struct config *from, const struct config *to,
-                        struct host_port out[HOST_MAX_PORTS]) {
-        size_t all = host_ports(to, false, out), n = 0;
-
-        for (size_t i = 0; i < all; i++)
-                if (!needs_port(from, false, &out[i]))
-                        out[n++] = out[i];
-        return n;
-}
+enum { ZONE_SIZE = 128 };
 
 struct fw {
         sd_bus *bus;
@@ -148,21 +74,90 @@ static int find_store(struct fw *f, const char *zone, struct error *e) {
         return 0;
 }
 
-/* Finds the zone of the interface that connects the nodes, or else the default zone. */
-static int find_zone(struct fw *f, const struct config *c, char out[128], struct error *e) {
-        const struct vip_config *vip = config_vip(c);
+/* ---- zones ---- */
+
+static int add_zone(struct str_list *zones, const char *zone, struct error *e) {
+        if (!*zone || str_list_has(zones, zone))
+                return 0;
+        return str_list_add(zones, zone) < 0 ? error_memory(e) : 0;
+}
+
+/* Adds the interface's zone now and after a reload. The permanent configuration does not know the zones that
+ * NetworkManager assigns. `interface` may be NULL. */
+static int add_interface_zones(struct fw *f, const char *interface, struct str_list *zones, struct error *e) {
+        const struct query_call runtime = { FW_PATH, FW_ZONE, "getZoneOfInterface", interface };
+        const struct query_call permanent = { FW_PATH "/config", FW_CONFIG, "getZoneOfInterface", interface };
+        char now[ZONE_SIZE] = "", later[ZONE_SIZE] = "";
         int r = 0;
 
-        *out = '\0';
-        if (vip && vip->interface)
-                r = query_text(f,
-                               &(struct query_call){ FW_PATH, FW_ZONE, "getZoneOfInterface", vip->interface },
-                               out, 128, e);
-        if (r == 0 && !*out)
-                r = query_text(f, &(struct query_call){ FW_PATH, FW_NAME, "getDefaultZone", NULL }, out, 128,
-                               e);
+        if (interface) {
+                (void)query_text(f, &permanent, later, sizeof later, e);
+                r = query_text(f, &runtime, now, sizeof now, e);
+        }
+        if (r == 0 && !*now)
+                r = query_text(f, &(struct query_call){ FW_PATH, FW_NAME, "getDefaultZone", NULL }, now,
+                               sizeof now, e);
+        if (r < 0 || (r = add_zone(zones, now, e)) < 0)
+                return r;
+        return add_zone(zones, later, e);
+}
+
+/* Returns a reply that is positioned in its array of strings, or NULL. */
+static sd_bus_message *query_list(struct fw *f, const char *method, const char *zone) {
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *reply = NULL;
+
+        if (sd_bus_call_method(f->bus, FW_NAME, FW_PATH, FW_ZONE, method, NULL, &reply, zone ? "s" : "",
+                               zone) < 0 ||
+            sd_bus_message_enter_container(reply, 'a', "s") < 0)
+                return NULL;
+        return TAKE_PTR(reply);
+}
+
+static bool has_source(struct fw *f, const char *zone, const struct vrrp_ip *ip) {
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *sources = query_list(f, "getSources", zone);
+        struct network network;
+        const char *source;
+
+        while (sources && sd_bus_message_read(sources, "s", &source) > 0)
+                if (network_parse(source, &network) && network.address.family == ip->family &&
+                    network_holds(&network, ip))
+                        return true;
+        return false;
+}
+
+/* A zone that has the nodes' network as a source takes precedence over that of the interface. */
+static int add_source_zones(struct fw *f, const struct vrrp_ip *node_ip, struct str_list *zones,
+                            struct error *e) {
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *all = query_list(f, "getZones", NULL);
+        const char *zone;
+        int r = 0;
+
+        while (r == 0 && all && sd_bus_message_read(all, "s", &zone) > 0)
+                if (strcmp(zone, "trusted") != 0 && has_source(f, zone, node_ip))
+                        r = add_zone(zones, zone, e);
         return r;
 }
+
+/* Lists the zones that filter the traffic to the node IP and the VIP. That of the other nodes is first. */
+static int find_zones(struct fw *f, const struct phase_ctx *ctx, struct str_list *ret, struct error *e) {
+        const struct vip_config *vip = ctx->worker ? NULL : config_vip(ctx->config);
+        const char *address = ctx->config->advertise_address, *vip_interface = vip ? vip->interface : NULL;
+        CLEANUP(local_addresses_done) struct local_addresses all = { 0 };
+        const struct local_address *own = NULL;
+        struct vrrp_ip ip;
+        int r;
+
+        if (address && vrrp_ip_parse(address, &ip) == 0 && local_addresses_read(&all) == 0)
+                own = local_addresses_find(&all, &ip);
+        if (!own)
+                return add_interface_zones(f, vip_interface, ret, e);
+        if ((r = add_source_zones(f, &own->ip, ret, e)) < 0 ||
+            (r = add_interface_zones(f, own->interface, ret, e)) < 0)
+                return r;
+        return vip_interface ? add_interface_zones(f, vip_interface, ret, e) : 0;
+}
+
+/* ---- rules ---- */
 
 /* One rule in a zone. call() applies a verb ("query", "add" or "remove") to it, in the permanent or the
  * runtime configuration. A query returns 1 if the rule exists, else 0. */
@@ -218,12 +213,14 @@ static int ensure(struct phase_ctx *ctx, struct fw *f, bool permanent, const cha
         if (r != 0)
                 return r < 0 ? r : 0;
         journal_key(permanent, zone, x, key);
-        if ((r = managed_note(ctx, "firewalld", key, "", e)) < 0 ||
-            (r = call(f, permanent, "add", zone, x, e)) < 0)
-                return r;
-        ctx->made++;
-        printf("[host] firewalld zone %s%s: allowed %s%s%s for %s\n", zone, permanent ? " (permanent)" : "",
-               x->a, x->b ? "/" : "", x->b ? x->b : "", x->what);
+        if (!phase_is_dry(ctx)) {
+                if ((r = managed_note(ctx, "firewalld", key, "", e)) < 0 ||
+                    (r = call(f, permanent, "add", zone, x, e)) < 0)
+                        return r;
+                ctx->made++;
+        }
+        printf("[host] firewalld zone %s%s: %sallowed %s%s%s for %s\n", zone, permanent ? " (permanent)" : "",
+               phase_is_dry(ctx) ? "would have " : "", x->a, x->b ? "/" : "", x->b ? x->b : "", x->what);
         return 0;
 }
 
@@ -275,50 +272,37 @@ static int allow_traffic(struct phase_ctx *ctx, struct fw *f, const char *zone, 
         return r < 0 ? r : trust_subnets(ctx, f, ctx->config->service_subnet, e);
 }
 
-static int configure(struct phase_ctx *ctx, struct fw *f, struct error *e) {
+static int configure(struct phase_ctx *ctx, struct fw *f, const char *zone, struct error *e) {
         unsigned before = ctx->made;
-        char zone[128];
         int r;
 
-        if ((r = find_zone(f, ctx->config, zone, e)) < 0 || (r = guard_zones(ctx, zone, false, e)) < 0 ||
-            (r = allow_traffic(ctx, f, zone, e)) < 0 || ctx->made == before)
+        if (phase_is_dry(ctx))
+                return allow_traffic(ctx, f, zone, e);
+        if ((r = guard_zones(ctx, zone, false, e)) < 0 || (r = allow_traffic(ctx, f, zone, e)) < 0)
                 return r;
-        return guard_zones(ctx, zone, true, e);
-}
-
-/* Prints the ports that must be open if a packet filter other than firewalld drops input by default. */
-static void advise(const struct phase_ctx *ctx) {
-        char chains[MAX_CHAINS][HOST_CHAIN_SIZE];
-        struct host_port ports[HOST_MAX_PORTS];
-        int n = host_dropping_chains(false, chains, MAX_CHAINS);
-        size_t n_ports = n > 0 ? host_ports(ctx->config, ctx->worker, ports) : 0;
-
-        for (int i = 0; i < n; i++)
-                host_warn("the packet filter chain \"%s\" drops incoming traffic by default and is not "
-                          "managed by firewalld. Allow the following ports",
-                          chains[i]);
-        for (size_t i = 0; i < n_ports; i++)
-                printf("[host]   %s %s: %s\n", *ports[i].port ? ports[i].protocol : "protocol",
-                       *ports[i].port ? ports[i].port : ports[i].protocol, ports[i].what);
-        n = host_dropping_chains(true, chains, MAX_CHAINS);
-        for (int i = 0; i < n; i++)
-                host_warn("the packet filter chain \"%s\" drops forwarded traffic by default. Allow traffic "
-                          "from and to the pod network",
-                          chains[i]);
+        return ctx->made == before ? 0 : guard_zones(ctx, zone, true, e);
 }
 
 int host_firewall(struct phase_ctx *ctx, struct error *e) {
         CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
+        CLEANUP(str_list_done) struct str_list zones = { 0 };
         struct fw f = { 0 };
+        int r;
 
-        if (*ctx->root || ctx->config->dry_run)
-                return 0;
-        if (sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
-                advise(ctx);
+        if (*ctx->root || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
+                host_firewall_advise(ctx);
                 return 0;
         }
         f.bus = bus;
-        return configure(ctx, &f, e);
+        r = find_zones(&f, ctx, &zones, e);
+        for (size_t i = 0; r == 0 && i < zones.n; i++)
+                r = configure(ctx, &f, zones.items[i], e);
+        if (r == 0 && zones.n > 0)
+                host_firewall_advise_policy(ctx, zones.items[0]);
+        if (r == 0 || !phase_is_dry(ctx))
+                return r;
+        host_warn("%s", e->message); /* a dry run may lack the privileges */
+        return 0;
 }
 
 static int withdraw(const struct phase_ctx *ctx, struct fw *f, bool permanent, const char *zone,
@@ -350,7 +334,7 @@ static int change_ports(struct phase_ctx *ctx, struct fw *f, const char *zone, c
         for (size_t i = host_ports_added(ctx->config, before, ports); r == 0 && i-- > 0;) {
                 const struct rule rule = rule_of(&ports[i]);
 
-                if (!needs_port(before, true, &ports[i]) &&
+                if (!host_needs_port(before, true, &ports[i]) &&
                     (r = withdraw(ctx, f, false, zone, &rule, e)) == 0)
                         r = withdraw(ctx, f, true, zone, &rule, e);
         }
@@ -359,17 +343,23 @@ static int change_ports(struct phase_ctx *ctx, struct fw *f, const char *zone, c
 
 int host_firewall_change(struct phase_ctx *ctx, const struct config *before, struct error *e) {
         CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
+        CLEANUP(str_list_done) struct str_list zones = { 0 };
         struct fw f = { 0 };
-        char zone[128];
         int r;
 
         if (*ctx->root || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0)
                 return 0;
         f.bus = bus;
-        if ((r = find_zone(&f, ctx->config, zone, e)) < 0 || (r = guard_zones(ctx, zone, false, e)) < 0 ||
-            (r = change_ports(ctx, &f, zone, before, e)) < 0)
-                return r;
-        return guard_zones(ctx, zone, true, e);
+        r = find_zones(&f, ctx, &zones, e);
+        for (size_t i = 0; r == 0 && i < zones.n; i++) {
+                const char *zone = zones.items[i];
+
+                if ((r = guard_zones(ctx, zone, false, e)) < 0 ||
+                    (r = change_ports(ctx, &f, zone, before, e)) < 0)
+                        return r;
+                r = guard_zones(ctx, zone, true, e);
+        }
+        return r;
 }
 
 /* A runtime rule needs no undo if firewalld has stopped. Neither does a rule that was already removed. */

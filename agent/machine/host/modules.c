@@ -139,14 +139,15 @@ bool host_needs_bridge_filter(const struct config *c) {
         return !addon_unwanted(c, "flannel") && !host_phase_skipped(c, "addon", "flannel");
 }
 
-static bool is_in_files(const char *root, const char *pattern, const char *expression) {
-        CLEANUP(globfree) glob_t g = { 0 };
+/* modprobe.d(5) treats - and _ in a name as equal. */
+static bool is_disabled(const char *root, const char *module, char *ret_place) {
+        char name[64] = "", expression[256];
 
-        root_glob(root, pattern, &g);
-        for (size_t i = 0; i < g.gl_pathc; i++)
-                if (root_grep(root, g.gl_pathv[i], expression))
-                        return true;
-        return false;
+        for (const char *s = module; *s; s++)
+                text_append(name, sizeof name, "[%c%s]", *s, *s == '_' ? "-" : "");
+        snprintf(expression, sizeof expression,
+                 "^blacklist[ \t]+%s([ \t\r#]|$)|^install[ \t]+%s[ \t]+[a-z/]*(true|false)", name, name);
+        return root_grep_files(root, "/{etc,run,usr/lib}/modprobe.d/*.conf", expression, ret_place);
 }
 
 /* A tree may get its kernel later, and any of its kernels may boot. */
@@ -156,7 +157,7 @@ static bool tree_has_bridge_filter(const char *root) {
         root_glob(root, "{,/usr}/lib/modules/*/", &kernels);
         root_glob(root, "{,/usr}/lib/modules/*/kernel/net/bridge/" BRIDGE_FILTER ".ko*", &files);
         return !kernels.gl_pathc || files.gl_pathc ||
-               is_in_files(root, "{,/usr}/lib/modules/*/modules.builtin", BRIDGE_FILTER);
+               root_grep_files(root, "{,/usr}/lib/modules/*/modules.builtin", BRIDGE_FILTER, NULL);
 }
 
 static bool kernel_has_bridge_filter(void) {
@@ -174,9 +175,7 @@ static bool kernel_has_bridge_filter(void) {
 const char *host_bridge_filter_problem(const char *root) {
         if (root_has(root, BRIDGE_SIGN))
                 return NULL;
-        if (is_in_files(
-                    root, "/etc/modprobe.d/*.conf",
-                    "^blacklist[ \t]+br[_-]netfilter|^install[ \t]+br[_-]netfilter[ \t]+[a-z/]*(true|false)"))
+        if (is_disabled(root, BRIDGE_FILTER, NULL))
                 return "is disabled in /etc/modprobe.d. Remove its line there";
         return (*root ? tree_has_bridge_filter(root) : kernel_has_bridge_filter())
                        ? NULL
@@ -205,13 +204,24 @@ static int load_all(struct phase_ctx *ctx, struct error *e) {
                                          "failed to load kernel module %s, without which flannel does not "
                                          "start: %s. " INSTALL_MODULES,
                                          modules[i].name, strerror(-r));
-                if (r < 0)
+                if (r < 0 && !is_disabled("", modules[i].name, NULL))
                         host_warn("failed to load kernel module %s (needed for %s): %s. " INSTALL_MODULES,
                                   modules[i].name, modules[i].what, strerror(-r));
                 else if (r > 0)
                         printf("[host] loaded kernel module %s\n", modules[i].name);
         }
         return 0;
+}
+
+/* A module that is loaded now would be missing after the next boot. */
+static void warn_disabled(const struct phase_ctx *ctx) {
+        char place[ROOT_PLACE_SIZE];
+
+        for (const struct module *m = modules; m < modules + ARRAY_SIZE(modules); m++)
+                if (wanted(ctx->config, m) && is_disabled(ctx->root, m->name, place))
+                        host_warn("the kernel module %s (needed for %s) is disabled in %s. Remove its lines "
+                                  "there, and run `modprobe %s`",
+                                  m->name, m->what, place, m->name);
 }
 
 int host_modules(struct phase_ctx *ctx, struct error *e) {
@@ -221,6 +231,7 @@ int host_modules(struct phase_ctx *ctx, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(modules); i++)
                 if (wanted(ctx->config, &modules[i]))
                         text_append(text, sizeof text, "%s\n", modules[i].name);
+        warn_disabled(ctx);
         r = managed_own(ctx, "host", HOST_MODULES_FILE, text, e);
         if (r < 0)
                 return r;

@@ -1,12 +1,15 @@
+#include "agent/base/common/root_file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
+#include "agent/state/render/host_name.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 
-#define HOSTS "/etc/hosts"
-#define BEGIN "# triarch: names that did not resolve; `triarch reset` takes this block out\n"
-#define END   "# triarch: end\n"
+#define HOSTS        "/etc/hosts"
+#define CLOUD_CONFIG "/etc/cloud/cloud.cfg"
+#define BEGIN        "# triarch: names that did not resolve; `triarch reset` takes this block out\n"
+#define END          "# triarch: end\n"
 
 enum { MAX_NAMES = 40 };
 
@@ -103,7 +106,32 @@ static void collect(const struct config *c, const char *hosts, struct names *x) 
                 add_ip(x, hosts, vip->members[i].name, &vip->members[i].address);
 }
 
-/* Does nothing with --root, because name resolution cannot be tested for a tree. */
+static bool cloud_init_rewrites_hosts(const char *root) {
+        if (!cloud_init_is_enabled(root))
+                return false;
+        if (root_grep(root, CLOUD_CONFIG, "^cloud_init_modules") &&
+            !root_grep(root, CLOUD_CONFIG, "update[_-]etc[_-]hosts"))
+                return false;
+        return root_grep_files(root, "{" CLOUD_CONFIG "{,.d/*.cfg},/var/lib/cloud/instance/*.txt}",
+                               "^manage_etc_hosts: *[\"']?([Tt]rue|[Yy]es|template)", NULL);
+}
+
+/* The operator may have added the name too. The kubelet and all kubeconfigs depend on it. */
+static void check_endpoint_lasts(const struct phase_ctx *ctx, const char *hosts) {
+        const char *name = ctx->config->endpoint_host;
+
+        if (!name || is_address(name) || !hosts || !strstr(hosts, name) ||
+            !cloud_init_rewrites_hosts(ctx->root) ||
+            root_grep_files(ctx->root, "/etc/cloud/templates/hosts.*", name, NULL))
+                return;
+        host_warn("cloud-init rewrites " HOSTS
+                  " at each boot (manage_etc_hosts), so the control plane endpoint %s will no "
+                  "longer resolve. Add the name to DNS, or remove the module update_etc_hosts "
+                  "from " CLOUD_CONFIG,
+                  name);
+}
+
+/* Changes nothing with --root, because name resolution cannot be tested for a tree. */
 int host_names(struct phase_ctx *ctx, struct error *e) {
         CLEANUP(freep) char *hosts = NULL;
         CLEANUP(freep) char *text = NULL;
@@ -112,13 +140,17 @@ int host_names(struct phase_ctx *ctx, struct error *e) {
         bool there;
         int r;
 
-        if (*ctx->root)
+        if (*ctx->root) {
+                hosts = root_read(ctx->root, HOSTS);
+                check_endpoint_lasts(ctx, hosts);
                 return 0;
+        }
         if ((r = managed_read(ctx, HOSTS, &hosts, &size, &there, e)) < 0)
                 return r;
         collect(ctx->config, hosts, &x);
         if (!(text = host_names_text(hosts, x.v, x.n)))
                 return error_memory(e);
+        check_endpoint_lasts(ctx, text);
         if (!strcmp(text, hosts))
                 return 0;
         r = managed_put(

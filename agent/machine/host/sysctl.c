@@ -1,12 +1,13 @@
-#include "agent/base/common/rootpath.h"
+#include "agent/base/common/root_file.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+
+#define SYSCTL_CONF "/etc/sysctl.conf"
 
 enum { MAX_SETTINGS = 16 };
 
@@ -68,53 +69,53 @@ bool host_sysctl_line(const char *line, char key[128], char value[128]) {
         return true;
 }
 
-static void check_file(const char *root, const char *path, const struct setting *v, size_t n, bool later) {
-        CLEANUP(freep) char *text = NULL;
+static bool sets_key(const char *written, const char *key) {
+        return !strcmp(written, key) ||
+               (!strcmp(key, "net.ipv4.ip_forward") && !strcmp(written, "net.ipv4.conf.all.forwarding"));
+}
+
+static void check_file(const char *root, const char *path, const struct setting *v, size_t n,
+                       const char *effect) {
+        CLEANUP(freep) char *text = root_read(root, path);
         char key[128], value[128];
         unsigned number = 0;
 
-        if (root_load(root, path, 1 << 20, &text, NULL) < 0)
-                return;
-        for (const char *s = text; *s; s += strcspn(s, "\n"), s += *s == '\n') {
+        for (const char *s = text; s && *s; s += strcspn(s, "\n"), s += *s == '\n') {
                 number++;
                 for (size_t i = 0; i < n && host_sysctl_line(s, key, value); i++)
-                        if (!strcmp(key, v[i].key) && strcmp(value, v[i].value) != 0)
+                        if (sets_key(key, v[i].key) && strcmp(value, v[i].value) != 0)
                                 host_warn("%s:%u sets %s to %s, but a node requires %s. %s", path, number,
-                                          key, value, v[i].value,
-                                          later ? "That file overrides " HOST_SYSCTL_FILE
-                                                  " at the next boot, so remove the line"
-                                                : HOST_SYSCTL_FILE " is applied later and overrides it");
+                                          key, value, v[i].value, effect);
         }
 }
 
-static int is_conf(const struct dirent *d) {
-        size_t n = strlen(d->d_name);
+/* systemd-sysctl applies the files of all directories in the order of their names, and the last value wins.
+ */
+static void check_directories(const char *root, const struct setting *v, size_t n) {
+        CLEANUP(globfree) glob_t g = { 0 };
+        char target[PATH_MAX];
 
-        return n > 5 && !strcmp(d->d_name + n - 5, ".conf");
+        root_glob(root, "/{etc,run,usr/local/lib,usr/lib}/sysctl.d/*.conf", &g);
+        for (size_t i = 0; i < g.gl_pathc; i++) {
+                const int order = strcmp(basename(g.gl_pathv[i]), basename(HOST_SYSCTL_FILE));
+
+                if (order == 0 || root_resolve(root, g.gl_pathv[i], target) < 0 ||
+                    !strcmp(target, SYSCTL_CONF))
+                        continue;
+                check_file(root, g.gl_pathv[i], v, n,
+                           order > 0 ? "That file overrides " HOST_SYSCTL_FILE
+                                       " at the next boot, so remove the line"
+                                     : HOST_SYSCTL_FILE " is applied later and overrides it");
+        }
 }
 
-/* Warns about conflicting settings in other files. systemd-sysctl applies the files of all directories in
- * the order of their names, and the last value wins. */
+/* Warns about conflicting settings in other files. */
 static void check_others(const struct phase_ctx *ctx, const struct setting *v, size_t n) {
-        static const char *const dirs[] = { "/etc/sysctl.d", "/run/sysctl.d", "/usr/local/lib/sysctl.d",
-                                            "/usr/lib/sysctl.d" };
-        const char *own = strrchr(HOST_SYSCTL_FILE, '/') + 1;
-
-        for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
-                struct dirent **list = NULL;
-                char real[PATH_MAX], path[PATH_MAX];
-                int count = root_path(real, ctx->root, dirs[i]) < 0
-                                    ? -1
-                                    : scandir(real, &list, is_conf, alphasort);
-
-                for (int k = 0; k < count; k++) {
-                        snprintf(path, sizeof path, "%s/%s", dirs[i], list[k]->d_name);
-                        if (strcmp(list[k]->d_name, own) != 0)
-                                check_file(ctx->root, path, v, n, strcmp(list[k]->d_name, own) > 0);
-                        free(list[k]);
-                }
-                free(list);
-        }
+        check_directories(ctx->root, v, n);
+        check_file(ctx->root, SYSCTL_CONF, v, n,
+                   "`sysctl --system` and tuned apply that file last, so remove the line");
+        check_file(ctx->root, "/etc/ufw/sysctl.conf", v, n,
+                   "ufw applies that file whenever it starts, so remove the line");
 }
 
 /* Maps a key to its path: "net.ipv6.conf.eth0/1.accept_ra" is /proc/sys/net/ipv6/conf/eth0.1/accept_ra. */

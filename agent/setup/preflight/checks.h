@@ -133,6 +133,12 @@ void preflight_static_pods(struct preflight *p, const struct preflight_check *c)
 void preflight_cni_config(struct preflight *p, const struct preflight_check *c);
 void preflight_other_kubernetes(struct preflight *p, const struct preflight_check *c);
 void preflight_mounts(struct preflight *p, const struct preflight_check *c);
+void preflight_boot_mounts(struct preflight *p, const struct preflight_check *c);
+void preflight_data_places(struct preflight *p, const struct preflight_check *c);
+void preflight_disk_space(struct preflight *p, const struct preflight_check *c);
+void preflight_site_networks(struct preflight *p, const struct preflight_check *c);
+void preflight_cgroup_controllers(struct preflight *p, const struct preflight_check *c);
+void preflight_chrony_service(struct preflight *p, const struct preflight_check *c);
 void preflight_fapolicyd(struct preflight *p, const struct preflight_check *c);
 void preflight_fips(struct preflight *p, const struct preflight_check *c);
 void preflight_bridge_filter(struct preflight *p, const struct preflight_check *c);

@@ -1,7 +1,8 @@
-/* The preflight check TimeSync. */
+/* The preflight checks of the clock and of chrony. */
 #include "agent/base/clients/chrony.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/host/parts.h"
+#include "agent/machine/host/software.h"
 #include "agent/setup/preflight/checks.h"
 
 /* With iburst, a new chronyd selects a server after three samples, which are two seconds apart. It then steps
@@ -54,4 +55,24 @@ void preflight_time(struct preflight *p, const struct preflight_check *c) {
                               s.from_chronyd ? "Check `chronyc sources`, or name a reachable NTP server in "
                                                "timeSync.servers"
                                              : "Install and start chrony");
+}
+
+void preflight_chrony_service(struct preflight *p, const struct preflight_check *c) {
+        static const char *const units[] = { "chronyd.service",
+                                             "chrony.service" }; /* Debian has both names */
+        const char *installed = NULL;
+        struct software_service s;
+
+        if (p->ctx->config->time_servers.n > 0 && host_will_do(p->ctx, "time")) /* the phase enables it */
+                return;
+        for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
+                if (software_service_enabled(p->ctx->root, units[i]))
+                        return;
+                software_service_load(p->ctx->root, units[i], &s);
+                if (*s.unit_file)
+                        installed = units[i];
+        }
+        if (installed)
+                preflight_add(p, c->level, c->name, "%s does not start at boot. Run `systemctl enable %s`",
+                              installed, installed);
 }

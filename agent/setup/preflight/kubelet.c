@@ -1,6 +1,7 @@
 /* Preflight checks that the installed kubelet is compatible with the cluster and with this machine. */
 #include "agent/base/common/program.h"
 #include "agent/machine/bundle/claims.h"
+#include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
 #include "agent/setup/preflight/checks.h"
 #include "templates/manifest.h"
@@ -124,4 +125,42 @@ void preflight_cgroups(struct preflight *p, const struct preflight_check *c) {
                       "this machine uses cgroup v1, on which kubelet 1.35 and later does not start. Boot "
                       "with systemd.unified_cgroup_hierarchy=1, or provide a KubeletConfiguration with "
                       "failCgroupV1: false");
+}
+
+static bool lacks_controller(const char *root, const char *name) {
+        static const char unified[] = "/sys/fs/cgroup/cgroup.controllers";
+        char expression[64];
+
+        if (root_has(root, unified)) {
+                snprintf(expression, sizeof expression, "(^| )%s( |$)", name);
+                return !root_grep(root, unified, expression);
+        }
+        snprintf(expression, sizeof expression, "^%s\t.*\t0$", name);
+        return root_grep(root, "/proc/cgroups", expression) > 0;
+}
+
+/* A kubelet in a container can be configured to run without them. */
+static bool uses_qos_cgroups(const struct phase_ctx *ctx) {
+        char value[8];
+
+        if (host_kubelet_value(ctx->config, "cgroupsPerQOS", value, sizeof value) && !strcmp(value, "false"))
+                return false;
+        return !root_grep_files(ctx->root, "/etc/{default,sysconfig}/kubelet", "--cgroups-per-qos=false",
+                                NULL);
+}
+
+void preflight_cgroup_controllers(struct preflight *p, const struct preflight_check *c) {
+        static const char *const needed[] = { "cpu", "cpuset", "memory", "pids" };
+
+        if (!uses_qos_cgroups(p->ctx))
+                return;
+        for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
+                if (lacks_controller(p->ctx->root, needed[i]))
+                        preflight_add(p, c->level, c->name,
+                                      "the cgroup controller %s is not enabled, so the kubelet cannot start "
+                                      "pods. Remove "
+                                      "cgroup_disable=%s from the kernel's command line, and reboot. On "
+                                      "Raspberry Pi OS, add "
+                                      "cgroup_enable=%s to /boot/firmware/cmdline.txt",
+                                      needed[i], needed[i], needed[i]);
 }

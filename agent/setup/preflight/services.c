@@ -107,6 +107,19 @@ void preflight_kubelet_flags(struct preflight *p, const struct preflight_check *
                 check_flags(p, c, g.gl_pathv[i]);
 }
 
+/* Docker's tarball has a containerd and a runc without a unit, and dockerd starts them itself. */
+static bool belongs_to_docker(const char *root, const char *path) {
+        char dockerd[PATH_MAX];
+
+        snprintf(dockerd, sizeof dockerd, "%.*sdockerd", (int)(basename(path) - path), path);
+        return !software_defect(root, dockerd);
+}
+
+static const char *alternative(const struct preflight *p, const char *path) {
+        return belongs_to_docker(p->ctx->root, path) ? " together with Docker, which uses it"
+                                                     : ", or remove it and use a bundle";
+}
+
 /* Finds a wrong architecture, a missing library and a containerd without CRI v1. A tree's programs may be
  * unable to run on this machine. */
 static void check_runs(struct preflight *p, const char *name, const char *path) {
@@ -119,15 +132,14 @@ static void check_runs(struct preflight *p, const char *name, const char *path) 
                 return;
         r = program_output(argv, VERSION_TIMEOUT_MS, output, sizeof output);
         if ((r < 0 || !*output) && !*p->ctx->root)
+                preflight_add(p, PREFLIGHT_WARNING, name,
+                              "`%s --version` failed: %s. Reinstall the program%s", path,
+                              r < 0 ? strerror(-r) : "no output", alternative(p, path));
+        else if (sscanf(output, "containerd %*s%*[ v]1.%4u", &minor) == 1 && minor < 6)
                 preflight_add(
                         p, PREFLIGHT_WARNING, name,
-                        "`%s --version` failed: %s. Reinstall the program, or remove it and use a bundle",
-                        path, r < 0 ? strerror(-r) : "no output");
-        else if (sscanf(output, "containerd %*s%*[ v]1.%4u", &minor) == 1 && minor < 6)
-                preflight_add(p, PREFLIGHT_WARNING, name,
-                              "%s has version 1.%u, but the kubelet needs 1.6 or later. Upgrade the program, "
-                              "or remove it and use a bundle",
-                              path, minor);
+                        "%s has version 1.%u, but the kubelet needs 1.6 or later. Upgrade the program%s",
+                        path, minor, alternative(p, path));
 }
 
 static void check_own_containerd(struct preflight *p, const char *name, const char *path,
@@ -135,7 +147,16 @@ static void check_own_containerd(struct preflight *p, const char *name, const ch
         char shim[PATH_MAX], target[PATH_MAX];
 
         check_runs(p, name, path);
-        if (!*s->unit_file)
+        if (!*s->unit_file && belongs_to_docker(p->ctx->root, path))
+                preflight_add(p, PREFLIGHT_WARNING, name,
+                              "%s belongs to Docker, and has no " RUNTIME_UNIT
+                              ". Keep the program, and create /etc/systemd/system/" RUNTIME_UNIT
+                              " with these lines:\n"
+                              "\t\t[Service]\n\t\tExecStart=%s\n\t\tType=notify\n\t\tDelegate="
+                              "yes\n\t\tKillMode=process\n\t\tRestart=always\n"
+                              "\t\t[Install]\n\t\tWantedBy=multi-user.target",
+                              path, path);
+        else if (!*s->unit_file)
                 preflight_add(p, PREFLIGHT_WARNING, name,
                               "%s has no " RUNTIME_UNIT
                               ". Install the unit, or remove the program and use a bundle",
@@ -145,9 +166,8 @@ static void check_own_containerd(struct preflight *p, const char *name, const ch
             !software_defect(p->ctx->root, shim))
                 return;
         preflight_add(p, PREFLIGHT_WARNING, name,
-                      "%s cannot start containers without containerd-shim-runc-v2. Reinstall containerd, or "
-                      "remove it and use a bundle",
-                      path);
+                      "%s cannot start containers without containerd-shim-runc-v2. Reinstall containerd%s",
+                      path, alternative(p, path));
 }
 
 void preflight_containerd_service(struct preflight *p, const struct preflight_check *c) {

@@ -55,3 +55,9 @@ installed_version() { # MACHINE kubelet|kubectl
         kubectl) on "$1" /usr/local/bin/kubectl version --client ;;
         esac | sed -n '1s/.* \(v1\.[0-9.]*\).*/\1/p'
 }
+
+# Prints the command of the README's quick start that begins with TEXT.
+readme_command() { # TEXT
+        sed -n '/^## Quick start/,/^## /s/^host1# //p' "$lab_source/README.md" | sed 's/ *#.*//' | grep -m 1 "^$1" ||
+                die "the README's quick start has no command \"$1\""
+}

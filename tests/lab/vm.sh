@@ -113,12 +113,6 @@ type_in() { # MACHINE LINE
         [ "$status" = 0 ] || vm_give_up "$1" "$2"
 }
 
-# Prints the command of the README's quick start that begins with TEXT.
-readme_command() { # TEXT
-        sed -n '/^## Quick start/,/^## /s/^host1# //p' "$lab_source/README.md" | sed 's/ *#.*//' | grep -m 1 "^$1" ||
-                die "the README's quick start has no command \"$1\""
-}
-
 # A new, running machine with the README's packages.
 vm_install() { # MACHINE [NAME=FILE...]
         local line

@@ -46,6 +46,7 @@ follow_messages() { # MACHINE
 }
 
 is_hardened() { # MACHINE
+        # shellcheck disable=SC2016 # for the inner shell
         on "$1" sh -ec 'for unit in NetworkManager firewalld tuned; do systemctl is-active $unit; done
                 nft list table inet firewalld | grep reject; findmnt -O noexec /tmp'
 }

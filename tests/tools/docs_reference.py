@@ -118,7 +118,7 @@ class PortsAndFiles(unittest.TestCase):
 
     def test_ports(self):
         ports = set(re.findall(r"#define PORT_\w+ +(\d+)", SOURCES[TOP / "agent/base/common/ports.h"]))
-        ports |= set(re.findall(r"add_port\(out, &n, (\d+)", SOURCES[TOP / "agent/machine/host/firewall.c"]))
+        ports |= set(re.findall(r"add_port\(out, &n, (\d+)", SOURCES[TOP / "agent/machine/host/firewall_ports.c"]))
         self.assertEqual(ports, {row[0] for row in self.tables["Ports"] if row[0]})
 
     def test_files(self):

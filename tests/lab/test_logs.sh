@@ -54,7 +54,10 @@ done
 # ---- while the kubelets replace the pods ----
 pem=/var/lib/kubelet/pki/kubelet-client-current.pem
 expect "a master's certificate is accepted" [ "$(received "$last" /etc/triarch/pki/enroll.{crt,key})" = 1 ]
+on "$first" pkill -STOP systemd-journal # as on a busy machine, where the server exits before journald reads its line
 expect "a worker's certificate is refused" [ "$(received "$worker" $pem $pem)" = 0 ]
+wait_until 30 on "$first" sh -c '! pgrep -f "triarch [l]og-server"'
+on "$first" pkill -CONT systemd-journal
 shown=1 run "$worker" logs --since 1d --node "${machine_address[$first]}"
 expect "the command on a worker says that only masters may ask" exited 1 'only root on a master'
 shown=1 run "$worker" logs --since 1d kubelet

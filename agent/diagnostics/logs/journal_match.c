@@ -10,19 +10,29 @@ static int add_term(sd_journal *j, const char *match, const char *also) {
         return sd_journal_add_disjunction(j);
 }
 
+/* The instances of triarch-NAME@.service share one slice. journald reads it from /proc, so it is missing if
+ * the process has already exited. The identifier comes with the stream, but older releases did not set it. */
+static int match_instances(sd_journal *j, const char *unit) {
+        const char *name = strchr(unit, '-') + 1;
+        const int length = (int)strcspn(name, "@");
+        char slice[128], identifier[128];
+        int r;
+
+        snprintf(slice, sizeof slice, "_SYSTEMD_SLICE=system-triarch\\x2d%.*s.slice", length, name);
+        snprintf(identifier, sizeof identifier, "SYSLOG_IDENTIFIER=triarch-%.*s", length, name);
+        if ((r = add_term(j, slice, NULL)) < 0)
+                return r;
+        return add_term(j, identifier, "_UID=0");
+}
+
 int log_journal_match(sd_journal *j, const struct log_component *c) {
         char own[128], about[128];
         int r;
 
         if (c->kind == LOG_OF_KERNEL)
                 return add_term(j, "_TRANSPORT=kernel", NULL);
-        if (strchr(c->name, '@')) { /* the instances of triarch-NAME@.service share one slice */
-                const char *name = strchr(c->name, '-') + 1;
-
-                snprintf(own, sizeof own, "_SYSTEMD_SLICE=system-triarch\\x2d%.*s.slice",
-                         (int)strcspn(name, "@"), name);
-                return add_term(j, own, NULL);
-        }
+        if (strchr(c->name, '@'))
+                return match_instances(j, c->name);
         snprintf(own, sizeof own, "_SYSTEMD_UNIT=%s.service", c->name);
         snprintf(about, sizeof about, "UNIT=%s.service", c->name);
         return (r = add_term(j, own, NULL)) < 0 ? r : add_term(j, about, "_PID=1");

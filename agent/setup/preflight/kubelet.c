@@ -150,7 +150,7 @@ static bool uses_qos_cgroups(const struct phase_ctx *ctx) {
 }
 
 void preflight_cgroup_controllers(struct preflight *p, const struct preflight_check *c) {
-        static const char *const needed[] = { "cpu", "cpuset", "memory", "pids" };
+        static const char *const needed[] = { "cpu", "memory", "pids" }; /* pods run without cpuset */
 
         if (!uses_qos_cgroups(p->ctx))
                 return;

@@ -93,7 +93,7 @@ static void test_preflight_warnings(void **state) {
                 { "controller memory is not", { "/sys/fs/cgroup/cgroup.controllers=cpuset cpu pids\n" } },
                 { "controller cpu is not", { "/sys/fs/cgroup/cgroup.controllers=cpuset memory pids\n" } },
                 { "controller memory is not", { "/proc/cgroups=cpu\t1\t9\t1\nmemory\t0\t9\t0\n" } },
-                { NULL, { "/sys/fs/cgroup/cgroup.controllers=cpuset cpu io memory pids\n" } },
+                { NULL, { "/sys/fs/cgroup/cgroup.controllers=cpu io memory pids\n" } },
                 { "DNS server 10.244.1.53 overlaps the pod", { "/etc/resolv.conf=nameserver 10.244.1.53" } },
                 { "time server 10.100.0.1 overlaps the service",
                   { "/etc/chrony.conf=server 10.100.0.1 iburst" } },

@@ -43,6 +43,8 @@ on host2 ip route del prohibit "${machine_address[host1]}"
 ends 0 'The join was undone' host2 triarch join "${line[@]}" --undo
 nothing_left host2 "and goes on later"
 
+# Like kubeadm, a join keeps the mode of an existing directory. The next step checks the mode of one that a killed join has created.
+on host2 rmdir /etc/kubernetes/manifests
 new_line
 for word in $(steps | sed '$d'); do
         killed_at "half:$word" host2

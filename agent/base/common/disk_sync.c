@@ -1,4 +1,5 @@
 #include "agent/base/common/disk_sync.h"
+#include "agent/base/common/rootpath.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -48,7 +49,7 @@ int disk_sync_node(const char *root, struct error *e) {
         dev_t synced = 0;
         int r = 0;
 
-        for (size_t i = 0; !*root && r == 0 && i < ARRAY_SIZE(dirs); i++) {
+        for (size_t i = 0; !is_offline_root(root) && r == 0 && i < ARRAY_SIZE(dirs); i++) {
                 struct stat st;
 
                 if (stat(dirs[i], &st) == 0 && st.st_dev != synced) {

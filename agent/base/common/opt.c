@@ -1,5 +1,6 @@
 #include "agent/base/common/opt.h"
 #include "agent/base/common/decimal.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/suggest.h"
 #include <errno.h>
 #include <getopt.h>
@@ -258,7 +259,7 @@ int opt_parse(int argc, char **argv, const char *command, const struct opt *tabl
 int opt_refuse(const struct common *c, unsigned without, const char *name, struct error *e) {
         if (without & OPT_NO_JSON && c->json)
                 return error_set(e, EXIT_INPUT, "%s does not support JSON output", name);
-        if (without & OPT_NO_ROOT && *c->root)
+        if (without & OPT_NO_ROOT && is_offline_root(c->root))
                 return error_set(e, EXIT_INPUT,
                                  "%s does not support --root: it operates on the running machine", name);
         return 0;

@@ -45,7 +45,7 @@ bool path_is_read_only(const char *root, const char *path) {
 
         if (root_path(full, root, path) < 0 || !find_existing(full, existing))
                 return false;
-        if (!*root && getenv("INVOCATION_ID")) /* systemd sets it for each service */
+        if (!is_offline_root(root) && getenv("INVOCATION_ID")) /* systemd sets it for each service */
                 return is_read_only_for_systemd(existing);
         return statvfs(existing, &fs) == 0 && fs.f_flag & ST_RDONLY;
 }

@@ -9,6 +9,12 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+/* Tells whether this is a run with --root. Such a run works on the files of a machine that is not running, so
+ * it must not use the services or the kernel of this one. Any other run has the root "". */
+static inline bool is_offline_root(const char *root) {
+        return *root != '\0';
+}
+
 /* Sets out to root + path. Returns 0 or -ENAMETOOLONG. */
 static inline int root_path(char out[PATH_MAX], const char *root, const char *path) {
         int n = snprintf(out, PATH_MAX, "%s%s", root, path);

@@ -52,7 +52,7 @@ int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e) {
         char path[PATH_MAX], buffer[4096];
 
         *ret = (gid_t)-1;
-        if (!*ctx->root) {
+        if (!is_offline_root(ctx->root)) {
                 bool missing = getgrnam_r("triarch", &g, buffer, sizeof buffer, &found) || !found;
 
                 if (missing && phase_is_dry(ctx))
@@ -73,14 +73,14 @@ int phase_agent_gid(const struct phase_ctx *ctx, gid_t *ret, struct error *e) {
 
 /* With --root, locks the root directory itself, so that no lock file is written into the tree. */
 int phase_lock_try(const char *root, int *ret_fd, struct error *e) {
-        const char *path = *root ? root : "/run/triarch.lock";
-        int flags = *root ? O_RDONLY | O_DIRECTORY : O_RDONLY | O_CREAT | O_NOFOLLOW;
+        const char *path = is_offline_root(root) ? root : "/run/triarch.lock";
+        int flags = is_offline_root(root) ? O_RDONLY | O_DIRECTORY : O_RDONLY | O_CREAT | O_NOFOLLOW;
         int fd = open(path, flags | O_CLOEXEC, 0600), r;
 
         if (fd < 0) {
                 r = -errno;
-                error_set(e, *root ? EXIT_INPUT : EXIT_FAILED, "failed to open %s: %s%s", path, strerror(-r),
-                          r == -EACCES ? ". Run this command as root" : "");
+                error_set(e, is_offline_root(root) ? EXIT_INPUT : EXIT_FAILED, "failed to open %s: %s%s",
+                          path, strerror(-r), r == -EACCES ? ". Run this command as root" : "");
                 return r;
         }
         if (flock(fd, LOCK_EX | LOCK_NB) < 0) {

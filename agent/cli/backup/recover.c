@@ -1,5 +1,6 @@
 /* The `triarch recover` command. */
 #include "agent/base/common/clean.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/context.h"
 #include "agent/base/config/profile.h"
 #include "agent/cli/command.h"
@@ -185,7 +186,7 @@ static int recover(struct recover *x, struct error *e) {
         struct counts counts = { 0 };
         int r;
 
-        if (!*x->root && (r = readdress_refuse_recovery(e)) < 0)
+        if (!is_offline_root(x->root) && (r = readdress_refuse_recovery(e)) < 0)
                 return r;
         if ((r = phase_lock(x->root, &lock, e)) < 0 || (r = recover_plan(x, e)) < 0)
                 return r;
@@ -198,7 +199,7 @@ static int recover(struct recover *x, struct error *e) {
         }
         if ((r = recover_run(x, e)) < 0)
                 return r;
-        if (!*x->root && readdress_restored(e) < 0)
+        if (!is_offline_root(x->root) && readdress_restored(e) < 0)
                 clean_line(stderr,
                            "triarch: warning: objects may have the addresses from before `triarch cluster "
                            "readdress`: %s. To try again, repeat that command",

@@ -31,7 +31,7 @@ static int load(const struct check *k, struct config **ret, struct error *e) {
                         : access(standard, F_OK) == 0 || errno == EACCES ? standard
                                                                          : NULL,
                         &k->flags, ret, e);
-        if (r == 0 && !*k->common.root)
+        if (r == 0 && !is_offline_root(k->common.root))
                 (void)config_resolve(*ret, &unknown);
         return r;
 }
@@ -95,7 +95,7 @@ static bool has_any(const struct check *k) {
 
 static int check(struct check *k, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
-        bool with_ports = !*k->common.root;
+        bool with_ports = !is_offline_root(k->common.root);
         int r;
 
         if ((r = load(k, &c, e)) < 0 || (r = read_files(k, c, e)) < 0)

@@ -1,3 +1,4 @@
+#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/setup/init/phase.h"
@@ -44,7 +45,7 @@ static int run(struct certs *c, struct error *e) {
         int r;
 
         if ((r = config_load(c->config_file, &c->flags, &config, e)) < 0 ||
-            (!*c->common.root && (r = config_resolve(config, e)) < 0) ||
+            (!is_offline_root(c->common.root) && (r = config_resolve(config, e)) < 0) ||
             (r = phase_lock(c->common.root, &lock, e)) < 0)
                 return r;
         return generate(c, config, e);

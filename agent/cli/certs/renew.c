@@ -63,7 +63,7 @@ static int print_all(const json_t *list, const struct renewal_order *order) {
         }
         if (json_array_size(list) == 0)
                 puts("no certificates are due for renewal");
-        if (restart && !order->due && !*order->root)
+        if (restart && !order->due && !is_offline_root(order->root))
                 puts("kube-controller-manager and kube-scheduler read their certificates only at startup. "
                      "They will be restarted automatically, one master at a time. Run `triarch maintenance "
                      "status` to see the progress");
@@ -98,10 +98,11 @@ static int run(struct renewal_order *order, const char *config_file, bool json, 
         }
         if (r < 0)
                 return r;
-        if (!*order->root)
+        if (!is_offline_root(order->root))
                 config_resolve(c, &unused); /* if the network is not up yet, the existing SANs suffice */
         order->config = c;
-        if (order->due && !*order->root && !renewal_kubelet_runs() && rotation_match_manifests(e) < 0)
+        if (order->due && !is_offline_root(order->root) && !renewal_kubelet_runs() &&
+            rotation_match_manifests(e) < 0)
                 clean_line(stderr, "triarch: warning: %s%s%s", e->file, *e->file ? ": " : "", e->message);
         if ((r = renewal_run(order, &list, e)) < 0)
                 return r;

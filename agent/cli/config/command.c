@@ -1,5 +1,6 @@
 /* `triarch config`: its dispatcher, `migrate` and `print-defaults`. */
 #include "agent/cli/command.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/migrate.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
@@ -64,7 +65,7 @@ int cmd_config(int argc, char **argv) {
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
         n = common.n_args;
-        if (*common.root)
+        if (is_offline_root(common.root))
                 command_warn_unused("config", common.args[0], "root");
         if (n == 1 && !strcmp(common.args[0], "migrate") && !common.json)
                 return cmd_config_migrate(old_file, new_file);

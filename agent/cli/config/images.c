@@ -1,6 +1,7 @@
 #include "agent/machine/runtime/images.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/bundle_keys.h"
 #include "agent/cli/common/print_json.h"
@@ -72,7 +73,7 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
         flags.any_address = true; /* the images do not depend on the VIP, so none is required */
         flags.runs = file == in->default_config;
         if (!flags.runs && !flags.kubernetes_version &&
-            !*in->common.root) /* the version that init will use */
+            !is_offline_root(in->common.root)) /* the version that init will use */
                 flags.kubelet_version = preflight_kubelet_fallback(kubelet);
         if ((r = config_load(file, &flags, &c, e)) < 0)
                 return r;

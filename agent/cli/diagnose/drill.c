@@ -6,6 +6,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/decimal.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/print_json.h"
@@ -298,7 +299,7 @@ static int check(struct drill *d, struct error *e) {
         d->rounds = 1;
         if (d->common.n_args > 0)
                 return error_set(e, EXIT_INPUT, "drill: unexpected argument \"%s\"", d->common.args[0]);
-        if (*d->common.root)
+        if (is_offline_root(d->common.root))
                 return error_set(e, EXIT_INPUT,
                                  "drill does not support --root: it operates on the running machine");
         if (d->group && !decimal_parse(d->group, 1, 255, &d->vrid))

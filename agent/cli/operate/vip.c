@@ -285,14 +285,15 @@ static int flush(const struct vip *v, const char *arg, struct error *e) {
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
         if ((r = config_load(v->config_file ? v->config_file : standard, NULL, &c, e)) < 0)
                 return r;
-        for (size_t i = 0; i < c->vips.n && !*v->common.root; i++) /* --root has no interfaces */
+        for (size_t i = 0; i < c->vips.n && !is_offline_root(v->common.root);
+             i++) /* --root has no interfaces */
                 for (size_t j = 0; j < c->vips.items[i].n_addresses; j++)
                         if ((r = flush_one(&c->vips.items[i].addresses[j].ip, e)) < 0)
                                 worst = r;
-        for (size_t i = 0; i < c->pool.n && !*v->common.root; i++)
+        for (size_t i = 0; i < c->pool.n && !is_offline_root(v->common.root); i++)
                 if ((r = flush_one(&c->pool.v[i], e)) < 0)
                         worst = r;
-        if (!*v->common.root && (r = flush_vmacs(e)) < 0)
+        if (!is_offline_root(v->common.root) && (r = flush_vmacs(e)) < 0)
                 worst = r;
         return worst;
 }

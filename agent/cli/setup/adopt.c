@@ -1,5 +1,6 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/cli/command.h"
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/adopt/finish.h"
@@ -36,11 +37,11 @@ static int parse(int argc, char **argv, struct adopt_input *in, struct error *e)
                 return error_set(e, EXIT_INPUT, "adopt does not support JSON output");
         if (in->service && argc > 2)
                 return error_set(e, EXIT_INPUT, "adopt --service does not accept other options");
-        if (in->finish && (in->undo || *in->common.root || describes_master(in)))
+        if (in->finish && (in->undo || is_offline_root(in->common.root) || describes_master(in)))
                 return error_set(e, EXIT_INPUT, "adopt --finish can be combined only with --dry-run");
         if (in->undo && in->dry_run)
                 return error_set(e, EXIT_INPUT, "adopt: --undo and --dry-run cannot be used together");
-        if (in->undo && *in->common.root)
+        if (in->undo && is_offline_root(in->common.root))
                 return error_set(e, EXIT_INPUT,
                                  "adopt --undo does not support --root: it operates on the running machine");
         return 0;
@@ -110,7 +111,7 @@ int cmd_adopt(int argc, char **argv) {
 
         if (r > 0)
                 return EXIT_DONE;
-        if (r == 0 && geteuid() != 0 && !*in.common.root)
+        if (r == 0 && geteuid() != 0 && !is_offline_root(in.common.root))
                 r = error_set(&e, EXIT_FAILED,
                               "adopt changes this machine's services. Run the command as root");
         if (r == 0) {

@@ -225,7 +225,7 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
                 printf("This machine is already initialized: nothing was changed, and %u files are up to "
                        "date.\n",
                        ctx->kept);
-        else if (*ctx->root)
+        else if (is_offline_root(ctx->root))
                 printf("Files under %s: %u created, %u already existed.\n", ctx->root, ctx->made, ctx->kept);
         else
                 print_next_steps(ctx->config);
@@ -237,7 +237,7 @@ static int prepare(struct init_input *input, struct error *e) {
         struct phase_ctx *ctx = &input->ctx;
         int r;
 
-        if (!*ctx->root && (r = init_input_resolve(input, e)) < 0)
+        if (!is_offline_root(ctx->root) && (r = init_input_resolve(input, e)) < 0)
                 return r;
         if ((r = init_input_import(input, e)) < 0)
                 return r;

@@ -31,7 +31,7 @@ static const struct config *stored_cluster(const struct init_input *in) {
 /* Returns the version that replaces the default, or NULL. A second init must not follow a kubelet that was
  * upgraded since the first one. A stored version above the default is found by live_config_upgraded(). */
 static const char *replace_default_version(const struct init_input *in, char out[TMPL_VERSION_SIZE]) {
-        const char *kubelet = *in->ctx.root ? NULL : preflight_kubelet_fallback(out);
+        const char *kubelet = is_offline_root(in->ctx.root) ? NULL : preflight_kubelet_fallback(out);
         const struct config *own = stored_cluster(in);
 
         if (!own || (kubelet && !strcmp(kubelet, own->kubernetes_version)))

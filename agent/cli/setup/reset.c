@@ -24,17 +24,17 @@ static int confirm(const struct reset *r, struct error *e) {
                                  "confirmation. Use --yes to continue");
         if (r->keep_kubernetes)
                 printf("This stops triarch on this machine%s%s and deletes its files.\n",
-                       *r->root ? " under " : "", r->root);
+                       is_offline_root(r->root) ? " under " : "", r->root);
         else if (r->worker)
                 printf("This takes this worker%s%s out of service: it stops all pods and the kubelet, and "
                        "deletes its "
                        "key.\n",
-                       *r->root ? " under " : "", r->root);
+                       is_offline_root(r->root) ? " under " : "", r->root);
         else
                 printf("This deletes the control plane on this machine%s%s: its keys%s%s and its cluster "
                        "membership.\n",
-                       *r->root ? " under " : "", r->root, r->own_data ? ", its etcd data in " : "",
-                       r->own_data ? r->etcd_dir : "");
+                       is_offline_root(r->root) ? " under " : "", r->root,
+                       r->own_data ? ", its etcd data in " : "", r->own_data ? r->etcd_dir : "");
         if (r->last_master)
                 puts("Only witnesses will remain, so the cluster will have no API server until a master "
                      "joins.");
@@ -162,16 +162,16 @@ static int reset_run(const struct common *common, const char *cert_dir, bool yes
 
         if (k < 0 || (!yes && (k = confirm(&r, e)) < 0))
                 return k;
-        if ((!*common->root && (k = readdress_abandon(e)) < 0) ||
+        if ((!is_offline_root(common->root) && (k = readdress_abandon(e)) < 0) ||
             (k = phase_lock(common->root, &lock, e)) < 0)
                 return k;
         phase_sweep(common->root, r.cert_dir);
-        if ((k = *common->root ? reset_tree(&r, e) : reset_live(&r, e)) < 0)
+        if ((k = is_offline_root(common->root) ? reset_tree(&r, e) : reset_live(&r, e)) < 0)
                 return k;
         print_kept(&r);
         print_result(&r);
         print_snapshots(&r);
-        if (r.removed && *r.node_name && !*common->root)
+        if (r.removed && *r.node_name && !is_offline_root(common->root))
                 printf("The cluster still lists this node. To remove it, run on a master: kubectl delete "
                        "node %s\n",
                        r.node_name);

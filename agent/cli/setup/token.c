@@ -86,7 +86,7 @@ static int load_config(const char *root, struct config **ret, struct error *e) {
                 return -ENOENT;
         }
         r = config_load(file, NULL, ret, e);
-        return r < 0 || *root ? r : config_resolve(*ret, e);
+        return r < 0 || is_offline_root(root) ? r : config_resolve(*ret, e);
 }
 
 static int create(const struct token_args *a, struct error *e) {
@@ -106,7 +106,7 @@ static int create(const struct token_args *a, struct error *e) {
 
 /* Opens the token store. A machine without a configuration can only have tokens in local files. */
 static int open_store(const char *root, struct config **c, struct token_access *ret, struct error *e) {
-        int r = *root || !root_has(root, TRIARCH_CONFIG_FILE) ? 0 : load_config(root, c, e);
+        int r = is_offline_root(root) || !root_has(root, TRIARCH_CONFIG_FILE) ? 0 : load_config(root, c, e);
 
         return r < 0 ? r : token_access_open(ret, root, *c, e);
 }

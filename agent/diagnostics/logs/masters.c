@@ -133,7 +133,8 @@ static void add_from_manifest(struct log_masters *m, const char *root) {
 static bool add_others(struct log_masters *m, const char *root, const struct config *c) {
         const struct vip_config *vip = c ? config_vip(c) : NULL;
 
-        if (add_from_member_list(m, root) || (c && c->cluster && !*root && add_from_etcd(m, c)))
+        if (add_from_member_list(m, root) ||
+            (c && c->cluster && !is_offline_root(root) && add_from_etcd(m, c)))
                 return true;
         for (size_t i = 0; vip && c->cluster && i < vip->n_members; i++)
                 add(m, vip->members[i].name, vip->members[i].address, false);

@@ -101,7 +101,7 @@ static int add_file(struct report_writer *w, const char *path, struct error *e) 
         size_t size = 0;
         int r;
 
-        if (root_path(real, w->root, path) < 0 || (*w->root && !strncmp(path, "/proc/", 6)))
+        if (root_path(real, w->root, path) < 0 || (is_offline_root(w->root) && !strncmp(path, "/proc/", 6)))
                 return 0;
         /* The log server has a mount namespace of its own, in which every file system is read-only. */
         if (!strcmp(path, "/proc/mounts") && access("/proc/1/mounts", R_OK) == 0)
@@ -173,7 +173,7 @@ static int add_status(struct report_writer *w, struct error *e) {
         json_t *report = NULL;
         struct error why;
 
-        if (*w->root)
+        if (is_offline_root(w->root))
                 return 0;
         if (agent_status(w->socket_path, &report, &why) == 0)
                 return add_json(w, "status.json", report, e);
@@ -197,7 +197,7 @@ static int add_etcd(struct report_writer *w, struct error *e) {
         size_t size;
         FILE *f;
 
-        if (*w->root)
+        if (is_offline_root(w->root))
                 return 0;
         if (config_load(w->config_file, NULL, &c, &why) < 0 ||
             etcd_own_members(c, ETCD_MS, &members, &why) < 0) {

@@ -1,4 +1,5 @@
 /* The units whose most recent journal lines are collected, using libsystemd's reader. */
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/time_text.h"
 #include "agent/diagnostics/logs/journal_match.h"
 #include "agent/diagnostics/report/collect.h"
@@ -63,8 +64,8 @@ static int add_unit(struct report_writer *w, sd_journal *j, const struct log_com
 
 int report_journal(struct report_writer *w, struct error *e) {
         sd_journal *j = NULL;
-        int r = *w->root ? sd_journal_open_directory(&j, w->root, SD_JOURNAL_OS_ROOT)
-                         : sd_journal_open(&j, SD_JOURNAL_LOCAL_ONLY);
+        int r = is_offline_root(w->root) ? sd_journal_open_directory(&j, w->root, SD_JOURNAL_OS_ROOT)
+                                         : sd_journal_open(&j, SD_JOURNAL_LOCAL_ONLY);
 
         if (r < 0) {
                 report_missing(w, "journal", "%s", strerror(-r));

@@ -1,5 +1,6 @@
 /* The report lists the interfaces and their addresses, and these routing and neighbor tables in the
  * kernel's format. */
+#include "agent/base/common/rootpath.h"
 #include "agent/diagnostics/report/collect.h"
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -67,7 +68,7 @@ int report_network(struct report_writer *w, struct error *e) {
         size_t size;
         FILE *f;
 
-        if (*w->root)
+        if (is_offline_root(w->root))
                 return 0;
         if (!(f = open_memstream(&text, &size)))
                 return error_memory(e);

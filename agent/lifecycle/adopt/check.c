@@ -156,7 +156,7 @@ static bool in_own_network(const struct ifaddrs *all, const struct keepalived_ad
 static void check_networks(struct adopt *a) {
         struct ifaddrs *all = NULL;
 
-        if (*a->root || getifaddrs(&all) < 0)
+        if (is_offline_root(a->root) || getifaddrs(&all) < 0)
                 return;
         for (size_t i = 0; i < a->keepalived->n_instances; i++)
                 for (size_t k = 0; k < a->keepalived->instances[i].n_addresses; k++) {
@@ -176,7 +176,7 @@ static void check_networks(struct adopt *a) {
 static void check_advertisements(struct adopt *a) {
         static const char name[] = "Keepalived-Advertisement";
 
-        if (*a->root || a->found.rerun)
+        if (is_offline_root(a->root) || a->found.rerun)
                 return;
         for (size_t i = 0; i < a->keepalived->n_instances; i++) {
                 const struct keepalived_instance *k = &a->keepalived->instances[i];
@@ -273,7 +273,7 @@ static void check_host(struct adopt *a) {
                 preflight_add(&a->found, PREFLIGHT_ERROR, "FileAvailable--etc-triarch-config.yaml",
                               "%s already exists: this machine is already managed by triarch",
                               TRIARCH_CONFIG_FILE);
-        if (*a->root) {
+        if (is_offline_root(a->root)) {
                 check_pods(a);
                 return;
         }

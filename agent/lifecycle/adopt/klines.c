@@ -272,7 +272,7 @@ void klines_id(const char *root, char out[KLINES_ID_SIZE]) {
                 if (read_text(root, files[i], &text) && find_option(text, out))
                         return;
         }
-        if (*root && read_text(root, "/etc/hostname", &host))
+        if (is_offline_root(root) && read_text(root, "/etc/hostname", &host))
                 snprintf(out, KLINES_ID_SIZE, "%.*s", (int)strcspn(host, " \r\n"), host);
         else
                 gethostname(out, KLINES_ID_SIZE - 1);

@@ -79,7 +79,7 @@ static int kubeadm_text(struct adopt *a, char **ret, struct error *e) {
 
         if (a->in->kubeadm_config)
                 return config_read_file(a->in->kubeadm_config, ret, &size, e);
-        if (*a->root)
+        if (is_offline_root(a->root))
                 return error_set(e, EXIT_INPUT,
                                  "cannot query the cluster with --root. Specify its configuration with "
                                  "--kubeadm-config"),
@@ -306,7 +306,7 @@ static int parse(struct adopt *a, const char *kubeadm, struct error *e) {
                                .self = f.advertise_address ? f.advertise_address : "",
                                .endpoint = endpoint.host,
                                .balancer_port = endpoint.port == bind_port(a) ? 0 : endpoint.port,
-                               .prefix_of = *a->root ? NULL : own_prefix };
+                               .prefix_of = is_offline_root(a->root) ? NULL : own_prefix };
         if (adopt_vip_text(&v, &vip, &size) < 0 || asprintf(&whole, "%s\n---\n%s", kubeadm, vip) < 0)
                 return error_memory(e);
         if ((r = parse_running(a, whole, &f, e)) < 0) {
@@ -358,7 +358,8 @@ static int load_keepalived(struct adopt *a, struct error *e) {
                 file = "/etc/keepalived/keepalived.conf";
         if (!*file || (root_path(real, a->root, file) == 0 && access(real, F_OK) < 0))
                 return no_keepalived(a, file, e);
-        if (!*a->root && !strcmp(a->unit, "keepalived.service")) /* another unit may start a container */
+        if (!is_offline_root(a->root) &&
+            !strcmp(a->unit, "keepalived.service")) /* another unit may start a container */
                 return keepalived_conf_load_local(file, &a->keepalived, e);
         return keepalived_conf_load(a->root, file, &a->keepalived, e);
 }
@@ -370,7 +371,7 @@ int adopt_load(struct adopt *a, struct error *e) {
         if ((r = load_keepalived(a, e)) < 0 || (r = adopt_node_read(a->root, &a->node, e)) < 0 ||
             (r = kubeadm_text(a, &kubeadm, e)) < 0 || (r = parse(a, kubeadm, e)) < 0)
                 return r;
-        if (!*a->root && (r = config_resolve(a->config, e)) < 0) {
+        if (!is_offline_root(a->root) && (r = config_resolve(a->config, e)) < 0) {
                 blame_interface(a, e);
                 return r;
         }

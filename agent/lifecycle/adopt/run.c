@@ -6,6 +6,7 @@
 #include "agent/base/clients/gap_meter.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
@@ -294,7 +295,7 @@ int adopt_run(struct adopt *a, struct error *e) {
         CLEANUP(handover_done) struct handover h = { .a = a };
         int r;
 
-        if (*a->root)
+        if (is_offline_root(a->root))
                 return under_root(a, e);
         if ((r = unit_bus_open(&h.bus, e)) < 0 || (r = begin(&h, e)) < 0)
                 return r;

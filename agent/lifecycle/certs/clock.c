@@ -2,6 +2,7 @@
 #include "agent/base/clients/agent.h"
 #include "agent/base/clients/chrony.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/certs/due.h"
 #include "vrrp/protocol/list.h"
 
@@ -30,7 +31,7 @@ static size_t peer_offsets(double out[VRRP_LIST_MEMBERS]) {
 int clock_may_sign(const char *root, const struct config *c, double *ret_back_s, struct error *e) {
         static const char advice[] = "Correct the system time, then run this command again";
         double offsets[VRRP_LIST_MEMBERS] = { 0 };
-        size_t n = *root ? 0 : peer_offsets(offsets);
+        size_t n = is_offline_root(root) ? 0 : peer_offsets(offsets);
         struct clock_state s;
 
         *ret_back_s = due_clock_of_half(offsets, n);

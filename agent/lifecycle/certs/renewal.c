@@ -1,6 +1,7 @@
 #include "agent/lifecycle/certs/renewal.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/state_file.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/health/expiry.h"
@@ -214,7 +215,7 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
         struct pki_error pe = { 0 };
         int k;
 
-        if (!*r->o->root && is_kubelets(leaf))
+        if (!is_offline_root(r->o->root) && is_kubelets(leaf))
                 note_kubelet();
         k = serving_renew(&r->serving, leaf->name, &pe);
         if (k == -EREMOTE && leaf->missing && !leaf->optional) {
@@ -256,7 +257,7 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
 
         if (leaf->missing)
                 return r->o->name || !leaf->optional;
-        if (!*r->o->root && served_port_of(r->o->config, leaf->name, &port))
+        if (!is_offline_root(r->o->root) && served_port_of(r->o->config, leaf->name, &port))
                 serving_add(&r->serving, leaf, &port);
         x = serving_find(&r->serving, leaf->name);
         r->peers_wait |= x && verify_holds_others(&x->verification, leaf);
@@ -375,7 +376,7 @@ static int renew_all(struct run *r, struct error *e) {
         for (size_t i = 0; i < n; i++)
                 renew_at(r, wanted[i]);
         sd_notify(0, "READY=1"); /* the kubelet need not wait for the verification */
-        if (!*r->o->root) {
+        if (!is_offline_root(r->o->root)) {
                 verify_all(r);
                 publish_status(r);
         }
@@ -413,17 +414,17 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
 
         if (k < 0)
                 return k;
-        if (o->due && !*o->root)
+        if (o->due && !is_offline_root(o->root))
                 reach_own_ports(o->config);
-        r.due.only_to_start = o->due && !*o->root && !renewal_kubelet_runs();
-        r.kubelet_old = !*o->root && kubelet_is_noted();
+        r.due.only_to_start = o->due && !is_offline_root(o->root) && !renewal_kubelet_runs();
+        r.kubelet_old = !is_offline_root(o->root) && kubelet_is_noted();
         r.serving =
                 (struct serving){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, RELOAD_S, RELOAD_PART) };
         if (!(r.list = json_array()))
                 return error_memory(e);
         repair_rotations(&r);
         k = renew_all(&r, e);
-        if (!*o->root)
+        if (!is_offline_root(o->root))
                 (void)expiry_write(&r.p, NULL); /* for the agent, regardless of the result */
         if (k < 0) {
                 json_decref(r.list);

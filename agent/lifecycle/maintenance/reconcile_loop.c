@@ -1,4 +1,5 @@
 #include "agent/lifecycle/maintenance/reconcile_loop.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/maintenance/nospace_alarm.h"
 #include "agent/lifecycle/maintenance/witness.h"
@@ -55,7 +56,7 @@ _Noreturn void reconcile_loop(struct reconcile *x, void (*watch)(uint64_t *due_u
                         print_new_error(last, &e);
                         wait_pause(RETRY_MS);
                 }
-                if (!*x->root) {
+                if (!is_offline_root(x->root)) {
                         nospace_alarm_wake(x->config, &connections, &alarm_us);
                         watch(&watch_us);
                 }

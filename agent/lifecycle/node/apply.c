@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/disk_reserve.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/host_change.h"
@@ -25,7 +26,7 @@ static const struct program {
 void sync_discard_undo(const struct sync *s) {
         char path[PATH_MAX];
 
-        for (size_t i = 0; !*s->root && i < ARRAY_SIZE(programs); i++)
+        for (size_t i = 0; !is_offline_root(s->root) && i < ARRAY_SIZE(programs); i++)
                 (void)file_remove(programs[i].previous);
         (void)file_remove(sync_path(s, SYNC_SPARE, path));
         checkpoint_discard_all(s->root);
@@ -178,7 +179,7 @@ int sync_roll_back(struct sync *s, struct error *e) {
         int r;
 
         progress_print("[sync] restoring the previous files");
-        if ((!*s->root && (r = restore_programs(e)) < 0) || (r = restore_kubelet(s, e)) < 0)
+        if ((!is_offline_root(s->root) && (r = restore_programs(e)) < 0) || (r = restore_kubelet(s, e)) < 0)
                 return r;
         if (put_host(s, true, e) < 0)
                 sync_note_incomplete(&s->journal, e);

@@ -1,6 +1,7 @@
 #include "agent/lifecycle/node/host_change.h"
 #include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/disk_reserve.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/text.h"
 #include "agent/machine/bundle/runtime_update.h"
 #include "agent/machine/host/checkpoint.h"
@@ -61,7 +62,7 @@ static int restart(const struct host_change *c, enum host_part p, struct error *
         char state[32];
         int r;
 
-        if (*ctx.root || !*parts[p].units || stopped_unit_of(p))
+        if (is_offline_root(ctx.root) || !*parts[p].units || stopped_unit_of(p))
                 return 0;
         r = unit_bus_open(&b, e);
         for (const char *const *unit = parts[p].units; *unit && r == 0; unit++)
@@ -83,7 +84,7 @@ static int update_runtime(const struct host_change *c, struct error *e) {
             (c->parts[HOST_RUNTIME] && (r = configure(c, HOST_RUNTIME, CHECKPOINT_RUNTIME, e)) < 0) ||
             (r = checkpoint_complete(ctx.root, CHECKPOINT_RUNTIME, e)) < 0)
                 return r;
-        return *ctx.root ? 0 : runtime_update_verify(ctx.config, e);
+        return is_offline_root(ctx.root) ? 0 : runtime_update_verify(ctx.config, e);
 }
 
 static bool updates(const struct host_change *c, enum host_part p) {

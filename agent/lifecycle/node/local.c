@@ -126,7 +126,7 @@ int sync_identify(const char *root, struct sync *s, struct error *e) {
         *s = (struct sync){ .root = root, .lock = -1 };
         if (strlen(root) > ROOT_MAX)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
-        if (!*root && geteuid() != 0)
+        if (!is_offline_root(root) && geteuid() != 0)
                 return error_set(e, EXIT_FAILED, "this command must be run as root");
         if (root_has(root, KUBE_MANIFESTS_DIR "/kube-apiserver.yaml") || root_has(root, TRIARCH_ENROLL_KEY))
                 return error_set(e, EXIT_FAILED, "this machine is a master. Run the command on a worker");

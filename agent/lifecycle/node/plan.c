@@ -1,4 +1,5 @@
 /* The comparison of the desired spec with what this worker has. */
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/node/sync_priv.h"
@@ -125,7 +126,7 @@ static void plan_runtime(const struct sync *s, struct sync_plan *p) {
         CLEANUP(sync_config_done) struct sync_config c;
 
         sync_config_make(s, &s->desired.spec, &c);
-        if (p->changes & NODE_CHANGE_RUNTIME && (*s->root || !runtime_update_applies("")))
+        if (p->changes & NODE_CHANGE_RUNTIME && (is_offline_root(s->root) || !runtime_update_applies("")))
                 p->changes &= ~(unsigned)NODE_CHANGE_RUNTIME;
         if (!managed_noted(s->root, "file", RUNTIME_CONFIG))
                 p->changes &= ~(unsigned)NODE_CHANGE_SANDBOX;
@@ -140,7 +141,8 @@ int sync_plan_make(const struct sync *s, struct sync_plan *ret, struct error *e)
         int r;
 
         *ret = (struct sync_plan){ .changes = node_spec_changes(&s->journal.applied, &s->desired.spec),
-                                   .owns_kubelet = !*s->root && bundle_owns("", BUNDLE_KUBELET) };
+                                   .owns_kubelet =
+                                           !is_offline_root(s->root) && bundle_owns("", BUNDLE_KUBELET) };
         ret->upgraded = ret->changes & NODE_CHANGE_VERSION && runs_version(s, ret);
         if (ret->upgraded)
                 ret->changes &= ~(unsigned)NODE_CHANGE_VERSION;

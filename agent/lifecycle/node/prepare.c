@@ -23,7 +23,7 @@ void sync_clean_up(const struct sync *s) {
         static const char *const nothing[] = { NULL };
 
         sync_discard_undo(s);
-        if (!*s->root)
+        if (!is_offline_root(s->root))
                 store_prune(&store, nothing);
 }
 
@@ -230,7 +230,7 @@ int sync_prepare(struct sync *s, struct sync_plan *p, struct error *e) {
         if ((p->changes & NODE_CHANGE_VERSION && (r = check_cgroups(s, p, e)) < 0) ||
             (p->changes & NODE_CHANGE_REGISTRIES && (r = check_registry_files(s, &c.c, e)) < 0) ||
             (p->changes & NODE_CHANGE_TIME && (r = check_chrony(s, &c.c, e)) < 0) ||
-            (!*s->root && (r = download(s, p, &c.c, e)) < 0) ||
+            (!is_offline_root(s->root) && (r = download(s, p, &c.c, e)) < 0) ||
             (p->changes & NODE_CHANGE_RUNTIME && (r = fetch_runtime(s, p, &c.c, e)) < 0))
                 return r;
         /* A reboot may start the new package before the signal. The old kubelet works without these flags. */

@@ -1,6 +1,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/automation.h"
 #include "agent/base/config/context.h"
 #include "agent/lifecycle/node/host_change.h"
@@ -85,7 +86,7 @@ static const char *find_stopped_unit(const struct sync *s, const struct sync_pla
 }
 
 static int check_units(const struct sync *s, const struct sync_plan *p, struct error *e) {
-        const char *unit = *s->root ? NULL : find_stopped_unit(s, p);
+        const char *unit = is_offline_root(s->root) ? NULL : find_stopped_unit(s, p);
 
         if (unit)
                 return error_set(e, EXIT_FAILED, "%s is stopped. The update continues when you start it",
@@ -137,7 +138,8 @@ static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
         if (sync_has_failed(s) && s->node.report.state == SYNC_APPLYING &&
             s->node.report.attempt == s->journal.failure.attempt)
                 return report_result(s, e); /* the run that failed could not report it */
-        if (mode != SYNC_REPORT && !*s->root && !(mode == SYNC_WAIT && sync_may_skip_images(s)))
+        if (mode != SYNC_REPORT && !is_offline_root(s->root) &&
+            !(mode == SYNC_WAIT && sync_may_skip_images(s)))
                 sync_images(s);
         if (!strcmp(s->journal.applied.id, s->desired.spec.id) &&
             (config_changes_runtime(s->journal.applied.config,

@@ -1,6 +1,7 @@
 /* The restart of the kubelet, and the check that the node is healthy afterwards. */
 #include "agent/base/clients/unit.h"
 #include "agent/base/clients/unit_stopped.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/runtime/log_tail.h"
@@ -14,7 +15,7 @@ int sync_restart_kubelet(const struct sync *s, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if (*s->root)
+        if (is_offline_root(s->root))
                 return 0;
         if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_daemon_reload(b, e)) < 0)
                 return r;
@@ -81,7 +82,7 @@ static int begin(struct sync *s, struct verification *v, struct error *e) {
         int r = sync_connect(s, e);
 
         v->alive = wait_begin(0, 0);
-        if (r < 0 || *s->root)
+        if (r < 0 || is_offline_root(s->root))
                 return r;
         if ((r = unit_bus_open(&v->bus, e)) < 0 ||
             (r = unit_failures(v->bus, UNIT_KUBELET, &v->failures, e)) < 0)

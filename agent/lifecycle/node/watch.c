@@ -3,6 +3,7 @@
 #include "agent/base/clients/kube_follow.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/failover/nodes/listener.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/images/list.h"
@@ -48,7 +49,7 @@ static void follow(struct watcher *w) {
         memcpy(w->synced, w->seen, sizeof w->synced);
         if (sync_identify(w->root, &s, &e) < 0 || sync_connect(&s, &e) < 0 || sync_read_desired(&s, &e) < 0)
                 progress_print("[images] %s", e.message);
-        else if (s.desired.spec.config && !*s.root)
+        else if (s.desired.spec.config && !is_offline_root(s.root))
                 sync_images(&s);
 }
 

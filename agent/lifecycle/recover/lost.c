@@ -5,6 +5,7 @@
 #include "agent/base/clients/agent.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/ports.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/recover/priv.h"
@@ -56,7 +57,7 @@ int recover_refuse_quorum(const struct recover *x, struct error *e) {
         struct etcd_members members;
         int r;
 
-        if (*x->root)
+        if (is_offline_root(x->root))
                 return 0;
         if ((r = refuse_moved(x, e)) < 0)
                 return r;
@@ -229,7 +230,7 @@ int recover_find_lost(struct recover *x, struct error *e) {
         if ((r = check_named(x, l, e)) < 0)
                 return r;
         /* Without --lost, that check has shown that there is no other master. */
-        if (*x->root || !x->lost)
+        if (is_offline_root(x->root) || !x->lost)
                 return 0;
         if ((r = check_ports_closed(x, l, e)) < 0)
                 return r;

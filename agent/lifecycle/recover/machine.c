@@ -2,6 +2,7 @@
  * machine, which has no configuration or no CA, gets files from the snapshot. It then becomes the master
  * on which the snapshot was taken. */
 #include "agent/base/clients/etcd_own.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/key_state.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/snapshot/files.h"
@@ -90,7 +91,7 @@ static int check_bare(const struct recover *x, struct error *e) {
                                   "the snapshot was taken on %s, but this machine has lost its keys and "
                                   "needs its own. Use a snapshot taken on %s",
                                   v->about.node, c->node_name);
-        if (!*x->root && (!has_name(x) || !has_address(c->advertise_address)))
+        if (!is_offline_root(x->root) && (!has_name(x) || !has_address(c->advertise_address)))
                 return error_set(
                         e, EXIT_PREFLIGHT,
                         "this machine is not a master. Run this command on a surviving master. If there is "
@@ -142,7 +143,7 @@ static int read_config(struct recover *x, struct error *e) {
                 if ((r = check_bare(x, e)) < 0)
                         return r;
         }
-        return *x->root ? 0 : config_resolve(x->config, e);
+        return is_offline_root(x->root) ? 0 : config_resolve(x->config, e);
 }
 
 /* Reads etcd's settings from its manifest, which includes patches and manual changes. */

@@ -1,4 +1,5 @@
 /* The recovery plan: selects the data to restore, and checks that this machine can serve it. */
+#include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/snapshot/files.h"
@@ -124,7 +125,7 @@ static int skip_own(struct recover *x, int r, const struct error *why, struct er
 static int read_own(struct recover *x, struct error *e) {
         CLEANUP(source_freep) struct source *s = NULL;
         struct error why = { 0 };
-        int r = source_from_member(*x->root ? NULL : &x->client, x->data_dir, &s, &why);
+        int r = source_from_member(is_offline_root(x->root) ? NULL : &x->client, x->data_dir, &s, &why);
 
         if (r < 0)
                 return skip_own(x, r, &why, e);

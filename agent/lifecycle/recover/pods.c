@@ -3,6 +3,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/setup/init/phase.h"
@@ -60,7 +61,7 @@ int recover_etcd_start(struct recover *x, struct error *e) {
 
         if ((r = control_pod_unpark(x->root, POD_ETCD, e)) < 0)
                 return r;
-        if (*x->root)
+        if (is_offline_root(x->root))
                 return 0;
         if ((r = unit_bus_open(&b, e)) < 0)
                 return r;

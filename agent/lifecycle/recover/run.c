@@ -1,6 +1,7 @@
 /* The sequence of recovery steps. */
 #include "agent/base/clients/unit_table.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/features/rotation/resume.h"
@@ -72,7 +73,7 @@ static int reset_maintenance(const struct recover *x, struct error *e) {
         if (j.phase == LOCK_UNRECOGNIZED)
                 return 0;
         /* No other master is left to hold the VIP. */
-        if (j.standby && !*x->root) {
+        if (j.standby && !is_offline_root(x->root)) {
                 if ((r = standby_leave(x->config, e)) < 0)
                         return r;
         }
@@ -86,7 +87,7 @@ static int reset_maintenance(const struct recover *x, struct error *e) {
 bool recover_in_standby(const struct recover *x) {
         CLEANUP(standby_done) struct standby_state s = { 0 };
 
-        if (*x->root || x->config->witness || !x->config->vips.n)
+        if (is_offline_root(x->root) || x->config->witness || !x->config->vips.n)
                 return false;
         standby_read(x->config, &s);
         return s.report && s.standby;
@@ -99,7 +100,7 @@ bool recover_in_standby(const struct recover *x) {
 static int remove_lost(struct recover *x, struct error *e) {
         int r;
 
-        if (!*x->root) {
+        if (!is_offline_root(x->root)) {
                 if ((r = unit_run_sequence(UNITS_RECOVER_STOP, UNIT_S, e)) < 0)
                         return r;
         }
@@ -197,7 +198,7 @@ static int begin(struct recover *x, struct error *e) {
         if ((r = make_private_dir(x, TRIARCH_STATE_DIR, e)) < 0 ||
             (r = make_private_dir(x, RECOVER_DIR, e)) < 0)
                 return r;
-        if (!*x->root && !x->bare) {
+        if (!is_offline_root(x->root) && !x->bare) {
                 if ((r = rotation_match_configuration(x->config, e)) < 0)
                         return r;
         }
@@ -230,7 +231,7 @@ static int run_step(struct recover *x, const struct recover_step *s, struct erro
         int r;
 
         assert(!x->source);
-        if (s->live && *x->root)
+        if (s->live && is_offline_root(x->root))
                 return 0;
         snprintf(x->journal.next, sizeof x->journal.next, "%s", s->word);
         if ((r = recover_journal_store(x->root, &x->journal, e)) < 0)

@@ -103,7 +103,7 @@ struct disk disk_of(const char *root, const char *dir) {
 
         resolve(dir, real);
         search_table(root, "/etc/fstab", false, real, &best);
-        if (!*root)
+        if (!is_offline_root(root))
                 search_units(real, &best);
         search_table(root, "/proc/self/mounts", true, real, &best);
         return best;

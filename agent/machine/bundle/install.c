@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/program.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/bundle/installed.h"
 #include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/units.h"
@@ -266,7 +267,7 @@ int bundle_install(struct phase_ctx *ctx, const struct bundle *b, struct error *
         if ((r = put_files(ctx, &s, e)) < 0 ||
             (r = units_install(ctx, owns(&s.installed, BUNDLE_KUBELET), owns(&s.installed, BUNDLE_CONTAINERD),
                                e)) < 0 ||
-            *ctx->root || phase_is_dry(ctx))
+            is_offline_root(ctx->root) || phase_is_dry(ctx))
                 return r;
         extend_path();
         try_runtime(&s.installed);
@@ -310,7 +311,7 @@ int bundle_install_images(const struct phase_ctx *ctx, struct error *e) {
         struct store store;
         int r;
 
-        if (*ctx->root || phase_is_dry(ctx) || !runtime_is_containerd(ctx->config))
+        if (is_offline_root(ctx->root) || phase_is_dry(ctx) || !runtime_is_containerd(ctx->config))
                 return 0;
         if ((r = store_of_machine("", &store, e)) < 0 ||
             (r = store_load(&store, ctx->config->kubernetes_version, &b, e)) < 0 ||

@@ -87,7 +87,7 @@ int units_install(struct phase_ctx *ctx, bool kubelet, bool containerd, struct e
                 r = managed_own(ctx, "install", KUBELET_DROPIN, kubelet_dropin, e);
         if (r < 0 || (containerd && (r = put_unit(ctx, RUNTIME_UNIT, containerd_unit, e)) < 0))
                 return r;
-        if (!(kubelet || containerd) || *ctx->root || phase_is_dry(ctx))
+        if (!(kubelet || containerd) || is_offline_root(ctx->root) || phase_is_dry(ctx))
                 return 0;
         return (r = unit_bus_open(&bus, e)) < 0 ? r : unit_daemon_reload(bus, e);
 }

@@ -1,4 +1,5 @@
 #include "agent/machine/host/firewall.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/fields.h"
 #include "agent/base/config/local_addresses.h"
 #include "agent/machine/host/managed.h"
@@ -289,7 +290,7 @@ int host_firewall(struct phase_ctx *ctx, struct error *e) {
         struct fw f = { 0 };
         int r;
 
-        if (*ctx->root || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
+        if (is_offline_root(ctx->root) || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0) {
                 host_firewall_advise(ctx);
                 return 0;
         }
@@ -347,7 +348,7 @@ int host_firewall_change(struct phase_ctx *ctx, const struct config *before, str
         struct fw f = { 0 };
         int r;
 
-        if (*ctx->root || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0)
+        if (is_offline_root(ctx->root) || sd_bus_open_system(&bus) < 0 || is_running(bus) == 0)
                 return 0;
         f.bus = bus;
         r = find_zones(&f, ctx, &zones, e);

@@ -1,4 +1,5 @@
 /* The advice about packet filters that triarch does not configure, whether they run now or after a boot. */
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/text.h"
 #include "agent/machine/host/firewall.h"
 #include "agent/machine/host/software.h"
@@ -94,7 +95,7 @@ void host_firewall_advise(const struct phase_ctx *ctx) {
                 advise_ufw(ctx);
                 return;
         }
-        drops = !*root && advise_chains();
+        drops = !is_offline_root(root) && advise_chains();
         if (!drops)
                 drops = advise_saved_rules(root);
         if (software_service_enabled(root, "firewalld.service")) {

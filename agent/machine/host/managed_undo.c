@@ -195,7 +195,7 @@ static int undo_paths(struct undoing *u, const struct managed_journal *j, struct
 /* Restores runtime values in the order of the undoers, so that units restart after the values are
  * restored. */
 static void undo_values(struct undoing *u, const struct managed_journal *j) {
-        for (const struct managed_undoer *by = u->undoers; by && by->kind && !*u->root; by++)
+        for (const struct managed_undoer *by = u->undoers; by && by->kind && !is_offline_root(u->root); by++)
                 for (size_t i = j->n; i-- > 0;) {
                         const struct managed_entry *x = &j->v[i];
                         struct error why = { 0 };

@@ -1,4 +1,5 @@
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
@@ -177,7 +178,7 @@ const char *host_bridge_filter_problem(const char *root) {
                 return NULL;
         if (is_disabled(root, BRIDGE_FILTER, NULL))
                 return "is disabled in /etc/modprobe.d. Remove its line there";
-        return (*root ? tree_has_bridge_filter(root) : kernel_has_bridge_filter())
+        return (is_offline_root(root) ? tree_has_bridge_filter(root) : kernel_has_bridge_filter())
                        ? NULL
                        : "is not installed. " INSTALL_MODULES;
 }
@@ -235,5 +236,5 @@ int host_modules(struct phase_ctx *ctx, struct error *e) {
         r = managed_own(ctx, "host", HOST_MODULES_FILE, text, e);
         if (r < 0)
                 return r;
-        return *ctx->root || ctx->config->dry_run ? 0 : load_all(ctx, e);
+        return is_offline_root(ctx->root) || ctx->config->dry_run ? 0 : load_all(ctx, e);
 }

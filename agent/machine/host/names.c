@@ -1,4 +1,5 @@
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/state/render/host_name.h"
@@ -140,7 +141,7 @@ int host_names(struct phase_ctx *ctx, struct error *e) {
         bool there;
         int r;
 
-        if (*ctx->root) {
+        if (is_offline_root(ctx->root)) {
                 hosts = root_read(ctx->root, HOSTS);
                 check_endpoint_lasts(ctx, hosts);
                 return 0;

@@ -1,6 +1,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/program.h"
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
@@ -51,8 +52,8 @@ static bool containerd_confines(const char *root) {
                 return false;
         /* sudo's PATH may lack /usr/local/bin. */
         return has_setting(text, setting) ||
-               (!*root && (dump_has("containerd", "dump", setting) ||
-                           dump_has("/usr/local/bin/containerd", "dump", setting)));
+               (!is_offline_root(root) && (dump_has("containerd", "dump", setting) ||
+                                           dump_has("/usr/local/bin/containerd", "dump", setting)));
 }
 
 /* CRI-O exempts pods on the host's network by default. An unknown runtime is assumed to confine them. */
@@ -62,7 +63,7 @@ static bool static_pods_are_confined(const struct phase_ctx *ctx) {
         if (!name || !strcmp(name, "/containerd.sock"))
                 return containerd_confines(ctx->root);
         return strcmp(name, "/crio.sock") != 0 ||
-               (!*ctx->root && dump_has("crio", NULL, "hostnetwork_disable_selinux=false"));
+               (!is_offline_root(ctx->root) && dump_has("crio", NULL, "hostnetwork_disable_selinux=false"));
 }
 
 /* Returns true if the loaded policy defines the type. The kernel rejects the write if it does not. */

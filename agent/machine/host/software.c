@@ -1,4 +1,5 @@
 #include "agent/machine/host/software.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/macros.h"
 #include <sys/stat.h>
 
@@ -31,7 +32,7 @@ bool software_find_in(const char *root, const char *dirs, const char *name, char
 
 bool software_find(const char *root, const char *name, char out[PATH_MAX]) {
         return software_find_in(root, SYSTEM_PATH, name, out) ||
-               (!*root && software_find_in("", getenv("PATH"), name, out));
+               (!is_offline_root(root) && software_find_in("", getenv("PATH"), name, out));
 }
 
 bool software_exec_start(const char *text, char out[PATH_MAX]) {

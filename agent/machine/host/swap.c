@@ -1,4 +1,5 @@
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
@@ -282,7 +283,7 @@ int host_swap(struct phase_ctx *ctx, struct error *e) {
         if ((r = mask_fstab(ctx, &changed, e)) < 0 || (r = mask_zram(ctx, &changed, e)) < 0)
                 return r;
         warned = warn_of_boot(ctx->root);
-        if (*ctx->root || ctx->config->dry_run)
+        if (is_offline_root(ctx->root) || ctx->config->dry_run)
                 return 0;
         if ((r = off_all(ctx, warned, &changed, e)) < 0 || !changed)
                 return r < 0 ? r : 0;

@@ -1,4 +1,5 @@
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
@@ -184,7 +185,7 @@ int host_sysctls(struct phase_ctx *ctx, struct error *e) {
                 text_append(text, sizeof text, "%s = %s\n", v[i].key, v[i].value);
         check_others(ctx, v, n);
         r = managed_own(ctx, "host", HOST_SYSCTL_FILE, text, e);
-        for (size_t i = 0; i < n && r >= 0 && !*ctx->root && !ctx->config->dry_run; i++)
+        for (size_t i = 0; i < n && r >= 0 && !is_offline_root(ctx->root) && !ctx->config->dry_run; i++)
                 r = apply(ctx, &v[i], e);
         return r < 0 ? r : 0;
 }

@@ -300,7 +300,7 @@ int host_time(struct phase_ctx *ctx, struct error *e) {
         changed = r > 0;
         if (changed && !ctx->worker)
                 warn_of_unknown_masters(ctx->config);
-        if ((r = include_ours(ctx, &changed, e)) < 0 || *ctx->root || ctx->config->dry_run)
+        if ((r = include_ours(ctx, &changed, e)) < 0 || is_offline_root(ctx->root) || ctx->config->dry_run)
                 return r;
         if (!ctx->worker && (r = host_converge_unit(ctx, "host", MEMBERS_WATCH, NULL, false, e)) < 0)
                 return r;
@@ -319,7 +319,7 @@ int host_time_restart(struct phase_ctx *ctx, struct error *e) {
 int host_time_end(struct phase_ctx *ctx, struct error *e) {
         int r = managed_drop(ctx, "host", HOST_CHRONY_FILE, e);
 
-        if (r <= 0 || *ctx->root || ctx->config->dry_run)
+        if (r <= 0 || is_offline_root(ctx->root) || ctx->config->dry_run)
                 return r < 0 ? r : 0;
         if (unit_is_stopped(units[0]) || unit_is_stopped(units[1]))
                 return 0;
@@ -338,7 +338,7 @@ int host_time_refresh(struct phase_ctx *ctx, struct error *e) {
         /* The sandbox of triarch-time.service cannot replace /etc/chrony.conf. */
         if (include_ours(ctx, &changed, &why) < 0)
                 host_warn("%s", why.message);
-        if ((r == MANAGED_KEPT && !changed) || *ctx->root)
+        if ((r == MANAGED_KEPT && !changed) || is_offline_root(ctx->root))
                 return 0;
         /* Nothing is signed next, so do not hold the lock until chrony has synchronized. */
         return host_time_restart(ctx, e);

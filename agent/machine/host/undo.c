@@ -1,4 +1,5 @@
 #include "agent/base/clients/unit.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
@@ -53,7 +54,7 @@ int host_undo(const char *root, struct unit_bus *b, void (*on_warning)(void *use
         };
         struct undoing u = { b, on_warning, userdata };
 
-        if (!*root && syn_timeout_remove(e) < 0)
+        if (!is_offline_root(root) && syn_timeout_remove(e) < 0)
                 on_warning(userdata, e->message);
         checkpoint_discard_all(root);
         return managed_undo(root, undoers, &u, warn, ret, e);

@@ -1,4 +1,5 @@
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/host/software.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/machine/runtime/cri.h"
@@ -64,7 +65,7 @@ static void find_dirs(const struct phase_ctx *ctx, char out[PATH_MAX]) {
                 for (size_t i = 0; i < g.n; i++)
                         dirs_of_file(&g.v[i], out);
         }
-        if (!*out && !*ctx->root && cri_new(ctx->config->cri_socket, &cri, &ignored) == 0 &&
+        if (!*out && !is_offline_root(ctx->root) && cri_new(ctx->config->cri_socket, &cri, &ignored) == 0 &&
             cri_status(cri, &status, &ignored) == 0)
                 snprintf(out, PATH_MAX, "%s", status.cni_bin_dirs);
         if (!*out && runtime_is_containerd(ctx->config))

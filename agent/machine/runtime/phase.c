@@ -43,8 +43,8 @@ bool runtime_systemd_cgroup(const struct config *c) {
 }
 
 bool runtime_will_do(const struct phase_ctx *ctx) {
-        return !*ctx->root && runtime_is_containerd(ctx->config) && !is_skipped(ctx->config) &&
-               (ctx->gets & PHASE_GETS_RUNTIME || unit_exists(NULL));
+        return !is_offline_root(ctx->root) && runtime_is_containerd(ctx->config) &&
+               !is_skipped(ctx->config) && (ctx->gets & PHASE_GETS_RUNTIME || unit_exists(NULL));
 }
 
 /* --- desired settings --------------------------------------------------------------------------- */
@@ -290,7 +290,8 @@ static int apply(struct phase_ctx *ctx, const struct runtime_wants *w, struct er
         char certs[PATH_MAX] = "";
         int r = put_config(ctx, w, runtime_major(ctx), &f, certs, e);
 
-        return r < 0 || *ctx->root || ctx->config->dry_run ? r : restart(ctx, w, &f, certs, e);
+        return r < 0 || is_offline_root(ctx->root) || ctx->config->dry_run ? r
+                                                                           : restart(ctx, w, &f, certs, e);
 }
 
 static bool has_hosts(const struct config *c, const char *dir) {
@@ -333,7 +334,7 @@ int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, str
 static void warn_missing_cni(const struct phase_ctx *ctx) {
         char text[RUNTIME_MISSING_SIZE];
 
-        if (ctx->join && !*ctx->root && runtime_cni_missing(ctx, text))
+        if (ctx->join && !is_offline_root(ctx->root) && runtime_cni_missing(ctx, text))
                 host_warn("%s", text);
 }
 
@@ -390,7 +391,7 @@ int phase_runtime(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return 0;
         }
         check_cni_dir(ctx);
-        if (*ctx->root || ctx->config->dry_run || unit_exists(e))
+        if (is_offline_root(ctx->root) || ctx->config->dry_run || unit_exists(e))
                 return apply(ctx, &w, e);
         if (phase_ignored(ctx->config, "CRI")) {
                 printf("[runtime] " RUNTIME_UNIT " not found: nothing to configure\n");

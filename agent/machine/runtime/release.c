@@ -23,7 +23,8 @@ static unsigned running_release(const struct phase_ctx *ctx) {
         CLEANUP(containerd_freep) struct containerd *c = NULL;
         struct error ignored;
 
-        if (*ctx->root || containerd_open(cri_socket_path(ctx->config->cri_socket), &c, &ignored) < 0)
+        if (is_offline_root(ctx->root) ||
+            containerd_open(cri_socket_path(ctx->config->cri_socket), &c, &ignored) < 0)
                 return 0;
         return parse(containerd_version(c));
 }

@@ -8,7 +8,7 @@ enum { CALL_TIMEOUT_MS = 9000 };
 
 int token_access_open(struct token_access *a, const char *root, const struct config *c, struct error *e) {
         a->store = (struct token_store){ .root = root };
-        if (*root || !c || !c->cluster)
+        if (is_offline_root(root) || !c || !c->cluster)
                 return 0;
         a->store.etcd = &a->client;
         return etcd_own_client(c, root, CALL_TIMEOUT_MS, &a->files, &a->client, e);

@@ -1,6 +1,7 @@
 #include "agent/setup/init/crash_watch.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/runtime/pod_reason.h"
 
 enum { FIRST_CHECK_S = 3, CHECK_S = 1, KUBELET_LOG_S = 600, SECOND_US = 1000000 };
@@ -78,7 +79,7 @@ static int check_pods(struct crash_watch *w, struct error *e) {
 int crash_watch_check(struct crash_watch *w, struct error *e) {
         int r;
 
-        if (*w->ctx->root || wait_seconds(&w->waiting) < w->next_s)
+        if (is_offline_root(w->ctx->root) || wait_seconds(&w->waiting) < w->next_s)
                 return 0;
         if ((r = check_kubelet(w, e)) < 0 || (r = check_pods(w, e)) < 0)
                 progress_clear();
@@ -94,7 +95,7 @@ int crash_watch_confirm_kubelet(struct crash_watch *w, struct error *e) {
         char state[32];
         int r;
 
-        if (*w->ctx->root || unit_bus_open(&b, NULL) < 0)
+        if (is_offline_root(w->ctx->root) || unit_bus_open(&b, NULL) < 0)
                 return 0;
         do {
                 if (unit_state(b, UNIT_KUBELET, state, NULL) < 0 || !strcmp(state, "inactive") ||

@@ -190,7 +190,8 @@ int phase_certs_check(const struct phase_ctx *ctx, struct error *e) {
                 r = pki_triarch_ensure(&p, (gid_t)-1, report_nothing, NULL, &pe);
         if (r >= 0 && runs_completely(ctx->config, "kubeconfig"))
                 r = pki_kubeconfig_ensure(&p, "all", report_nothing, NULL, &pe);
-        if (r >= 0 || (!*ctx->root && pe.outside_validity)) /* host/time may correct the clock */
+        if (r >= 0 ||
+            (!is_offline_root(ctx->root) && pe.outside_validity)) /* host/time may correct the clock */
                 return 0;
         return error_from_pki(e, EXIT_FAILED, &pe);
 }

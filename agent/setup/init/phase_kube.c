@@ -2,6 +2,7 @@
 #include "agent/base/common/diff.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include <errno.h>
@@ -93,7 +94,7 @@ int phase_kubelet_access(struct phase_ctx *ctx, const char *phase, struct error 
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r;
 
-        if (*ctx->root || phase_is_dry(ctx) || ctx->config->witness)
+        if (is_offline_root(ctx->root) || phase_is_dry(ctx) || ctx->config->witness)
                 return 0;
         if ((r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
@@ -171,7 +172,7 @@ static int print_objects(struct phase_ctx *ctx, const char *phase, const struct 
 }
 
 bool phase_kube_absent(const struct phase_ctx *ctx) {
-        return *ctx->root && !ctx->config->dry_run;
+        return is_offline_root(ctx->root) && !ctx->config->dry_run;
 }
 
 int phase_kube_put(struct phase_ctx *ctx, const char *phase, struct kube *k, const struct kube_text *t,

@@ -20,7 +20,7 @@ static int register_external(struct phase_ctx *ctx, struct error *e) {
         struct etcd_files files;
         int r;
 
-        if (ctx->join || *ctx->root || !ctx->config->etcd_external.endpoints.n)
+        if (ctx->join || is_offline_root(ctx->root) || !ctx->config->etcd_external.endpoints.n)
                 return 0;
         if (phase_is_dry(ctx)) {
                 phase_would(ctx, "etcd", "registered this master in the external etcd");
@@ -77,7 +77,7 @@ static int store_keys(struct phase_ctx *ctx, struct error *e) {
 static int refuse_missing_data(const struct phase_ctx *ctx, struct error *e) {
         struct etcd_dirs dirs;
 
-        if (ctx->join || *ctx->root || !etcd_data_find_missing("", &dirs))
+        if (ctx->join || is_offline_root(ctx->root) || !etcd_data_find_missing("", &dirs))
                 return 0;
         return error_file(e, -ENODATA, dirs.data,
                           "this master already belongs to a cluster, but its etcd data is missing. `triarch "

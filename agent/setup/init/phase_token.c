@@ -33,7 +33,7 @@ static int print_command(struct phase_ctx *ctx, struct error *e) {
 int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e) {
         (void)sub;
         if (phase_is_dry(ctx)) {
-                if (!*ctx->root && !ctx->skip_token && !had_tokens(ctx))
+                if (!is_offline_root(ctx->root) && !ctx->skip_token && !had_tokens(ctx))
                         phase_would(ctx, "show-join-command",
                                     "created and printed a token that is valid for %u joins", TOKEN_USES);
                 return 0;
@@ -44,7 +44,7 @@ int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return 0;
         }
         /* A token in a tree would be available to anyone who boots the tree, and would be stale by then. */
-        if (!*ctx->root && !ctx->skip_token && !had_tokens(ctx))
+        if (!is_offline_root(ctx->root) && !ctx->skip_token && !had_tokens(ctx))
                 return print_command(ctx, e);
         printf("[show-join-command] no token was created. To add a master, run `triarch token create "
                "--print-join-command`; for a worker, add --worker\n");

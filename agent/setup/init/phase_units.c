@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/yaml.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/parts.h"
@@ -86,10 +87,10 @@ struct reporter {
 /* Returns true if no unit is to be started: in a dry run, which prints the actions instead, or with
  * --root. */
 static bool skip_start(const struct phase_ctx *ctx, const char *phase, const struct wanted *units, size_t n) {
-        for (size_t i = 0; i < n && phase_is_dry(ctx) && !*ctx->root; i++)
+        for (size_t i = 0; i < n && phase_is_dry(ctx) && !is_offline_root(ctx->root); i++)
                 phase_would(ctx, phase, "enabled and started %s, or restarted it if its files changed",
                             units[i].unit);
-        return phase_is_dry(ctx) || *ctx->root;
+        return phase_is_dry(ctx) || is_offline_root(ctx->root);
 }
 
 static void on_finalize(void *userdata, enum pki_action action, const char *file) {
@@ -157,8 +158,8 @@ int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error 
         (void)sub;
         if (phase_path(ctx, KUBE_KUBELET_CONF, conf) && access(conf, F_OK) < 0)
                 return 0; /* the phase that creates it was skipped */
-        if ((r = finalize(ctx, "kubelet-finalize", e)) < 0 || *ctx->root || ctx->made == made ||
-            phase_is_dry(ctx))
+        if ((r = finalize(ctx, "kubelet-finalize", e)) < 0 || is_offline_root(ctx->root) ||
+            ctx->made == made || phase_is_dry(ctx))
                 return r;
         if ((r = unit_bus_open(&b, e)) < 0)
                 return r;

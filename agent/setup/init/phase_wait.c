@@ -286,7 +286,7 @@ static int wait_for(const struct phase_ctx *ctx, bool all, struct error *e) {
         struct wait w = { .ctx = ctx };
         int r;
 
-        if (*ctx->root || ctx->config->dry_run || ctx->config->witness)
+        if (is_offline_root(ctx->root) || ctx->config->dry_run || ctx->config->witness)
                 return 0;
         snprintf(w.kubelet.url, sizeof w.kubelet.url, "%s", ctx->config->health.kubelet.endpoint);
         return (r = open_all(&w, all, e)) < 0 ? r : wait_loop(&w, e);

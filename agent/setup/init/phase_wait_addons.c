@@ -2,6 +2,7 @@
  * complete, and operators may load images or add nodes after init. */
 #include "agent/base/common/clean.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/setup/init/addon_health.h"
 #include "agent/setup/init/phase_kube.h"
 
@@ -56,7 +57,8 @@ int phase_wait_addons(struct phase_ctx *ctx, const char *sub, struct error *e) {
         int r;
 
         (void)sub;
-        if (*ctx->root || phase_is_dry(ctx) || (!ctx->one_phase && !phase_will_run(ctx->config, "addon")))
+        if (is_offline_root(ctx->root) || phase_is_dry(ctx) ||
+            (!ctx->one_phase && !phase_will_run(ctx->config, "addon")))
                 return 0;
         if ((r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;

@@ -234,7 +234,7 @@ int join_load_config(struct join *j, struct error *e) {
         if (r < 0 || (r = config_parse(text, size, JOIN_CONFIG, &flags, &j->config, e)) < 0)
                 return r;
         j->ctx.config = j->config;
-        return *j->root || j->worker ? 0 : config_resolve(j->config, e);
+        return is_offline_root(j->root) || j->worker ? 0 : config_resolve(j->config, e);
 }
 
 int join_prepare(struct join *j, struct config **ret, struct error *e) {
@@ -252,7 +252,7 @@ int join_prepare(struct join *j, struct config **ret, struct error *e) {
                 return r;
         snprintf(j->state.node_name, sizeof j->state.node_name, "%s", (*ret)->node_name);
         j->ctx.config = *ret;
-        if (*j->root || run_options_skips(*ret, "preflight"))
+        if (is_offline_root(j->root) || run_options_skips(*ret, "preflight"))
                 return 0;
         join_install_expect(j);
         return preflight_run(&j->ctx, false, e);

@@ -92,7 +92,7 @@ static int clear_back_off(const struct join *j, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if (*j->root || !join_state_has(&j->state, "kubelet"))
+        if (is_offline_root(j->root) || !join_state_has(&j->state, "kubelet"))
                 return 0;
         return (r = unit_bus_open(&b, e)) < 0 ? r : unit_restart(b, UNIT_KUBELET, RESTART_S, e);
 }
@@ -106,7 +106,8 @@ static int drop_learner(struct join *j, struct error *e) {
 
         progress_print("[etcd] this machine's learner was removed from the cluster; adding it again");
         if ((k = reset_load(j->root, NULL, &r, e)) < 0 || (k = join_found_load(j->root, &r.found, e)) < 0 ||
-            (k = reset_manifests(&r, true, e)) < 0 || (!*j->root && (k = unit_bus_open(&b, e)) < 0))
+            (k = reset_manifests(&r, true, e)) < 0 ||
+            (!is_offline_root(j->root) && (k = unit_bus_open(&b, e)) < 0))
                 return k;
         if (b)
                 reset_wait_for_pods(&r, b, true);
@@ -236,7 +237,7 @@ int join_etcd_add(struct join *j, struct error *e) {
         int r;
 
         if (join_etcd_is_external(j))
-                return *j->root ? 0 : preflight_run_external_etcd(&j->ctx, e);
+                return is_offline_root(j->root) ? 0 : preflight_run_external_etcd(&j->ctx, e);
         if ((r = join_etcd_begin(&x, j, "to be added to etcd as a learner",
                                  watch.patience_us + t->control_plane_us, e)) < 0)
                 return r;

@@ -59,7 +59,7 @@ int join_found_save(const struct join *j, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(places); i++)
                 list(out, j->root, places[i], "");
         list(out, j->root, c->cert_dir, "/etcd");
-        if (!*j->root && kubelet_is_enabled())
+        if (!is_offline_root(j->root) && kubelet_is_enabled())
                 fputs(UNIT_KUBELET "\n", out);
         return fclose(out) != 0 ? error_memory(e) : join_file_put(j->root, JOIN_FOUND, text, size, e);
 }

@@ -140,7 +140,8 @@ static bool get_data(struct join *j) {
 }
 
 int join_first_start(struct join *j, struct error *e) {
-        bool fetched = !*j->root && !join_etcd_is_external(j) && !kubelet_can_run(j) && get_data(j);
+        bool fetched =
+                !is_offline_root(j->root) && !join_etcd_is_external(j) && !kubelet_can_run(j) && get_data(j);
         int r = join_first_end(j->root, e);
 
         /* This etcd will be a voter before an API server queries it, so the kubelet may start all pods

@@ -140,7 +140,7 @@ int join_check_generation(struct join *j, struct error *e) {
         const struct config *c = j->config;
         int r;
 
-        if (*j->root)
+        if (is_offline_root(j->root))
                 return 0;
         if ((r = load_record(j, &rec, e)) < 0 || !rec.current_gen ||
             (r = generation_config(rec.current_gen, c, &current_gen, e)) < 0)
@@ -155,7 +155,7 @@ int join_check_generation(struct join *j, struct error *e) {
 
 int join_check_keys(struct join *j, struct error *e) {
         CLEANUP(record_done) struct record rec = { 0 };
-        int r = *j->root ? 0 : load_record(j, &rec, e);
+        int r = is_offline_root(j->root) ? 0 : load_record(j, &rec, e);
 
         return r < 0 || has_current_keys(j->config, &rec) ? r : stale(e);
 }
@@ -167,7 +167,7 @@ int join_patches(struct join *j, struct error *e) {
         size_t size;
         int r;
 
-        if (*j->root || j->config->patches_dir) /* --patches, or an earlier run */
+        if (is_offline_root(j->root) || j->config->patches_dir) /* --patches, or an earlier run */
                 return 0;
         if ((r = load_record(j, &rec, e)) < 0 ||
             !generation_patches_dir(generation_patches(rec.current_gen), dir))

@@ -3,6 +3,7 @@
 #include "agent/machine/bundle/install.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/bundle/fetch.h"
 #include "agent/setup/join/run.h"
@@ -106,7 +107,7 @@ int join_install(struct join *j, struct error *e) {
         bool needed;
         int r;
 
-        if (*j->root)
+        if (is_offline_root(j->root))
                 return 0;
         needed = bundle_install_needs(&j->ctx) & (PHASE_GETS_KUBELET | PHASE_GETS_RUNTIME);
         j->ctx.gets = 0;

@@ -98,7 +98,7 @@ static void probe_pod(const char *root, struct learner_facts *f) {
         if (root_path(manifest, root, KUBE_ETCD_MANIFEST) < 0 || stat(manifest, &st) < 0)
                 return;
         log_tail_of_pod(root, "etcd", st.st_mtime, f->etcd_said);
-        if (*root || f->listens || unit_bus_open(&b, NULL) < 0 ||
+        if (is_offline_root(root) || f->listens || unit_bus_open(&b, NULL) < 0 ||
             unit_state(b, UNIT_KUBELET, f->kubelet, NULL) < 0)
                 return;
         if (strcmp(f->kubelet, "active") != 0)

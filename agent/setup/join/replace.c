@@ -1,5 +1,6 @@
 /* The record of the master that this machine replaces. It stays in the journal after the bundle is
  * deleted. */
+#include "agent/base/common/rootpath.h"
 #include "agent/setup/join/run.h"
 #include <errno.h>
 
@@ -22,7 +23,7 @@ static int replace(struct join *j, bool joined, struct error *e) {
         if (master_ref_parse(text, size, &old) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the join journal is corrupt. Run `triarch reset` to start over");
-        if (*j->root)
+        if (is_offline_root(j->root))
                 return error_set(e, EXIT_INPUT,
                                  "the token replaces %s, which is not possible with --root. Boot the machine "
                                  "and run `triarch join` there",

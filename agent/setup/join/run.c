@@ -160,9 +160,9 @@ static int complete(struct join *j, struct error *e) {
         if (root_path(file, j->root, TRIARCH_CONFIG_FILE) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
         if ((r = config_load(file, NULL, &j->config, e)) < 0 ||
-            (r = *j->root ? 0 : config_resolve(j->config, e)) < 0)
+            (r = is_offline_root(j->root) ? 0 : config_resolve(j->config, e)) < 0)
                 return r;
-        if ((r = live_config(j->config, j->root, !*j->root, &now, e)) < 0)
+        if ((r = live_config(j->config, j->root, !is_offline_root(j->root), &now, e)) < 0)
                 return r;
         if (now) {
                 config_free(j->config);
@@ -215,7 +215,7 @@ int join_run(struct join *j, struct error *e) {
             (r = disk_sync_node(j->root, e)) < 0 || (r = run_steps(j, e)) < 0 ||
             (r = disk_sync_node(j->root, e)) < 0)
                 return r;
-        if (!j->worker && !*j->root)
+        if (!j->worker && !is_offline_root(j->root))
                 join_settle(j->config->socket_path, j->verbose);
         print_closing_text(j);
         return 0;

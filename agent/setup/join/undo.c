@@ -78,7 +78,8 @@ int join_leave_etcd(struct join *j, struct error *e) {
 static int leave_api(struct reset *r, const struct join_etcd *x, struct error *e) {
         struct error why;
 
-        if (*r->root || !root_has(r->root, PKI_KUBELET_HOME "/config.yaml") || name_in_use(x, r->node_name))
+        if (is_offline_root(r->root) || !root_has(r->root, PKI_KUBELET_HOME "/config.yaml") ||
+            name_in_use(x, r->node_name))
                 return 0;
         if (root_has(r->root, KUBE_ADMIN_CONF))
                 return reset_node_delete(r, r->node_name, &why) < 0 ? fail_unreachable(&why, true, e) : 0;
@@ -120,7 +121,7 @@ static int roll_back(struct join *j, struct error *e) {
 
         j->worker = j->state.role == ENROLL_WORKER;
         if ((k = reset_load(j->root, NULL, &r, e)) < 0 || (k = join_found_load(j->root, &r.found, e)) < 0 ||
-            (!*j->root && (k = unit_bus_open(&b, e)) < 0))
+            (!is_offline_root(j->root) && (k = unit_bus_open(&b, e)) < 0))
                 return k;
         if (!join_has(j->root, JOIN_LEFT) &&
             ((k = join_load_config(j, e)) < 0 || (k = leave(j, &r, b, e)) < 0))

@@ -1,6 +1,7 @@
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/parts.h"
@@ -117,7 +118,7 @@ int join_worker_wait(struct join *j, struct error *e) {
         struct crash_watch crashes = crash_watch_begin(&j->ctx);
         struct error why = { 0 };
 
-        if (*j->root)
+        if (is_offline_root(j->root))
                 return 0;
         while ((r = registered(j, &why)) == 0) {
                 if ((r = crash_watch_check(&crashes, e)) < 0)

@@ -4,6 +4,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/setup/pods/data_dir.h"
@@ -178,7 +179,7 @@ static int park_range(const struct parking *x, enum control_pod first, enum cont
         for (enum control_pod p = first; p <= last; p++)
                 if ((r = control_pod_park(x->root, p, e)) < 0)
                         return r;
-        if (*x->root)
+        if (is_offline_root(x->root))
                 return 0;
         for (enum control_pod p = first; p <= last; p++) {
                 r = wait_for_exit(x, p, &w, e);

@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/host/parts.h"
 #include <errno.h>
 #include <stdarg.h>
@@ -110,7 +111,7 @@ void preflight_add(struct preflight *p, enum preflight_level level, const char *
 }
 
 enum preflight_level preflight_level_if(const struct preflight *p, bool fatal) {
-        return fatal && !p->rerun && !*p->ctx->root ? PREFLIGHT_ERROR : PREFLIGHT_WARNING;
+        return fatal && !p->rerun && !is_offline_root(p->ctx->root) ? PREFLIGHT_ERROR : PREFLIGHT_WARNING;
 }
 
 /* "kubelet" is an alias of kubelet-start. */
@@ -155,13 +156,14 @@ unsigned preflight_verdict(const struct config *c, const struct preflight_findin
 static void run_checks(struct preflight *p, unsigned column) {
         struct error e;
 
-        if (!*p->ctx->root && column != PREFLIGHT_FILES && unit_bus_open(&p->bus, &e) < 0)
+        if (!is_offline_root(p->ctx->root) && column != PREFLIGHT_FILES && unit_bus_open(&p->bus, &e) < 0)
                 preflight_add(p, PREFLIGHT_ERROR, "SystemBus", "%s", e.message);
         p->vrid_fd = -EBADF;
-        if (column == PREFLIGHT_INIT && !*p->ctx->root)
+        if (column == PREFLIGHT_INIT && !is_offline_root(p->ctx->root))
                 preflight_listen(p);
         for (size_t i = 0; i < ARRAY_SIZE(checks); i++)
-                if (checks[i].when & column && (!*p->ctx->root || checks[i].when & PREFLIGHT_ROOT) &&
+                if (checks[i].when & column &&
+                    (!is_offline_root(p->ctx->root) || checks[i].when & PREFLIGHT_ROOT) &&
                     !(checks[i].when & PREFLIGHT_FULL && p->ctx->config->witness))
                         checks[i].run(p, &checks[i]);
         closep(&p->vrid_fd);
@@ -190,7 +192,7 @@ int preflight_run(const struct phase_ctx *ctx, bool rerun, struct error *e) {
         p->ctx = ctx;
         p->rerun = rerun;
         /* Without root privileges, the other checks would report only their own permission errors. */
-        if (!*ctx->root)
+        if (!is_offline_root(ctx->root))
                 preflight_privileged(p, &privileged);
         if (!p->n || phase_ignored(ctx->config, "IsPrivilegedUser"))
                 run_checks(p, ctx->worker ? PREFLIGHT_WORKER : ctx->join ? PREFLIGHT_JOIN : PREFLIGHT_INIT);
@@ -209,7 +211,8 @@ static int run_late(const struct phase_ctx *ctx, unsigned column, const json_t *
 }
 
 int preflight_run_joined(const struct phase_ctx *ctx, struct error *e) {
-        return run_late(ctx, PREFLIGHT_JOINED | (*ctx->root ? PREFLIGHT_JOINED_TREE : 0), NULL, e);
+        return run_late(ctx, PREFLIGHT_JOINED | (is_offline_root(ctx->root) ? PREFLIGHT_JOINED_TREE : 0),
+                        NULL, e);
 }
 
 int preflight_run_external_etcd(const struct phase_ctx *ctx, struct error *e) {

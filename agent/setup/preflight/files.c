@@ -12,9 +12,10 @@ static void check_file(struct preflight *p, const struct named_file *f) {
         preflight_path_name(name, PREFLIGHT_FILE_CHECK, f->path);
         /* The operator may still add files to a tree before a machine boots from it. */
         if (named_file_problem(f, text))
-                preflight_add(
-                        p, f->optional || (*p->ctx->root && !f->shared) ? PREFLIGHT_WARNING : PREFLIGHT_ERROR,
-                        name, "%s", text);
+                preflight_add(p,
+                              f->optional || (is_offline_root(p->ctx->root) && !f->shared) ? PREFLIGHT_WARNING
+                                                                                           : PREFLIGHT_ERROR,
+                              name, "%s", text);
         else if (digest && *f->digest && strcmp(digest, f->digest) != 0)
                 preflight_add(p, named_file_is_encryption(f) ? PREFLIGHT_ERROR : PREFLIGHT_WARNING, name,
                               "%s: %s differs from the file on the master that enrolled this machine. Copy "

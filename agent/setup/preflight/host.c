@@ -151,7 +151,7 @@ void preflight_hostname(struct preflight *p, const struct preflight_check *c) {
                               "needs a unique name, which cannot be changed later. Run `hostnamectl "
                               "set-hostname NAME`, or use --node-name",
                               node);
-        else if (!*p->ctx->root && gethostname(host, sizeof host - 1) == 0 &&
+        else if (!is_offline_root(p->ctx->root) && gethostname(host, sizeof host - 1) == 0 &&
                  strcasecmp(host, p->ctx->config->node_name) != 0)
                 preflight_add(p, c->level, c->name,
                               "the node name %s differs from the host name %s. Make sure that both resolve "

@@ -1,5 +1,6 @@
 #include "agent/machine/runtime/images.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/preflight/checks.h"
@@ -89,7 +90,7 @@ int phase_images(struct phase_ctx *ctx, const char *sub, struct error *e) {
         (void)sub;
         if ((r = bundle_install_images(ctx, e)) < 0)
                 return r;
-        if (*ctx->root || ctx->worker || c->dry_run || phase_ignored(c, "ImagePull"))
+        if (is_offline_root(ctx->root) || ctx->worker || c->dry_run || phase_ignored(c, "ImagePull"))
                 return 0;
         if (!p)
                 return error_memory(e);

@@ -1,5 +1,6 @@
 /* Preflight checks that the installed kubelet is compatible with the cluster and with this machine. */
 #include "agent/base/common/program.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
@@ -81,13 +82,14 @@ void preflight_kubelet_version(struct preflight *p, const struct preflight_check
         char output[256];
         unsigned minor = 0;
 
-        if (p->ctx->gets & PHASE_GETS_KUBELET || (*root && !read_version(root, output, &minor)))
+        if (p->ctx->gets & PHASE_GETS_KUBELET ||
+            (is_offline_root(root) && !read_version(root, output, &minor)))
                 return;
-        if (!*root && !query_version(output, &minor))
+        if (!is_offline_root(root) && !query_version(output, &minor))
                 preflight_add(p, PREFLIGHT_WARNING, c->name,
                               "failed to get the version from `kubelet --version`: %s", output);
         else if ((why = preflight_kubelet_skew(minor, kubernetes)))
-                preflight_add(p, *root ? PREFLIGHT_WARNING : c->level, c->name,
+                preflight_add(p, is_offline_root(root) ? PREFLIGHT_WARNING : c->level, c->name,
                               "the installed kubelet (%s) %s (%s). Install kubelet %s", output, why,
                               kubernetes, kubernetes);
 }

@@ -1,6 +1,7 @@
 /* The checks for what an earlier cluster or another Kubernetes distribution has left on this machine. */
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
 #include "agent/machine/runtime/containerd_config.h"
@@ -116,7 +117,7 @@ void preflight_cni_config(struct preflight *p, const struct preflight_check *c) 
                                       g.gl_pathv[i],
                                       order < 0 ? "instead of flannel" : "until flannel has started");
         }
-        for (size_t i = 0; i < ARRAY_SIZE(interfaces) && !p->rerun && !*p->ctx->root; i++)
+        for (size_t i = 0; i < ARRAY_SIZE(interfaces) && !p->rerun && !is_offline_root(p->ctx->root); i++)
                 if (if_nametoindex(interfaces[i]))
                         preflight_add(
                                 p, c->level, c->name,

@@ -1,5 +1,6 @@
 /* The checks that the machine's own kubelet and containerd can be started. */
 #include "agent/base/common/program.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/machine/bundle/installed.h"
 #include "agent/machine/host/software.h"
 #include "agent/machine/runtime/containerd_config.h"
@@ -54,7 +55,8 @@ static void check_kubelet_location(struct preflight *p, enum preflight_level lev
                               "kubelet.service will start " PACKAGED_KUBELET
                               ", but version checks find %s first. Remove the kubelet that you do not use",
                               path);
-        if (found && *root && !*s->unit_file) /* on a running machine, preflight_kubelet() asks systemd */
+        if (found && is_offline_root(root) &&
+            !*s->unit_file) /* on a running machine, preflight_kubelet() asks systemd */
                 preflight_add(
                         p, PREFLIGHT_WARNING, name,
                         "%s has no kubelet.service. Install the unit, or remove the program and use a bundle",
@@ -131,7 +133,7 @@ static void check_runs(struct preflight *p, const char *name, const char *path) 
         if (root_path(real, p->ctx->root, path) < 0)
                 return;
         r = program_output(argv, VERSION_TIMEOUT_MS, output, sizeof output);
-        if ((r < 0 || !*output) && !*p->ctx->root)
+        if ((r < 0 || !*output) && !is_offline_root(p->ctx->root))
                 preflight_add(p, PREFLIGHT_WARNING, name,
                               "`%s --version` failed: %s. Reinstall the program%s", path,
                               r < 0 ? strerror(-r) : "no output", alternative(p, path));
@@ -185,6 +187,6 @@ void preflight_containerd_service(struct preflight *p, const struct preflight_ch
         check_exec_start(p, level, c->name, &s, gets ? INSTALLED_BIN_DIR "/containerd" : "");
         if (!gets && software_find(ctx->root, "containerd", path))
                 check_own_containerd(p, c->name, path, &s);
-        if (!*ctx->root && software_find("", "runc", path))
+        if (!is_offline_root(ctx->root) && software_find("", "runc", path))
                 check_runs(p, c->name, path);
 }

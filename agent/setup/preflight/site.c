@@ -1,6 +1,7 @@
 /* The check for addresses of the site inside the pod or service network. The node could no longer reach them,
  * and neither network can be changed later. */
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/fields.h"
 #include "agent/base/config/local_addresses.h"
 #include "agent/setup/preflight/checks.h"
@@ -109,7 +110,7 @@ static void check_network(struct site *s) {
         compare_servers(s, "/etc/chrony.conf", "server", "the time server");
         for (size_t i = 0; i < ctx->config->time_servers.n; i++)
                 compare_address(s, "the time server", ctx->config->time_servers.items[i]);
-        if (*ctx->root)
+        if (is_offline_root(ctx->root))
                 return;
         compare_interfaces(s);
         if (!addon_unwanted(ctx->config, "flannel")) /* another pod network may rely on static routes */

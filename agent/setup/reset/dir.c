@@ -61,7 +61,7 @@ bool reset_is_link(const struct reset *r, const char *path) {
 
 /* With --root, an absolute link may lead to the data of the machine that runs the command. */
 static bool is_inside_root(const struct reset *r, const char *resolved) {
-        CLEANUP(freep) char *root = realpath(*r->root ? r->root : "/", NULL);
+        CLEANUP(freep) char *root = realpath(is_offline_root(r->root) ? r->root : "/", NULL);
 
         return root &&
                (!root[1] || (!strncmp(resolved, root, strlen(root)) && resolved[strlen(root)] == '/'));

@@ -36,7 +36,7 @@ int reset_pod_network(struct reset *r, struct error *e) {
         static const char *const interfaces[] = { BRIDGE, "flannel.1", "flannel-v6.1", "flannel-wg",
                                                   "flannel-wg-v6" };
 
-        if (*r->root || r->keep_kubernetes || !r->config || r->config->cni != CNI_FLANNEL)
+        if (is_offline_root(r->root) || r->keep_kubernetes || !r->config || r->config->cni != CNI_FLANNEL)
                 return 0;
         /* Other networks name their bridge cni0 too. */
         if (!root_has("", SUBNET_FILE))

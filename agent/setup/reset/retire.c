@@ -4,6 +4,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/setup/pods/control.h"
 #include "agent/state/members/lost.h"
 #include "agent/state/members/masters.h"
@@ -82,7 +83,7 @@ static int confirm(const struct reconcile *x, struct retired *note, struct error
                                  port);
         if ((r = masters_list(x->config, &client, &masters, e)) < 0)
                 return r;
-        r = *x->root ? 0 : delete_node(x, &masters, e);
+        r = is_offline_root(x->root) ? 0 : delete_node(x, &masters, e);
         if (r < 0 && r != -ENOENT)
                 clean_line(stdout, "[retire] %s. If the Node still exists, run: kubectl delete node %s",
                            e->message, x->config->node_name);
@@ -106,7 +107,7 @@ int retire_run(struct reconcile *x, struct error *e) {
         /* The manifests go first, so that the pods stay down if the machine reboots now. */
         if ((r = control_pods_retire(x->root, x->config, e)) < 0)
                 return r;
-        if (!*x->root) {
+        if (!is_offline_root(x->root)) {
                 if ((r = stop_services(x, e)) < 0)
                         return r;
         }

@@ -1,5 +1,6 @@
 #include "agent/state/render/host_name.h"
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/util/macros.h"
 #include <ctype.h>
 #include <strings.h>
@@ -19,7 +20,7 @@ static const char *read_name(const char *root, const char *file, char out[HOST_N
 }
 
 void host_name_find(const char *root, char out[HOST_NAME_SIZE]) {
-        if (*root)
+        if (is_offline_root(root))
                 read_name(root, "/etc/hostname", out);
         else if (gethostname(out, HOST_NAME_SIZE) < 0)
                 *out = '\0';

@@ -345,7 +345,7 @@ int live_config_upgraded(struct phase_ctx *ctx, struct config **c, struct error 
 
         if (!was || (!witness && !is_upgraded(ctx->root, was, &pod)))
                 return 0;
-        if ((r = live_config(*c, ctx->root, !*ctx->root, &now, e)) <= 0)
+        if ((r = live_config(*c, ctx->root, !is_offline_root(ctx->root), &now, e)) <= 0)
                 return r;
         if (witness && live_config_compare(now->kubernetes_version, was) <= 0)
                 return 0;

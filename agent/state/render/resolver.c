@@ -1,5 +1,6 @@
 #include "agent/state/render/resolver.h"
 #include "agent/base/common/root_file.h"
+#include "agent/base/common/rootpath.h"
 #include "templates/render.h"
 #include <arpa/inet.h>
 
@@ -44,7 +45,7 @@ const char *resolver_problem(const struct phase_ctx *ctx, const char *path) {
         if (!text && root_has_entry(ctx->root, path))
                 return "is a broken link or unreadable";
         if (!text) /* a tree may be only a part of a machine */
-                return *ctx->root ? NULL : "does not exist";
+                return is_offline_root(ctx->root) ? NULL : "does not exist";
         if (count.looping)
                 return "has a local nameserver, through which CoreDNS would query itself in a loop";
         return count.usable ? NULL : "has no nameserver that a pod can use";
@@ -62,7 +63,7 @@ bool resolver_needs_own_file(const struct phase_ctx *ctx) {
         if (kubelet)
                 return strstr(kubelet, RESOLVER_OWN_FILE) != NULL;
         /* In a tree, the target of a link into /run appears only at boot. */
-        return (text || !*ctx->root) && resolver_problem(ctx, file);
+        return (text || !is_offline_root(ctx->root)) && resolver_problem(ctx, file);
 }
 
 const char *resolver_for_kubelet(const struct phase_ctx *ctx) {

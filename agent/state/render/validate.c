@@ -248,7 +248,7 @@ static int check_metrics(const struct phase_ctx *ctx, const struct static_pod *p
 }
 
 static bool starts_here(const struct phase_ctx *ctx) {
-        return !*ctx->root && !ctx->guess && !ctx->one_phase && !ctx->config->dry_run;
+        return !is_offline_root(ctx->root) && !ctx->guess && !ctx->one_phase && !ctx->config->dry_run;
 }
 
 static int check_pod(const struct phase_ctx *ctx, size_t i, const char *text, size_t size, struct error *e) {

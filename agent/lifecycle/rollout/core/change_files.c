@@ -1,5 +1,6 @@
 #include "agent/lifecycle/rollout/core/change_files.h"
 #include "agent/base/common/diff.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/generation/files.h"
 #include "agent/state/render/named_files.h"
@@ -36,7 +37,7 @@ static const struct named_file *find_same(const struct named_files *list, const 
 
 /* triarch-watch.service has private temporary directories and devices. */
 static bool is_hidden(const char *root, const char *host) {
-        return !*root && host &&
+        return !is_offline_root(root) && host &&
                (!strncmp(host, "/tmp/", 5) || !strncmp(host, "/var/tmp/", 9) || !strncmp(host, "/dev/", 5));
 }
 

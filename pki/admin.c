@@ -13,25 +13,26 @@ static time_t end_of(const X509 *crt) {
         return ASN1_TIME_to_tm(X509_get0_notAfter(crt), &tm) == 1 ? timegm(&tm) : 0;
 }
 
-static int issue(const struct pki_params *p, const struct pki_pair *ca, struct pki_item *t) {
-        EVP_PKEY **keys[] = { &t->pair.key };
+static int issue(const struct pki_params *p, const struct pki_pair *ca, struct pki_item *item) {
+        EVP_PKEY **keys[] = { &item->pair.key };
         int r = pki_keys_generate(p->alg, keys, 1);
 
-        return r < 0 ? r : pki_cert_issue(&t->spec, t->pair.key, ca->crt, ca->key, p->now, &t->pair.crt);
+        return r < 0 ? r
+                     : pki_cert_issue(&item->spec, item->pair.key, ca->crt, ca->key, p->now, &item->pair.crt);
 }
 
-static int render(const struct pki_params *p, const struct pki_pair *ca, struct pki_item *t, char **ret) {
+static int render(const struct pki_params *p, const struct pki_pair *ca, struct pki_item *item, char **ret) {
         CLEANUP(secret_freep) char *key_pem = NULL;
         CLEANUP(freep) char *crt_pem = NULL, *ca_pem = NULL;
         int r;
 
-        if ((r = pki_key_to_pem(t->pair.key, &key_pem)) < 0 ||
-            (r = pki_cert_to_pem(t->pair.crt, &crt_pem)) < 0 ||
+        if ((r = pki_key_to_pem(item->pair.key, &key_pem)) < 0 ||
+            (r = pki_cert_to_pem(item->pair.crt, &crt_pem)) < 0 ||
             (r = pki_trust_read(ca->crt_path, &ca_pem)) < 0)
                 return r;
         return pki_kubeconfig_render(&(struct pki_kubeconfig){ .cluster = (char *)p->cluster_name,
-                                                               .user = t->cn,
-                                                               .server = t->server,
+                                                               .user = item->cn,
+                                                               .server = item->server,
                                                                .ca_pem = ca_pem,
                                                                .crt_pem = crt_pem,
                                                                .key_pem = key_pem },
@@ -40,13 +41,14 @@ static int render(const struct pki_params *p, const struct pki_pair *ca, struct 
 
 int pki_admin_kubeconfig(const struct pki_params *p, char **ret, time_t *ret_ends, struct pki_error *e) {
         struct pki_params running = *p;
-        const struct pki_run x = { .p = &running, .agent_gid = (gid_t)-1 };
+        const struct pki_run run = { .p = &running, .agent_gid = (gid_t)-1 };
         CLEANUP(pki_item_done) struct pki_item ca = { 0 }, t = { 0 };
         int r;
 
-        running.runs = true;
-        if ((r = pki_ca_load(&x, PKI_CLUSTER_CA, &ca, e)) < 0 ||
-            (r = pki_item_init(&x, pki_row_find("admin"), &t, e)) < 0 || (r = pki_conf_server(&x, &t, e)) < 0)
+        running.in_use = true;
+        if ((r = pki_ca_load(&run, PKI_CLUSTER_CA, &ca, e)) < 0 ||
+            (r = pki_item_init(&run, pki_row_find("admin"), &t, e)) < 0 ||
+            (r = pki_conf_server(&run, &t, e)) < 0)
                 return r;
         if (!ca.pair.key)
                 return pki_fail(

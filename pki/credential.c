@@ -101,7 +101,7 @@ static int load_context(const struct source *s, int context, struct pki_credenti
         load_ca(s, c);
         if (!c->entry.crt_pem && c->entry.crt_file && strcmp(c->entry.crt_file, PKI_KUBELET_CURRENT) == 0) {
                 c->form = PKI_CREDENTIAL_ROTATED;
-                in_use.runs = true;
+                in_use.in_use = true;
                 return pki_kubelet_load(&in_use, &c->pair, e);
         }
         memcpy(c->pair.crt_path, s->path, PATH_MAX);

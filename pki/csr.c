@@ -47,7 +47,7 @@ int pki_csr_to_pem(const struct pki_spec *spec, EVP_PKEY *key, char **ret) {
         return pki_bio_text(bio, ret);
 }
 
-int pki_csr_write(const struct pki_run *x, const char *path, const struct pki_spec *spec, EVP_PKEY *key,
+int pki_csr_write(const struct pki_run *run, const char *path, const struct pki_spec *spec, EVP_PKEY *key,
                   struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
         bool exists = access(path, F_OK) == 0;
@@ -55,9 +55,9 @@ int pki_csr_write(const struct pki_run *x, const char *path, const struct pki_sp
 
         if (!exists && pki_csr_to_pem(spec, key, &pem) < 0)
                 return pki_fail_crypto(e, path, "encode a CSR");
-        if (!exists && !x->p->dry_run && (r = pki_put(path, 0644, (gid_t)-1, pem, false, e)) < 0)
+        if (!exists && !run->p->dry_run && (r = pki_put(path, 0644, (gid_t)-1, pem, false, e)) < 0)
                 return r;
-        pki_report(x, !exists, path);
+        pki_report(run, !exists, path);
         return 0;
 }
 

@@ -11,7 +11,7 @@ int pki_csr_to_pem(const struct pki_spec *spec, EVP_PKEY *key, char **ret);
 bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKEY *key);
 /* Writes a CSR to the real path `path` (0644). An existing file is kept, because it may already have been
  * submitted. */
-int pki_csr_write(const struct pki_run *x, const char *path, const struct pki_spec *spec, EVP_PKEY *key,
+int pki_csr_write(const struct pki_run *run, const char *path, const struct pki_spec *spec, EVP_PKEY *key,
                   struct pki_error *e);
 /* Parses a CSR. Returns -EINVAL unless its own key signed it, and that key is RSA with 2048 to 4096 bits, EC
  * P-256 or EC P-384. */

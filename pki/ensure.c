@@ -44,23 +44,23 @@ static struct pki_item *set_signer(struct set *s, const struct pki_row *row) {
  * earlier phase may not have written it. */
 static int set_load_signer(struct set *s, const struct pki_row *row, struct pki_error *e) {
         const struct pki_row *ca = pki_row_find(row->signer);
-        struct pki_item *t = set_signer(s, row);
+        struct pki_item *item = set_signer(s, row);
         int r;
 
-        if (t->row)
+        if (item->row)
                 return 0;
         if (!s->run.p->dry_run || row->dir != PKI_CERT_DIR || row_file_exists(s->run.p, ca, "crt"))
-                return pki_ca_load(&s->run, ca->name, t, e);
-        r = pki_item_init(&s->run, ca, t, e);
-        return r < 0 ? r : pki_item_load(&s->run, t, e);
+                return pki_ca_load(&s->run, ca->name, item, e);
+        r = pki_item_init(&s->run, ca, item, e);
+        return r < 0 ? r : pki_item_load(&s->run, item, e);
 }
 
 static int set_load_row(struct set *s, const struct pki_row *row, struct pki_error *e) {
-        struct pki_item *t = &s->items[row - pki_rows];
-        int r = pki_item_init(&s->run, row, t, e);
+        struct pki_item *item = &s->items[row - pki_rows];
+        int r = pki_item_init(&s->run, row, item, e);
 
-        t->ca = row->signer ? &set_signer(s, row)->pair : NULL;
-        return r < 0 ? r : pki_item_load(&s->run, t, e);
+        item->ca = row->signer ? &set_signer(s, row)->pair : NULL;
+        return r < 0 ? r : pki_item_load(&s->run, item, e);
 }
 
 static int set_load(struct set *s, struct pki_error *e) {
@@ -76,10 +76,11 @@ static int set_make_keys(struct set *s, struct pki_error *e) {
         EVP_PKEY **keys[PKI_ROWS];
         size_t n = 0;
 
-        for (struct pki_item *t = s->items; t < s->items + PKI_ROWS; t++)
-                if (t->row && !t->pair.key && !t->pair.crt) { /* an external CA has only a certificate */
-                        t->pair.new_key = true;
-                        keys[n++] = &t->pair.key;
+        for (struct pki_item *item = s->items; item < s->items + PKI_ROWS; item++)
+                if (item->row && !item->pair.key &&
+                    !item->pair.crt) { /* an external CA has only a certificate */
+                        item->pair.new_key = true;
+                        keys[n++] = &item->pair.key;
                 }
         return pki_keys_generate(s->run.p->alg, keys, n) < 0 ? pki_fail_crypto(e, NULL, "generate keys") : 0;
 }
@@ -87,9 +88,9 @@ static int set_make_keys(struct set *s, struct pki_error *e) {
 static int set_sign_or_check(struct set *s, struct pki_error *e) {
         int r = 0;
 
-        for (struct pki_item *t = s->items; t < s->items + PKI_ROWS && r == 0; t++)
-                if (t->row)
-                        r = pki_item_settle(&s->run, t, e);
+        for (struct pki_item *item = s->items; item < s->items + PKI_ROWS && r == 0; item++)
+                if (item->row)
+                        r = pki_item_settle(&s->run, item, e);
         return r;
 }
 
@@ -114,20 +115,20 @@ static int set_request(struct set *s, const struct pki_row *row, struct pki_erro
         return r < 0 ? r : pki_item_request(&s->run, &s->items[row - pki_rows], e);
 }
 
-static int ensure(const struct pki_run *x, enum pki_dir dir, const char *name, struct pki_error *e) {
+static int ensure(const struct pki_run *run, enum pki_dir dir, const char *name, struct pki_error *e) {
         CLEANUP(set_freep) struct set *s = calloc(1, sizeof *s);
         int r;
 
         if (!s)
                 return pki_fail_errno(e, -ENOMEM, NULL, "allocate memory");
-        s->run = *x;
+        s->run = *run;
         if ((r = set_select(s, dir, name)) < 0)
                 return pki_fail(e, r, NULL, NULL, "there is no %s named \"%s\"",
                                 dir == PKI_KUBE_DIR ? "kubeconfig" : "certificate", name);
-        for (size_t i = 0; x->p->requests && i < PKI_ROWS && r == 0; i++)
+        for (size_t i = 0; run->p->requests && i < PKI_ROWS && r == 0; i++)
                 if (s->selected[i] && pki_rows[i].signer)
                         r = set_request(s, &pki_rows[i], e);
-        if (x->p->requests || (r = set_load(s, e)) < 0 || (r = set_make_keys(s, e)) < 0 ||
+        if (run->p->requests || (r = set_load(s, e)) < 0 || (r = set_make_keys(s, e)) < 0 ||
             (r = set_sign_or_check(s, e)) < 0)
                 return r;
         return set_write(s, e);

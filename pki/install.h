@@ -18,10 +18,10 @@
 #include <stdint.h>
 
 /* Returns 1 if a file was written, 0 if none had to be, or a negative errno with *e. */
-int pki_install(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
+int pki_install(const struct pki_params *p, enum pki_kind kind, const struct pki_trust_set *trust,
                 struct pki_error *e);
 /* Fails if pki_install() would lack the issuer's key, or would have to skip a kubeconfig. Read-only. */
-int pki_install_check(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
+int pki_install_check(const struct pki_params *p, enum pki_kind kind, const struct pki_trust_set *trust,
                       struct pki_error *e);
 
 /* Completes an interrupted pki_install(). Otherwise makes the leaves and kubeconfigs match the CA file, for
@@ -32,14 +32,14 @@ int pki_install_repair(const struct pki_params *p, enum pki_kind kind, pki_repor
                        struct pki_error *e);
 /* Finds the view that the files have, or that an unfinished pki_install() leads to. Returns false if the ring
  * does not have the issuer. */
-bool pki_install_view(const struct pki_params *p, enum pki_kind kind, struct pki_view *ret);
+bool pki_install_trust(const struct pki_params *p, enum pki_kind kind, struct pki_trust_set *ret);
 /* Returns true if a leaf lacks its cross certificate, and no pki_install() is unfinished. Read-only. */
 bool pki_install_is_damaged(const struct pki_params *p, enum pki_kind kind);
 /* Returns a number that changes when a certificate's file does. It is cheap enough to poll. */
 uint64_t pki_install_stamp(const struct pki_params *p);
 
 /* Looks for a leaf that the other version has signed. Returns true and writes its name if there is one. */
-bool pki_install_find_stale(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view,
+bool pki_install_find_stale(const struct pki_params *p, enum pki_kind kind, const struct pki_trust_set *trust,
                             char name[PKI_TITLE_SIZE]);
 
 #endif

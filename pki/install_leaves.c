@@ -9,21 +9,23 @@
 #include "pki/trust.h"
 #include <errno.h>
 
-bool install_has_leaf(const struct install *x, const struct pki_row *row) {
-        return row->signer && !strcmp(row->signer, pki_kind_row(x->kind)) && pki_row_needed(row, &x->p);
+bool install_has_leaf(const struct install *install, const struct pki_row *row) {
+        return row->signer && !strcmp(row->signer, pki_kind_row(install->kind)) &&
+               pki_row_needed(row, &install->p);
 }
 
 /* A certificate for the same key signs the same leaves as its predecessor. */
-static bool is_of_other(const struct install *x, X509 *crt) {
-        return crt && x->other_crt && pki_signed_by(crt, x->other_crt) && !pki_signed_by(crt, x->issuer_crt);
+static bool is_of_other(const struct install *install, X509 *crt) {
+        return crt && install->other_crt && pki_signed_by(crt, install->other_crt) &&
+               !pki_signed_by(crt, install->issuer_crt);
 }
 
-static void report(const struct install *x, const struct pki_row *row) {
+static void report(const struct install *install, const struct pki_row *row) {
         char title[PKI_TITLE_SIZE];
 
         pki_row_title(row, title);
-        if (x->report)
-                x->report(x->userdata, PKI_MADE, title);
+        if (install->report)
+                install->report(install->userdata, PKI_MADE, title);
 }
 
 /* ---- a certificate with its own file ---- */
@@ -47,59 +49,60 @@ static bool is_kubelets(const struct pki_row *row) {
 }
 
 /* Reads the kubelet's rotated file if that is asked for and exists, and otherwise the row's own. */
-static int read_leaf(const struct install *x, const struct pki_row *row, bool rotated, struct pem_leaf *ret,
-                     struct pki_error *e) {
+static int read_leaf(const struct install *install, const struct pki_row *row, bool rotated,
+                     struct pem_leaf *ret, struct pki_error *e) {
         int r;
 
-        snprintf(ret->path, sizeof ret->path, "%s" PKI_KUBELET_SERVER, x->p.root);
+        snprintf(ret->path, sizeof ret->path, "%s" PKI_KUBELET_SERVER, install->p.root);
         ret->holds_key = rotated && access(ret->path, F_OK) == 0;
-        if (!ret->holds_key && pki_row_path(row, &x->p, "crt", ret->path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, x->p.cert_dir, NULL, "the path is too long");
+        if (!ret->holds_key && pki_row_path(row, &install->p, "crt", ret->path) < 0)
+                return pki_fail(e, -ENAMETOOLONG, install->p.cert_dir, NULL, "the path is too long");
         if ((r = authority_read(ret->path, &ret->text, e)) == 0 && ret->text)
                 (void)pki_cert_from_pem(ret->text, strlen(ret->text), &ret->crt);
         return r;
 }
 
 /* A file that the kubelet has replaced by itself is left alone. */
-static bool missing_cross(const struct install *x, const struct pem_leaf *l) {
-        return x->cross && l->crt && !l->holds_key && !strstr(l->text, x->cross) &&
-               pki_signed_by(l->crt, x->issuer_crt);
+static bool missing_cross(const struct install *install, const struct pem_leaf *l) {
+        return install->cross && l->crt && !l->holds_key && !strstr(l->text, install->cross) &&
+               pki_signed_by(l->crt, install->issuer_crt);
 }
 
-bool install_needs_cross(const struct install *x, const struct pki_row *row) {
+bool install_needs_cross(const struct install *install, const struct pki_row *row) {
         CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
 
-        return row->form == PKI_PAIR && read_leaf(x, row, is_kubelets(row), &l, NULL) == 0 &&
-               missing_cross(x, &l);
+        return row->form == PKI_PAIR && read_leaf(install, row, is_kubelets(row), &l, NULL) == 0 &&
+               missing_cross(install, &l);
 }
 
-static int append_cross(struct install *x, const struct pem_leaf *l, struct pki_error *e) {
+static int append_cross(struct install *install, const struct pem_leaf *l, struct pki_error *e) {
         CLEANUP(secret_freep) char *text = NULL;
 
-        if (asprintf(&text, "%s%s%s", l->text, l->text[strlen(l->text) - 1] == '\n' ? "" : "\n", x->cross) <
-            0) {
+        if (asprintf(&text, "%s%s%s", l->text, l->text[strlen(l->text) - 1] == '\n' ? "" : "\n",
+                     install->cross) < 0) {
                 text = NULL;
                 return pki_fail_errno(e, -ENOMEM, l->path, "write");
         }
-        return install_put(x, (struct install_file){ 0 }, (struct install_file){ l->path, text }, e);
+        return install_put(install, (struct install_file){ 0 }, (struct install_file){ l->path, text }, e);
 }
 
 /* Issues the successor of r->pair.crt, with the same subject and SANs. */
-static int reissue(struct install *x, struct renewal *r, EVP_PKEY **ret_key, X509 **ret_crt,
+static int reissue(struct install *install, struct renewal *r, EVP_PKEY **ret_key, X509 **ret_crt,
                    struct pki_error *e) {
         int k;
 
         r->unfit = true;
         r->backed_up = true;
-        if ((k = install_mark(x, e)) < 0 || (ret_key && (k = renewal_make_key(r, ret_key, e)) < 0))
+        if ((k = install_mark(install, e)) < 0 || (ret_key && (k = renewal_make_key(r, ret_key, e)) < 0))
                 return k;
         return (k = renewal_sign(r, ret_key ? *ret_key : r->pair.key, ret_crt, e)) < 0 ? k : 0;
 }
 
 /* The key comes first. After a power loss, the old certificate then shows that the pair is not done. */
-static int replace_pair(struct install *x, const struct pki_row *row, const struct pem_leaf *l,
+static int replace_pair(struct install *install, const struct pki_row *row, const struct pem_leaf *l,
                         struct pki_error *e) {
-        CLEANUP(renewal_done) struct renewal r = { .x = { .p = &x->p, .agent_gid = (gid_t)-1 }, .row = row };
+        CLEANUP(renewal_done)
+        struct renewal r = { .run = { .p = &install->p, .agent_gid = (gid_t)-1 }, .row = row };
         CLEANUP(secret_freep) char *key_pem = NULL, *text = NULL;
         CLEANUP(pki_pair_done) struct pki_pair new = { 0 };
         CLEANUP(freep) char *crt_pem = NULL;
@@ -107,81 +110,87 @@ static int replace_pair(struct install *x, const struct pki_row *row, const stru
 
         memcpy(r.path, l->path, sizeof r.path);
         r.pair.crt = X509_dup(l->crt);
-        if ((k = pki_item_init(&r.x, row, &r.want, e)) < 0 ||
-            (k = pki_ca_load(&r.x, row->signer, &r.ca, e)) < 0 ||
-            (k = reissue(x, &r, &new.key, &new.crt, e)) < 0)
+        if ((k = pki_item_init(&r.run, row, &r.want, e)) < 0 ||
+            (k = pki_ca_load(&r.run, row->signer, &r.ca, e)) < 0 ||
+            (k = reissue(install, &r, &new.key, &new.crt, e)) < 0)
                 return k;
         if (pki_key_to_pem(new.key, &key_pem) < 0 || pki_cert_to_pem(new.crt, &crt_pem) < 0 ||
-            asprintf(&text, "%s%s%s", crt_pem, x->cross ? x->cross : "", l->holds_key ? key_pem : "") < 0) {
+            asprintf(&text, "%s%s%s", crt_pem, install->cross ? install->cross : "",
+                     l->holds_key ? key_pem : "") < 0) {
                 text = NULL;
                 return pki_fail_crypto(e, l->path, "encode a certificate");
         }
         if (l->holds_key)
-                return install_put(x, (struct install_file){ l->path, text }, (struct install_file){ 0 }, e);
-        return install_put(x, (struct install_file){ r.want.pair.key_path, key_pem },
+                return install_put(install, (struct install_file){ l->path, text },
+                                   (struct install_file){ 0 }, e);
+        return install_put(install, (struct install_file){ r.want.pair.key_path, key_pem },
                            (struct install_file){ l->path, text }, e);
 }
 
 /* A rollback can find the key that an interrupted stage wrote for a certificate of the other CA. */
-static bool is_half_replaced(const struct install *x, const struct pki_row *row, const struct pem_leaf *l) {
+static bool is_half_replaced(const struct install *install, const struct pki_row *row,
+                             const struct pem_leaf *l) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         char path[PATH_MAX];
 
-        return x->marked && l->crt && !l->holds_key && pki_signed_by(l->crt, x->issuer_crt) &&
-               pki_row_path(row, &x->p, "key", path) == 0 && pki_load_key(path, 07777, &key, NULL) == 0 &&
+        return install->marked && l->crt && !l->holds_key && pki_signed_by(l->crt, install->issuer_crt) &&
+               pki_row_path(row, &install->p, "key", path) == 0 &&
+               pki_load_key(path, 07777, &key, NULL) == 0 &&
                pki_result(EVP_PKEY_eq(X509_get0_pubkey(l->crt), key) == 1, -EINVAL) < 0;
 }
 
-static int install_pair(struct install *x, const struct pki_row *row, bool rotated, struct pki_error *e) {
+static int install_pair(struct install *install, const struct pki_row *row, bool rotated,
+                        struct pki_error *e) {
         CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
-        int r = read_leaf(x, row, rotated, &l, e);
+        int r = read_leaf(install, row, rotated, &l, e);
 
         if (r < 0)
                 return r;
-        if (x->issuer.key && (is_of_other(x, l.crt) || is_half_replaced(x, row, &l)))
-                r = replace_pair(x, row, &l, e);
-        else if (missing_cross(x, &l))
-                r = append_cross(x, &l, e);
+        if (install->issuer.key && (is_of_other(install, l.crt) || is_half_replaced(install, row, &l)))
+                r = replace_pair(install, row, &l, e);
+        else if (missing_cross(install, &l))
+                r = append_cross(install, &l, e);
         else
                 return 0;
         if (r == 0)
-                report(x, row);
+                report(install, row);
         return r;
 }
 
 /* ---- a kubeconfig ---- */
 
-static int load_conf(const struct install *x, const struct pki_row *row, struct renewal *r,
+static int load_conf(const struct install *install, const struct pki_row *row, struct renewal *r,
                      struct pki_error *e) {
         char title[PKI_TITLE_SIZE];
 
-        *r = (struct renewal){ .x = { .p = &x->p, .agent_gid = (gid_t)-1 }, .backed_up = true };
+        *r = (struct renewal){ .run = { .p = &install->p, .agent_gid = (gid_t)-1 }, .backed_up = true };
         pki_row_title(row, title);
         return renewal_load(r, title, e);
 }
 
 /* Returns 1 if the file was changed. */
-static int put_ca(struct install *x, struct renewal *r, struct pki_error *e) {
+static int put_ca(struct install *install, struct renewal *r, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
-        int k = r->conf.ca_pem ? pki_trust_replace(r->conf.ca_pem, x->accepted, x->known, &pem) : 0;
+        int k = r->conf.ca_pem ? pki_trust_replace(r->conf.ca_pem, install->accepted, install->known, &pem)
+                               : 0;
 
         if (k < 0)
                 return pki_fail_errno(e, k, r->path, "read");
-        if (k == 0 || (k = install_mark(x, e)) < 0 || (k = renewal_put_ca(r, pem, e)) < 0)
+        if (k == 0 || (k = install_mark(install, e)) < 0 || (k = renewal_put_ca(r, pem, e)) < 0)
                 return k;
         return 1;
 }
 
 /* A key in a file of its own stays, as in a renewal. */
-static int put_client(struct install *x, struct renewal *r, struct pki_error *e) {
+static int put_client(struct install *install, struct renewal *r, struct pki_error *e) {
         const bool rekeys = r->conf.form == PKI_CREDENTIAL_ROTATED ||
                             (r->conf.form == PKI_CREDENTIAL_EMBEDDED && r->conf.entry.key_pem);
         CLEANUP(pki_pair_done) struct pki_pair new = { 0 };
         int k;
 
-        if (!x->issuer.key || !is_of_other(x, r->pair.crt))
+        if (!install->issuer.key || !is_of_other(install, r->pair.crt))
                 return 0;
-        if ((k = reissue(x, r, rekeys ? &new.key : NULL, &new.crt, e)) < 0 ||
+        if ((k = reissue(install, r, rekeys ? &new.key : NULL, &new.crt, e)) < 0 ||
             (k = renewal_put_conf(r, &new.key, &new.crt, e)) < 0)
                 return k;
         return 1;
@@ -192,46 +201,47 @@ static bool is_unusable(const struct renewal *r, int error) {
         return error == -EINVAL && !r->ca.row;
 }
 
-int install_check_leaf(const struct install *x, const struct pki_row *row, struct pki_error *e) {
+int install_check_leaf(const struct install *install, const struct pki_row *row, struct pki_error *e) {
         CLEANUP(renewal_done) struct renewal r = { 0 };
 
-        return row->form != PKI_PAIR && is_unusable(&r, load_conf(x, row, &r, e)) ? -EINVAL : 0;
+        return row->form != PKI_PAIR && is_unusable(&r, load_conf(install, row, &r, e)) ? -EINVAL : 0;
 }
 
 /* One damaged file must not block a stage and its rollback. The daily renewal reports it. */
-static int install_conf(struct install *x, const struct pki_row *row, struct pki_error *e) {
+static int install_conf(struct install *install, const struct pki_row *row, struct pki_error *e) {
         CLEANUP(renewal_done) struct renewal r;
-        int ca, client, k = load_conf(x, row, &r, e);
+        int ca, client, k = load_conf(install, row, &r, e);
 
         if (k < 0)
                 return k == -ENOENT || is_unusable(&r, k) ? 0 : k;
-        if ((ca = put_ca(x, &r, e)) < 0)
+        if ((ca = put_ca(install, &r, e)) < 0)
                 return ca;
-        if ((client = put_client(x, &r, e)) < 0)
+        if ((client = put_client(install, &r, e)) < 0)
                 return client;
         if (ca || client)
-                report(x, row);
+                report(install, row);
         return 0;
 }
 
 /* ---- both ---- */
 
-int install_leaf(struct install *x, const struct pki_row *row, struct pki_error *e) {
+int install_leaf(struct install *install, const struct pki_row *row, struct pki_error *e) {
         int r;
 
         if (row->form != PKI_PAIR)
-                return install_conf(x, row, e);
-        if (is_kubelets(row) && (r = install_pair(x, row, true, e)) < 0)
+                return install_conf(install, row, e);
+        if (is_kubelets(row) && (r = install_pair(install, row, true, e)) < 0)
                 return r;
-        return install_pair(x, row, false, e);
+        return install_pair(install, row, false, e);
 }
 
-bool install_is_stale(const struct install *x, const struct pki_row *row) {
+bool install_is_stale(const struct install *install, const struct pki_row *row) {
         CLEANUP(renewal_done) struct renewal r = { 0 };
         CLEANUP(pem_leaf_done) struct pem_leaf l = { 0 };
         struct pki_error unused;
 
         if (row->form == PKI_PAIR)
-                return read_leaf(x, row, is_kubelets(row), &l, NULL) == 0 && is_of_other(x, l.crt);
-        return load_conf(x, row, &r, &unused) == 0 && is_of_other(x, r.pair.crt);
+                return read_leaf(install, row, is_kubelets(row), &l, NULL) == 0 &&
+                       is_of_other(install, l.crt);
+        return load_conf(install, row, &r, &unused) == 0 && is_of_other(install, r.pair.crt);
 }

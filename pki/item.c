@@ -15,64 +15,64 @@ static bool is_ca(const struct pki_row *row) {
         return row->form == PKI_PAIR && !row->signer;
 }
 
-static void init_spec(const struct pki_run *x, struct pki_item *t) {
-        t->spec = (struct pki_spec){
-                .cn = t->cn,
-                .o = t->row->o,
-                .former_o = t->row->flags & PKI_WAS_ADMIN ? "kubeadm:cluster-admins" : NULL,
-                .ca = is_ca(t->row),
-                .as_old_as_ca = t->row->dir == PKI_KUBE_DIR,
-                .eku = t->row->eku,
-                .valid_s = is_ca(t->row) ? x->p->ca_s : x->p->leaf_s,
-                .sans = t->sans,
+static void init_spec(const struct pki_run *run, struct pki_item *item) {
+        item->spec = (struct pki_spec){
+                .cn = item->cn,
+                .o = item->row->o,
+                .former_o = item->row->flags & PKI_WAS_ADMIN ? "kubeadm:cluster-admins" : NULL,
+                .ca = is_ca(item->row),
+                .as_old_as_ca = item->row->dir == PKI_KUBE_DIR,
+                .eku = item->row->eku,
+                .valid_s = is_ca(item->row) ? run->p->ca_s : run->p->leaf_s,
+                .sans = item->sans,
         };
 }
 
-static int item_paths(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
-        const struct pki_row *row = t->row;
+static int item_paths(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
+        const struct pki_row *row = item->row;
 
-        if (pki_row_path(row, x->p, pki_row_key(row), t->pair.key_path) < 0 ||
-            pki_row_path(row, x->p, pki_row_crt(row), t->pair.crt_path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, t->pair.key_path, NULL, "the path is too long");
-        memcpy(t->path, t->pair.crt_path, sizeof t->path);
+        if (pki_row_path(row, run->p, pki_row_key(row), item->pair.key_path) < 0 ||
+            pki_row_path(row, run->p, pki_row_crt(row), item->pair.crt_path) < 0)
+                return pki_fail(e, -ENAMETOOLONG, item->pair.key_path, NULL, "the path is too long");
+        memcpy(item->path, item->pair.crt_path, sizeof item->path);
         return 0;
 }
 
-int pki_item_init(const struct pki_run *x, const struct pki_row *row, struct pki_item *t,
+int pki_item_init(const struct pki_run *run, const struct pki_row *row, struct pki_item *item,
                   struct pki_error *e) {
-        const char *node = row->flags & PKI_OF_NODE ? x->p->node_name : "";
+        const char *node = row->flags & PKI_OF_NODE ? run->p->node_name : "";
         bool for_agent = row->flags & PKI_FOR_AGENT;
         int r;
 
-        *t = (struct pki_item){ .row = row, .sans = GENERAL_NAMES_new() };
-        t->pair.key_mode = x->p->runs ? PKI_ANY_MODE : for_agent ? 0640 : 0600;
-        t->pair.key_gid = for_agent ? x->agent_gid : (gid_t)-1;
-        init_spec(x, t);
-        if (!t->sans)
+        *item = (struct pki_item){ .row = row, .sans = GENERAL_NAMES_new() };
+        item->pair.key_mode = run->p->in_use ? PKI_ANY_MODE : for_agent ? 0640 : 0600;
+        item->pair.key_gid = for_agent ? run->agent_gid : (gid_t)-1;
+        init_spec(run, item);
+        if (!item->sans)
                 return pki_fail_crypto(e, NULL, "build the list of SANs");
-        if (snprintf(t->cn, sizeof t->cn, "%s%s", row->cn, node) >= (int)sizeof t->cn)
+        if (snprintf(item->cn, sizeof item->cn, "%s%s", row->cn, node) >= (int)sizeof item->cn)
                 return pki_fail(e, -EINVAL, NULL, "use a shorter name", "the name \"%.100s\" is too long",
                                 node);
-        r = row->sans ? row->sans(row, x->p, t->sans, e) : 0;
-        return r < 0 ? r : item_paths(x, t, e);
+        r = row->sans ? row->sans(row, run->p, item->sans, e) : 0;
+        return r < 0 ? r : item_paths(run, item, e);
 }
 
-void pki_item_done(struct pki_item *t) {
-        pki_pair_done(&t->pair);
-        GENERAL_NAMES_free(t->sans);
-        t->sans = NULL;
+void pki_item_done(struct pki_item *item) {
+        pki_pair_done(&item->pair);
+        GENERAL_NAMES_free(item->sans);
+        item->sans = NULL;
 }
 
-int pki_item_check(const struct pki_run *x, const struct pki_item *t, const struct pki_pair *pair,
+int pki_item_check(const struct pki_run *run, const struct pki_item *item, const struct pki_pair *pair,
                    struct pki_error *e) {
         const struct pki_check check = {
                 .path = pair->crt_path,
                 .crt = pair->crt,
-                .spec = &t->spec,
-                .ca = t->ca ? t->ca->crt : NULL,
-                .ca_path = t->ca ? t->ca->crt_path : NULL,
-                .now = x->p->now,
-                .in_use = x->p->runs,
+                .spec = &item->spec,
+                .ca = item->ca ? item->ca->crt : NULL,
+                .ca_path = item->ca ? item->ca->crt_path : NULL,
+                .now = run->p->now,
+                .in_use = run->p->in_use,
         };
 
         return pki_cert_check(&check, e);
@@ -115,22 +115,23 @@ static bool holds_several(const char *path) {
         return first && strstr(first + 1, begin);
 }
 
-static int load_ca(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
-        const struct pki_pair *pair = &t->pair;
-        int r = pki_pair_load(&t->pair, e);
+static int load_ca(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
+        const struct pki_pair *pair = &item->pair;
+        int r = pki_pair_load(&item->pair, e);
         char path[PATH_MAX];
 
         if (r < 0)
                 return r;
         if (pair->lost_key) /* an external CA: the certificates that it signs must exist */
                 return 0;
-        if (pair->key && !strcmp(t->row->name, PKI_CLUSTER_CA) && !find_dependent(x->p, t->row, path) &&
-            holds_several(pair->crt_path) && !authority_is_in_ring(pair->crt_path, pair->crt))
+        if (pair->key && !strcmp(item->row->name, PKI_CLUSTER_CA) &&
+            !find_dependent(run->p, item->row, path) && holds_several(pair->crt_path) &&
+            !authority_is_in_ring(pair->crt_path, pair->crt))
                 return pki_fail(e, -EINVAL, pair->crt_path,
                                 "keep only the cluster's CA certificate, and remove its parent CAs",
                                 "the file contains more than one certificate, which prevents "
                                 "kube-controller-manager from starting");
-        if (!pair->key && find_dependent(x->p, t->row, path))
+        if (!pair->key && find_dependent(run->p, item->row, path))
                 return pki_fail(e, -EINVAL, pair->crt_path,
                                 "restore the CA certificate and key, or remove that file too if you want to "
                                 "create a new cluster",
@@ -140,14 +141,14 @@ static int load_ca(const struct pki_run *x, struct pki_item *t, struct pki_error
         return 0;
 }
 
-int pki_ca_load(const struct pki_run *x, const char *name, struct pki_item *ca, struct pki_error *e) {
+int pki_ca_load(const struct pki_run *run, const char *name, struct pki_item *ca, struct pki_error *e) {
         char remedy[64];
         int r;
 
-        if ((r = pki_item_init(x, pki_row_find(name), ca, e)) < 0 || (r = pki_pair_load(&ca->pair, e)) < 0)
+        if ((r = pki_item_init(run, pki_row_find(name), ca, e)) < 0 || (r = pki_pair_load(&ca->pair, e)) < 0)
                 return r;
         if (ca->pair.crt)
-                return pki_item_check(x, ca, &ca->pair, e);
+                return pki_item_check(run, ca, &ca->pair, e);
         snprintf(remedy, sizeof remedy, "run `triarch init phase certs %s` first", name);
         return pki_fail(e, -EINVAL, ca->path, remedy, "the CA certificate is missing");
 }
@@ -182,56 +183,57 @@ static int load_leaf(struct pki_pair *pair, struct pki_error *e) {
         return r < 0 ? r : check_group(pair, e);
 }
 
-int pki_item_load(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
-        if (t->row->dir == PKI_KUBE_DIR)
-                return pki_conf_load(x, t, e);
-        if (t->row->form == PKI_KEYS)
-                return pki_pair_load_keys(&t->pair, e);
-        return is_ca(t->row) ? load_ca(x, t, e) : load_leaf(&t->pair, e);
+int pki_item_load(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
+        if (item->row->dir == PKI_KUBE_DIR)
+                return pki_conf_load(run, item, e);
+        if (item->row->form == PKI_KEYS)
+                return pki_pair_load_keys(&item->pair, e);
+        return is_ca(item->row) ? load_ca(run, item, e) : load_leaf(&item->pair, e);
 }
 
 /* ---- sign, check, write ---- */
 
-static int sign(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
-        struct pki_pair *pair = &t->pair;
+static int sign(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
+        struct pki_pair *pair = &item->pair;
 
-        if (t->ca && !t->ca->key)
-                return pki_fail_external(e, t->path, t->ca);
-        if (pki_cert_issue(&t->spec, pair->key, t->ca ? t->ca->crt : NULL, t->ca ? t->ca->key : pair->key,
-                           x->p->now, &pair->crt) < 0)
-                return pki_fail_crypto(e, t->path, "issue a certificate");
+        if (item->ca && !item->ca->key)
+                return pki_fail_external(e, item->path, item->ca);
+        if (pki_cert_issue(&item->spec, pair->key, item->ca ? item->ca->crt : NULL,
+                           item->ca ? item->ca->key : pair->key, run->p->now, &pair->crt) < 0)
+                return pki_fail_crypto(e, item->path, "issue a certificate");
         pair->new_crt = true;
         return 0;
 }
 
-int pki_item_settle(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
-        if (t->row->form == PKI_KEYS)
+int pki_item_settle(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
+        if (item->row->form == PKI_KEYS)
                 return 0;
         /* An expired leaf is useless, and the table has everything that is needed to issue it again. */
-        if (t->ca && t->pair.crt && pki_cert_expired(t->pair.crt, x->p->now)) {
-                drop_crt(&t->pair);
-                t->pair.ended = true;
+        if (item->ca && item->pair.crt && pki_cert_expired(item->pair.crt, run->p->now)) {
+                drop_crt(&item->pair);
+                item->pair.ended = true;
         }
-        return t->pair.crt ? pki_item_check(x, t, &t->pair, e) : sign(x, t, e);
+        return item->pair.crt ? pki_item_check(run, item, &item->pair, e) : sign(run, item, e);
 }
 
-int pki_item_write(const struct pki_run *x, const struct pki_item *t, struct pki_error *e) {
-        return t->row->dir == PKI_KUBE_DIR ? pki_conf_write(x, t, e) : pki_pair_write(x, &t->pair, e);
+int pki_item_write(const struct pki_run *run, const struct pki_item *item, struct pki_error *e) {
+        return item->row->dir == PKI_KUBE_DIR ? pki_conf_write(run, item, e)
+                                              : pki_pair_write(run, &item->pair, e);
 }
 
-int pki_item_request(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
-        bool conf = t->row->dir == PKI_KUBE_DIR;
-        EVP_PKEY **keys[] = { &t->pair.key };
+int pki_item_request(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
+        bool conf = item->row->dir == PKI_KUBE_DIR;
+        EVP_PKEY **keys[] = { &item->pair.key };
         char path[PATH_MAX];
         int r;
 
-        if (t->satisfied || (t->pair.crt && !pki_cert_expired(t->pair.crt, x->p->now)))
+        if (item->satisfied || (item->pair.crt && !pki_cert_expired(item->pair.crt, run->p->now)))
                 return 0;
-        t->pair.new_key = !t->pair.key;
-        if (pki_keys_generate(x->p->alg, keys, 1) < 0)
-                return pki_fail_crypto(e, t->path, "generate a key");
-        if (pki_row_path(t->row, x->p, conf ? "conf.csr" : "csr", path) < 0)
-                return pki_fail(e, -ENAMETOOLONG, t->path, NULL, "the path is too long");
-        r = conf ? pki_conf_write(x, t, e) : pki_pair_write_key(x, &t->pair, e);
-        return r < 0 ? r : pki_csr_write(x, path, &t->spec, t->pair.key, e);
+        item->pair.new_key = !item->pair.key;
+        if (pki_keys_generate(run->p->alg, keys, 1) < 0)
+                return pki_fail_crypto(e, item->path, "generate a key");
+        if (pki_row_path(item->row, run->p, conf ? "conf.csr" : "csr", path) < 0)
+                return pki_fail(e, -ENAMETOOLONG, item->path, NULL, "the path is too long");
+        r = conf ? pki_conf_write(run, item, e) : pki_pair_write_key(run, &item->pair, e);
+        return r < 0 ? r : pki_csr_write(run, path, &item->spec, item->pair.key, e);
 }

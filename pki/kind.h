@@ -28,7 +28,7 @@ static inline bool pki_id_same(struct pki_id a, struct pki_id b) {
 bool pki_id_parse(const char *text, struct pki_id *ret);
 
 /* What the files of one kind contain. */
-struct pki_view {
+struct pki_trust_set {
         struct pki_id issuer; /* signs certificates or tokens */
         struct pki_id other;  /* its predecessor or successor */
         bool both;            /* `other` is accepted too */

@@ -72,7 +72,7 @@ int pki_kubelet_load(const struct pki_params *p, struct pki_pair *pair, struct p
                 return r;
         if (!set_path(p, pair, name))
                 return pki_fail(e, -ENAMETOOLONG, p->root, NULL, "the path is too long");
-        pair->key_mode = p->runs ? PKI_ANY_MODE : 0600;
+        pair->key_mode = p->in_use ? PKI_ANY_MODE : 0600;
         return pki_pair_load(pair, e);
 }
 
@@ -84,7 +84,7 @@ int pki_kubelet_next(const struct pki_params *p, struct pki_pair *pair, struct p
                 if (new_name(at++, name) < 0 || !set_path(p, pair, name))
                         return pki_fail(e, -EINVAL, pair->crt_path, "check this machine's clock",
                                         "failed to build the file name for the next certificate");
-        while (p->runs && access(pair->crt_path, F_OK) == 0);
+        while (p->in_use && access(pair->crt_path, F_OK) == 0);
         pki_pair_done(pair);
         pair->linked = false;
         return 0;
@@ -120,20 +120,20 @@ static int make_link(const char *path, const char *name, struct pki_error *e) {
         return r < 0 ? pki_fail_errno(e, r, path, "create the symbolic link") : 0;
 }
 
-int pki_kubelet_write(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e) {
-        bool dry_run = x->p->dry_run;
+int pki_kubelet_write(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e) {
+        bool dry_run = run->p->dry_run;
         char path[PATH_MAX];
         int r;
 
-        snprintf(path, sizeof path, "%s%s", x->p->root, PKI_KUBELET_HOME);
+        snprintf(path, sizeof path, "%s%s", run->p->root, PKI_KUBELET_HOME);
         if (!dry_run && (r = file_mkdir_p(path, 0700)) < 0)
                 return pki_fail_errno(e, r, path, "create the directory");
         if (pair->new_crt && !dry_run && (r = put_pair(pair, e)) < 0)
                 return r;
-        pki_report(x, pair->new_crt, pair->crt_path);
-        snprintf(path, sizeof path, "%s%s", x->p->root, PKI_KUBELET_CURRENT);
+        pki_report(run, pair->new_crt, pair->crt_path);
+        snprintf(path, sizeof path, "%s%s", run->p->root, PKI_KUBELET_CURRENT);
         if (!pair->linked && !dry_run && (r = make_link(path, strrchr(pair->crt_path, '/') + 1, e)) < 0)
                 return r;
-        pki_report(x, !pair->linked, path);
+        pki_report(run, !pair->linked, path);
         return 0;
 }

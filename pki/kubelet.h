@@ -25,6 +25,6 @@ int pki_kubelet_next(const struct pki_params *p, struct pki_pair *pair, struct p
 void pki_kubelet_take(struct pki_pair *pair, struct pki_pair *from);
 
 /* Writes the pair if it is new and the symlink if it is missing, and reports both. */
-int pki_kubelet_write(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e);
+int pki_kubelet_write(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e);
 
 #endif

@@ -47,8 +47,8 @@ int pki_node_request(const char *key_pem, char **ret_csr_pem) {
 int pki_node_issue(const struct pki_params *p, const char *csr_pem, const char *node_name, char **ret_crt_pem,
                    struct pki_error *e) {
         struct pki_params of_node = *p;
-        const struct pki_run x = { .p = &of_node };
-        CLEANUP(pki_item_done) struct pki_item t = { 0 };
+        const struct pki_run run = { .p = &of_node };
+        CLEANUP(pki_item_done) struct pki_item item = { 0 };
         CLEANUP(pki_item_done) struct pki_item ca = { 0 };
         CLEANUP(X509_REQ_freep) X509_REQ *request = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
@@ -56,15 +56,15 @@ int pki_node_issue(const struct pki_params *p, const char *csr_pem, const char *
 
         of_node.node_name = node_name;
         of_node.leaf_s = 0;
-        if ((r = pki_item_init(&x, pki_row_find("kubelet"), &t, e)) < 0 ||
+        if ((r = pki_item_init(&run, pki_row_find("kubelet"), &item, e)) < 0 ||
             (r = pki_csr_parse(csr_pem, &request, e)) < 0 ||
-            (r = pki_ca_load(&x, PKI_CLUSTER_CA, &ca, e)) < 0)
+            (r = pki_ca_load(&run, PKI_CLUSTER_CA, &ca, e)) < 0)
                 return r;
         if (!ca.pair.key)
                 return pki_fail_external(e, "the kubelet's client certificate", &ca.pair);
-        t.spec.as_old_as_ca = false;
-        if (pki_cert_issue(&t.spec, X509_REQ_get0_pubkey(request), ca.pair.crt, ca.pair.key, p->now, &crt) <
-                    0 ||
+        item.spec.as_old_as_ca = false;
+        if (pki_cert_issue(&item.spec, X509_REQ_get0_pubkey(request), ca.pair.crt, ca.pair.key, p->now,
+                           &crt) < 0 ||
             pki_cert_to_pem(crt, ret_crt_pem) < 0)
                 return pki_fail_crypto(e, NULL, "issue a certificate");
         return 0;
@@ -79,10 +79,10 @@ static int load_ca(const struct pki_params *p, struct pki_pair *ca, struct pki_e
         return r == -ENOENT ? pki_fail(e, -EINVAL, ca->crt_path, NULL, "the CA certificate is missing") : r;
 }
 
-/* Parses the key and the certificate from the master into t->pair, and validates them. */
-static int load_received(const struct pki_run *x, struct pki_item *t, const char *key_pem,
+/* Parses the key and the certificate from the master into item->pair, and validates them. */
+static int load_received(const struct pki_run *run, struct pki_item *item, const char *key_pem,
                          const char *crt_pem, struct pki_error *e) {
-        struct pki_pair *pair = &t->pair;
+        struct pki_pair *pair = &item->pair;
         int r;
 
         snprintf(pair->crt_path, sizeof pair->crt_path, "the certificate from the master");
@@ -90,58 +90,59 @@ static int load_received(const struct pki_run *x, struct pki_item *t, const char
             pki_cert_from_pem(crt_pem, strlen(crt_pem), &pair->crt) < 0)
                 return pki_fail(e, -EINVAL, pair->crt_path, NULL,
                                 "failed to parse the certificate or its key");
-        r = pki_item_check(x, t, pair, e);
+        r = pki_item_check(run, item, pair, e);
         return r < 0 ? r : pki_check_key_fits(pair->crt, pair->key, pair->crt_path, "this node's key", e);
 }
 
 /* Keeps an existing pair, or else writes the one from the master. */
-static int put_pair(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
+static int put_pair(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
         CLEANUP(pki_pair_done) struct pki_pair own = { 0 };
-        int r = pki_kubelet_load(x->p, &own, e);
+        int r = pki_kubelet_load(run->p, &own, e);
 
-        if (r < 0 || (own.crt && (r = pki_item_check(x, t, &own, e)) < 0))
+        if (r < 0 || (own.crt && (r = pki_item_check(run, item, &own, e)) < 0))
                 return r;
         if (!own.crt)
-                pki_kubelet_take(&own, &t->pair);
-        return pki_kubelet_write(x, &own, e);
+                pki_kubelet_take(&own, &item->pair);
+        return pki_kubelet_write(run, &own, e);
 }
 
 /* Writes kubelet.conf. This is the last step, so that the pair exists when kubelet.conf refers to it. */
-static int put_conf(const struct pki_run *x, struct pki_item *t, struct pki_error *e) {
+static int put_conf(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
         CLEANUP(freep) char *text = NULL, *old = NULL, *accepted = NULL;
         int r;
 
-        if (pki_trust_read(t->ca->crt_path, &accepted) == 0) /* during a rotation, either CA may issue next */
-                t->ca_pem = accepted;
-        t->by_file = true;
-        if ((r = pki_conf_server(x, t, e)) < 0 || (r = pki_conf_render(x, t, &text, e)) < 0)
+        if (pki_trust_read(item->ca->crt_path, &accepted) ==
+            0) /* during a rotation, either CA may issue next */
+                item->ca_pem = accepted;
+        item->by_file = true;
+        if ((r = pki_conf_server(run, item, e)) < 0 || (r = pki_conf_render(run, item, &text, e)) < 0)
                 return r;
-        r = file_read(t->path, PKI_MAX_FILE, &old, NULL);
+        r = file_read(item->path, PKI_MAX_FILE, &old, NULL);
         if (r < 0 && r != -ENOENT)
-                return pki_fail_errno(e, r, t->path, "read");
+                return pki_fail_errno(e, r, item->path, "read");
         if (r == 0 && strcmp(old, text) != 0)
-                return pki_fail(e, -EINVAL, t->path, "remove the file so that triarch can recreate it",
+                return pki_fail(e, -EINVAL, item->path, "remove the file so that triarch can recreate it",
                                 "the file already exists and differs from the kubeconfig for this node in "
                                 "this cluster");
-        if (r < 0 && (r = pki_put(t->path, 0600, (gid_t)-1, text, false, e)) < 0)
+        if (r < 0 && (r = pki_put(item->path, 0600, (gid_t)-1, text, false, e)) < 0)
                 return r;
-        pki_report(x, !old, t->path);
+        pki_report(run, !old, item->path);
         return 0;
 }
 
 int pki_node_install(const struct pki_params *p, const char *key_pem, const char *crt_pem,
                      pki_report_fn report, void *userdata, struct pki_error *e) {
         struct pki_params to_endpoint = *p;
-        const struct pki_run x = { &to_endpoint, report, userdata, (gid_t)-1 };
-        CLEANUP(pki_item_done) struct pki_item t = { 0 };
+        const struct pki_run run = { &to_endpoint, report, userdata, (gid_t)-1 };
+        CLEANUP(pki_item_done) struct pki_item item = { 0 };
         CLEANUP(pki_pair_done) struct pki_pair ca = { 0 };
         int r;
 
         to_endpoint.kubelet_to_endpoint = true;
-        if ((r = pki_item_init(&x, pki_row_find("kubelet"), &t, e)) < 0 || (r = load_ca(p, &ca, e)) < 0)
+        if ((r = pki_item_init(&run, pki_row_find("kubelet"), &item, e)) < 0 || (r = load_ca(p, &ca, e)) < 0)
                 return r;
-        t.ca = &ca;
-        if ((r = load_received(&x, &t, key_pem, crt_pem, e)) < 0 || (r = put_pair(&x, &t, e)) < 0)
+        item.ca = &ca;
+        if ((r = load_received(&run, &item, key_pem, crt_pem, e)) < 0 || (r = put_pair(&run, &item, e)) < 0)
                 return r;
-        return put_conf(&x, &t, e);
+        return put_conf(&run, &item, e);
 }

@@ -6,9 +6,9 @@
 #include "pki/text.h"
 #include <errno.h>
 
-void pki_report(const struct pki_run *x, bool made, const char *path) {
-        if (x->report)
-                x->report(x->userdata, made ? PKI_MADE : PKI_KEPT, path + strlen(x->p->root));
+void pki_report(const struct pki_run *run, bool made, const char *path) {
+        if (run->report)
+                run->report(run->userdata, made ? PKI_MADE : PKI_KEPT, path + strlen(run->p->root));
 }
 
 void pki_pair_done(struct pki_pair *pair) {
@@ -158,31 +158,31 @@ static int put_crt(const struct pki_pair *pair, struct pki_error *e) {
 }
 
 /* Reports the contents of a certificate in a dry run. */
-static int show_crt(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e) {
+static int show_crt(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e) {
         CLEANUP(freep) char *text = NULL;
 
         if (pki_cert_describe(pair->crt, &text) < 0)
                 return pki_fail_crypto(e, pair->crt_path, "describe a certificate");
-        if (x->report)
-                x->report(x->userdata, PKI_TEXT, text);
+        if (run->report)
+                run->report(run->userdata, PKI_TEXT, text);
         return 0;
 }
 
-int pki_pair_write_key(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e) {
-        int r = pair->new_key && !x->p->dry_run ? put_key(pair, e) : 0;
+int pki_pair_write_key(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e) {
+        int r = pair->new_key && !run->p->dry_run ? put_key(pair, e) : 0;
 
         if (r == 0 && pair->key) /* an external CA has no local key */
-                pki_report(x, pair->new_key, pair->key_path);
+                pki_report(run, pair->new_key, pair->key_path);
         return r;
 }
 
-int pki_pair_write(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e) {
-        int r = pki_pair_write_key(x, pair, e);
+int pki_pair_write(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e) {
+        int r = pki_pair_write_key(run, pair, e);
 
-        if (r < 0 || (pair->new_crt && !x->p->dry_run && (r = put_crt(pair, e)) < 0))
+        if (r < 0 || (pair->new_crt && !run->p->dry_run && (r = put_crt(pair, e)) < 0))
                 return r;
-        pki_report(x, pair->new_crt, pair->crt_path);
-        return pair->new_crt && pair->crt && x->p->dry_run ? show_crt(x, pair, e) : 0;
+        pki_report(run, pair->new_crt, pair->crt_path);
+        return pair->new_crt && pair->crt && run->p->dry_run ? show_crt(run, pair, e) : 0;
 }
 
 int pki_cert_algorithm(const char *crt_path, enum pki_alg *ret) {

@@ -15,7 +15,7 @@ struct pki_run {
         gid_t agent_gid; /* (gid_t)-1: unknown */
 };
 
-void pki_report(const struct pki_run *x, bool made, const char *path);
+void pki_report(const struct pki_run *run, bool made, const char *path);
 
 struct pki_pair {
         char key_path[PATH_MAX], crt_path[PATH_MAX]; /* real paths, including the root */
@@ -39,8 +39,8 @@ int pki_pair_load(struct pki_pair *pair, struct pki_error *e);
 int pki_pair_load_keys(struct pki_pair *pair, struct pki_error *e);
 
 /* Writes the new files, the key before the certificate, and reports both. A dry run only reports. */
-int pki_pair_write(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e);
-int pki_pair_write_key(const struct pki_run *x, const struct pki_pair *pair, struct pki_error *e);
+int pki_pair_write(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e);
+int pki_pair_write_key(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e);
 
 /* Load a single key or certificate, for other storage forms. Every error fills *e, also -ENOENT. */
 int pki_load_key(const char *path, mode_t mode, EVP_PKEY **ret, struct pki_error *e);

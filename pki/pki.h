@@ -53,7 +53,7 @@ struct pki_params {
         bool kubelet_to_endpoint; /* kubelet.conf points to the endpoint, as in kubeadm before 1.33 */
         bool dry_run;             /* read, validate and generate in memory, but write nothing */
         time_t now;               /* trusted wall clock, UTC */
-        bool runs; /* the files are in use: accept any key mode, and any subject with the same rights */
+        bool in_use; /* the files are in use: accept any key mode, and any subject with the same rights */
         bool super_admin; /* include super-admin.conf (first master only) */
 };
 
@@ -90,7 +90,7 @@ int pki_kubelet_finalize(const struct pki_params *p, pki_report_fn report, void 
 const char *pki_certs_name(size_t i);
 const char *pki_kubeconfig_name(size_t i);
 /* Returns true if this item of pki_certs_ensure() contains no name or address of the node or the cluster. */
-bool pki_certs_placeless(const char *name);
+bool pki_certs_needs_no_address(const char *name);
 
 /* Return the i-th path (without the root) that the two ensure functions can create in these directories,
  * for reset and for tests. The result is `out`, or NULL past the end. */

@@ -67,14 +67,14 @@ static bool missing_names(const struct renewal *r) {
  * no client can use it now, or its CA is being replaced. */
 static bool is_obsolete(const struct renewal *r) {
         return r->unfit || r->dropped ||
-               ASN1_TIME_cmp_time_t(X509_get0_notBefore(r->pair.crt), r->x.p->now) > 0 ||
+               ASN1_TIME_cmp_time_t(X509_get0_notBefore(r->pair.crt), r->run.p->now) > 0 ||
                (!pki_signed_by(r->pair.crt, r->ca.pair.crt) && !pki_signed_by_kubelet(r->pair.crt));
 }
 
 static time_t remaining_s(const struct renewal *r) {
         struct tm tm;
 
-        return ASN1_TIME_to_tm(X509_get0_notAfter(r->pair.crt), &tm) == 1 ? timegm(&tm) - r->x.p->now : 0;
+        return ASN1_TIME_to_tm(X509_get0_notAfter(r->pair.crt), &tm) == 1 ? timegm(&tm) - r->run.p->now : 0;
 }
 
 int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error *e) {
@@ -89,7 +89,7 @@ int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error 
                 /* Adding a SAN does not shorten a validity that the operator has extended. */
                 spec.valid_s = remaining_s(r) < UINT_MAX ? (unsigned)remaining_s(r) : UINT_MAX;
         }
-        if (pki_cert_issue(&spec, key, r->ca.pair.crt, r->ca.pair.key, r->x.p->now, ret) < 0)
+        if (pki_cert_issue(&spec, key, r->ca.pair.crt, r->ca.pair.key, r->run.p->now, ret) < 0)
                 return pki_fail_crypto(e, r->path, "issue a certificate");
         return PKI_RENEW_DONE;
 }
@@ -97,8 +97,8 @@ int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error 
 int renewal_make_key(const struct renewal *r, EVP_PKEY **ret, struct pki_error *e) {
         EVP_PKEY **keys[] = { ret };
 
-        return pki_keys_generate(r->x.p->alg, keys, 1) < 0 ? pki_fail_crypto(e, r->path, "generate a key")
-                                                           : 0;
+        return pki_keys_generate(r->run.p->alg, keys, 1) < 0 ? pki_fail_crypto(e, r->path, "generate a key")
+                                                             : 0;
 }
 
 /* ---- certificate and key in separate files ---- */
@@ -148,7 +148,7 @@ static bool is_rotated(const struct renewal *r) {
         char link[PATH_MAX];
 
         return r->row->dir == PKI_KUBELETS_DIR &&
-               snprintf(link, sizeof link, "%s%s", r->x.p->root, PKI_KUBELET_SERVER) < (int)sizeof link &&
+               snprintf(link, sizeof link, "%s%s", r->run.p->root, PKI_KUBELET_SERVER) < (int)sizeof link &&
                faccessat(AT_FDCWD, link, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
@@ -212,19 +212,19 @@ int renewal_load(struct renewal *r, const char *name, struct pki_error *e) {
         if (!(r->row = renewal_row(name)))
                 return pki_fail(e, -ENOENT, NULL, NULL, "\"%s\" is not the name of a renewable certificate",
                                 name);
-        if (r->x.p->witness && r->row->flags & PKI_CONTROL_PLANE)
+        if (r->run.p->witness && r->row->flags & PKI_CONTROL_PLANE)
                 return pki_fail(e, -EREMOTE, NULL, "renew it on a master",
                                 "this machine is a witness and has no certificate named %s", name);
-        if (!pki_row_needed(r->row, r->x.p))
+        if (!pki_row_needed(r->row, r->run.p))
                 return pki_fail(e, -EREMOTE, NULL, "renew it with the CA of the external etcd",
                                 "triarch does not manage %s, because etcd is external", name);
         pki_row_title(r->row, r->title);
-        if ((k = pki_item_init(&r->x, r->row, &r->want, e)) < 0)
+        if ((k = pki_item_init(&r->run, r->row, &r->want, e)) < 0)
                 return k;
         snprintf(r->path, sizeof r->path, "%s", r->want.path);
         if ((k = r->row->dir == PKI_KUBE_DIR ? renewal_load_conf(r, e) : load_pair(r, e)) < 0)
                 return k;
-        return pki_ca_load(&r->x, r->row->signer, &r->ca, e);
+        return pki_ca_load(&r->run, r->row->signer, &r->ca, e);
 }
 
 static int check_signer(const struct renewal *r, struct pki_error *e) {
@@ -239,12 +239,12 @@ int pki_update_sans(const struct pki_params *p, const char *name, const char *co
                     struct pki_error *e) {
         struct pki_params of_running = *p;
         CLEANUP(renewal_done)
-        struct renewal r = { .x = { .p = &of_running, .agent_gid = (gid_t)-1 }, .dropped = dropped };
+        struct renewal r = { .run = { .p = &of_running, .agent_gid = (gid_t)-1 }, .dropped = dropped };
         CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *has = NULL;
         struct pki_spec spec;
         int k;
 
-        of_running.runs = true;
+        of_running.in_use = true;
         if ((k = renewal_load(&r, name, e)) < 0 || (k = renewal_specify(&r, &spec, e)) < 0)
                 return k;
         has = sans_of(r.pair.crt);
@@ -261,11 +261,11 @@ int pki_update_sans(const struct pki_params *p, const char *name, const char *co
 
 bool pki_missing_san(const struct pki_params *p, const char *name, char *out, size_t size) {
         struct pki_params of_running = *p;
-        CLEANUP(renewal_done) struct renewal r = { .x = { .p = &of_running, .agent_gid = (gid_t)-1 } };
+        CLEANUP(renewal_done) struct renewal r = { .run = { .p = &of_running, .agent_gid = (gid_t)-1 } };
         CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *has = NULL;
         struct pki_error unused = { 0 };
 
-        of_running.runs = true;
+        of_running.in_use = true;
         if (renewal_load(&r, name, &unused) < 0)
                 return false;
         has = sans_of(r.pair.crt);
@@ -282,7 +282,8 @@ bool pki_missing_san(const struct pki_params *p, const char *name, char *out, si
 
 static int renew(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
                  struct pki_error *e) {
-        CLEANUP(renewal_done) struct renewal r = { .x = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };
+        CLEANUP(renewal_done)
+        struct renewal r = { .run = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };
         int k = renewal_load(&r, name, e);
 
         if (k < 0 || (k = check_signer(&r, e)) < 0)
@@ -297,7 +298,7 @@ int pki_renew_watched(const struct pki_params *p, const char *name, const struct
         struct pki_params of_running = *p;
         int r = -EAGAIN;
 
-        of_running.runs = true;
+        of_running.in_use = true;
         for (unsigned i = 0; i < TRIES && r == -EAGAIN; i++)
                 r = renew(&of_running, name, watch, e);
         return r;

@@ -12,7 +12,7 @@ int renewal_load_conf(struct renewal *r, struct pki_error *e) {
         int k;
 
         if ((k = renewal_read(r, e)) < 0 ||
-            (k = pki_credential_load(r->x.p, r->row, r->text, r->size, &r->conf, e)) < 0)
+            (k = pki_credential_load(r->run.p, r->row, r->text, r->size, &r->conf, e)) < 0)
                 return k;
         r->unfit = !pki_credential_is_usable(&r->conf);
         r->pair = r->conf.pair;
@@ -42,7 +42,7 @@ static int put_ca_file(struct renewal *r, const char *pem, struct pki_error *e) 
         struct stat st;
         int k;
 
-        renewal_follow(r->x.p, r->conf.ca_path);
+        renewal_follow(r->run.p, r->conf.ca_path);
         if (stat(r->conf.ca_path, &st) < 0)
                 return pki_fail_errno(e, -errno, r->conf.ca_path, "read");
         return (k = renewal_put(r->conf.ca_path, &st, pem, e)) < 0 ? k : touch_conf(r, e);
@@ -96,7 +96,7 @@ static int put_file(struct renewal *r, X509 *crt, struct pki_error *e) {
 /* Writes the next of the files that the kubelet rotates, and points the symlink at it. */
 static int put_rotated(const struct renewal *r, EVP_PKEY **key, X509 **crt, struct pki_error *e) {
         CLEANUP(pki_pair_done) struct pki_pair next = { 0 };
-        int k = pki_kubelet_next(r->x.p, &next, e);
+        int k = pki_kubelet_next(r->run.p, &next, e);
 
         if (k < 0)
                 return k;
@@ -105,7 +105,7 @@ static int put_rotated(const struct renewal *r, EVP_PKEY **key, X509 **crt, stru
         next.key = TAKE_PTR(*key);
         next.crt = TAKE_PTR(*crt);
         next.new_crt = true;
-        return (k = pki_kubelet_write(&r->x, &next, e)) < 0 ? k : PKI_RENEW_DONE;
+        return (k = pki_kubelet_write(&r->run, &next, e)) < 0 ? k : PKI_RENEW_DONE;
 }
 
 int renewal_put_conf(struct renewal *r, EVP_PKEY **key, X509 **crt, struct pki_error *e) {

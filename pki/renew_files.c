@@ -10,8 +10,8 @@ enum { DAY_S = 86400 };
 static int fail_missing(const struct renewal *r, struct pki_error *e) {
         char remedy[256], request[PATH_MAX];
 
-        if (pki_has_foreign_issuer(r->x.p, r->row, NULL) &&
-            pki_row_path(r->row, r->x.p, "csr", request) == 0 && access(request, F_OK) == 0)
+        if (pki_has_foreign_issuer(r->run.p, r->row, NULL) &&
+            pki_row_path(r->row, r->run.p, "csr", request) == 0 && access(request, F_OK) == 0)
                 snprintf(remedy, sizeof remedy, "have the external CA sign %.200s", request);
         else
                 snprintf(remedy, sizeof remedy, "run `triarch init phase %s %s` to create it",
@@ -25,7 +25,7 @@ int renewal_read(struct renewal *r, struct pki_error *e) {
         int k;
 
         secret_free(TAKE_PTR(r->text));
-        renewal_follow(r->x.p, r->path);
+        renewal_follow(r->run.p, r->path);
         k = file_read_stat(r->path, PKI_MAX_FILE, &r->text, &r->size, &r->st);
         if (k == -ENOENT)
                 return fail_missing(r, e);
@@ -37,10 +37,10 @@ static int write_backup(const struct renewal *r, struct pki_error *e) {
         char path[PATH_MAX];
         int k;
 
-        snprintf(path, sizeof path, "%s%s", r->x.p->root, PKI_BEFORE_DIR);
+        snprintf(path, sizeof path, "%s%s", r->run.p->root, PKI_BEFORE_DIR);
         if ((k = file_mkdir_p(path, 0700)) < 0)
                 return pki_fail_errno(e, k, path, "create the directory");
-        snprintf(path, sizeof path, "%s%s/%s%s", r->x.p->root, PKI_BEFORE_DIR, r->title, ending);
+        snprintf(path, sizeof path, "%s%s/%s%s", r->run.p->root, PKI_BEFORE_DIR, r->title, ending);
         k = file_write(path, 0600, (gid_t)-1, r->text, r->size, 0);
         return k < 0 ? pki_fail_errno(e, k, path, "write") : 0;
 }
@@ -49,7 +49,7 @@ static int write_backup(const struct renewal *r, struct pki_error *e) {
  * more than a copy of a certificate that is about to expire. */
 static bool can_skip_backup(const struct renewal *r, int error) {
         return (error == -ENOSPC || error == -EDQUOT || error == -EROFS) &&
-               (!r->pair.crt || pki_cert_expired(r->pair.crt, r->x.p->now + DAY_S));
+               (!r->pair.crt || pki_cert_expired(r->pair.crt, r->run.p->now + DAY_S));
 }
 
 void renewal_follow(const struct pki_params *p, char path[PATH_MAX]) {

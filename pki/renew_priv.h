@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 struct renewal {
-        struct pki_run x;
+        struct pki_run run;
         const struct pki_row *row;
         const struct pki_renew_watch *watch; /* may be NULL */
         char title[PKI_TITLE_SIZE];

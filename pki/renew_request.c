@@ -10,7 +10,7 @@
 static bool is_better(const struct renewal *r, X509 *crt) {
         return ASN1_TIME_compare(X509_get0_notAfter(crt), X509_get0_notAfter(r->pair.crt)) > 0 ||
                (pki_signed_by(crt, r->ca.pair.crt) && !pki_signed_by(r->pair.crt, r->ca.pair.crt) &&
-                !pki_cert_expired(crt, r->x.p->now));
+                !pki_cert_expired(crt, r->run.p->now));
 }
 
 /* Installs a kubeconfig's signed certificate from NAME.conf.crt if it is better than the current one. That
@@ -20,7 +20,7 @@ static int install_signed(struct renewal *r, struct pki_error *e) {
         CLEANUP(X509_freep) X509 *crt = NULL;
         char path[PATH_MAX];
 
-        if (r->row->dir != PKI_KUBE_DIR || pki_row_path(r->row, r->x.p, "conf.crt", path) < 0 ||
+        if (r->row->dir != PKI_KUBE_DIR || pki_row_path(r->row, r->run.p, "conf.crt", path) < 0 ||
             pki_load_cert(path, &crt, NULL) < 0 || EVP_PKEY_eq(X509_get0_pubkey(crt), r->pair.key) != 1 ||
             !is_better(r, crt))
                 return PKI_RENEW_KEPT;
@@ -61,7 +61,7 @@ int renewal_request(struct renewal *r, struct pki_error *e) {
                                 "the key file is missing or empty");
         if (k != PKI_RENEW_KEPT || (k = renewal_specify(r, &spec, e)) < 0)
                 return k;
-        if (request_path(r->row, r->x.p, path) < 0)
+        if (request_path(r->row, r->run.p, path) < 0)
                 return pki_fail(e, -ENAMETOOLONG, r->path, NULL, "the path is too long");
         if (stat(path, &st) == 0 && st.st_mtim.tv_sec > r->st.st_mtim.tv_sec &&
             pki_csr_covers(path, &spec, r->pair.key))

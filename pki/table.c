@@ -192,7 +192,7 @@ const char *pki_kubeconfig_name(size_t i) {
         return name_in(PKI_KUBE_DIR, i);
 }
 
-bool pki_certs_placeless(const char *name) {
+bool pki_certs_needs_no_address(const char *name) {
         const struct pki_row *row = pki_row_find(name);
 
         return row && row->dir == PKI_CERT_DIR && !(row->flags & PKI_OF_NODE) &&

@@ -32,7 +32,7 @@ static int load_trust(const struct pki_params *p, const char *accepted, struct t
         struct renewal *conf = &t->conf;
         int r;
 
-        *conf = (struct renewal){ .x = { .p = p }, .row = pki_row_find("kubelet"), .backed_up = true };
+        *conf = (struct renewal){ .run = { .p = p }, .row = pki_row_find("kubelet"), .backed_up = true };
         if ((r = authority_files(p, PKI_KIND_CLUSTER, &t->files, e)) < 0 ||
             (r = authority_read(t->files.public, &t->ca, e)) < 0)
                 return r;

@@ -32,13 +32,13 @@ static void check_path(const char *text) {
 static void check_ring(const json_t *o) {
         CLEANUP(secret_freep) char *rendered = NULL;
         struct key_state s = KEY_STATE_OFF;
-        CLEANUP(ring_done) struct ring ring = { 0 };
+        CLEANUP(keyring_done) struct keyring ring = { 0 };
 
-        if (ring_from_json(o, &ring) < 0)
+        if (keyring_from_json(o, &ring) < 0)
                 return;
         for (size_t i = 0; i < ring.n; i++)
                 (void)key_state_accept(&s, ring.v[i].id);
-        if (!(rendered = ring_render(&ring, &s)))
+        if (!(rendered = keyring_render(&ring, &s)))
                 abort();
 }
 
@@ -62,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(jread_decref) json_t *o = jread_parse(data, size);
         uint8_t public[PKI_X25519_SIZE];
         struct etcd_scan scan = { 0 };
-        struct ring ring = { 0 };
+        struct keyring ring = { 0 };
         struct census census;
 
         if (!text)
@@ -70,8 +70,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         check_path(text);
         check_ring(o);
         check_rotation(text);
-        if (ring_add_text(&ring, KEY_STATE_OFF.v[0], text) || keys_request_open(shared, text, public) == 0 ||
-            keys_answer_open(&pair, text, &ring) == 0)
+        if (keyring_add_text(&ring, KEY_STATE_OFF.v[0], text) ||
+            keys_request_open(shared, text, public) == 0 || keys_answer_open(&pair, text, &ring) == 0)
                 abort();
         census_init(&census, NULL);
         on_value(&census, "", data, size);

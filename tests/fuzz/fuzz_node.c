@@ -42,9 +42,9 @@ static void read_as_master(const json_t *node) {
         const struct node_desired d = { .spec = { .id = "1", .config = &c } };
         const struct workers_goal goal = { .applies = true, .options = WORKERS_DEFAULTS };
         CLEANUP(workers_record_done) struct workers_record r = { 0 };
-        struct node_view n;
+        struct node_info n;
 
-        node_view_read(node, &n);
+        node_info_read(node, &n);
         check_clean(n.name);
         check_clean(n.kubelet);
         check_clean(n.report.release);

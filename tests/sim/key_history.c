@@ -63,7 +63,7 @@ static void request(struct ks_world *w, struct ks_master *m, enum key_request wh
         int n;
 
         if (!key_goal(&now, what, &goal)) {
-                if (ring_generate(&w->providers[w->n_providers], &goal, &e) < 0)
+                if (keyring_generate(&w->providers[w->n_providers], &goal, &e) < 0)
                         abort();
                 m->ring |= 1U << w->n_providers++;
         }

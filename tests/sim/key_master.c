@@ -63,7 +63,7 @@ static void fetch(struct ks_world *w, struct ks_master *m, ks_set needed) {
         char request[KEYS_REQUEST_SIZE];
         uint8_t public[PKI_X25519_SIZE];
         struct vip_envelope_pair pair;
-        struct ring got = { 0 };
+        struct keyring got = { 0 };
         bool answered = false;
 
         for (const struct ks_master *o = w->masters; o < w->masters + KS_MASTERS; o++)

@@ -70,7 +70,7 @@ struct ks_world {
         FILE *story; /* may be NULL */
         bool calm;   /* faults have stopped */
         struct ks_master masters[KS_MASTERS];
-        struct ring providers[KS_PROVIDERS]; /* each has one key, except the first */
+        struct keyring providers[KS_PROVIDERS]; /* each has one key, except the first */
         unsigned n_providers;
         struct record record;
         struct key_state generations[KS_GENERATIONS]; /* by number */

@@ -161,7 +161,7 @@ static void wipe(struct rs_world *w, struct rs_master *m) {
 }
 
 static void give_files(const struct rs_world *w, struct rs_master *m, enum pki_kind kind,
-                       struct pki_view view) {
+                       struct pki_trust_set view) {
         const struct rs_version *v = &w->versions[rs_index(view.issuer)];
 
         m->files[kind] = (struct rs_files){ .key = rs_index(view.issuer),
@@ -238,8 +238,8 @@ static void match_configuration(struct rs_world *w, struct rs_master *m) {
         for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k))
                 while (!rotation_same(&from->v[k], &to->v[k]) &&
                        rs_install(w, m, k,
-                                  new ? rotation_view(&to->v[k])
-                                      : rotation_view_before(&from->v[k], &to->v[k])))
+                                  new ? rotation_trust(&to->v[k])
+                                      : rotation_trust_before(&from->v[k], &to->v[k])))
                         ;
         m->manifests = m->config;
 }
@@ -262,7 +262,7 @@ static void recover(struct rs_world *w, struct rs_master *m) {
 }
 
 static void rejoin_worker(struct rs_world *w, struct rs_worker *x, const struct rs_master *from) {
-        const struct pki_view *view = &from->files[PKI_KIND_CLUSTER].view;
+        const struct pki_trust_set *view = &from->files[PKI_KIND_CLUSTER].view;
 
         if (is_settled(from) && !record_desired(&w->record))
                 *x = (struct rs_worker){ .on = true,
@@ -392,7 +392,7 @@ static void create(struct rs_world *w) {
                 wipe(w, &w->masters[i]);
                 w->masters[i].role = i < 3 ? RS_LISTED : RS_ABSENT;
                 for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k))
-                        give_files(w, &w->masters[i], k, (struct pki_view){ .issuer = rs_id(k) });
+                        give_files(w, &w->masters[i], k, (struct pki_trust_set){ .issuer = rs_id(k) });
         }
         for (unsigned i = 0; i < RS_WORKERS; i++)
                 w->workers[i] = (struct rs_worker){ .on = true, .trust = RS_BIT(PKI_KIND_CLUSTER) };

@@ -36,22 +36,22 @@ static void write_leaf(const struct rs_world *w, struct rs_leaf *leaf, struct pk
                                           leaf->exposed | RS_BIT(key), false };
 }
 
-bool rs_install(struct rs_world *w, struct rs_master *m, enum pki_kind kind, struct pki_view view) {
+bool rs_install(struct rs_world *w, struct rs_master *m, enum pki_kind kind, struct pki_trust_set view) {
         struct rs_files *f = &m->files[kind];
         const bool leaf_due = kind != PKI_KIND_SERVICE_ACCOUNT &&
                               (f->leaf.half || f->leaf.signer != rs_key(w, view.issuer));
-        const bool due = f->key != rs_index(view.issuer) || !rotation_view_same(&f->view, &view) || leaf_due;
+        const bool due = f->key != rs_index(view.issuer) || !rotation_trust_same(&f->view, &view) || leaf_due;
 
         if (!due && !f->marked)
                 return false;
         if (!due) {
                 f->marked = false;
-        } else if (!f->marked || !rotation_view_same(&f->marker, &view)) {
+        } else if (!f->marked || !rotation_trust_same(&f->marker, &view)) {
                 f->marked = true;
                 f->marker = view;
         } else if (f->key != rs_index(view.issuer)) {
                 f->key = rs_index(view.issuer);
-        } else if (!rotation_view_same(&f->view, &view)) {
+        } else if (!rotation_trust_same(&f->view, &view)) {
                 f->view = view;
         } else {
                 write_leaf(w, &f->leaf, view.issuer);
@@ -68,8 +68,8 @@ static bool put(struct rs_world *w, struct rs_master *m) {
         for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k))
                 if (!rotation_same(&from->v[k], &to->v[k]) &&
                     rs_install(w, m, k,
-                               d->back ? rotation_view_before(&from->v[k], &to->v[k])
-                                       : rotation_view(&to->v[k])))
+                               d->back ? rotation_trust_before(&from->v[k], &to->v[k])
+                                       : rotation_trust(&to->v[k])))
                         return true;
         return false;
 }
@@ -82,9 +82,9 @@ static bool etcd_differs(const struct rotations *a, const struct rotations *b) {
 
 static bool api_differs(const struct rotations *a, const struct rotations *b) {
         for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k)) {
-                const struct pki_view x = rotation_view(&a->v[k]), y = rotation_view(&b->v[k]);
+                const struct pki_trust_set x = rotation_trust(&a->v[k]), y = rotation_trust(&b->v[k]);
 
-                if (!rotation_view_same(&x, &y))
+                if (!rotation_trust_same(&x, &y))
                         return true;
         }
         return false;
@@ -96,12 +96,12 @@ static bool match_manifests(struct rs_world *w, struct rs_master *m) {
 
         for (enum pki_kind k = 0; k < PKI_KINDS; k = rs_next_kind(k)) {
                 const struct rs_files *f = &m->files[k];
-                const struct pki_view views[] = { rotation_view_before(&from->v[k], &to->v[k]),
-                                                  rotation_view(&to->v[k]) };
+                const struct pki_trust_set views[] = { rotation_trust_before(&from->v[k], &to->v[k]),
+                                                       rotation_trust(&to->v[k]) };
 
                 if (!rotation_same(&from->v[k], &to->v[k]) &&
                     (api_differs(from, to) || etcd_differs(from, to)) &&
-                    rotation_view_same(f->marked ? &f->marker : &f->view, &views[!new]) &&
+                    rotation_trust_same(f->marked ? &f->marker : &f->view, &views[!new]) &&
                     rs_install(w, m, k, views[new]))
                         return true;
         }
@@ -162,7 +162,8 @@ static rs_set needed(const struct rotations *from, const struct rotations *to) {
 static void fetch(struct rs_world *w, struct rs_master *m, rs_set wanted) {
         static const uint8_t public[PKI_X25519_SIZE] = { 9 };
         char certificate[] = "certificate", secret[] = "private key";
-        const struct ring ring = { .signers = { { .public = certificate, .key = secret } }, .n_signers = 1 };
+        const struct keyring ring = { .signers = { { .public = certificate, .key = secret } },
+                                      .n_signers = 1 };
         CLEANUP(freep) char *answer = NULL;
         bool answered = false;
 
@@ -313,7 +314,7 @@ void rs_step(struct rs_world *w, struct rs_master *m) {
 /* ---- a worker ---- */
 
 static void apply(struct rs_world *w, struct rs_worker *x, const struct rs_master *signer) {
-        const struct pki_view view = rotation_view(&x->job);
+        const struct pki_trust_set view = rotation_trust(&x->job);
 
         if (x->signer != rs_key(w, view.issuer)) {
                 if (rs_is_up(signer) && signer->api.runs && signer->api.csr_signer == rs_key(w, view.issuer))
@@ -331,7 +332,7 @@ static void apply(struct rs_world *w, struct rs_worker *x, const struct rs_maste
 
 void rs_step_worker(struct rs_world *w, struct rs_worker *x, const struct rs_master *signer) {
         const struct rotation *now = &rs_state(w, w->record.current_gen)->v[PKI_KIND_CLUSTER];
-        const struct pki_view view = rotation_view(now);
+        const struct pki_trust_set view = rotation_trust(now);
 
         if (!x->on || x->abandoned)
                 return;

@@ -77,12 +77,12 @@ struct rs_leaf {
         bool half;      /* the key file is newer than the certificate */
 };
 
-struct rs_files {             /* of one kind */
-        unsigned key;         /* the version in the key file */
-        struct pki_view view; /* of the CA file */
+struct rs_files {                  /* of one kind */
+        unsigned key;              /* the version in the key file */
+        struct pki_trust_set view; /* of the CA file */
         struct rs_leaf leaf;
         bool marked;
-        struct pki_view marker;
+        struct pki_trust_set marker;
 };
 
 struct rs_kubelet { /* what it has loaded */
@@ -172,7 +172,7 @@ static inline unsigned rs_key(const struct rs_world *w, struct pki_id id) {
         return w->versions[rs_index(id)].key;
 }
 /* Returns the keys that a view accepts. */
-static inline rs_set rs_trust(const struct rs_world *w, const struct pki_view *v) {
+static inline rs_set rs_trust(const struct rs_world *w, const struct pki_trust_set *v) {
         return RS_BIT(rs_key(w, v->issuer)) | (v->both ? RS_BIT(rs_key(w, v->other)) : 0);
 }
 static inline bool rs_is_up(const struct rs_master *m) {
@@ -183,7 +183,7 @@ static inline bool rs_is_up(const struct rs_master *m) {
 void rs_tell(const struct rs_world *w, const char *fmt, ...) PRINTF_LIKE(2, 3);
 json_t *rs_listed(const struct rs_world *w);
 /* Makes the next write that brings the files of a kind to a view. Returns false if none is left. */
-bool rs_install(struct rs_world *w, struct rs_master *m, enum pki_kind kind, struct pki_view view);
+bool rs_install(struct rs_world *w, struct rs_master *m, enum pki_kind kind, struct pki_trust_set view);
 /* Perform the machine's next action. */
 void rs_step(struct rs_world *w, struct rs_master *m);
 void rs_step_worker(struct rs_world *w, struct rs_worker *x, const struct rs_master *signer);

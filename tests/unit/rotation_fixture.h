@@ -32,12 +32,12 @@ static inline void versions_make(const struct pki_params *p, enum pki_kind kind,
         assert_int_equal(pki_authority_store(p, &ret->new, &e), 0);
 }
 
-#define VIEW_ACCEPT(v)   (&(struct pki_view){ (v).old.id, (v).new.id, true })
-#define VIEW_ISSUE(v)    (&(struct pki_view){ (v).new.id, (v).old.id, true })
-#define VIEW_FINISHED(v) (&(struct pki_view){ (v).new.id, (v).old.id, false })
-#define VIEW_CANCELED(v) (&(struct pki_view){ (v).old.id, (v).new.id, false })
+#define VIEW_ACCEPT(v)   (&(struct pki_trust_set){ (v).old.id, (v).new.id, true })
+#define VIEW_ISSUE(v)    (&(struct pki_trust_set){ (v).new.id, (v).old.id, true })
+#define VIEW_FINISHED(v) (&(struct pki_trust_set){ (v).new.id, (v).old.id, false })
+#define VIEW_CANCELED(v) (&(struct pki_trust_set){ (v).old.id, (v).new.id, false })
 
-static inline int install(const struct pki_params *p, enum pki_kind kind, const struct pki_view *view) {
+static inline int install(const struct pki_params *p, enum pki_kind kind, const struct pki_trust_set *view) {
         struct pki_error e;
         int r = pki_install(p, kind, view, &e);
 

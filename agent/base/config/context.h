@@ -8,7 +8,7 @@
 struct bundle_source;
 struct file_set;
 struct manifest_set;
-struct ring;
+struct keyring;
 
 /* What the phase install is about to provide, so that preflight does not require it. */
 enum { PHASE_GETS_KUBELET = 1, PHASE_GETS_RUNTIME = 2, PHASE_GETS_CNI = 4, PHASE_GETS_IMAGES = 8 };
@@ -16,7 +16,7 @@ enum { PHASE_GETS_KUBELET = 1, PHASE_GETS_RUNTIME = 2, PHASE_GETS_CNI = 4, PHASE
 struct phase_ctx {
         const struct config *config;
         const struct file_set *files;         /* the shared files until init has stored them; may be NULL */
-        const struct ring *ring;              /* the same for a new encryption key */
+        const struct keyring *keyring;        /* the same for a new encryption key */
         const struct manifest_set *manifests; /* the same for config->manifests */
         const struct bundle_source *bundle;   /* of init --bundle or --download; may be NULL */
         unsigned gets;                        /* a mask of PHASE_GETS_* */
@@ -26,7 +26,7 @@ struct phase_ctx {
         bool join;                   /* no super-admin.conf; etcd.yaml is for an existing cluster */
         bool worker;                 /* with join: no control plane components */
         bool skip_token;             /* show-join-command creates no token */
-        bool placeless;              /* phase_placeless(): the node IP need not be known */
+        bool needs_no_address;       /* phase_needs_no_address(): the node IP need not be known */
         bool one_phase;              /* one phase, possibly for another machine (certificates) */
         bool guess;                  /* not for this machine: ignore its addresses (config validate) */
         /* `kubeadm upgrade` has run on this machine since init. Existing files are kept, and missing files

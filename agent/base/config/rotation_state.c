@@ -26,12 +26,12 @@ bool rotation_same(const struct rotation *a, const struct rotation *b) {
                a->epoch == b->epoch;
 }
 
-struct pki_view rotation_view(const struct rotation *r) {
+struct pki_trust_set rotation_trust(const struct rotation *r) {
         const bool new_issues = stages[r->stage].new_issues;
 
-        return (struct pki_view){ .issuer = new_issues ? r->new : r->old,
-                                  .other = new_issues ? r->old : r->new,
-                                  .both = stages[r->stage].both };
+        return (struct pki_trust_set){ .issuer = new_issues ? r->new : r->old,
+                                       .other = new_issues ? r->old : r->new,
+                                       .both = stages[r->stage].both };
 }
 
 /* Parses ":ID", and advances *at. */

@@ -37,10 +37,10 @@ struct rotation {
 };
 bool rotation_same(const struct rotation *a, const struct rotation *b);
 /* Returns what a master's files contain in this state, which must not be ROTATION_NONE. */
-struct pki_view rotation_view(const struct rotation *r);
+struct pki_trust_set rotation_trust(const struct rotation *r);
 /* Returns true if two keys are accepted. */
 static inline bool rotation_is_open(const struct rotation *r) {
-        return rotation_view(r).both;
+        return rotation_trust(r).both;
 }
 
 enum { ROTATION_TEXT = 64 };

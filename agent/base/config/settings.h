@@ -314,7 +314,7 @@ struct config_flags {
         bool worker;  /* ignore the InitConfiguration's taints and kubeletExtraArgs, which are for masters */
         bool witness; /* join --witness */
         bool judge;   /* reject conflicting settings, as `cluster` does; not for a running cluster */
-        bool runs;    /* the configuration of a running cluster: accept it as it is */
+        bool in_use;  /* the configuration of a running cluster: accept it as it is */
         bool any_address; /* accept a cluster without VIP or controlPlaneEndpoint; a flag may set them */
         bool join_alone;  /* accept a JoinConfiguration as the only document, and only validate it */
 };

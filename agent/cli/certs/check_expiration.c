@@ -37,7 +37,7 @@ static int load(const struct check *k, struct config **ret, struct error *e) {
 }
 
 static int read_files(struct check *k, const struct config *c, struct error *e) {
-        struct phase_ctx ctx = { .root = k->common.root, .config = c, .placeless = true };
+        struct phase_ctx ctx = { .root = k->common.root, .config = c, .needs_no_address = true };
         struct pki_params p;
         int r = render_pki_params(&ctx, &p, e);
 
@@ -116,7 +116,7 @@ int certs_check_expiration(int argc, char **argv) {
 
         if (!k)
                 return error_memory(&e), error_print(&e);
-        k->flags = (struct config_flags){ .cluster = true, .runs = true, .any_address = true };
+        k->flags = (struct config_flags){ .cluster = true, .in_use = true, .any_address = true };
         const struct binding table[] = {
                 { "config", &k->config_file },
                 { "cert-dir", &k->flags.cert_dir },

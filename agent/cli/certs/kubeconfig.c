@@ -30,7 +30,7 @@ static int parse_ttl(const char *text, unsigned *ret_s, struct error *e) {
 }
 
 static int load(const char *root, const char *config_file, struct config **ret, struct error *e) {
-        const struct config_flags flags = { .runs = true, .any_address = true };
+        const struct config_flags flags = { .in_use = true, .any_address = true };
         char file[PATH_MAX];
         int r;
 

@@ -71,7 +71,7 @@ static int print_all(const json_t *list, const struct renewal_order *order) {
 }
 
 static int run(struct renewal_order *order, const char *config_file, bool json, struct error *e) {
-        const struct config_flags flags = { .runs = true, .any_address = true };
+        const struct config_flags flags = { .in_use = true, .any_address = true };
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(closep) int lock = -1;
         struct error unused;
@@ -101,7 +101,7 @@ static int run(struct renewal_order *order, const char *config_file, bool json, 
         if (!is_offline_root(order->root))
                 config_resolve(c, &unused); /* if the network is not up yet, the existing SANs suffice */
         order->config = c;
-        if (order->due && !is_offline_root(order->root) && !renewal_kubelet_runs() &&
+        if (order->due && !is_offline_root(order->root) && !renewal_kubelet_is_active() &&
             rotation_match_manifests(e) < 0)
                 clean_line(stderr, "triarch: warning: %s%s%s", e->file, *e->file ? ": " : "", e->message);
         if ((r = renewal_run(order, &list, e)) < 0)

@@ -131,7 +131,7 @@ static int gather(const struct session *s, struct report *r, struct error *e) {
 
 /* Returns the key that is accepted besides the issuing one, or NULL. During a rollout, this master's files
  * may be one stage ahead of the current generation. */
-static const char *also_accepted(const struct pki_view *v, const struct row *x) {
+static const char *also_accepted(const struct pki_trust_set *v, const struct row *x) {
         if (!v->both)
                 return NULL;
         return strcmp(v->other.v, x->issuer.v) == 0 ? v->issuer.v : v->other.v;
@@ -142,7 +142,7 @@ static json_t *report_to_json(const struct report *r) {
         char text[TIME_TEXT_SIZE];
 
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
-                const struct pki_view v = rotation_view(&r->now.v[k]);
+                const struct pki_trust_set v = rotation_trust(&r->now.v[k]);
                 const struct row *x = &r->rows[k];
 
                 if (*x->issuer.v)
@@ -165,7 +165,7 @@ static void print_table(const struct report *r) {
 
         TABLE_CELLS(&t, "KEY", "STAGE", "ISSUES", "ALSO ACCEPTED", "EXPIRES");
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
-                const struct pki_view v = rotation_view(&r->now.v[k]);
+                const struct pki_trust_set v = rotation_trust(&r->now.v[k]);
                 const struct row *x = &r->rows[k];
                 const char *other = also_accepted(&v, x);
 

@@ -56,9 +56,9 @@ int image_progresses_read(struct kube *k, const struct image_list *list, struct 
                 return error_memory(e);
         for (size_t i = 0; i < json_array_size(nodes); i++) {
                 struct image_progress *p = &ret->v[ret->n];
-                struct node_view n;
+                struct node_info n;
 
-                node_view_read(json_array_get(nodes, i), &n);
+                node_info_read(json_array_get(nodes, i), &n);
                 if (n.role == NODE_WITNESS)
                         continue;
                 *p = (struct image_progress){ .offline = !n.ready,

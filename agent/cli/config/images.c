@@ -71,8 +71,8 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
                 return r;
         flags.cluster = true;
         flags.any_address = true; /* the images do not depend on the VIP, so none is required */
-        flags.runs = file == in->default_config;
-        if (!flags.runs && !flags.kubernetes_version &&
+        flags.in_use = file == in->default_config;
+        if (!flags.in_use && !flags.kubernetes_version &&
             !is_offline_root(in->common.root)) /* the version that init will use */
                 flags.kubelet_version = preflight_kubelet_fallback(kubelet);
         if ((r = config_load(file, &flags, &c, e)) < 0)

@@ -7,7 +7,7 @@ static void print_table(const struct node_list *l, FILE *f) {
         struct table t = { .columns = 7 };
 
         TABLE_CELLS(&t, "NAME", "ROLE", "STATUS", "KUBELET", "TRIARCH", "GENERATION", "STATE");
-        for (const struct node_view *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
+        for (const struct node_info *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
                 const struct node_row row = node_row_of(l, n);
 
                 TABLE_CELLS(&t, n->name, row.role);
@@ -22,11 +22,11 @@ static void print_table(const struct node_list *l, FILE *f) {
         table_flush(&t, f);
 }
 
-void node_list_warn_clones(const struct node_views *nodes, FILE *f) {
+void node_list_warn_clones(const struct node_cache *nodes, FILE *f) {
         bool found = false;
 
-        for (const struct node_view *n = nodes->v; n < nodes->v + nodes->n; n++) {
-                const struct node_view *first = nodes->v;
+        for (const struct node_info *n = nodes->v; n < nodes->v + nodes->n; n++) {
+                const struct node_info *first = nodes->v;
 
                 while (strcmp(first->machine_id, n->machine_id) != 0)
                         first++;
@@ -46,7 +46,7 @@ void node_list_text(const struct node_list *l, FILE *f) {
         bool manual = false;
 
         print_table(l, f);
-        for (const struct node_view *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
+        for (const struct node_info *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
                 const struct node_row row = node_row_of(l, n);
 
                 manual |= n->role == NODE_WORKER && !n->syncs;
@@ -74,7 +74,7 @@ void node_list_text(const struct node_list *l, FILE *f) {
 json_t *node_list_json(const struct node_list *l) {
         json_t *nodes = json_array();
 
-        for (const struct node_view *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
+        for (const struct node_info *n = l->nodes.v; n < l->nodes.v + l->nodes.n; n++) {
                 const struct node_row row = node_row_of(l, n);
 
                 json_array_append_new(nodes,

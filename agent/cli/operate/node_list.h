@@ -6,7 +6,7 @@
 
 void node_list_text(const struct node_list *l, FILE *f);
 /* Warns about nodes that have the same machine ID. */
-void node_list_warn_clones(const struct node_views *nodes, FILE *f);
+void node_list_warn_clones(const struct node_cache *nodes, FILE *f);
 json_t *node_list_json(const struct node_list *l);
 
 #endif

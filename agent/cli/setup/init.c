@@ -163,8 +163,8 @@ static int load(const struct init *in, struct init_input *input, struct error *e
         size_t size = 0;
         int r;
 
-        flags.any_address = input->ctx.placeless;
-        flags.runs = in->config_file == in->own_file;
+        flags.any_address = input->ctx.needs_no_address;
+        flags.in_use = in->config_file == in->own_file;
         if (in->config_file && (r = config_read_file(in->config_file, &text, &size, e)) < 0)
                 return r;
         if ((r = init_input_parse(input, text ? text : "", size, name, &flags, e)) < 0)
@@ -190,8 +190,8 @@ static void print_next_steps(const struct config *c) {
 
 /* The phase install also prepares a machine that has no configuration yet, such as one for `triarch recover`.
  */
-static bool is_placeless(const struct init *in, const struct phase *p, const char *sub) {
-        return p && (phase_placeless(p, sub) ||
+static bool needs_no_address(const struct init *in, const struct phase *p, const char *sub) {
+        return p && (phase_needs_no_address(p, sub) ||
                      (p->run == phase_install && !root_has(in->common.root, TRIARCH_CONFIG_FILE)));
 }
 
@@ -257,17 +257,17 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
 
         *ctx = (struct phase_ctx){ .root = in->common.root,
                                    .bundle = bundle_source_given(&in->bundle) ? &in->bundle : NULL,
-                                   .placeless = is_placeless(in, p, sub),
+                                   .needs_no_address = needs_no_address(in, p, sub),
                                    .one_phase = p != NULL,
                                    .skip_token = in->skip_token,
                                    .verbose = in->common.verbose };
-        if (p && !ctx->placeless && (r = use_own_config(in, e)) < 0)
+        if (p && !ctx->needs_no_address && (r = use_own_config(in, e)) < 0)
                 return r;
         if ((r = load(in, &input, e)) < 0)
                 return r;
         wait_us = ctx->config->timeouts.control_plane_us;
         ctx->gets = ctx->bundle ? bundle_install_needs(ctx) | PHASE_GETS_IMAGES : 0;
-        if (!ctx->placeless && (r = prepare(&input, e)) < 0)
+        if (!ctx->needs_no_address && (r = prepare(&input, e)) < 0)
                 return r;
         if ((r = retired_refuse(ctx->root, e)) < 0)
                 return r;

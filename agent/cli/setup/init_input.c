@@ -19,7 +19,7 @@ void init_input_done(struct init_input *in) {
         config_free(TAKE_PTR(in->stored));
         file_set_done(&in->files);
         manifest_set_done(&in->manifests);
-        ring_done(&in->ring);
+        keyring_done(&in->ring);
 }
 
 /* ---- parsing ---- */
@@ -164,7 +164,7 @@ int init_input_import(struct init_input *in, struct error *e) {
         config_warnings(c, in->warn, in->userdata);
         in->ctx.files = &in->files;
         in->ctx.manifests = &in->manifests;
-        in->ctx.ring = &in->ring;
+        in->ctx.keyring = &in->ring;
         if ((r = phase_check_skips(c, e)) < 0 || (r = file_set_import(in->ctx.root, c, &in->files, e)) < 0 ||
             (r = manifest_set_import(c, &in->manifests, e)) < 0)
                 return r;

@@ -11,7 +11,8 @@
 
 struct init_input {
         /* Set by the caller */
-        struct phase_ctx ctx; /* root, bundle, placeless, one_phase and guess; the steps add the rest */
+        struct phase_ctx
+                ctx; /* root, bundle, needs_no_address, one_phase and guess; the steps add the rest */
         void (*warn)(void *userdata, const char *text);
         void *userdata;
 
@@ -20,7 +21,7 @@ struct init_input {
         struct config *stored; /* this machine's configuration file, or NULL */
         struct file_set files;
         struct manifest_set manifests;
-        struct ring ring;
+        struct keyring ring;
 };
 
 /* The steps, in their order. Each returns 0, or a negative errno with *e. */

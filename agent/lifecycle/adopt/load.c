@@ -163,7 +163,7 @@ static struct config_flags flags_of(const struct adopt *a) {
         const struct adopt_node *n = &a->node;
         struct config_flags f = a->in->flags;
 
-        f.cluster = f.runs = true;
+        f.cluster = f.in_use = true;
         if (!f.node_name && *n->name)
                 f.node_name = n->name;
         if (!f.advertise_address && *n->advertise_address)

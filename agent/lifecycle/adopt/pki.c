@@ -90,7 +90,7 @@ int adopt_check_pki(struct adopt *a, struct error *e) {
         if ((r = render_pki_params(&a->ctx, &p, e)) < 0)
                 return r;
         p.super_admin = false;
-        p.dry_run = p.runs = true;
+        p.dry_run = p.in_use = true;
         if (pki_certs_ensure(&p, "all", on_file, a, &pe) < 0)
                 preflight_add(&a->found, PREFLIGHT_ERROR, "PKI", "%.200s: %.400s", pe.file, pe.reason);
         for (size_t i = 0; i < ARRAY_SIZE(confs); i++)

@@ -8,7 +8,7 @@
 #include "pki/leaf.h"
 
 struct pki_params leaves_params(const char *root, const struct config *c) {
-        const struct phase_ctx ctx = { .root = root, .config = c, .placeless = true };
+        const struct phase_ctx ctx = { .root = root, .config = c, .needs_no_address = true };
         struct pki_params p = { 0 };
 
         (void)render_pki_params(&ctx, &p, NULL); /* fails only for a missing placement */

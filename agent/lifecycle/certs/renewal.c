@@ -45,7 +45,7 @@ static unsigned limit_ms(const struct run *r, unsigned most_s, unsigned part) {
         return 1000 * (r->due.life_s && r->due.life_s / part < most_s ? r->due.life_s / part : most_s);
 }
 
-bool renewal_kubelet_runs(void) {
+bool renewal_kubelet_is_active(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         char state[32] = "";
 
@@ -59,7 +59,7 @@ static bool restart_kubelet(void) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if (!renewal_kubelet_runs())
+        if (!renewal_kubelet_is_active())
                 return true;
         if (unit_bus_open(&b, NULL) < 0)
                 return false;
@@ -193,17 +193,17 @@ static void report_postponed(struct run *r, const struct pki_leaf *leaf, const s
 }
 
 /* Replaces the certificate's "renewed" entry with a failure. */
-static void report_rejected(struct run *r, const struct serving_cert *x) {
+static void report_rejected(struct run *r, const struct serving_cert *cert) {
         char text[PATH_MAX + SERVING_TEXT + 200];
 
         for (size_t i = json_array_size(r->list); i-- > 0;)
-                if (!strcmp(json_text(json_array_get(r->list, i), "name"), x->leaf.name))
+                if (!strcmp(json_text(json_array_get(r->list, i), "name"), cert->leaf.name))
                         json_array_remove(r->list, i);
         snprintf(text, sizeof text,
                  "%s: the server did not load the new certificate: %s. Check that server's log. `triarch "
                  "maintenance status` shows what happens next",
-                 x->leaf.path, x->refusal);
-        add(r, &x->leaf, "failed", text);
+                 cert->leaf.path, cert->refusal);
+        add(r, &cert->leaf, "failed", text);
 }
 
 /* ---- renewing each certificate ---- */
@@ -236,32 +236,32 @@ static void renew(struct run *r, size_t i, struct pki_leaf *leaf) {
 }
 
 /* Returns true, and reports it, if the renewal of a due certificate is postponed. */
-static bool is_held(struct run *r, const struct serving_cert *x) {
+static bool is_held(struct run *r, const struct serving_cert *cert) {
         struct peer_status_due due;
 
-        if (r->p.now >= due_last_weeks(&x->leaf, &r->due))
+        if (r->p.now >= due_last_weeks(&cert->leaf, &r->due))
                 return false;
         if (!r->asked)
                 peer_status_ask(limit_ms(r, PEER_STATUS_S, PEER_STATUS_PART));
         r->asked = true;
-        due = peer_status_due(r->o->config, &x->verification, &x->leaf, &r->due);
+        due = peer_status_due(r->o->config, &cert->verification, &cert->leaf, &r->due);
         if (r->p.now < due.at)
-                report_postponed(r, &x->leaf, &due);
+                report_postponed(r, &cert->leaf, &due);
         return r->p.now < due.at;
 }
 
 static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
         bool due = r->p.now >= due_at(leaf, &r->due);
-        const struct serving_cert *x;
+        const struct serving_cert *cert;
         struct served_port port;
 
         if (leaf->missing)
                 return r->o->name || !leaf->optional;
         if (!is_offline_root(r->o->root) && served_port_of(r->o->config, leaf->name, &port))
                 serving_add(&r->serving, leaf, &port);
-        x = serving_find(&r->serving, leaf->name);
-        r->peers_wait |= x && verify_holds_others(&x->verification, leaf);
-        if (serving_is_pending(x) && r->o->due &&
+        cert = serving_find(&r->serving, leaf->name);
+        r->peers_wait |= cert && verify_holds_others(&cert->verification, leaf);
+        if (serving_is_pending(cert) && r->o->due &&
             !due) { /* an earlier run renewed it; this run verifies it */
                 add(r, leaf, "renewed", NULL);
                 return false;
@@ -270,7 +270,7 @@ static bool is_leaf_wanted(struct run *r, const struct pki_leaf *leaf) {
                 return true;
         if (!due)
                 report_missing_san(r, leaf);
-        return due && !(x && is_held(r, x));
+        return due && !(cert && is_held(r, cert));
 }
 
 /* Examines one certificate. Returns true if it must be renewed. */
@@ -416,7 +416,7 @@ int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e) {
                 return k;
         if (o->due && !is_offline_root(o->root))
                 reach_own_ports(o->config);
-        r.due.only_to_start = o->due && !is_offline_root(o->root) && !renewal_kubelet_runs();
+        r.due.only_to_start = o->due && !is_offline_root(o->root) && !renewal_kubelet_is_active();
         r.kubelet_old = !is_offline_root(o->root) && kubelet_is_noted();
         r.serving =
                 (struct serving){ .p = &r.p, .due = &r.due, .limit_ms = limit_ms(&r, RELOAD_S, RELOAD_PART) };

@@ -37,6 +37,6 @@ struct renewal_order {
 int renewal_run(const struct renewal_order *o, json_t **ret, struct error *e);
 
 /* Returns false if the kubelet is stopped, or if its start is waiting for this program. */
-bool renewal_kubelet_runs(void);
+bool renewal_kubelet_is_active(void);
 
 #endif

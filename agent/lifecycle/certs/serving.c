@@ -9,33 +9,33 @@
 
 enum { PAUSE_MS = 500 };
 
-static void ask(struct serving_cert *x) {
-        served_fetch(&x->port, 1, SERVED_TIMEOUT_MS, &x->served);
+static void ask(struct serving_cert *cert) {
+        served_fetch(&cert->port, 1, SERVED_TIMEOUT_MS, &cert->served);
 }
 
-static void read_again(const struct serving *s, struct serving_cert *x) {
+static void read_again(const struct serving *s, struct serving_cert *cert) {
         struct pki_leaf leaf;
 
-        if (pki_leaf_named(s->p, x->leaf.name, &leaf) > 0)
-                x->leaf = leaf;
+        if (pki_leaf_named(s->p, cert->leaf.name, &leaf) > 0)
+                cert->leaf = leaf;
 }
 
-static bool is_served(const struct serving_cert *x) {
-        return served_is(&x->served, x->leaf.hash);
+static bool is_served(const struct serving_cert *cert) {
+        return served_is(&cert->served, cert->leaf.hash);
 }
 
 void serving_add(struct serving *s, const struct pki_leaf *leaf, const struct served_port *port) {
-        struct serving_cert *x = &s->v[s->n];
+        struct serving_cert *cert = &s->v[s->n];
 
         if (s->n == SERVING_MAX)
                 return;
         s->n++;
-        *x = (struct serving_cert){ .leaf = *leaf,
-                                    .port = *port,
-                                    .verification = verify_file_load(s->p->root, leaf->name) };
-        x->awaited = verify_state(&x->verification, leaf) == VERIFY_OPEN;
-        if (x->awaited)
-                ask(x);
+        *cert = (struct serving_cert){ .leaf = *leaf,
+                                       .port = *port,
+                                       .verification = verify_file_load(s->p->root, leaf->name) };
+        cert->awaited = verify_state(&cert->verification, leaf) == VERIFY_OPEN;
+        if (cert->awaited)
+                ask(cert);
 }
 
 struct serving_cert *serving_find(struct serving *s, const char *name) {
@@ -45,27 +45,27 @@ struct serving_cert *serving_find(struct serving *s, const char *name) {
         return NULL;
 }
 
-bool serving_is_pending(const struct serving_cert *x) {
-        return x && x->awaited && !is_served(x);
+bool serving_is_pending(const struct serving_cert *cert) {
+        return cert && cert->awaited && !is_served(cert);
 }
 
 /* ---- starting a verification ---- */
 
 struct beginning {
         const struct serving *t;
-        struct serving_cert *x;
+        struct serving_cert *cert;
 };
 
 /* Stores the verification record. In the last two weeks a failure to store it is ignored, because the
  * certificate matters more. */
 static int on_signed(void *userdata, const unsigned char hash[32], struct pki_error *e) {
         const struct beginning *b = userdata;
-        struct serving_cert *x = b->x;
+        struct serving_cert *cert = b->cert;
         int r = 0;
 
-        if (verify_begin(&x->verification, &x->leaf, b->t->due, &x->served, hash))
-                r = verify_file_store(b->t->p->root, x->leaf.name, &x->verification);
-        return r < 0 && b->t->p->now < x->verification.last_weeks_s
+        if (verify_begin(&cert->verification, &cert->leaf, b->t->due, &cert->served, hash))
+                r = verify_file_store(b->t->p->root, cert->leaf.name, &cert->verification);
+        return r < 0 && b->t->p->now < cert->verification.last_weeks_s
                        ? pki_fail_errno(e, r, UPKEEP_DIR, "write")
                        : 0;
 }
@@ -74,17 +74,17 @@ int serving_renew(struct serving *s, const char *name, struct pki_error *e) {
         struct beginning b = { s, serving_find(s, name) };
         int r;
 
-        if (!b.x)
+        if (!b.cert)
                 return pki_renew(s->p, name, e);
         /* An unverified certificate must not become the rollback target. */
-        if (serving_is_pending(b.x) && pki_renew_undo(s->p, &b.x->leaf, NULL) == 0) {
-                b.x->verification.refusals += b.x->verification.refusals == 0;
-                read_again(s, b.x);
+        if (serving_is_pending(b.cert) && pki_renew_undo(s->p, &b.cert->leaf, NULL) == 0) {
+                b.cert->verification.refusals += b.cert->verification.refusals == 0;
+                read_again(s, b.cert);
         }
-        ask(b.x);
+        ask(b.cert);
         r = pki_renew_watched(s->p, name, &(struct pki_renew_watch){ on_signed, &b }, e);
-        read_again(s, b.x);
-        b.x->awaited = verify_state(&b.x->verification, &b.x->leaf) == VERIFY_OPEN;
+        read_again(s, b.cert);
+        b.cert->awaited = verify_state(&b.cert->verification, &b.cert->leaf) == VERIFY_OPEN;
         return r;
 }
 
@@ -93,10 +93,10 @@ int serving_renew(struct serving *s, const char *name, struct pki_error *e) {
 static bool probe_pending(struct serving *s) {
         bool open = false;
 
-        for (struct serving_cert *x = s->v; x < s->v + s->n; x++) {
-                if (serving_is_pending(x))
-                        ask(x);
-                open = open || serving_is_pending(x);
+        for (struct serving_cert *cert = s->v; cert < s->v + s->n; cert++) {
+                if (serving_is_pending(cert))
+                        ask(cert);
+                open = open || serving_is_pending(cert);
         }
         return open;
 }
@@ -111,71 +111,71 @@ bool serving_wait(struct serving *s, unsigned limit_ms) {
 }
 
 bool serving_is_starting(const struct serving *s) {
-        for (const struct serving_cert *x = s->v; x < s->v + s->n; x++)
-                if (serving_is_pending(x) && x->served.state != SERVED_CERT &&
-                    (x->verification.stays || s->due->only_to_start))
+        for (const struct serving_cert *cert = s->v; cert < s->v + s->n; cert++)
+                if (serving_is_pending(cert) && cert->served.state != SERVED_CERT &&
+                    (cert->verification.stays || s->due->only_to_start))
                         return true;
         return false;
 }
 
-static void explain(struct serving_cert *x) {
+static void explain(struct serving_cert *cert) {
         char ends[TIME_TEXT_SIZE];
 
-        assert(!served_is(&x->served, x->verification.new));
-        if (x->served.state == SERVED_CERT)
-                snprintf(x->verification.why, VERIFY_WHY,
-                         "port %u still serves a certificate that expires on %.10s", x->port.port,
-                         time_text((struct timespec){ .tv_sec = x->served.ends }, ends));
+        assert(!served_is(&cert->served, cert->verification.new));
+        if (cert->served.state == SERVED_CERT)
+                snprintf(cert->verification.why, VERIFY_WHY,
+                         "port %u still serves a certificate that expires on %.10s", cert->port.port,
+                         time_text((struct timespec){ .tv_sec = cert->served.ends }, ends));
         else
-                snprintf(x->verification.why, VERIFY_WHY, "port %u %s", x->port.port,
-                         x->served.state == SERVED_CLOSED
+                snprintf(cert->verification.why, VERIFY_WHY, "port %u %s", cert->port.port,
+                         cert->served.state == SERVED_CLOSED
                                  ? "has been closed since the renewal"
                                  : "has not completed a TLS handshake since the renewal");
 }
 
-static void set_refusal(struct serving_cert *x, const char *done, const char *detail) {
-        snprintf(x->refusal, sizeof x->refusal, "%s. %s%.200s", x->verification.why, done, detail);
+static void set_refusal(struct serving_cert *cert, const char *done, const char *detail) {
+        snprintf(cert->refusal, sizeof cert->refusal, "%s. %s%.200s", cert->verification.why, done, detail);
 }
 
 /* Returns true if the old certificate was restored. A disk that is too full for the record may still have
  * room for the rollback. */
-static bool conclude(const struct serving *s, struct serving_cert *x) {
-        enum verify_verdict verdict = verify_judge(&x->verification, &x->served, s->p->now);
+static bool conclude(const struct serving *s, struct serving_cert *cert) {
+        enum verify_verdict verdict = verify_judge(&cert->verification, &cert->served, s->p->now);
         struct pki_error e = { 0 };
 
         if (verdict == VERIFY_PASSED) {
-                verify_file_remove(s->p->root, x->leaf.name);
+                verify_file_remove(s->p->root, cert->leaf.name);
                 return false;
         }
-        explain(x);
-        (void)verify_file_store(s->p->root, x->leaf.name, &x->verification);
+        explain(cert);
+        (void)verify_file_store(s->p->root, cert->leaf.name, &cert->verification);
         if (verdict == VERIFY_UNCHANGED) {
-                set_refusal(x, "The new certificate is kept, because the previous one expires soon", "");
+                set_refusal(cert, "The new certificate is kept, because the previous one expires soon", "");
                 return false;
         }
-        if (pki_renew_undo(s->p, &x->leaf, &e) < 0) {
-                set_refusal(x, "Failed to restore the previous certificate: ", e.reason);
+        if (pki_renew_undo(s->p, &cert->leaf, &e) < 0) {
+                set_refusal(cert, "Failed to restore the previous certificate: ", e.reason);
                 return false;
         }
-        read_again(s, x);
+        read_again(s, cert);
         return true;
 }
 
 void serving_evaluate(struct serving *s) {
-        for (struct serving_cert *x = s->v; x < s->v + s->n; x++) {
+        for (struct serving_cert *cert = s->v; cert < s->v + s->n; cert++) {
                 enum verify_state state;
 
-                if (x->awaited) /* the file may have been written externally in the meantime */
-                        read_again(s, x);
-                state = verify_state(&x->verification, &x->leaf);
+                if (cert->awaited) /* the file may have been written externally in the meantime */
+                        read_again(s, cert);
+                state = verify_state(&cert->verification, &cert->leaf);
                 if (state == VERIFY_NONE)
-                        verify_file_remove(s->p->root, x->leaf.name);
-                x->awaited = state == VERIFY_OPEN && conclude(s, x);
+                        verify_file_remove(s->p->root, cert->leaf.name);
+                cert->awaited = state == VERIFY_OPEN && conclude(s, cert);
         }
         serving_wait(s, s->limit_ms);
-        for (struct serving_cert *x = s->v; x < s->v + s->n; x++)
-                if (x->awaited)
-                        set_refusal(x, "The previous certificate was restored",
-                                    is_served(x) ? " and is being served"
-                                                 : ", but is not being served either");
+        for (struct serving_cert *cert = s->v; cert < s->v + s->n; cert++)
+                if (cert->awaited)
+                        set_refusal(cert, "The previous certificate was restored",
+                                    is_served(cert) ? " and is being served"
+                                                    : ", but is not being served either");
 }

@@ -28,7 +28,7 @@ void serving_add(struct serving *s, const struct pki_leaf *leaf, const struct se
 struct serving_cert *serving_find(struct serving *s, const char *name);
 /* Returns true if the certificate is being verified and its port did not serve it at the last probe.
  * Returns false for NULL. */
-bool serving_is_pending(const struct serving_cert *x);
+bool serving_is_pending(const struct serving_cert *cert);
 
 /* Calls pki_renew(), and starts a verification if the certificate was added. */
 int serving_renew(struct serving *s, const char *name, struct pki_error *e);

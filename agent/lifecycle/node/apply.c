@@ -33,18 +33,19 @@ void sync_discard_undo(const struct sync *s) {
 }
 
 static int replace_programs(const char *version, struct error *e) {
-        for (const struct program *x = programs; x < programs + ARRAY_SIZE(programs); x++)
-                if (bundle_owns("", x->component) && link(x->path, x->previous) < 0 && errno != ENOENT)
-                        return error_errno(e, -errno, x->previous, "failed to create");
+        for (const struct program *program = programs; program < programs + ARRAY_SIZE(programs); program++)
+                if (bundle_owns("", program->component) && link(program->path, program->previous) < 0 &&
+                    errno != ENOENT)
+                        return error_errno(e, -errno, program->previous, "failed to create");
         return bundle_switch("", version, e);
 }
 
 /* The removal syncs the directory, and is needed because rename() does nothing if both are the same file. */
 static int restore_programs(struct error *e) {
-        for (const struct program *x = programs; x < programs + ARRAY_SIZE(programs); x++) {
-                if (rename(x->previous, x->path) < 0 && errno != ENOENT)
-                        return error_errno(e, -errno, x->path, "failed to restore");
-                (void)file_remove(x->previous);
+        for (const struct program *program = programs; program < programs + ARRAY_SIZE(programs); program++) {
+                if (rename(program->previous, program->path) < 0 && errno != ENOENT)
+                        return error_errno(e, -errno, program->path, "failed to restore");
+                (void)file_remove(program->previous);
         }
         return 0;
 }

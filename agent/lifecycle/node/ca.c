@@ -50,7 +50,7 @@ static void find_files(const struct sync *s, struct files *f) {
                                     .cert_dir = f->cert_dir,
                                     .kube_dir = KUBE_DIR,
                                     .now = time(NULL),
-                                    .runs = true };
+                                    .in_use = true };
 }
 
 static bool needs_request(const struct files *f, enum pki_worker_leaf leaf, const struct node_ca *ca) {

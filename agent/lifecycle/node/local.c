@@ -162,7 +162,7 @@ int sync_read_node(struct sync *s, struct error *e) {
 
         if (r < 0)
                 return r;
-        node_view_read(node, &s->node);
+        node_info_read(node, &s->node);
         json_decref(s->node_object);
         s->node_object = TAKE_PTR(node);
         return 0;
@@ -214,7 +214,7 @@ int sync_report(struct sync *s, enum sync_state state, const char *why, struct e
                 return 0;
         if ((r = kube_patch(s->kube, &(struct kube_ref){ "v1", "Node", NULL, s->name }, KUBE_PATCH_MERGE,
                             patch, &node, e)) == 0)
-                node_view_read(node, &s->node);
+                node_info_read(node, &s->node);
         return r;
 }
 

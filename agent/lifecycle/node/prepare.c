@@ -156,14 +156,14 @@ static int download(struct sync *s, const struct sync_plan *p, const struct conf
 /* The masters publish only the paths of these files, because one of them is a secret. */
 static int check_registry_files(const struct sync *s, const struct config *c, struct error *e) {
         for (size_t i = 0; i < c->registries.n; i++) {
-                const struct registry *x = &c->registries.items[i];
-                const char *const files[] = { x->ca_file, x->password_file };
+                const struct registry *registry = &c->registries.items[i];
+                const char *const files[] = { registry->ca_file, registry->password_file };
 
                 for (size_t k = 0; k < ARRAY_SIZE(files); k++)
                         if (files[k] && !root_has(s->root, files[k]))
                                 return error_file(e, -ENOENT, files[k],
                                                   "registry %s needs this file. Copy it to the worker",
-                                                  x->host);
+                                                  registry->host);
         }
         return 0;
 }

@@ -111,7 +111,7 @@ static void read_report(const char *text, struct node_report *ret) {
         ret->packaging = (enum package_manager)find_word(packagings, PACKAGINGS, json_text(o, "packaging"));
 }
 
-static void read_signal(const char *text, struct node_view *ret) {
+static void read_signal(const char *text, struct node_info *ret) {
         const char *slash = text ? strchr(text, '/') : NULL;
         uint64_t attempt;
 
@@ -129,10 +129,10 @@ static enum node_role role_of(const json_t *node) {
                        : NODE_WORKER;
 }
 
-void node_view_read(const json_t *node, struct node_view *ret) {
+void node_info_read(const json_t *node, struct node_info *ret) {
         const char *report = kube_string(node, "metadata", "annotations", NODE_REPORT, NULL);
 
-        *ret = (struct node_view){
+        *ret = (struct node_info){
                 .role = role_of(node),
                 .ready = !strcmp(json_text(kube_condition(node, "Ready"), "status"), "True"),
                 .cordoned = json_flag(json_object_get(node, "spec"), "unschedulable"),

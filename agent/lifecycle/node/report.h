@@ -58,7 +58,7 @@ json_t *node_signal_patch(const char *spec, int64_t attempt);
 
 enum node_role { NODE_WORKER, NODE_MASTER, NODE_WITNESS };
 /* What triarch needs from a Node object. */
-struct node_view {
+struct node_info {
         char name[NODE_NAME_SIZE], address[NODE_IP], kubelet[KUBELET_VERSION], runtime[64];
         char machine_id[33];
         enum node_role role; /* from labels that a kubelet may not set */
@@ -68,6 +68,6 @@ struct node_view {
         char signal_spec[NODE_SPEC_ID]; /* "": no signal */
         int64_t signal_attempt;
 };
-void node_view_read(const json_t *node, struct node_view *ret);
+void node_info_read(const json_t *node, struct node_info *ret);
 
 #endif

@@ -88,7 +88,7 @@ static int pick_settings(const struct ydocs *from, bool assumed, char **ret) {
  * other field can reach a worker's phases. `version` may be NULL. */
 static int set_settings(struct node_spec *s, const char *text, bool assumed, const char *version,
                         struct error *e) {
-        const struct config_flags flags = { .node_name = "worker", .cni = "none", .runs = true };
+        const struct config_flags flags = { .node_name = "worker", .cni = "none", .in_use = true };
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         struct ynode *cluster;
         int r = ydocs_parse(text, strlen(text), NAME, &docs, e);

@@ -13,7 +13,7 @@ struct sync {
         int lock;
         char name[NODE_NAME_SIZE];
         struct kube *kube;
-        struct node_view node;
+        struct node_info node;
         json_t *node_object;   /* as sync_read_node() has read it */
         struct config *joined; /* from the join journal; NULL if kubeadm joined this worker */
         struct sync_journal journal;

@@ -155,12 +155,12 @@ static int check_node(const struct readdress *x, struct error *e) {
         const struct vrrp_ip ip = mapping_ip(&x->journal.mapping, &x->journal.address);
         CLEANUP(jread_decref) json_t *node = NULL;
         struct vrrp_ip reported;
-        struct node_view view;
+        struct node_info view;
         int r = get(NULL, &(struct kube_ref){ "v1", "Node", NULL, x->journal.node }, &node, e);
 
         if (r < 0)
                 return r;
-        node_view_read(node, &view);
+        node_info_read(node, &view);
         /* A kubelet may have a node IP other than the one that triarch knows. */
         if (vrrp_ip_parse(view.address, &reported) < 0 ||
             (!vrrp_ip_equal(&reported, &ip) &&

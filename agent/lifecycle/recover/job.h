@@ -34,7 +34,7 @@ struct recover {
         struct snapshot_remarks warnings; /* about data that was not used, and why */
         struct recover_journal journal;
         struct key_state keys; /* the state of encryption after the recovery; not set when resuming */
-        struct ring ring;      /* its keys */
+        struct keyring ring;   /* its keys */
         bool keys_change;      /* this master's files have another state */
 };
 void recover_done(struct recover *x);

@@ -12,7 +12,7 @@
 void recover_done(struct recover *x) {
         config_free(x->config);
         source_free(x->source);
-        ring_done(&x->ring);
+        keyring_done(&x->ring);
 }
 
 /* ---- selecting the source ---- */
@@ -218,7 +218,7 @@ static int check_keys(const struct recover *x, const struct static_pod *api, str
         int r;
 
         if (!key_state_is_off(&x->keys)) {
-                have = ring_render(&x->ring, &x->keys);
+                have = keyring_render(&x->ring, &x->keys);
                 had = NULL; /* a key's ID is its hash, so the same name means the same key */
         } else if (flag && snapshot_files_on_host(api, flag, path)) {
                 if ((r = recover_check_readable(x, path, e)) < 0)

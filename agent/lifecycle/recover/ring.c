@@ -43,15 +43,16 @@ static int find_keys(struct recover *x, struct error *e) {
         const struct key_id *missing;
         char path[PATH_MAX];
 
-        ring_load(x->root, x->config->cert_dir, &x->keys, &x->ring);
-        while ((missing = ring_missing(&x->ring, &x->keys))) {
-                const struct source_file *f = ring_key_path(x->source->verdict.about.cert_dir, *missing, path)
-                                                      ? source_file(x->source, path)
-                                                      : NULL;
+        keyring_load(x->root, x->config->cert_dir, &x->keys, &x->ring);
+        while ((missing = keyring_missing(&x->ring, &x->keys))) {
+                const struct source_file *f =
+                        keyring_key_path(x->source->verdict.about.cert_dir, *missing, path)
+                                ? source_file(x->source, path)
+                                : NULL;
 
-                if (f && ring_add_text(&x->ring, *missing, f->text))
+                if (f && keyring_add_text(&x->ring, *missing, f->text))
                         continue;
-                (void)ring_key_path(x->config->cert_dir, *missing, path);
+                (void)keyring_key_path(x->config->cert_dir, *missing, path);
                 return error_set(e, EXIT_PREFLIGHT,
                                  "the Secrets need the encryption key %s, which this machine does not have. "
                                  "Copy %s from another master's disk or from a snapshot",
@@ -91,8 +92,8 @@ int recover_ring_store(struct recover *x, struct error *e) {
         char file[PATH_MAX], path[PATH_MAX];
         int r;
 
-        if ((r = ring_store(x->root, dir, &x->ring, e)) < 0 ||
-            (r = ring_install(x->root, dir, &x->keys, e)) < 0)
+        if ((r = keyring_store(x->root, dir, &x->ring, e)) < 0 ||
+            (r = keyring_install(x->root, dir, &x->keys, e)) < 0)
                 return r;
         if ((r = root_path(file, x->root, STATE_FILE)) == 0)
                 r = x->keys_change && key_state_path(&x->keys, dir, path) ? file_write_text(file, 0600, path)

@@ -19,7 +19,7 @@
 
 enum { MAX_DEPTH = 8, MAX_FILES = 8192, VOLUME_FILES = 256, VOLUME_BYTES = 8 << 20 };
 
-struct find {
+struct file_search {
         const char *root;
         snapshot_warn_fn warn;
         struct snapshot_files *to;
@@ -125,27 +125,29 @@ static int keep(struct snapshot_files *f, const char *path) {
 
 /* Adds a file. Returns 1 if it is in the list, 0 if it is not a regular file or is omitted, or a negative
  * errno. */
-static int add_file(struct find *x, const char *path) {
+static int add_file(struct file_search *search, const char *path) {
         char real[PATH_MAX];
         struct stat st;
         int r;
 
-        if (has(x->to, path))
+        if (has(search->to, path))
                 return 1;
-        if (x->in_volume && is_log(path))
+        if (search->in_volume && is_log(path))
                 return 0;
-        if (root_path(real, x->root, path) < 0 || stat(real, &st) < 0 || !S_ISREG(st.st_mode))
+        if (root_path(real, search->root, path) < 0 || stat(real, &st) < 0 || !S_ISREG(st.st_mode))
                 return 0;
-        if (st.st_size > SNAPSHOT_FILE_MAX || x->to->n == MAX_FILES || !snapshot_name_valid(path + 1)) {
-                x->warn(path, st.st_size > SNAPSHOT_FILE_MAX ? "is omitted because it is larger than 1 MiB"
-                              : x->to->n == MAX_FILES
-                                      ? "is omitted because the snapshot has too many files"
-                                      : "is omitted because its name is not allowed in a snapshot");
+        if (st.st_size > SNAPSHOT_FILE_MAX || search->to->n == MAX_FILES || !snapshot_name_valid(path + 1)) {
+                search->warn(path, st.st_size > SNAPSHOT_FILE_MAX
+                                           ? "is omitted because it is larger than 1 MiB"
+                                   : search->to->n == MAX_FILES
+                                           ? "is omitted because the snapshot has too many files"
+                                           : "is omitted because its name is not allowed in a snapshot");
                 return 0;
         }
-        if (x->in_volume && (++x->files > VOLUME_FILES || (x->bytes += (size_t)st.st_size) > VOLUME_BYTES))
+        if (search->in_volume &&
+            (++search->files > VOLUME_FILES || (search->bytes += (size_t)st.st_size) > VOLUME_BYTES))
                 return -E2BIG;
-        r = keep(x->to, path);
+        r = keep(search->to, path);
         return r < 0 ? r : 1;
 }
 
@@ -161,31 +163,31 @@ static int not_dots(const struct dirent *d) {
         return strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0;
 }
 
-static int add_tree(struct find *x, const char *path, unsigned depth);
+static int add_tree(struct file_search *search, const char *path, unsigned depth);
 
-static int add_entry(struct find *x, const char *dir, const char *name, unsigned depth) {
+static int add_entry(struct file_search *search, const char *dir, const char *name, unsigned depth) {
         char path[PATH_MAX], real[PATH_MAX];
         struct stat st;
 
         if (root_path_below(path, "", dir, name) < 0 || is_excluded(path, name) ||
-            root_path(real, x->root, path) < 0 || lstat(real, &st) < 0)
+            root_path(real, search->root, path) < 0 || lstat(real, &st) < 0)
                 return 0;
-        return S_ISDIR(st.st_mode) ? add_tree(x, path, depth + 1) : add_file(x, path);
+        return S_ISDIR(st.st_mode) ? add_tree(search, path, depth + 1) : add_file(search, path);
 }
 
 /* Adds a directory tree. Follows a symbolic link to a directory only at the top, because
  * /etc/kubernetes/pki may be such a link. */
-static int add_tree(struct find *x, const char *path, unsigned depth) {
+static int add_tree(struct file_search *search, const char *path, unsigned depth) {
         struct dirent **list;
         char real[PATH_MAX];
         int n, r = 0;
 
-        if (depth > MAX_DEPTH || root_path(real, x->root, path) < 0 ||
+        if (depth > MAX_DEPTH || root_path(real, search->root, path) < 0 ||
             (n = scandir(real, &list, not_dots, alphasort)) < 0)
                 return depth <= MAX_DEPTH && errno == ENOMEM ? -ENOMEM : 0;
         for (int i = 0; i < n; i++) {
                 if (r >= 0)
-                        r = add_entry(x, path, list[i]->d_name, depth);
+                        r = add_entry(search, path, list[i]->d_name, depth);
                 free(list[i]);
         }
         free(list);
@@ -204,17 +206,18 @@ static int missing_keys(const char *path, struct error *e) {
                           "restored without them. Restore the file from another master");
 }
 
-static int add_named(struct find *x, const struct named_file *f, struct error *e) {
+static int add_named(struct file_search *search, const struct named_file *f, struct error *e) {
         int r;
 
         if (!f->host || f->volume)
                 return 0;
-        if ((r = add_file(x, f->host)) > 0 && named_file_is_encryption(f))
-                snprintf(x->to->encryption, sizeof x->to->encryption, "%s", f->host);
+        if ((r = add_file(search, f->host)) > 0 && named_file_is_encryption(f))
+                snprintf(search->to->encryption, sizeof search->to->encryption, "%s", f->host);
         if (r == 0 && named_file_is_encryption(f))
                 return missing_keys(f->host, e);
         if (r == 0 && f->state != NAMED_PRESENT && !f->optional)
-                x->warn(f->host, "is required, but is missing on this master and therefore in the snapshot");
+                search->warn(f->host,
+                             "is required, but is missing on this master and therefore in the snapshot");
         return r;
 }
 
@@ -230,45 +233,46 @@ static int check_not_restarting(const char *root, const char *name, struct error
 
 /* Adds the files that the control plane refers to. An unreadable manifest is an error, because it may
  * refer to the encryption keys. */
-static int add_control_plane(struct find *x, const struct config *c, struct error *e) {
-        CLEANUP(named_files_done) struct named_files list = { .root = x->root, .config = c };
+static int add_control_plane(struct file_search *search, const struct config *c, struct error *e) {
+        CLEANUP(named_files_done) struct named_files list = { .root = search->root, .config = c };
         const char *name;
         int r = 0;
 
         for (size_t i = 0; r >= 0 && (name = tmpl_pod(i)); i++) {
                 CLEANUP(static_pod_done) struct static_pod pod = { 0 };
 
-                if ((r = check_not_restarting(x->root, name, e)) < 0)
+                if ((r = check_not_restarting(search->root, name, e)) < 0)
                         break;
-                if ((r = static_pod_load(x->root, name, &pod, e)) == 0)
+                if ((r = static_pod_load(search->root, name, &pod, e)) == 0)
                         named_files_add_pod(&list, name, &pod);
                 else if (r == -ENOENT)
-                        r = check_not_restarting(x->root, name, e); /* it may have been hidden just now */
+                        r = check_not_restarting(search->root, name,
+                                                 e); /* it may have been hidden just now */
         }
         named_files_add_host(&list);
         for (size_t i = 0; i < list.n && r >= 0; i++)
-                r = add_named(x, &list.v[i], e);
+                r = add_named(search, &list.v[i], e);
         return r >= 0 && list.failed ? -ENOMEM : r;
 }
 
 /* The key ring is in the certificates directory, and so already in the list. */
-static int add_key_ring(struct find *x, const struct config *c, struct error *e) {
+static int add_key_ring(struct file_search *search, const struct config *c, struct error *e) {
         char path[PATH_MAX];
         struct key_state keys;
         int r;
 
-        if (!encryption_running(x->root, c, &keys) || key_state_is_off(&keys) ||
+        if (!encryption_running(search->root, c, &keys) || key_state_is_off(&keys) ||
             !key_state_path(&keys, c->cert_dir, path))
                 return 0;
-        snprintf(x->to->encryption, sizeof x->to->encryption, "%s", path);
-        r = add_file(x, path);
+        snprintf(search->to->encryption, sizeof search->to->encryption, "%s", path);
+        r = add_file(search, path);
         for (size_t i = 0; i < keys.n && r > 0; i++)
-                if (!key_id_is_identity(keys.v[i]) && ring_key_path(c->cert_dir, keys.v[i], path))
-                        r = add_file(x, path);
+                if (!key_id_is_identity(keys.v[i]) && keyring_key_path(c->cert_dir, keys.v[i], path))
+                        r = add_file(search, path);
         return r == 0 ? missing_keys(path, e) : r;
 }
 
-static int add_configured(struct find *x, const struct config *c) {
+static int add_configured(struct file_search *search, const struct config *c) {
         const struct external_etcd *etcd = &c->etcd_external;
         const struct http_check *check = &c->health.api_server;
         const char *const files[] = { etcd->ca_file,  etcd->cert_file,  etcd->key_file,
@@ -277,13 +281,13 @@ static int add_configured(struct find *x, const struct config *c) {
         int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(files) && r >= 0; i++)
-                r = files[i] ? add_file(x, files[i]) : 0;
+                r = files[i] ? add_file(search, files[i]) : 0;
         for (size_t i = 0; i < c->vips.n && r >= 0; i++)
-                r = c->vips.items[i].key_file ? add_file(x, c->vips.items[i].key_file) : 0;
+                r = c->vips.items[i].key_file ? add_file(search, c->vips.items[i].key_file) : 0;
         if (plugins)
-                x->warn(plugins,
-                        "is not in the snapshot. Install the kubelet's credential providers on a new "
-                        "machine before a recovery");
+                search->warn(plugins,
+                             "is not in the snapshot. Install the kubelet's credential providers on a new "
+                             "machine before a recovery");
         return r;
 }
 
@@ -300,23 +304,26 @@ static bool has_any_in(const struct snapshot_files *f, const char *path) {
 
 /* Adds the files of a volume. A large volume is omitted entirely, because a part of it would look complete
  * after a recovery. */
-static int add_volume_files(struct find *x, const char *path) {
-        const size_t before = x->to->n;
-        struct find volume = { .root = x->root, .warn = x->warn, .to = x->to, .in_volume = true };
+static int add_volume_files(struct file_search *search, const char *path) {
+        const size_t before = search->to->n;
+        struct file_search volume = {
+                .root = search->root, .warn = search->warn, .to = search->to, .in_volume = true
+        };
         int r = add_file(&volume, path);
 
         if (r == 0)
                 r = add_tree(&volume, path, 0);
         if (r != -E2BIG)
                 return r;
-        while (x->to->n > before)
-                free(x->to->v[--x->to->n]);
-        x->warn(path, "is a volume with more than 256 files or 8 MiB. The snapshot contains only those of "
-                      "its files that flags refer to; back up the others separately");
+        while (search->to->n > before)
+                free(search->to->v[--search->to->n]);
+        search->warn(path,
+                     "is a volume with more than 256 files or 8 MiB. The snapshot contains only those of "
+                     "its files that flags refer to; back up the others separately");
         return 0;
 }
 
-static int add_volume(struct find *x, const struct pod_volume *v, bool of_etcd) {
+static int add_volume(struct file_search *search, const struct pod_volume *v, bool of_etcd) {
         enum volume_content content;
         char path[PATH_MAX];
         int r = 0;
@@ -324,30 +331,32 @@ static int add_volume(struct find *x, const struct pod_volume *v, bool of_etcd) 
         if (!*v->host_path || !reference_resolve("/", v->host_path, path))
                 return 0;
         if ((content = classify_volume(v, path, of_etcd)) == VOLUME_CONFIGURATION)
-                r = add_volume_files(x, path);
+                r = add_volume_files(search, path);
         if (content == VOLUME_DATA)
-                x->warn(path, "is a writable volume of a static pod. The snapshot contains only those of its "
-                              "files that flags refer to; back up the others separately");
+                search->warn(path,
+                             "is a writable volume of a static pod. The snapshot contains only those of its "
+                             "files that flags refer to; back up the others separately");
         else if (r >= 0 && content != VOLUME_SYSTEM && *v->type && !strstr(v->type, "OrCreate") &&
-                 !has_any_in(x->to, path))
-                x->warn(path, "is not in the snapshot, and a static pod does not start without it. Create it "
-                              "on a new machine before a recovery");
+                 !has_any_in(search->to, path))
+                search->warn(path,
+                             "is not in the snapshot, and a static pod does not start without it. Create it "
+                             "on a new machine before a recovery");
         return r;
 }
 
 /* Adds the volumes of all static pods. Like the kubelet, reads every manifest that is not a hidden file. */
-static int add_volumes(struct find *x) {
+static int add_volumes(struct file_search *search) {
         char pattern[PATH_MAX];
         glob_t g = { 0 };
         int r = 0;
 
-        if (root_path(pattern, x->root, KUBE_MANIFESTS_DIR "/*") == 0 &&
+        if (root_path(pattern, search->root, KUBE_MANIFESTS_DIR "/*") == 0 &&
             glob(pattern, 0, NULL, &g) == GLOB_NOSPACE)
                 r = -ENOMEM;
         for (size_t i = 0; i < g.gl_pathc && r >= 0; i++) {
                 CLEANUP(static_pod_done) struct static_pod pod = { 0 };
                 CLEANUP(secret_freep) char *text = NULL;
-                const char *manifest = g.gl_pathv[i] + strlen(x->root);
+                const char *manifest = g.gl_pathv[i] + strlen(search->root);
                 struct pod_volume v;
                 size_t size;
 
@@ -355,10 +364,10 @@ static int add_volumes(struct find *x) {
                         continue;
                 if (static_pod_parse(text, size, "", &pod, NULL) == 0)
                         for (size_t k = 0; r >= 0 && static_pod_volume(&pod, k, &v); k++)
-                                r = add_volume(x, &v, !strcmp(manifest, KUBE_ETCD_MANIFEST));
+                                r = add_volume(search, &v, !strcmp(manifest, KUBE_ETCD_MANIFEST));
                 else if (strstr(text, "hostPath"))
-                        x->warn(manifest,
-                                "cannot be parsed, so the files in its volumes are not in the snapshot");
+                        search->warn(manifest,
+                                     "cannot be parsed, so the files in its volumes are not in the snapshot");
         }
         globfree(&g);
         return r;
@@ -376,7 +385,7 @@ static const char *const singles[] = {
 int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_fn warn,
                         struct snapshot_files *ret, struct error *e) {
         const char *trees[] = { TRIARCH_CONFIG_DIR, KUBE_DIR, c->cert_dir, c->patches_dir };
-        struct find x = { .root = root, .warn = warn, .to = ret };
+        struct file_search search = { .root = root, .warn = warn, .to = ret };
         char path[PATH_MAX];
         int r = 0;
 
@@ -391,13 +400,13 @@ int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_
                 snprintf(path, sizeof path, "%s", trees[i] ? trees[i] : "");
                 for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)
                         path[n - 1] = '\0';
-                r = *path ? add_tree(&x, path, 0) : 0;
+                r = *path ? add_tree(&search, path, 0) : 0;
         }
         for (size_t i = 0; i < ARRAY_SIZE(singles) && r >= 0; i++)
-                r = add_file(&x, singles[i]);
-        if (r >= 0 && (r = add_control_plane(&x, c, e)) >= 0 && (r = add_key_ring(&x, c, e)) >= 0 &&
-            (r = add_configured(&x, c)) >= 0)
-                r = add_volumes(&x);
+                r = add_file(&search, singles[i]);
+        if (r >= 0 && (r = add_control_plane(&search, c, e)) >= 0 && (r = add_key_ring(&search, c, e)) >= 0 &&
+            (r = add_configured(&search, c)) >= 0)
+                r = add_volumes(&search);
         if (r == -ENOMEM)
                 return error_memory(e);
         return r < 0 ? r : 0;

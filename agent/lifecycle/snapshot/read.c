@@ -163,215 +163,223 @@ struct reader {
         bool about, ended; /* the metadata was read; the checksums were read */
 };
 
-static void reader_done(struct reader *x) {
-        if (x->a)
-                x->lib.archive_read_free(x->a);
-        archive_lib_unload(&x->lib);
-        snapshot_sums_free(x->sums);
-        free(x->kept);
-        source_done(&x->source);
+static void reader_done(struct reader *reader) {
+        if (reader->a)
+                reader->lib.archive_read_free(reader->a);
+        archive_lib_unload(&reader->lib);
+        snapshot_sums_free(reader->sums);
+        free(reader->kept);
+        source_done(&reader->source);
 }
 
-static int PRINTF_LIKE(3, 4) bad(const struct reader *x, struct error *e, const char *fmt, ...) {
+static int PRINTF_LIKE(3, 4) bad(const struct reader *reader, struct error *e, const char *fmt, ...) {
         char text[768];
         va_list ap;
 
-        if (x->source.failed < 0)
-                return source_error(&x->source, e);
+        if (reader->source.failed < 0)
+                return source_error(&reader->source, e);
         va_start(ap, fmt);
         vsnprintf(text, sizeof text, fmt, ap);
         va_end(ap);
-        return error_file(e, -EBADMSG, x->source.name, "%s%s", text, x->about ? ". Use another copy" : "");
+        return error_file(e, -EBADMSG, reader->source.name, "%s%s", text,
+                          reader->about ? ". Use another copy" : "");
 }
 
-static int not_a_snapshot(const struct reader *x, struct error *e) {
-        return bad(x, e,
+static int not_a_snapshot(const struct reader *reader, struct error *e) {
+        return bad(reader, e,
                    "not a triarch snapshot. `triarch recover --check --from` also reads a file from `etcdctl "
                    "snapshot save` or a copy of member/snap/db, but not inside a tar or zip archive");
 }
 
-static int read_failed(const struct reader *x, struct error *e) {
-        const char *why = x->lib.archive_error_string(x->a);
+static int read_failed(const struct reader *reader, struct error *e) {
+        const char *why = reader->lib.archive_error_string(reader->a);
 
-        if (x->lib.archive_errno(x->a) == ENOMEM)
+        if (reader->lib.archive_errno(reader->a) == ENOMEM)
                 return error_memory(e);
-        if (!x->about)
-                return not_a_snapshot(x, e);
-        return bad(x, e, "the snapshot is truncated or damaged%s%s%s", why ? " (" : "", why ? why : "",
+        if (!reader->about)
+                return not_a_snapshot(reader, e);
+        return bad(reader, e, "the snapshot is truncated or damaged%s%s%s", why ? " (" : "", why ? why : "",
                    why ? ")" : "");
 }
 
 static la_ssize_t on_read(struct archive *a, void *userdata, const void **ret) {
-        struct reader *x = userdata;
+        struct reader *reader = userdata;
 
         (void)a;
-        return source_next(&x->source, ret);
+        return source_next(&reader->source, ret);
 }
 
-static int begin(struct reader *x, const char *name, const void *memory, size_t size, const uint8_t *key,
+static int begin(struct reader *reader, const char *name, const void *memory, size_t size, const uint8_t *key,
                  struct error *e) {
-        int r = source_open(&x->source, name, memory, size, e);
+        int r = source_open(&reader->source, name, memory, size, e);
 
-        if (r < 0 || (x->source.sealed && (r = source_unseal(&x->source, key, e)) < 0) ||
-            (r = archive_lib_load(&x->lib, e)) < 0)
+        if (r < 0 || (reader->source.sealed && (r = source_unseal(&reader->source, key, e)) < 0) ||
+            (r = archive_lib_load(&reader->lib, e)) < 0)
                 return r;
-        if (snapshot_sums_new(&x->sums) < 0 || !(x->a = x->lib.archive_read_new()))
+        if (snapshot_sums_new(&reader->sums) < 0 || !(reader->a = reader->lib.archive_read_new()))
                 return error_memory(e);
-        x->lib.archive_read_support_format_tar(x->a);
-        x->lib.archive_read_support_filter_zstd(x->a);
-        return x->lib.archive_read_open(x->a, x, NULL, on_read, NULL) == ARCHIVE_OK ? 0 : read_failed(x, e);
+        reader->lib.archive_read_support_format_tar(reader->a);
+        reader->lib.archive_read_support_filter_zstd(reader->a);
+        return reader->lib.archive_read_open(reader->a, reader, NULL, on_read, NULL) == ARCHIVE_OK
+                       ? 0
+                       : read_failed(reader, e);
 }
 
-/* Appends data to x->kept. Returns -EFBIG as soon as the total would exceed `max`. */
-static int keep(struct reader *x, const void *data, size_t size, size_t max) {
+/* Appends data to reader->kept. Returns -EFBIG as soon as the total would exceed `max`. */
+static int keep(struct reader *reader, const void *data, size_t size, size_t max) {
         char *kept;
 
-        if (size > max - x->size)
+        if (size > max - reader->size)
                 return -EFBIG;
-        if (!(kept = realloc(x->kept, x->size + size + 1)))
+        if (!(kept = realloc(reader->kept, reader->size + size + 1)))
                 return -ENOMEM;
-        memcpy(kept + x->size, data, size);
-        x->kept = kept;
-        x->size += size;
-        kept[x->size] = '\0';
+        memcpy(kept + reader->size, data, size);
+        reader->kept = kept;
+        reader->size += size;
+        kept[reader->size] = '\0';
         return 0;
 }
 
-static int read_data(struct reader *x, size_t keep_max, const struct snapshot_visit *visit, struct error *e) {
+static int read_data(struct reader *reader, size_t keep_max, const struct snapshot_visit *visit,
+                     struct error *e) {
         char block[BLOCK];
         ssize_t n;
         int r = 0;
 
-        x->size = 0;
-        while ((n = x->lib.archive_read_data(x->a, block, sizeof block)) > 0 && r == 0) {
-                x->bytes += (uint64_t)n;
-                if (x->bytes > max_bytes)
-                        return bad(x, e, "%s in the snapshot is larger than any etcd database", x->name);
-                snapshot_sums_feed(x->sums, block, (size_t)n);
-                if (keep_max && (r = keep(x, block, (size_t)n, keep_max)) == -EFBIG)
-                        return bad(x, e, "%s in the snapshot is too large", x->name);
+        reader->size = 0;
+        while ((n = reader->lib.archive_read_data(reader->a, block, sizeof block)) > 0 && r == 0) {
+                reader->bytes += (uint64_t)n;
+                if (reader->bytes > max_bytes)
+                        return bad(reader, e, "%s in the snapshot is larger than any etcd database",
+                                   reader->name);
+                snapshot_sums_feed(reader->sums, block, (size_t)n);
+                if (keep_max && (r = keep(reader, block, (size_t)n, keep_max)) == -EFBIG)
+                        return bad(reader, e, "%s in the snapshot is too large", reader->name);
                 if (r == 0 && visit)
                         r = visit->data(visit->userdata, block, (size_t)n, e);
         }
         if (r == -ENOMEM)
                 return error_memory(e);
-        return r < 0 ? r : n < 0 ? read_failed(x, e) : 0;
+        return r < 0 ? r : n < 0 ? read_failed(reader, e) : 0;
 }
 
-static int read_metadata(struct reader *x, struct error *e) {
+static int read_metadata(struct reader *reader, struct error *e) {
         struct snapshot_metadata unused;
-        int r = strcmp(x->name, SNAPSHOT_METADATA) != 0 ? not_a_snapshot(x, e) : 0;
+        int r = strcmp(reader->name, SNAPSHOT_METADATA) != 0 ? not_a_snapshot(reader, e) : 0;
 
-        if (r < 0 || (r = read_data(x, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
+        if (r < 0 || (r = read_data(reader, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
                 return r;
-        x->about = true;
-        r = snapshot_metadata_read(x->kept ? x->kept : "", x->size, &unused);
+        reader->about = true;
+        r = snapshot_metadata_read(reader->kept ? reader->kept : "", reader->size, &unused);
         if (r == -EPROTO)
-                return error_file(e, r, x->source.name,
+                return error_file(e, r, reader->source.name,
                                   "the snapshot was written by a newer release of triarch. Use that release "
                                   "to read it");
-        return r < 0 ? bad(x, e, SNAPSHOT_METADATA " in the snapshot is invalid") : 0;
+        return r < 0 ? bad(reader, e, SNAPSHOT_METADATA " in the snapshot is invalid") : 0;
 }
 
 /* Passes the metadata to the visitor like any other member. */
-static int visit_metadata(const struct reader *x, const struct snapshot_member *m, struct error *e) {
-        const struct snapshot_visit *v = x->visit;
+static int visit_metadata(const struct reader *reader, const struct snapshot_member *m, struct error *e) {
+        const struct snapshot_visit *v = reader->visit;
         int r = v->begin(v->userdata, m, e);
 
-        if (r == 0 && x->size)
-                r = v->data(v->userdata, x->kept, x->size, e);
+        if (r == 0 && reader->size)
+                r = v->data(v->userdata, reader->kept, reader->size, e);
         return r < 0 ? r : v->end(v->userdata, e);
 }
 
-static int verify_checksums(struct reader *x, struct error *e) {
-        CLEANUP(freep) char *ours = strdup(snapshot_sums_text(x->sums));
+static int verify_checksums(struct reader *reader, struct error *e) {
+        CLEANUP(freep) char *ours = strdup(snapshot_sums_text(reader->sums));
         int r;
 
         if (!ours)
                 return error_memory(e);
-        if ((r = read_data(x, SNAPSHOT_SUMS_MAX + SNAPSHOT_NAME_MAX, NULL, e)) < 0)
+        if ((r = read_data(reader, SNAPSHOT_SUMS_MAX + SNAPSHOT_NAME_MAX, NULL, e)) < 0)
                 return r;
-        x->ended = true;
-        return x->kept && strlen(ours) == x->size && !memcmp(ours, x->kept, x->size)
+        reader->ended = true;
+        return reader->kept && strlen(ours) == reader->size && !memcmp(ours, reader->kept, reader->size)
                        ? 0
-                       : bad(x, e,
+                       : bad(reader, e,
                              "the snapshot is modified or damaged: its content does not "
                              "match " SNAPSHOT_SUMS);
 }
 
-static int verify_index(struct reader *x, struct error *e) {
+static int verify_index(struct reader *reader, struct error *e) {
         char ours[SNAPSHOT_INDEX_SIZE];
-        int r = read_data(x, sizeof ours, NULL, e);
+        int r = read_data(reader, sizeof ours, NULL, e);
 
         if (r < 0)
                 return r;
-        if (snapshot_sums_index(x->sums, ours) < 0)
+        if (snapshot_sums_index(reader->sums, ours) < 0)
                 return error_memory(e);
-        if (x->size == sizeof ours && !memcmp(ours, x->kept, sizeof ours))
+        if (reader->size == sizeof ours && !memcmp(ours, reader->kept, sizeof ours))
                 return 0;
-        return bad(x, e,
+        return bad(reader, e,
                    "the snapshot is modified or damaged: the names or modes of its files do not "
                    "match " SNAPSHOT_INDEX);
 }
 
-static int read_member(struct reader *x, const struct snapshot_member *m, struct error *e) {
-        const struct snapshot_visit *v = x->visit;
+static int read_member(struct reader *reader, const struct snapshot_member *m, struct error *e) {
+        const struct snapshot_visit *v = reader->visit;
         int r;
 
-        if (!x->about)
-                r = (r = read_metadata(x, e)) < 0 ? r : visit_metadata(x, m, e);
-        else if (!strcmp(x->name, SNAPSHOT_SUMS))
-                return verify_checksums(x, e);
-        else if (!strcmp(x->name, SNAPSHOT_INDEX))
-                r = verify_index(x, e);
-        else if ((r = v->begin(v->userdata, m, e)) == 0 && (r = read_data(x, 0, v, e)) == 0)
+        if (!reader->about)
+                r = (r = read_metadata(reader, e)) < 0 ? r : visit_metadata(reader, m, e);
+        else if (!strcmp(reader->name, SNAPSHOT_SUMS))
+                return verify_checksums(reader, e);
+        else if (!strcmp(reader->name, SNAPSHOT_INDEX))
+                r = verify_index(reader, e);
+        else if ((r = v->begin(v->userdata, m, e)) == 0 && (r = read_data(reader, 0, v, e)) == 0)
                 r = v->end(v->userdata, e);
-        if (r == 0 && snapshot_sums_member(x->sums, x->name, m->mode) < 0)
-                return bad(x, e, "the snapshot contains too many files");
+        if (r == 0 && snapshot_sums_member(reader->sums, reader->name, m->mode) < 0)
+                return bad(reader, e, "the snapshot contains too many files");
         return r;
 }
 
 /* Reads the next header. Returns 1 for a member, 0 at the end, or a negative errno. */
-static int next(struct reader *x, struct snapshot_member *ret, struct error *e) {
+static int next(struct reader *reader, struct snapshot_member *ret, struct error *e) {
         struct archive_entry *entry;
-        int found = x->lib.archive_read_next_header(x->a, &entry);
+        int found = reader->lib.archive_read_next_header(reader->a, &entry);
         const char *name;
 
         if (found == ARCHIVE_EOF)
                 return 0;
         if (found != ARCHIVE_OK)
-                return read_failed(x, e);
-        name = x->lib.archive_entry_pathname(entry);
-        if (x->ended || !name || !snapshot_name_valid(name) || x->lib.archive_entry_hardlink(entry) ||
-            x->lib.archive_entry_filetype(entry) != AE_IFREG)
-                return x->about ? bad(x, e,
-                                      "the snapshot was modified: it contains an unexpected archive entry")
-                                : not_a_snapshot(x, e);
-        snprintf(x->name, sizeof x->name, "%s", name);
-        *ret = (struct snapshot_member){ .name = x->name, .mode = x->lib.archive_entry_perm(entry) & 0777 };
+                return read_failed(reader, e);
+        name = reader->lib.archive_entry_pathname(entry);
+        if (reader->ended || !name || !snapshot_name_valid(name) ||
+            reader->lib.archive_entry_hardlink(entry) ||
+            reader->lib.archive_entry_filetype(entry) != AE_IFREG)
+                return reader->about
+                               ? bad(reader, e,
+                                     "the snapshot was modified: it contains an unexpected archive entry")
+                               : not_a_snapshot(reader, e);
+        snprintf(reader->name, sizeof reader->name, "%s", name);
+        *ret = (struct snapshot_member){ .name = reader->name,
+                                         .mode = reader->lib.archive_entry_perm(entry) & 0777 };
         return 1;
 }
 
-static int read_all(struct reader *x, struct error *e) {
+static int read_all(struct reader *reader, struct error *e) {
         struct snapshot_member m = { 0 };
         int r;
 
-        while ((r = next(x, &m, e)) > 0)
-                if ((r = read_member(x, &m, e)) < 0)
+        while ((r = next(reader, &m, e)) > 0)
+                if ((r = read_member(reader, &m, e)) < 0)
                         return r;
         if (r < 0)
                 return r;
-        if (!x->about)
-                return not_a_snapshot(x, e);
-        return x->ended ? 0 : bad(x, e, "the snapshot is truncated");
+        if (!reader->about)
+                return not_a_snapshot(reader, e);
+        return reader->ended ? 0 : bad(reader, e, "the snapshot is truncated");
 }
 
 int snapshot_read_memory(const void *data, size_t size, const char *name, const uint8_t *key,
                          const struct snapshot_visit *visit, struct error *e) {
-        CLEANUP(reader_done) struct reader x = { .visit = visit, .source.fd = -1 };
-        int r = begin(&x, name, data, size, key, e);
+        CLEANUP(reader_done) struct reader reader = { .visit = visit, .source.fd = -1 };
+        int r = begin(&reader, name, data, size, key, e);
 
-        return r < 0 ? r : read_all(&x, e);
+        return r < 0 ? r : read_all(&reader, e);
 }
 
 int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_visit *visit, struct error *e) {

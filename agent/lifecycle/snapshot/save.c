@@ -22,8 +22,8 @@ struct save {
         struct snapshot_metadata about;
         struct snapshot_pack *pack;
         struct snapshot_check *check;
-        struct timespec ring; /* ring_changed() before the files were listed */
-        struct error *e;      /* receives errors from the callbacks of etcd's stream */
+        struct timespec keyring; /* keyring_changed() before the files were listed */
+        struct error *e;         /* receives errors from the callbacks of etcd's stream */
 };
 
 /* ---- archive members ---- */
@@ -149,7 +149,7 @@ static int describe(struct save *s, struct error *e) {
 }
 
 /* Returns when the key ring last changed, or zeros if there is none. */
-static struct timespec ring_changed(const struct snapshot_job *job) {
+static struct timespec keyring_changed(const struct snapshot_job *job) {
         char dir[PATH_MAX];
         struct stat st;
 
@@ -162,9 +162,9 @@ static struct timespec ring_changed(const struct snapshot_job *job) {
 /* A key reaches every master before it encrypts anything. So the data needs no other keys than those in the
  * archive, unless one has arrived since the files were listed. */
 static int check_ring(const struct save *s, struct error *e) {
-        const struct timespec now = ring_changed(s->job);
+        const struct timespec now = keyring_changed(s->job);
 
-        if (now.tv_sec == s->ring.tv_sec && now.tv_nsec == s->ring.tv_nsec)
+        if (now.tv_sec == s->keyring.tv_sec && now.tv_nsec == s->keyring.tv_nsec)
                 return 0;
         return error_file(e, -EAGAIN, NULL,
                           "the encryption keys changed while the snapshot was being taken. Try again");
@@ -213,7 +213,7 @@ int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, 
                 return error_set(
                         e, EXIT_FAILED,
                         "cannot take a snapshot: this machine runs only the agent and has no cluster");
-        s.ring = ring_changed(job);
+        s.keyring = keyring_changed(job);
         if ((r = snapshot_files_find(job->root, job->config, job->warn, &files, e)) < 0)
                 return r;
         snprintf(s.about.encryption, sizeof s.about.encryption, "%s", files.encryption);

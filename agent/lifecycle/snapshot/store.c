@@ -55,10 +55,10 @@ static bool parse_name(const struct snapshot_store *s, const char *name, int64_t
 }
 
 static int newest_first(const void *a, const void *b) {
-        const struct snapshot_entry *x = a, *y = b;
+        const struct snapshot_entry *entry = a, *y = b;
 
-        return x->time_s != y->time_s ? (x->time_s < y->time_s) - (x->time_s > y->time_s)
-                                      : strcmp(x->name, y->name);
+        return entry->time_s != y->time_s ? (entry->time_s < y->time_s) - (entry->time_s > y->time_s)
+                                          : strcmp(entry->name, y->name);
 }
 
 static int add_entry(const struct snapshot_store *s, int dir, const char *name, struct snapshot_list *l) {

@@ -13,21 +13,21 @@
 
 enum { MAX_ROUND_TRIP_MS = 2000, RIVAL_RETRY_S = 10, CHANGE_RETRY_S = 10 };
 
-static int refuse(struct session *x, enum enroll_code code, unsigned retry_s, const struct error *e) {
-        x->refusal.code = code;
-        x->refusal.retry_s = retry_s;
-        snprintf(x->refusal.message, sizeof x->refusal.message, "%s", e->message);
+static int refuse(struct session *session, enum enroll_code code, unsigned retry_s, const struct error *e) {
+        session->refusal.code = code;
+        session->refusal.retry_s = retry_s;
+        snprintf(session->refusal.message, sizeof session->refusal.message, "%s", e->message);
         return -EACCES;
 }
 
 /* Refuses because of an internal error. The details go to the journal, not to the joiner. */
-static int refuse_failed(struct session *x, const struct error *e) {
+static int refuse_failed(struct session *session, const struct error *e) {
         char line[PATH_MAX + 1200];
 
         snprintf(line, sizeof line, "enrollment failed on this master: %s%s%s", e->file, *e->file ? ": " : "",
                  e->message);
-        x->s->ops.audit(x->s->ops.userdata, LOG_ERR, line);
-        x->refusal = (struct enroll_refusal){
+        session->s->ops.audit(session->s->ops.userdata, LOG_ERR, line);
+        session->refusal = (struct enroll_refusal){
                 .code = ENROLL_FAILED,
                 .message =
                         "internal error on the master. Run `journalctl -u triarch-enroll` there for details"
@@ -36,80 +36,81 @@ static int refuse_failed(struct session *x, const struct error *e) {
 }
 
 /* Refuses without including etcd's error, because the joiner may not be authenticated yet. */
-static int refuse_without_etcd(struct session *x) {
+static int refuse_without_etcd(struct session *session) {
         struct error e;
 
         error_set(&e, EXIT_FAILED,
                   "etcd is currently unavailable. Run `triarch status` on that master for details");
-        return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);
+        return refuse(session, ENROLL_BUSY, BUSY_RETRY_S, &e);
 }
 
 /* Verifies the proof. An unknown ID takes the same path with the decoy, whose Kp is not known to anyone. */
-static int check_proof(struct session *x) {
+static int check_proof(struct session *session) {
         struct error e = { 0 };
-        int known = token_get(&x->store, x->q.token_id, &x->token, &e), r;
-        const char *id = known == 0 ? x->token.id : ENROLL_DECOY_ID;
+        int known = token_get(&session->store, session->q.token_id, &session->token, &e), r;
+        const char *id = known == 0 ? session->token.id : ENROLL_DECOY_ID;
 
         if (known == -EAGAIN)
-                return refuse_without_etcd(x);
+                return refuse_without_etcd(session);
         if (known < 0 && known != -ENOENT)
-                return refuse_failed(x, &e);
-        r = pki_kp_unwrap(x->s->ca_key, id, known == 0 ? x->token.wrapped : x->s->decoy, x->kp);
+                return refuse_failed(session, &e);
+        r = pki_kp_unwrap(session->s->ca_key, id, known == 0 ? session->token.wrapped : session->s->decoy,
+                          session->kp);
         if (r < 0 && r != -EBADMSG) { /* -EBADMSG: the previous CA's key has wrapped it */
                 error_set(&e, EXIT_FAILED, "failed to unwrap the token with the CA key: %s", strerror(-r));
-                return refuse_failed(x, &e);
+                return refuse_failed(session, &e);
         }
         if (r == 0)
-                r = pki_proof_check(x->kp, &x->transcript, x->q.proof);
+                r = pki_proof_check(session->kp, &session->transcript, session->q.proof);
         if (known == 0 && r == 0)
                 return 0;
-        x->wrong = true;
+        session->wrong = true;
         error_set(&e, EXIT_FAILED,
                   "invalid token: it is mistyped, deleted, expired, older than the last rotation of the "
                   "cluster CA, or known only to the master that created it. Run `triarch token create "
                   "--print-join-command` on a master to create a new one");
-        return refuse(x, ENROLL_DENIED, 0, &e);
+        return refuse(session, ENROLL_DENIED, 0, &e);
 }
 
-static int check_address(struct session *x) {
+static int check_address(struct session *session) {
         struct error e;
 
-        if (!strcmp(x->q.node_address, x->peer))
+        if (!strcmp(session->q.node_address, session->peer))
                 return 0;
         error_set(&e, EXIT_FAILED,
                   "the joining node advertises the address %s, but its connection comes from %s. Connect "
                   "from the advertised address (--apiserver-advertise-address), without NAT in between",
-                  x->q.node_address, x->peer);
-        return refuse(x, ENROLL_ADDRESS, 0, &e);
+                  session->q.node_address, session->peer);
+        return refuse(session, ENROLL_ADDRESS, 0, &e);
 }
 
-static int check_role(struct session *x) {
-        bool worker = x->token.role == ENROLL_WORKER;
+static int check_role(struct session *session) {
+        bool worker = session->token.role == ENROLL_WORKER;
         struct error e;
 
-        if (x->q.role == x->token.role)
+        if (session->q.role == session->token.role)
                 return 0;
         error_set(&e, EXIT_FAILED,
                   worker ? "the token %s is for workers. Join with --worker, or create a token for a master "
                            "with `triarch token create --print-join-command`"
                          : "the token %s is for masters. Create a token for a worker with `triarch token "
                            "create --worker --print-join-command`",
-                  x->token.id);
-        return refuse(x, ENROLL_ROLE, 0, &e);
+                  session->token.id);
+        return refuse(session, ENROLL_ROLE, 0, &e);
 }
 
-static int check_token(struct session *x) {
+static int check_token(struct session *session) {
         struct error e = { 0 };
 
-        switch (token_usable(&x->token, time(NULL), &x->q, &e)) {
+        switch (token_usable(&session->token, time(NULL), &session->q, &e)) {
         case 0:
                 return 0;
         case -EKEYEXPIRED:
-                return refuse(x, ENROLL_EXPIRED, 0, &e);
+                return refuse(session, ENROLL_EXPIRED, 0, &e);
         case -EDQUOT:
-                return refuse(x, ENROLL_USED_UP, 0, &e);
+                return refuse(session, ENROLL_USED_UP, 0, &e);
         default:
-                return refuse(x, ENROLL_BOUND, 0, &e);
+                return refuse(session, ENROLL_BOUND, 0, &e);
         }
 }
 
@@ -125,148 +126,155 @@ static bool is_taken_by(const struct etcd_member *m, const struct enroll_request
 /* Refuses the name of a Ready node, or of a master in any state. The name of any other node may be reused.
  * A joining master does not need the API server to be available, because etcd's members are checked
  * anyway. */
-static int check_node(struct session *x) {
+static int check_node(struct session *session) {
         struct error e = { 0 }, why = { 0 };
-        int r = x->s->ops.node ? x->s->ops.node(x->s->ops.userdata, x->q.node_name, &why) : 0;
+        int r = session->s->ops.node
+                        ? session->s->ops.node(session->s->ops.userdata, session->q.node_name, &why)
+                        : 0;
 
-        if (r == 0 || (r < 0 && x->q.role == ENROLL_MASTER))
+        if (r == 0 || (r < 0 && session->q.role == ENROLL_MASTER))
                 return 0;
         if (r < 0) {
                 error_set(&e, EXIT_FAILED,
                           "failed to check with the API server whether the node name is in use: %.900s",
                           why.message);
-                return refuse(x, ENROLL_BUSY, 5, &e);
+                return refuse(session, ENROLL_BUSY, 5, &e);
         }
         error_set(&e, EXIT_FAILED,
                   "the node name is in use: the cluster already has a node %s. Choose a different "
                   "--node-name. Only if you no longer need that node, run `triarch reset` on it and then "
                   "`kubectl delete node %s`",
-                  x->q.node_name, x->q.node_name);
-        return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+                  session->q.node_name, session->q.node_name);
+        return refuse(session, ENROLL_NAME_EXISTS, 0, &e);
 }
 
 /* Refuses the name or address of the replaced master, whose certificates remain valid for both until they
  * expire. */
-static int check_successor(struct session *x) {
-        const struct master_ref *old = &x->token.replaces;
-        bool named = !strcmp(old->name, x->q.node_name);
+static int check_successor(struct session *session) {
+        const struct master_ref *old = &session->token.replaces;
+        bool named = !strcmp(old->name, session->q.node_name);
         struct error e;
 
-        if (!old->id || old->destroyed || (!named && strcmp(old->address, x->q.node_address) != 0))
+        if (!old->id || old->destroyed || (!named && strcmp(old->address, session->q.node_address) != 0))
                 return 0;
         error_set(&e, EXIT_FAILED,
                   "this machine has the same %s as %s, which it replaces. Choose a different %s. If the old "
                   "machine will never run again, use the join command from `triarch master replace %s "
                   "--old-machine-destroyed`",
                   named ? "name" : "address", old->name, named ? "--node-name" : "address", old->name);
-        return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+        return refuse(session, ENROLL_NAME_EXISTS, 0, &e);
 }
 
 /* Removes the replaced master from the list. The joiner must not contact it, and may reuse its name and
  * position. */
-static void omit_replaced(struct session *x) {
+static void omit_replaced(struct session *session) {
         size_t kept = 0;
 
-        if (!x->token.replaces.id || x->members.n == 1)
+        if (!session->token.replaces.id || session->members.n == 1)
                 return;
-        for (size_t i = 0; i < x->members.n; i++)
-                if (x->members.v[i].id != x->token.replaces.id)
-                        x->members.v[kept++] = x->members.v[i];
-        x->members.n = kept;
+        for (size_t i = 0; i < session->members.n; i++)
+                if (session->members.v[i].id != session->token.replaces.id)
+                        session->members.v[kept++] = session->members.v[i];
+        session->members.n = kept;
 }
 
-static int check_pool(struct session *x) {
+static int check_pool(struct session *session) {
         struct vrrp_ip ip;
         struct error e;
 
-        if (vrrp_ip_parse(x->q.node_address, &ip) < 0 || pool_find(&x->s->config->pool, &ip) < 0)
+        if (vrrp_ip_parse(session->q.node_address, &ip) < 0 || pool_find(&session->s->config->pool, &ip) < 0)
                 return 0;
         error_set(&e, EXIT_FAILED,
                   "the joining node's address %s is one of the cluster's serviceAddresses. Give the node "
                   "another "
                   "address, or remove this one from the pool with `triarch config apply`",
-                  x->q.node_address);
-        return refuse(x, ENROLL_ADDRESS, 0, &e);
+                  session->q.node_address);
+        return refuse(session, ENROLL_ADDRESS, 0, &e);
 }
 
-static int check_name(struct session *x) {
+static int check_name(struct session *session) {
         struct error e = { 0 };
 
-        if (x->s->ops.members(x->s->ops.userdata, &x->members, &e) < 0) {
+        if (session->s->ops.members(session->s->ops.userdata, &session->members, &e) < 0) {
                 char line[1200];
 
                 snprintf(line, sizeof line, "failed to list the etcd members: %.1000s", e.message);
                 error_set(&e, EXIT_FAILED, "%s", line);
-                return refuse(x, ENROLL_BUSY, 5, &e);
+                return refuse(session, ENROLL_BUSY, 5, &e);
         }
-        omit_replaced(x);
-        if (token_was_used_by(&x->token, &x->q))
+        omit_replaced(session);
+        if (token_was_used_by(&session->token, &session->q))
                 return 0;
-        for (size_t i = 0; i < x->members.n; i++) {
-                const struct etcd_member *m = &x->members.v[i];
+        for (size_t i = 0; i < session->members.n; i++) {
+                const struct etcd_member *m = &session->members.v[i];
 
-                if (!is_taken_by(m, &x->q))
+                if (!is_taken_by(m, &session->q))
                         continue;
                 error_set(&e, EXIT_FAILED,
                           "the %s is in use: the cluster already has the member %s at %s. Choose a different "
                           "--node-name or address. To replace that master with this machine, run "
                           "`triarch master replace %s`",
-                          strcmp(m->name, x->q.node_name) ? "address" : "name", m->name, m->peer_url,
+                          strcmp(m->name, session->q.node_name) ? "address" : "name", m->name, m->peer_url,
                           m->name);
-                return refuse(x, ENROLL_NAME_EXISTS, 0, &e);
+                return refuse(session, ENROLL_NAME_EXISTS, 0, &e);
         }
-        return strcmp(x->token.replaces.name, x->q.node_name) ? check_node(x) : 0;
+        return strcmp(session->token.replaces.name, session->q.node_name) ? check_node(session) : 0;
 }
 
 /* Refuses during a rollout. The joiner would receive an outdated configuration, and the rollout would not
  * include it. */
-static int check_change(struct session *x) {
+static int check_change(struct session *session) {
         struct error e;
 
-        if (!x->s->ops.changes || !x->s->ops.changes(x->s->ops.userdata, &x->generation, &e))
+        if (!session->s->ops.changes ||
+            !session->s->ops.changes(session->s->ops.userdata, &session->generation, &e))
                 return 0;
-        return refuse(x, ENROLL_BUSY, CHANGE_RETRY_S, &e);
+        return refuse(session, ENROLL_BUSY, CHANGE_RETRY_S, &e);
 }
 
-static int check_clock(struct session *x) {
-        double off = enroll_clock_distance(x->q.clock_ns, x->sent_ns, x->received_ns);
+static int check_clock(struct session *session) {
+        double off = enroll_clock_distance(session->q.clock_ns, session->sent_ns, session->received_ns);
         char theirs[TIME_TEXT_SIZE], ours[TIME_TEXT_SIZE];
         struct error e;
 
-        if (x->received_ns - x->sent_ns > MAX_ROUND_TRIP_MS * INT64_C(1000000)) {
+        if (session->received_ns - session->sent_ns > MAX_ROUND_TRIP_MS * INT64_C(1000000)) {
                 error_set(&e, EXIT_FAILED,
                           "the joining node took %.1f s to respond, which is too long to compare the clocks",
-                          (double)(x->received_ns - x->sent_ns) / 1e9);
-                return refuse(x, ENROLL_BUSY, 2, &e);
+                          (double)(session->received_ns - session->sent_ns) / 1e9);
+                return refuse(session, ENROLL_BUSY, 2, &e);
         }
-        if (off <= x->s->max_offset_s && off >= -x->s->max_offset_s)
+        if (off <= session->s->max_offset_s && off >= -session->s->max_offset_s)
                 return 0;
         error_set(&e, EXIT_FAILED,
                   "the clocks differ by %.3f s, but the limit is %.3f s: the joining node has %s, and the "
                   "master has %s. Correct the wrong clock (chrony), then join again",
-                  off < 0 ? -off : off, x->s->max_offset_s, enroll_time_text(x->q.clock_ns, theirs),
-                  enroll_time_text(x->received_ns, ours));
-        return refuse(x, ENROLL_CLOCK, 0, &e);
+                  off < 0 ? -off : off, session->s->max_offset_s,
+                  enroll_time_text(session->q.clock_ns, theirs),
+                  enroll_time_text(session->received_ns, ours));
+        return refuse(session, ENROLL_CLOCK, 0, &e);
 }
 
 /* Comes last, because it is the only one that writes. A master can join without it, because its own approver
  * records the address later. */
-static int record_address(struct session *x) {
+static int record_address(struct session *session) {
         struct error e, why = { 0 };
-        int r = x->s->ops.record ? x->s->ops.record(x->s->ops.userdata, x->q.node_name, x->peer, &why) : 0;
+        int r = session->s->ops.record ? session->s->ops.record(session->s->ops.userdata,
+                                                                session->q.node_name, session->peer, &why)
+                                       : 0;
 
-        if (r == 0 || x->q.role != ENROLL_WORKER)
+        if (r == 0 || session->q.role != ENROLL_WORKER)
                 return 0;
         if (r == -EADDRINUSE)
-                return refuse(x, ENROLL_ADDRESS, 0, &why);
+                return refuse(session, ENROLL_ADDRESS, 0, &why);
         error_set(&e, EXIT_FAILED, "failed to record the node's address for its serving certificate: %.900s",
                   why.message);
-        return refuse(x, ENROLL_BUSY, BUSY_RETRY_S, &e);
+        return refuse(session, ENROLL_BUSY, BUSY_RETRY_S, &e);
 }
 
-static int (*const checks[])(struct session *x) = { check_proof, check_address,   check_role, check_token,
-                                                    check_pool,  check_successor, check_name, check_change,
-                                                    check_clock, record_address };
+static int (*const checks[])(struct session *session) = { check_proof,   check_address, check_role,
+                                                          check_token,   check_pool,    check_successor,
+                                                          check_name,    check_change,  check_clock,
+                                                          record_address };
 
 /* Building the payload. */
 
@@ -284,14 +292,14 @@ static bool uses_passwords(const struct config *c) {
         return false;
 }
 
-static int read_entries(const struct enroll_server *s, struct enroll_payload *b, struct error *e) {
+static int read_entries(const struct enroll_server *s, struct enroll_payload *payload, struct error *e) {
         bool external = s->external_etcd->endpoints.n > 0;
 
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++) {
                 char path[PATH_MAX] = "";
                 int r;
 
-                if (!enroll_entry_of(b->role, external, i))
+                if (!enroll_entry_of(payload->role, external, i))
                         continue;
                 if (i == ENROLL_VRRP_PASSWORDS && !uses_passwords(s->config))
                         continue;
@@ -299,11 +307,11 @@ static int read_entries(const struct enroll_server *s, struct enroll_payload *b,
                 if (r == -ENOENT)
                         continue;
                 if (r == 0)
-                        r = file_read(path, ENROLL_TEXT_MAX, &b->entries[i], NULL);
+                        r = file_read(path, ENROLL_TEXT_MAX, &payload->entries[i], NULL);
                 /* An adopted master on plain VRRP has no key, but the protocol requires one. It stays unused.
                  */
                 if (r == -ENOENT && i == ENROLL_VIP_KEY && !uses_vip_key(s->config)) {
-                        if ((r = vip_key_new_text(&b->entries[i], e)) < 0)
+                        if ((r = vip_key_new_text(&payload->entries[i], e)) < 0)
                                 return r;
                 } else if (r < 0) {
                         error_set(e, EXIT_FAILED, "failed to read %s for the joining node: %s%s", path,
@@ -318,13 +326,13 @@ static int read_entries(const struct enroll_server *s, struct enroll_payload *b,
 }
 
 /* Signs the certificate of a worker's kubelet, for the name that the token proof covers. */
-static int sign_worker(struct session *x, struct enroll_payload *b, struct error *e) {
-        const struct pki_params p = { .root = x->s->root,
-                                      .cert_dir = x->s->cert_dir,
-                                      .now = (time_t)(x->received_ns / 1000000000) };
+static int sign_worker(struct session *session, struct enroll_payload *payload, struct error *e) {
+        const struct pki_params p = { .root = session->s->root,
+                                      .cert_dir = session->s->cert_dir,
+                                      .now = (time_t)(session->received_ns / 1000000000) };
         struct pki_error pe = { 0 };
 
-        if (pki_node_issue(&p, x->q.csr, x->q.node_name, &b->certificate, &pe) < 0)
+        if (pki_node_issue(&p, session->q.csr, session->q.node_name, &payload->certificate, &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
         return 0;
 }
@@ -347,13 +355,13 @@ static int find_config(const struct enroll_server *s, enum enroll_role role, cha
 }
 
 /* The joiner gets the shared files, and compares its own copies of the other files that flags name. */
-static int add_files(const struct enroll_server *s, struct enroll_payload *b, struct error *e) {
+static int add_files(const struct enroll_server *s, struct enroll_payload *payload, struct error *e) {
         CLEANUP(named_files_done) struct named_files named = { .root = s->root, .config = s->config };
         const char *dir = s->config->files_dir;
 
         named_files_add_running(&named);
-        b->digests = named_files_digests(&named);
-        if (!file_set_is_stored(dir) || file_set_load(s->root, dir, &b->files, e) == 0)
+        payload->digests = named_files_digests(&named);
+        if (!file_set_is_stored(dir) || file_set_load(s->root, dir, &payload->files, e) == 0)
                 return 0;
         error_set(e, EXIT_FAILED,
                   "the shared files in %s are missing or edited on this master. Run `triarch config diff` "
@@ -363,22 +371,22 @@ static int add_files(const struct enroll_server *s, struct enroll_payload *b, st
 }
 
 /* A witness gets the keys too, because its snapshots must contain them. */
-static int add_keys(const struct enroll_server *s, struct enroll_payload *b, struct error *e) {
+static int add_keys(const struct enroll_server *s, struct enroll_payload *payload, struct error *e) {
         const struct key_state keys = key_state_of(s->config);
         const struct rotations rotations = rotations_of(s->config);
         const struct pki_id *signer;
         const struct key_id *missing;
 
-        ring_load(s->root, s->cert_dir, &keys, &b->keys);
-        ring_load_signers(s->root, s->cert_dir, NULL, &rotations, &b->keys);
-        if ((signer = ring_missing_signer(&b->keys, NULL, &rotations))) {
+        keyring_load(s->root, s->cert_dir, &keys, &payload->keys);
+        keyring_load_signers(s->root, s->cert_dir, NULL, &rotations, &payload->keys);
+        if ((signer = keyring_missing_signer(&payload->keys, NULL, &rotations))) {
                 error_set(e, EXIT_FAILED,
                           "the signing key %s is missing or damaged on this master. Join through another "
                           "master",
                           signer->v);
                 return -ENOTSUP;
         }
-        if (!(missing = ring_missing(&b->keys, &keys)))
+        if (!(missing = keyring_missing(&payload->keys, &keys)))
                 return 0;
         error_set(e, EXIT_FAILED,
                   "the encryption key %s is missing or damaged on this master. Join through another master",
@@ -386,67 +394,69 @@ static int add_keys(const struct enroll_server *s, struct enroll_payload *b, str
         return -ENOTSUP;
 }
 
-static int make_payload(struct session *x, char **ret, size_t *ret_size, struct error *e) {
-        struct enroll_payload b = { .role = x->token.role,
-                                    .generation = x->generation,
-                                    .members = x->members,
-                                    .replaces = x->token.replaces };
-        int r = read_entries(x->s, &b, e);
+static int make_payload(struct session *session, char **ret, size_t *ret_size, struct error *e) {
+        struct enroll_payload payload = { .role = session->token.role,
+                                          .generation = session->generation,
+                                          .members = session->members,
+                                          .replaces = session->token.replaces };
+        int r = read_entries(session->s, &payload, e);
 
-        host_identity(x->s->root, b.machine);
-        if (r == 0 && b.role == ENROLL_WORKER)
-                r = sign_worker(x, &b, e);
-        else if (r == 0 && (r = add_files(x->s, &b, e)) == 0 && (r = add_keys(x->s, &b, e)) == 0)
-                r = enroll_position_take(&x->store,
-                                         &(struct enroll_newcomer){ x->q.node_name, x->q.node_address,
-                                                                    b.replaces.name, &x->members },
-                                         &b.position, e);
+        host_identity(session->s->root, payload.machine);
+        if (r == 0 && payload.role == ENROLL_WORKER)
+                r = sign_worker(session, &payload, e);
+        else if (r == 0 && (r = add_files(session->s, &payload, e)) == 0 &&
+                 (r = add_keys(session->s, &payload, e)) == 0)
+                r = enroll_position_take(
+                        &session->store,
+                        &(struct enroll_newcomer){ session->q.node_name, session->q.node_address,
+                                                   payload.replaces.name, &session->members },
+                        &payload.position, e);
         if (r == 0)
-                r = find_config(x->s, b.role, &b.config, e);
-        if (r == 0 && (r = enroll_payload_encode(&b, ret, ret_size)) < 0)
+                r = find_config(session->s, payload.role, &payload.config, e);
+        if (r == 0 && (r = enroll_payload_encode(&payload, ret, ret_size)) < 0)
                 error_set(e, EXIT_FAILED, "failed to encode the enrollment bundle: %s", strerror(-r));
-        enroll_payload_done(&b);
+        enroll_payload_done(&payload);
         return r;
 }
 
 /* Everything that can fail happens before the token's use is consumed, and the use is consumed before the
  * payload is sent. */
-static int grant(struct session *x, struct enroll_grant *ret) {
+static int grant(struct session *session, struct enroll_grant *ret) {
         struct error e = { 0 };
         char *plain = NULL;
         size_t size = 0;
-        int r = make_payload(x, &plain, &size, &e);
+        int r = make_payload(session, &plain, &size, &e);
 
         if (r == -EAGAIN)
-                return refuse_without_etcd(x);
+                return refuse_without_etcd(session);
         if (r < 0)
-                return r == -EBUSY     ? refuse(x, ENROLL_BUSY, RIVAL_RETRY_S, &e)
-                       : r == -ENOTSUP ? refuse(x, ENROLL_FAILED, 0, &e)
-                                       : refuse_failed(x, &e);
-        r = pki_payload_seal(x->kp, &x->transcript, plain, size, &ret->sealed, &ret->size);
+                return r == -EBUSY     ? refuse(session, ENROLL_BUSY, RIVAL_RETRY_S, &e)
+                       : r == -ENOTSUP ? refuse(session, ENROLL_FAILED, 0, &e)
+                                       : refuse_failed(session, &e);
+        r = pki_payload_seal(session->kp, &session->transcript, plain, size, &ret->sealed, &ret->size);
         secret_free(plain);
         if (r < 0) {
                 error_set(&e, EXIT_FAILED, "failed to encrypt the enrollment bundle: %s", strerror(-r));
-                return refuse_failed(x, &e);
+                return refuse_failed(session, &e);
         }
-        r = token_consume(&x->store, time(NULL), &x->q, &e);
+        r = token_consume(&session->store, time(NULL), &session->q, &e);
         if (r == 0)
                 return 0;
         free(ret->sealed);
         ret->sealed = NULL;
         if (r == -EAGAIN) /* possibly consumed; the same joiner retries for free */
-                return refuse_without_etcd(x);
-        return refuse(x,
+                return refuse_without_etcd(session);
+        return refuse(session,
                       r == -EDQUOT        ? ENROLL_USED_UP
                       : r == -EKEYEXPIRED ? ENROLL_EXPIRED
                                           : ENROLL_FAILED,
                       0, &e);
 }
 
-int enroll_admit(struct session *x, struct enroll_grant *ret) {
+int enroll_admit(struct session *session, struct enroll_grant *ret) {
         int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(checks) && r == 0; i++)
-                r = checks[i](x);
-        return r < 0 ? r : grant(x, ret);
+                r = checks[i](session);
+        return r < 0 ? r : grant(session, ret);
 }

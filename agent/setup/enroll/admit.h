@@ -25,7 +25,7 @@ struct session {
 };
 
 /* Returns 0 after consuming one use of the token; the caller owns *ret. Returns -EACCES with the reason in
- * x->refusal. */
-int enroll_admit(struct session *x, struct enroll_grant *ret);
+ * session->refusal. */
+int enroll_admit(struct session *session, struct enroll_grant *ret);
 
 #endif

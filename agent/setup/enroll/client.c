@@ -92,8 +92,8 @@ static int fill_request(struct tls_conn *c, const struct enroll_joiner *j, const
         return pki_proof_make(kp, t, q->proof);
 }
 
-int enroll_payload_pin(const struct enroll_payload *b, char out[PKI_PIN_SIZE]) {
-        const char *pem = b->entries[ENROLL_CA_CRT];
+int enroll_payload_pin(const struct enroll_payload *payload, char out[PKI_PIN_SIZE]) {
+        const char *pem = payload->entries[ENROLL_CA_CRT];
         BIO *bio = BIO_new_mem_buf(pem, (int)strlen(pem));
         X509 *ca = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
         int r = ca ? pki_cert_pin(ca, out) : -EBADMSG;
@@ -106,11 +106,11 @@ int enroll_payload_pin(const struct enroll_payload *b, char out[PKI_PIN_SIZE]) {
 
 /* The payload is authentic, because it was encrypted under Kp. Its role and its CA are still checked
  * against the request and the pins before anything is written. */
-static int check_payload(const struct enroll_payload *b, const struct enroll_joiner *j) {
+static int check_payload(const struct enroll_payload *payload, const struct enroll_joiner *j) {
         const struct tls_pins *pins = j->pins;
         char pin[PKI_PIN_SIZE];
 
-        if (b->role != j->role || enroll_payload_pin(b, pin) < 0)
+        if (payload->role != j->role || enroll_payload_pin(payload, pin) < 0)
                 return -EBADMSG;
         for (size_t i = 0; i < pins->n; i++)
                 if (!strcmp(pin, pins->v[i]))

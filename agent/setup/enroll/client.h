@@ -30,6 +30,6 @@ struct enroll_result {
  * rejected the server, or another negative errno if the connection failed. */
 int enroll_request_payload(int fd, const struct enroll_joiner *j, struct enroll_result *ret, struct error *e);
 /* Computes the pin of the cluster CA in the payload. May return -EBADMSG. */
-int enroll_payload_pin(const struct enroll_payload *b, char out[PKI_PIN_SIZE]);
+int enroll_payload_pin(const struct enroll_payload *payload, char out[PKI_PIN_SIZE]);
 
 #endif

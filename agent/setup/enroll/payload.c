@@ -54,14 +54,14 @@ bool enroll_entry_of(enum enroll_role role, bool external_etcd, enum enroll_entr
         return places[i].etcd != (external_etcd ? ENROLL_OWN_ETCD : ENROLL_EXTERNAL_ETCD);
 }
 
-static json_t *entries_to_json(const struct enroll_payload *b) {
-        bool external = !b->entries[ENROLL_ETCD_CA_CRT];
+static json_t *entries_to_json(const struct enroll_payload *payload) {
+        bool external = !payload->entries[ENROLL_ETCD_CA_CRT];
         json_t *o = json_object();
 
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++) {
-                if (!enroll_entry_of(b->role, external, i) || (is_optional(i) && !b->entries[i]))
+                if (!enroll_entry_of(payload->role, external, i) || (is_optional(i) && !payload->entries[i]))
                         continue;
-                if (json_object_set_new(o, places[i].name, json_string(b->entries[i])) < 0) {
+                if (json_object_set_new(o, places[i].name, json_string(payload->entries[i])) < 0) {
                         json_decref(o);
                         return NULL;
                 }
@@ -85,26 +85,28 @@ static json_t *members_to_json(const struct etcd_members *members) {
         return list;
 }
 
-static json_t *payload_to_json(const struct enroll_payload *b) {
-        if (b->role == ENROLL_WORKER)
+static json_t *payload_to_json(const struct enroll_payload *payload) {
+        if (payload->role == ENROLL_WORKER)
                 return json_pack("{s:i, s:s, s:o, s:s, s:s}", "version", ENROLL_VERSION, "role",
-                                 enroll_role_name(b->role), "entries", entries_to_json(b), "config",
-                                 b->config, "certificate", b->certificate);
+                                 enroll_role_name(payload->role), "entries", entries_to_json(payload),
+                                 "config", payload->config, "certificate", payload->certificate);
         return json_pack("{s:i, s:s, s:o, s:s, s:i, s:o, s:o*, s:o*, s:O*, s:o*, s:o*}", "version",
-                         ENROLL_VERSION, "role", enroll_role_name(b->role), "entries", entries_to_json(b),
-                         "config", b->config, "position", (int)b->position, "members",
-                         members_to_json(&b->members), "replaces", master_ref_to_json(&b->replaces), "files",
-                         b->files.n ? file_set_to_json(&b->files) : NULL, "digests",
-                         json_object_size(b->digests) ? b->digests : NULL, "keys",
-                         b->keys.n || b->keys.n_signers ? ring_to_json(&b->keys) : NULL, "generation",
-                         b->generation ? json_integer(b->generation) : NULL);
+                         ENROLL_VERSION, "role", enroll_role_name(payload->role), "entries",
+                         entries_to_json(payload), "config", payload->config, "position",
+                         (int)payload->position, "members", members_to_json(&payload->members), "replaces",
+                         master_ref_to_json(&payload->replaces), "files",
+                         payload->files.n ? file_set_to_json(&payload->files) : NULL, "digests",
+                         json_object_size(payload->digests) ? payload->digests : NULL, "keys",
+                         payload->keys.n || payload->keys.n_signers ? keyring_to_json(&payload->keys) : NULL,
+                         "generation", payload->generation ? json_integer(payload->generation) : NULL);
 }
 
-int enroll_payload_encode(const struct enroll_payload *b, char **ret, size_t *ret_size) {
-        CLEANUP(jread_decref) json_t *o = payload_to_json(b);
+int enroll_payload_encode(const struct enroll_payload *payload, char **ret, size_t *ret_size) {
+        CLEANUP(jread_decref) json_t *o = payload_to_json(payload);
         char *text;
 
-        if (!o || (*b->machine && json_object_set_new(o, "machine", json_string(b->machine)) < 0) ||
+        if (!o ||
+            (*payload->machine && json_object_set_new(o, "machine", json_string(payload->machine)) < 0) ||
             !(text = json_dumps(o, JSON_COMPACT)))
                 return -ENOMEM;
         if (strlen(text) > ENROLL_SEALED_MAX - 128) {
@@ -116,7 +118,7 @@ int enroll_payload_encode(const struct enroll_payload *b, char **ret, size_t *re
         return 0;
 }
 
-static int entries_from_json(const json_t *o, struct enroll_payload *b) {
+static int entries_from_json(const json_t *o, struct enroll_payload *payload) {
         bool external = !json_object_get(o, places[ENROLL_ETCD_CA_CRT].name);
         struct jread_field fields[ENROLL_ENTRIES + 1] = { 0 };
         const char *text[ENROLL_ENTRIES] = { NULL };
@@ -124,14 +126,14 @@ static int entries_from_json(const json_t *o, struct enroll_payload *b) {
         int r;
 
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES; i++)
-                if (enroll_entry_of(b->role, external, i) &&
+                if (enroll_entry_of(payload->role, external, i) &&
                     (!is_optional(i) || json_object_get(o, places[i].name)))
                         fields[n++] =
                                 (struct jread_field)JFIELD_TEXT(places[i].name, &text[i], ENROLL_TEXT_MAX);
         if ((r = jread_object(o, fields, NULL)) < 0)
                 return r;
         for (size_t i = 0; i < ENROLL_ENTRIES; i++)
-                if (text[i] && !(b->entries[i] = strdup(text[i])))
+                if (text[i] && !(payload->entries[i] = strdup(text[i])))
                         return -ENOMEM;
         return 0;
 }
@@ -157,7 +159,8 @@ static int members_from_json(const json_t *list, struct etcd_members *members) {
 }
 
 /* Decodes the fields of a master's payload other than version, role, entries and config. */
-static int master_from_json(const json_t *o, struct jread_field *fields, size_t n, struct enroll_payload *b) {
+static int master_from_json(const json_t *o, struct jread_field *fields, size_t n,
+                            struct enroll_payload *payload) {
         json_t *members = NULL;
         int64_t position;
         int r;
@@ -165,31 +168,33 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         fields[n++] = (struct jread_field)JFIELD_INT("position", &position, 0, ETCD_MAX_MEMBERS);
         fields[n] = (struct jread_field)JFIELD_ARRAY("members", &members, ETCD_MAX_MEMBERS);
         if ((r = jread_object(o, fields, NULL)) < 0 ||
-            (r = master_ref_from_json(json_object_get(o, "replaces"), &b->replaces)) < 0)
+            (r = master_ref_from_json(json_object_get(o, "replaces"), &payload->replaces)) < 0)
                 return r;
         if (json_object_get(o, "files") &&
-            (r = file_set_from_json(json_object_get(o, "files"), &b->files)) < 0)
+            (r = file_set_from_json(json_object_get(o, "files"), &payload->files)) < 0)
                 return r;
-        if (json_object_get(o, "keys") && (r = ring_from_json(json_object_get(o, "keys"), &b->keys)) < 0)
+        if (json_object_get(o, "keys") &&
+            (r = keyring_from_json(json_object_get(o, "keys"), &payload->keys)) < 0)
                 return r;
-        b->digests = json_incref(json_object_get(o, "digests"));
-        b->generation = json_int(o, "generation") > 0 ? json_int(o, "generation") : 0;
-        b->position = (unsigned)position;
-        return members_from_json(members, &b->members);
+        payload->digests = json_incref(json_object_get(o, "digests"));
+        payload->generation = json_int(o, "generation") > 0 ? json_int(o, "generation") : 0;
+        payload->position = (unsigned)position;
+        return members_from_json(members, &payload->members);
 }
 
-static int worker_from_json(const json_t *o, struct jread_field *fields, size_t n, struct enroll_payload *b) {
+static int worker_from_json(const json_t *o, struct jread_field *fields, size_t n,
+                            struct enroll_payload *payload) {
         const char *certificate = NULL;
         int r;
 
         fields[n] = (struct jread_field)JFIELD_TEXT("certificate", &certificate, ENROLL_TEXT_MAX);
         if ((r = jread_object(o, fields, NULL)) < 0)
                 return r;
-        return (b->certificate = strdup(certificate)) ? 0 : -ENOMEM;
+        return (payload->certificate = strdup(certificate)) ? 0 : -ENOMEM;
 }
 
 /* The role is read first, because it determines which other fields exist. */
-static int payload_from_json(const json_t *o, struct enroll_payload *b) {
+static int payload_from_json(const json_t *o, struct enroll_payload *payload) {
         const json_t *role = json_object_get(o, "role");
         char role_text[ENROLL_ROLE_SIZE];
         const char *config = NULL;
@@ -203,37 +208,37 @@ static int payload_from_json(const json_t *o, struct enroll_payload *b) {
         };
         int r;
 
-        if (!json_is_string(role) || enroll_role_parse(json_string_value(role), &b->role) < 0)
+        if (!json_is_string(role) || enroll_role_parse(json_string_value(role), &payload->role) < 0)
                 return -EBADMSG;
-        r = (b->role == ENROLL_WORKER ? worker_from_json : master_from_json)(o, fields, 4, b);
-        if (r < 0 || (r = entries_from_json(entries, b)) < 0)
+        r = (payload->role == ENROLL_WORKER ? worker_from_json : master_from_json)(o, fields, 4, payload);
+        if (r < 0 || (r = entries_from_json(entries, payload)) < 0)
                 return r;
-        (void)sscanf(json_string_value(json_object_get(o, "machine")) ?: "", "%64[0-9a-f]", b->machine);
-        return (b->config = strdup(config)) ? 0 : -ENOMEM;
+        (void)sscanf(json_string_value(json_object_get(o, "machine")) ?: "", "%64[0-9a-f]", payload->machine);
+        return (payload->config = strdup(config)) ? 0 : -ENOMEM;
 }
 
 int enroll_payload_decode(const void *data, size_t size, struct enroll_payload *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(data, size);
-        struct enroll_payload b = { 0 };
-        int r = payload_from_json(o, &b);
+        struct enroll_payload payload = { 0 };
+        int r = payload_from_json(o, &payload);
 
         if (r < 0) {
-                enroll_payload_done(&b);
+                enroll_payload_done(&payload);
                 return r;
         }
-        *ret = b;
+        *ret = payload;
         return 0;
 }
 
-void enroll_payload_done(struct enroll_payload *b) {
+void enroll_payload_done(struct enroll_payload *payload) {
         for (size_t i = 0; i < ENROLL_ENTRIES; i++) {
-                secret_free(b->entries[i]);
-                b->entries[i] = NULL;
+                secret_free(payload->entries[i]);
+                payload->entries[i] = NULL;
         }
-        free(b->config);
-        free(b->certificate);
-        b->config = b->certificate = NULL;
-        file_set_done(&b->files);
-        ring_done(&b->keys);
-        json_decref(TAKE_PTR(b->digests));
+        free(payload->config);
+        free(payload->certificate);
+        payload->config = payload->certificate = NULL;
+        file_set_done(&payload->files);
+        keyring_done(&payload->keys);
+        json_decref(TAKE_PTR(payload->digests));
 }

@@ -165,7 +165,7 @@ struct enroll_payload {
         int64_t generation;               /* master: the number of the current generation; 0: unknown */
         struct etcd_members members;      /* master: the members before this join */
         struct master_ref replaces;       /* master: the master that it replaces */
-        struct ring keys;                 /* master: the keys that the configuration names */
+        struct keyring keys;              /* master: the keys that the configuration names */
         struct file_set files;            /* master: the shared files; owned */
         char machine[HOST_IDENTITY_SIZE]; /* host_identity() of the server; may be "" */
         json_t *digests;                  /* master: named_files_digests(); owned, may be NULL */
@@ -173,9 +173,9 @@ struct enroll_payload {
 /* Returns true if a payload for this role has the entry. The entries for an external etcd are present only
  * if they are configured. */
 bool enroll_entry_of(enum enroll_role role, bool external_etcd, enum enroll_entry i);
-int enroll_payload_encode(const struct enroll_payload *b, char **ret, size_t *ret_size);
+int enroll_payload_encode(const struct enroll_payload *payload, char **ret, size_t *ret_size);
 int enroll_payload_decode(const void *data, size_t size, struct enroll_payload *ret);
 /* Wipes and frees the payload, whose entries include keys. */
-void enroll_payload_done(struct enroll_payload *b);
+void enroll_payload_done(struct enroll_payload *payload);
 
 #endif

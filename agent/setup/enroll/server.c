@@ -52,17 +52,17 @@ static void answer_refusal(struct tls_conn *c, const struct enroll_refusal *f) {
         tls_conn_close(c);
 }
 
-static void fill_transcript(struct session *x) {
-        struct pki_transcript *t = &x->transcript;
+static void fill_transcript(struct session *session) {
+        struct pki_transcript *t = &session->transcript;
 
-        t->cluster_id = x->s->cluster_id;
-        t->token_id = x->q.token_id;
-        t->role = enroll_role_name(x->q.role);
-        t->csr = x->q.csr;
-        t->node_name = x->q.node_name;
-        t->node_address = x->q.node_address;
-        t->clock_ns = x->q.clock_ns;
-        memcpy(t->joiner_pub, x->q.joiner_pub, sizeof t->joiner_pub);
+        t->cluster_id = session->s->cluster_id;
+        t->token_id = session->q.token_id;
+        t->role = enroll_role_name(session->q.role);
+        t->csr = session->q.csr;
+        t->node_name = session->q.node_name;
+        t->node_address = session->q.node_address;
+        t->clock_ns = session->q.clock_ns;
+        memcpy(t->joiner_pub, session->q.joiner_pub, sizeof t->joiner_pub);
 }
 
 static void sleep_until(int64_t when_us) {
@@ -78,61 +78,61 @@ static struct token_store open_store(const struct enroll_server *s, bool pick, s
         return (struct token_store){ s->root, s->ops.etcd ? etcd : NULL };
 }
 
-static enum enroll_outcome answer(struct session *x, struct tls_conn *c, int64_t came_us) {
+static enum enroll_outcome answer(struct session *session, struct tls_conn *c, int64_t came_us) {
         struct enroll_message m = { .type = ENROLL_GRANT };
         char line[512];
         int r;
 
-        x->store = open_store(x->s, true, &x->etcd);
-        if (enroll_admit(x, &m.grant) < 0) {
-                if (x->wrong) /* answer all failed attempts after the same delay, whatever the cause */
-                        sleep_until(came_us + (int64_t)x->s->wrong_delay_ms * 1000);
-                audit_refusal(x->s, x->peer, &x->q, &x->refusal);
-                answer_refusal(c, &x->refusal);
-                return x->wrong ? ENROLL_OUT_WRONG : ENROLL_OUT_REFUSED;
+        session->store = open_store(session->s, true, &session->etcd);
+        if (enroll_admit(session, &m.grant) < 0) {
+                if (session->wrong) /* answer all failed attempts after the same delay, whatever the cause */
+                        sleep_until(came_us + (int64_t)session->s->wrong_delay_ms * 1000);
+                audit_refusal(session->s, session->peer, &session->q, &session->refusal);
+                answer_refusal(c, &session->refusal);
+                return session->wrong ? ENROLL_OUT_WRONG : ENROLL_OUT_REFUSED;
         }
-        snprintf(line, sizeof line, "enrollment granted: %s at %s as %s, token %s", x->q.node_name,
-                 x->q.node_address, enroll_role_name(x->q.role), x->q.token_id);
-        x->s->ops.audit(x->s->ops.userdata, LOG_NOTICE, line);
+        snprintf(line, sizeof line, "enrollment granted: %s at %s as %s, token %s", session->q.node_name,
+                 session->q.node_address, enroll_role_name(session->q.role), session->q.token_id);
+        session->s->ops.audit(session->s->ops.userdata, LOG_NOTICE, line);
         r = enroll_conn_send(c, &m, NULL);
         enroll_message_done(&m);
         tls_conn_close(c);
         return r < 0 ? ENROLL_OUT_BROKEN : ENROLL_OUT_GRANTED;
 }
 
-static int exchange_hello(struct session *x, struct tls_conn *c, struct error *e) {
+static int exchange_hello(struct session *session, struct tls_conn *c, struct error *e) {
         struct enroll_message m = { .type = ENROLL_HELLO };
-        int r = enroll_conn_exporter(c, x->transcript.exporter);
+        int r = enroll_conn_exporter(c, session->transcript.exporter);
 
         if (r < 0)
                 return r;
-        memcpy(m.hello.cluster_id, x->s->cluster_id, sizeof m.hello.cluster_id);
-        m.hello.clock_ns = x->sent_ns = x->s->ops.clock_ns(x->s->ops.userdata);
+        memcpy(m.hello.cluster_id, session->s->cluster_id, sizeof m.hello.cluster_id);
+        m.hello.clock_ns = session->sent_ns = session->s->ops.clock_ns(session->s->ops.userdata);
         if ((r = enroll_conn_send(c, &m, e)) < 0 || (r = enroll_conn_recv(c, &m, e)) < 0)
                 return r;
-        x->received_ns = x->s->ops.clock_ns(x->s->ops.userdata);
+        session->received_ns = session->s->ops.clock_ns(session->s->ops.userdata);
         if (m.type != ENROLL_REQUEST) {
                 enroll_message_done(&m);
                 return -EBADMSG;
         }
-        x->q = m.request;
-        fill_transcript(x);
+        session->q = m.request;
+        fill_transcript(session);
         return 0;
 }
 
 static enum enroll_outcome handle_request(const struct enroll_server *s, struct tls_conn *c,
                                           const char *peer) {
-        struct session x = { .s = s, .peer = peer };
+        struct session session = { .s = s, .peer = peer };
         struct error e = { 0 };
         enum enroll_outcome out;
-        int r = exchange_hello(&x, c, &e);
+        int r = exchange_hello(&session, c, &e);
 
         if (r == -EBADMSG || r == -EMSGSIZE || r == -EPROTO) {
-                x.refusal = (struct enroll_refusal){ .code = ENROLL_MALFORMED };
-                snprintf(x.refusal.message, sizeof x.refusal.message,
+                session.refusal = (struct enroll_refusal){ .code = ENROLL_MALFORMED };
+                snprintf(session.refusal.message, sizeof session.refusal.message,
                          "not a valid request for enrollment protocol version %d", ENROLL_VERSION);
-                audit_refusal(s, peer, NULL, &x.refusal);
-                answer_refusal(c, &x.refusal);
+                audit_refusal(s, peer, NULL, &session.refusal);
+                answer_refusal(c, &session.refusal);
                 return ENROLL_OUT_REFUSED;
         }
         if (r < 0)
@@ -140,8 +140,8 @@ static enum enroll_outcome handle_request(const struct enroll_server *s, struct 
         if (s->requested)
                 atomic_store(s->requested, true);
         c->deadline_us = monotonic_us() + ANSWER_TIMEOUT_MS * INT64_C(1000);
-        out = answer(&x, c, monotonic_us());
-        OPENSSL_cleanse(x.kp, sizeof x.kp);
+        out = answer(&session, c, monotonic_us());
+        OPENSSL_cleanse(session.kp, sizeof session.kp);
         return out;
 }
 

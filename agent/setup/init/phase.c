@@ -97,8 +97,8 @@ bool phase_has_sub(const struct phase *p, const char *sub) {
         return false;
 }
 
-bool phase_placeless(const struct phase *p, const char *sub) {
-        return sub && p->run == phase_certs && pki_certs_placeless(sub);
+bool phase_needs_no_address(const struct phase *p, const char *sub) {
+        return sub && p->run == phase_certs && pki_certs_needs_no_address(sub);
 }
 
 /* Splits "certs" or "certs/apiserver" into phase and sub-phase. The sub-phase is "" if there is none. */

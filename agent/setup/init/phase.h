@@ -19,7 +19,7 @@ const struct phase *phase_at(size_t i); /* in the order of init; NULL past the e
 bool phase_sub(const struct phase *p, size_t i, char out[64]);
 bool phase_has_sub(const struct phase *p, const char *sub);
 /* Returns true if the sub-phase needs neither the node IP nor the cluster's endpoint. */
-bool phase_placeless(const struct phase *p, const char *sub);
+bool phase_needs_no_address(const struct phase *p, const char *sub);
 /* Validates --skip-phases ("certs" or "certs/apiserver"). An unknown entry is EXIT_INPUT. */
 int phase_check_skips(const struct config *c, struct error *e);
 /* Tells whether config->skip_phases leaves any part of the phase to run. */

@@ -27,23 +27,23 @@ static int list_images(const struct phase_ctx *ctx, struct kube *k, struct error
 /* The service may have run just before the sets were stored. */
 static int apply(const struct phase_ctx *ctx, struct kube *k, struct error *e) {
         const struct manifests_given given = { ctx->bundle ? &ctx->bundle->manifests : NULL, ctx->manifests };
-        CLEANUP(inventory_done) struct inventory x = { 0 };
+        CLEANUP(inventory_done) struct inventory inventory = { 0 };
         struct waiting w = wait_begin(BUSY_S * UINT64_C(1000000), POLL_MS);
         struct error why;
         int r;
 
-        if ((r = inventory_load(k, &x, e)) < 0 || (*x.version && !*x.problem) ||
+        if ((r = inventory_load(k, &inventory, e)) < 0 || (*inventory.version && !*inventory.problem) ||
             (r = manifests_store(k, &given, e)) < 0)
                 return r;
         kube_limits(k, CALL_MS, 0);
-        while ((r = manifests_apply(k, &x, ctx->config, MANIFESTS_CHANGES, &why)) == -EBUSY &&
+        while ((r = manifests_apply(k, &inventory, ctx->config, MANIFESTS_CHANGES, &why)) == -EBUSY &&
                wait_more(&w)) {
-                inventory_done(&x);
-                if ((r = inventory_load(k, &x, &why)) < 0)
+                inventory_done(&inventory);
+                if ((r = inventory_load(k, &inventory, &why)) < 0)
                         break;
         }
-        manifests_print_warnings(&x);
-        if (r < 0 || manifests_failure(&x, &why))
+        manifests_print_warnings(&inventory);
+        if (r < 0 || manifests_failure(&inventory, &why))
                 clean_line(stderr, "triarch: warning: the manifests are not applied yet: %s", why.message);
         return 0;
 }

@@ -66,8 +66,8 @@ static int store_keys(struct phase_ctx *ctx, struct error *e) {
                                     dir, KEY_RING_DIR);
                 return 0;
         }
-        if ((ctx->ring && (r = ring_store(ctx->root, dir, ctx->ring, e)) < 0) ||
-            (r = ring_install(ctx->root, dir, &keys, e)) < 0)
+        if ((ctx->keyring && (r = keyring_store(ctx->root, dir, ctx->keyring, e)) < 0) ||
+            (r = keyring_install(ctx->root, dir, &keys, e)) < 0)
                 return r;
         phase_report(ctx, "control-plane", r > 0, path);
         return 0;

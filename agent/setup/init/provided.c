@@ -69,12 +69,12 @@ int provided_note_generated(const struct phase_ctx *ctx, const char *sub, struct
                 return error_memory(e);
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++) {
                 bool due = !strcmp(sub, "all") || !strcmp(sub, row->name);
-                struct pair x;
+                struct pair pair;
 
-                pair_find(&o, row, &x);
+                pair_find(&o, row, &pair);
                 if (row->dir == PKI_CERT_DIR &&
-                    (x.has_key || x.has_crt ? provided_has(o.generated, x.key) : due))
-                        fprintf(out, "%s\n", x.key);
+                    (pair.has_key || pair.has_crt ? provided_has(o.generated, pair.key) : due))
+                        fprintf(out, "%s\n", pair.key);
         }
         if (fclose(out) != 0)
                 return error_memory(e);
@@ -84,10 +84,10 @@ int provided_note_generated(const struct phase_ctx *ctx, const char *sub, struct
 /* ---- reset ---- */
 
 static bool is_external(const struct origin *o, const struct pki_row *ca) {
-        struct pair x;
+        struct pair pair;
 
-        pair_find(o, ca, &x);
-        return ca->form == PKI_PAIR && x.has_crt && !x.has_key;
+        pair_find(o, ca, &pair);
+        return ca->form == PKI_PAIR && pair.has_crt && !pair.has_key;
 }
 
 bool provided_ca_is_external(const char *root, const char *cert_dir) {
@@ -109,16 +109,16 @@ static bool is_intermediate(const char *root, const char *file) {
 /* A leaf without its CA would make the next init fail. */
 static bool is_provided(const struct origin *o, const struct pki_row *row) {
         const struct pki_row *ca = row->signer ? pki_row_find(row->signer) : NULL;
-        struct pair x;
+        struct pair pair;
         bool was_there;
 
-        pair_find(o, row, &x);
-        was_there = row->dir == PKI_CERT_DIR && o->generated && !provided_has(o->generated, x.key);
-        if (!x.has_key && !x.has_crt)
+        pair_find(o, row, &pair);
+        was_there = row->dir == PKI_CERT_DIR && o->generated && !provided_has(o->generated, pair.key);
+        if (!pair.has_key && !pair.has_crt)
                 return false;
         if (ca)
                 return is_external(o, ca) || (was_there && is_provided(o, ca));
-        return was_there || is_external(o, row) || is_intermediate(o->root, x.crt);
+        return was_there || is_external(o, row) || is_intermediate(o->root, pair.crt);
 }
 
 int provided_list(const char *root, const char *cert_dir, char **ret, struct error *e) {
@@ -135,11 +135,11 @@ int provided_list(const char *root, const char *cert_dir, char **ret, struct err
         if (!(out = open_memstream(ret, &size)))
                 return error_memory(e);
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++) {
-                struct pair x;
+                struct pair pair;
 
-                pair_find(&o, row, &x);
+                pair_find(&o, row, &pair);
                 if (row->dir != PKI_KUBELETS_DIR && is_provided(&o, row))
-                        fprintf(out, "%s\n%s\n", x.crt, x.key);
+                        fprintf(out, "%s\n%s\n", pair.crt, pair.key);
         }
         return fclose(out) != 0 ? error_memory(e) : 0;
 }

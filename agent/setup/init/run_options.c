@@ -1,14 +1,14 @@
 #include "agent/setup/init/run_options.h"
 
 int run_options_render(const struct config *c, const struct config *from, char **ret, size_t *ret_size) {
-        struct config view = *c; /* a shallow copy */
+        struct config merged = *c; /* a shallow copy */
 
-        view.ignore_preflight_errors = from->ignore_preflight_errors;
-        view.skip_phases = from->skip_phases;
-        view.timeouts = from->timeouts;
-        view.image_pull_policy = from->image_pull_policy;
-        view.image_pull_serial = from->image_pull_serial;
-        return config_render(&view, false, ret, ret_size);
+        merged.ignore_preflight_errors = from->ignore_preflight_errors;
+        merged.skip_phases = from->skip_phases;
+        merged.timeouts = from->timeouts;
+        merged.image_pull_policy = from->image_pull_policy;
+        merged.image_pull_serial = from->image_pull_serial;
+        return config_render(&merged, false, ret, ret_size);
 }
 
 bool run_options_same_cluster(const struct config *a, const struct config *b) {

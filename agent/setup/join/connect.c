@@ -10,10 +10,10 @@ static void warn(void *userdata, const char *text) {
 }
 
 /* The master may already know the address of an interrupted attempt. */
-static struct vrrp_ip choose_node_ip(const struct join *j, const char *source) {
+static struct vrrp_ip choose_node_ip(const struct join *join, const char *source) {
         struct vrrp_ip ip = { 0 };
 
-        if (vrrp_ip_parse(j->state.address, &ip) == 0 && vrrp_address_is_here(&ip))
+        if (vrrp_ip_parse(join->state.address, &ip) == 0 && vrrp_address_is_here(&ip))
                 return ip;
         (void)vrrp_ip_parse(source, &ip);
         return node_ip_for_source(&ip);
@@ -21,30 +21,32 @@ static struct vrrp_ip choose_node_ip(const struct join *j, const char *source) {
 
 /* Replaces the connection if the kernel chose the wrong source, unless only that source reaches the master.
  */
-static int reconnect(const struct join *j, int fd, char source[ENROLL_ADDRESS_SIZE]) {
-        const struct vrrp_ip ip = choose_node_ip(j, source);
+static int reconnect(const struct join *join, int fd, char source[ENROLL_ADDRESS_SIZE]) {
+        const struct vrrp_ip ip = choose_node_ip(join, source);
         const struct vrrp_ip_text wanted = vrrp_ip_text(&ip);
         int other;
 
         if (!strcmp(wanted.v, source))
                 return fd;
-        other = enroll_connect(j->host, j->port, wanted.v, JOIN_CONNECT_MS, source, NULL);
+        other = enroll_connect(join->host, join->port, wanted.v, JOIN_CONNECT_MS, source, NULL);
         if (other < 0)
                 return fd;
         close(fd);
         return other;
 }
 
-int join_connect(const struct join *j, char ret_node_ip[ENROLL_ADDRESS_SIZE], struct error *e) {
-        const char *given = j->flags.advertise_address;
-        const struct node_ip_use use = { .address = ret_node_ip, .detected = !given, .master = !j->worker };
-        int fd = enroll_connect(j->host, j->port, given, JOIN_CONNECT_MS, ret_node_ip, e);
+int join_connect(const struct join *join, char ret_node_ip[ENROLL_ADDRESS_SIZE], struct error *e) {
+        const char *given = join->flags.advertise_address;
+        const struct node_ip_use use = { .address = ret_node_ip,
+                                         .detected = !given,
+                                         .master = !join->worker };
+        int fd = enroll_connect(join->host, join->port, given, JOIN_CONNECT_MS, ret_node_ip, e);
 
         if (fd < 0)
                 return fd;
         if (!given)
-                fd = reconnect(j, fd, ret_node_ip);
-        if (strcmp(ret_node_ip, j->state.address) != 0) /* not for each retry */
+                fd = reconnect(join, fd, ret_node_ip);
+        if (strcmp(ret_node_ip, join->state.address) != 0) /* not for each retry */
                 node_ip_warnings(&use, warn, NULL);
         return fd;
 }

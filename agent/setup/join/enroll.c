@@ -23,11 +23,11 @@ static int64_t own_clock(void *userdata) {
 
 /* Detects the CA of another cluster before the token is used. Otherwise the conflict would appear only
  * when our CA is written. */
-static int check_old_ca(const struct join *j, const struct config *c, struct error *e) {
+static int check_old_ca(const struct join *join, const struct config *c, struct error *e) {
         struct pki_error pe = { 0 };
         char path[PATH_MAX], pin[PKI_PIN_SIZE];
 
-        if (root_path_below(path, j->root, c->cert_dir, "ca.crt") < 0)
+        if (root_path_below(path, join->root, c->cert_dir, "ca.crt") < 0)
                 return error_set(
                         e, EXIT_INPUT,
                         "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
@@ -35,8 +35,8 @@ static int check_old_ca(const struct join *j, const struct config *c, struct err
                 return 0;
         if (pki_ca_pin(path, pin, &pe) < 0)
                 return error_from_pki(e, EXIT_FAILED, &pe);
-        for (size_t i = 0; i < j->pins.n; i++)
-                if (!strcmp(pin, j->pins.v[i]))
+        for (size_t i = 0; i < join->pins.n; i++)
+                if (!strcmp(pin, join->pins.v[i]))
                         return 0;
         return error_set(e, EXIT_FAILED,
                          "%s is the CA of another cluster (%s). Run `triarch reset` to remove it. If you "
@@ -65,44 +65,45 @@ static bool worth_another_try(unsigned cuts, int64_t deadline_us) {
         return true;
 }
 
-static int one_try(struct join *j, struct enroll_joiner *joiner, struct enroll_result *ret, struct error *e) {
+static int one_try(struct join *join, struct enroll_joiner *joiner, struct enroll_result *ret,
+                   struct error *e) {
         char local[ENROLL_ADDRESS_SIZE];
         CLEANUP(closep)
-        int fd = join_connect(j, local, e);
+        int fd = join_connect(join, local, e);
         int r;
 
         if (fd < 0)
                 return fd;
-        snprintf(j->state.address, sizeof j->state.address, "%s", local);
-        joiner->address = j->state.address;
+        snprintf(join->state.address, sizeof join->state.address, "%s", local);
+        joiner->address = join->state.address;
         /* From here on the token may be bound to this key, so the key must survive a crash. */
-        if ((r = join_state_save(j->root, &j->state, e)) < 0)
+        if ((r = join_state_save(join->root, &join->state, e)) < 0)
                 return r;
         return enroll_request_payload(fd, joiner, ret, e);
 }
 
-static int request_enrollment(struct join *j, const struct config *c, struct enroll_result *ret,
+static int request_enrollment(struct join *join, const struct config *c, struct enroll_result *ret,
                               struct error *e) {
         int64_t deadline_us = monotonic_us() + c->timeouts.discovery_us;
         struct clock_state clock;
         CLEANUP(freep) char *csr = NULL;
-        struct enroll_joiner joiner = { .token = j->token,
-                                        .role = j->state.role,
-                                        .node_name = j->state.node_name,
-                                        .pins = &j->pins,
+        struct enroll_joiner joiner = { .token = join->token,
+                                        .role = join->state.role,
+                                        .node_name = join->state.node_name,
+                                        .pins = &join->pins,
                                         .clock_ns = own_clock,
                                         .userdata = &clock.correction };
         unsigned cuts = 0;
         int r;
 
-        if (j->worker && (r = join_worker_key(j, NULL, &csr, e)) < 0)
+        if (join->worker && (r = join_worker_key(join, NULL, &csr, e)) < 0)
                 return r;
         joiner.csr = csr;
-        memcpy(joiner.priv, j->state.key, sizeof joiner.priv);
+        memcpy(joiner.priv, join->state.key, sizeof joiner.priv);
         r = pki_x25519_public(joiner.priv, joiner.pub);
         while (r == 0) {
                 clock_read(c->health.clock.port, CHRONY_TIMEOUT_MS, c->time_max_offset_s, &clock);
-                r = one_try(j, &joiner, ret, e);
+                r = one_try(join, &joiner, ret, e);
                 if ((r == -ECONNRESET || r == -EPIPE) && worth_another_try(++cuts, deadline_us)) {
                         r = 0;
                         continue;
@@ -119,35 +120,36 @@ static int request_enrollment(struct join *j, const struct config *c, struct enr
         return r;
 }
 
-static int store_payload(struct join *j, const struct enroll_payload *b, struct error *e) {
+static int store_payload(struct join *join, const struct enroll_payload *payload, struct error *e) {
         char *text;
         size_t size;
-        int r = enroll_payload_encode(b, &text, &size);
+        int r = enroll_payload_encode(payload, &text, &size);
 
         if (r < 0)
                 return error_errno(e, r, NULL, "failed to encode the enrollment bundle");
-        r = join_file_put(j->root, JOIN_PAYLOAD, text, size, e);
+        r = join_file_put(join->root, JOIN_PAYLOAD, text, size, e);
         secret_free(text);
         return r;
 }
 
 /* Requests the payload from the master and stores it. If the master refuses, the journal is removed. */
-static int get_payload(struct join *j, const struct config *c, struct enroll_payload *ret, struct error *e) {
+static int get_payload(struct join *join, const struct config *c, struct enroll_payload *ret,
+                       struct error *e) {
         struct enroll_result result = { 0 };
-        bool had_base = join_base_exists(j->root);
+        bool had_base = join_base_exists(join->root);
         char server[CONFIG_HOST_PORT_SIZE];
         int r;
 
-        if ((r = phase_clock_gate(&j->ctx, e)) < 0 || (r = check_old_ca(j, c, e)) < 0)
+        if ((r = phase_clock_gate(&join->ctx, e)) < 0 || (r = check_old_ca(join, c, e)) < 0)
                 return r;
-        printf("[enroll] sending a request to %s to join as %s\n", config_host_port(j->host, j->port, server),
-               j->state.node_name);
+        printf("[enroll] sending a request to %s to join as %s\n",
+               config_host_port(join->host, join->port, server), join->state.node_name);
         fflush(stdout);
-        r = request_enrollment(j, c, &result, e);
+        r = request_enrollment(join, c, &result, e);
         if (r == 0)
-                r = store_payload(j, &result.payload, e);
-        if (r < 0 && (r == -EACCES || (!result.sent && !j->resumed)))
-                join_journal_remove(j->root, !had_base);
+                r = store_payload(join, &result.payload, e);
+        if (r < 0 && (r == -EACCES || (!result.sent && !join->resumed)))
+                join_journal_remove(join->root, !had_base);
         if (r == 0)
                 *ret = result.payload;
         else
@@ -155,10 +157,10 @@ static int get_payload(struct join *j, const struct config *c, struct enroll_pay
         return r;
 }
 
-int join_payload_load(struct join *j, struct enroll_payload *ret, struct error *e) {
+int join_payload_load(struct join *join, struct enroll_payload *ret, struct error *e) {
         char *text = NULL;
         size_t size;
-        int r = join_file_get(j->root, JOIN_PAYLOAD, &text, &size, e);
+        int r = join_file_get(join->root, JOIN_PAYLOAD, &text, &size, e);
 
         if (r < 0)
                 return r;
@@ -169,18 +171,18 @@ int join_payload_load(struct join *j, struct enroll_payload *ret, struct error *
         return r;
 }
 
-static int note_cluster(struct join_state *s, const struct enroll_payload *b, struct error *e) {
+static int note_cluster(struct join_state *s, const struct enroll_payload *payload, struct error *e) {
         char pin[PKI_PIN_SIZE];
 
-        if (enroll_payload_pin(b, pin) < 0)
+        if (enroll_payload_pin(payload, pin) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the enrollment bundle from the master contains no CA certificate");
         snprintf(s->cluster_id, sizeof s->cluster_id, "%.*s", PKI_CLUSTER_ID_SIZE - 1,
                  pin + strlen("sha256:"));
-        s->position = b->position;
+        s->position = payload->position;
         s->n_endpoints = 0;
-        for (size_t i = 0; i < b->members.n; i++) {
-                const struct etcd_member *m = &b->members.v[i];
+        for (size_t i = 0; i < payload->members.n; i++) {
+                const struct etcd_member *m = &payload->members.v[i];
 
                 if (!m->learner && *m->client_url && strcmp(m->name, s->node_name) != 0)
                         snprintf(s->endpoints[s->n_endpoints++], sizeof s->endpoints[0], "%s", m->client_url);
@@ -189,28 +191,28 @@ static int note_cluster(struct join_state *s, const struct enroll_payload *b, st
 }
 
 /* Stores the cluster's configuration, merged with this node's own values. */
-static int make_config(struct join *j, const struct enroll_payload *b, struct error *e) {
-        struct config_flags flags = j->flags;
+static int make_config(struct join *join, const struct enroll_payload *payload, struct error *e) {
+        struct config_flags flags = join->flags;
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *text = NULL, *both = NULL;
-        unsigned priority = 250 - 20 * (b->position < 6 ? b->position : 6);
+        unsigned priority = 250 - 20 * (payload->position < 6 ? payload->position : 6);
         size_t size;
         int n, r;
 
-        flags.node_name = j->state.node_name;
-        flags.advertise_address = j->state.address;
+        flags.node_name = join->state.node_name;
+        flags.advertise_address = join->state.address;
         flags.ignore_preflight_errors = NULL;
         flags.join = true;
-        flags.worker = j->worker;
-        if (!b->config) /* cannot happen: a payload is decoded as a whole */
+        flags.worker = join->worker;
+        if (!payload->config) /* cannot happen: a payload is decoded as a whole */
                 return -EBADMSG;
-        if ((n = asprintf(&both, "%s%s%s", b->config, j->overlay ? CONFIG_JOIN_SEPARATOR : "",
-                          j->overlay ? j->overlay : "")) < 0)
+        if ((n = asprintf(&both, "%s%s%s", payload->config, join->overlay ? CONFIG_JOIN_SEPARATOR : "",
+                          join->overlay ? join->overlay : "")) < 0)
                 return error_memory(e);
         if ((r = config_parse(both, (size_t)n, "the configuration from the master", &flags, &c, e)) < 0)
                 return r;
         if ((r = join_witness_useful(c, e)) < 0) {
-                join_journal_remove(j->root, false); /* it contains the CA keys */
+                join_journal_remove(join->root, false); /* it contains the CA keys */
                 return r;
         }
         for (size_t i = 0; i < c->vips.n; i++)
@@ -218,80 +220,81 @@ static int make_config(struct join *j, const struct enroll_payload *b, struct er
                         c->vips.items[i].priority = (uint8_t)priority;
         if ((r = config_render(c, false, &text, &size)) < 0)
                 return error_errno(e, r, NULL, "failed to render this machine's configuration");
-        return join_file_put(j->root, JOIN_CONFIG, text, size, e);
+        return join_file_put(join->root, JOIN_CONFIG, text, size, e);
 }
 
-int join_load_config(struct join *j, struct error *e) {
-        const struct config_flags flags = { .ignore_preflight_errors = j->flags.ignore_preflight_errors };
+int join_load_config(struct join *join, struct error *e) {
+        const struct config_flags flags = { .ignore_preflight_errors = join->flags.ignore_preflight_errors };
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = join_file_get(j->root, JOIN_CONFIG, &text, &size, e);
+        int r = join_file_get(join->root, JOIN_CONFIG, &text, &size, e);
 
         if (r == -ENOENT)
                 return error_set(e, EXIT_FAILED,
                                  "%s is missing from the join journal. Run `triarch reset` to start over",
                                  JOIN_CONFIG);
-        if (r < 0 || (r = config_parse(text, size, JOIN_CONFIG, &flags, &j->config, e)) < 0)
+        if (r < 0 || (r = config_parse(text, size, JOIN_CONFIG, &flags, &join->config, e)) < 0)
                 return r;
-        j->ctx.config = j->config;
-        return is_offline_root(j->root) || j->worker ? 0 : config_resolve(j->config, e);
+        join->ctx.config = join->config;
+        return is_offline_root(join->root) || join->worker ? 0 : config_resolve(join->config, e);
 }
 
-int join_prepare(struct join *j, struct config **ret, struct error *e) {
-        const char *overlay = j->overlay ? j->overlay : "";
-        struct config_flags flags = j->flags;
+int join_prepare(struct join *join, struct config **ret, struct error *e) {
+        const char *overlay = join->overlay ? join->overlay : "";
+        struct config_flags flags = join->flags;
         int r;
 
         /* Use a master's defaults, such as the runtime socket. The endpoint is not known yet, and the
          * cluster's other settings arrive with the payload. */
         flags.cluster = true;
         flags.join = true;
-        flags.control_plane_endpoint = j->host;
-        r = config_parse(overlay, strlen(overlay), j->overlay ? "the JoinConfiguration" : "", &flags, ret, e);
+        flags.control_plane_endpoint = join->host;
+        r = config_parse(overlay, strlen(overlay), join->overlay ? "the JoinConfiguration" : "", &flags, ret,
+                         e);
         if (r < 0 || (r = join_options_check(*ret, e)) < 0)
                 return r;
-        snprintf(j->state.node_name, sizeof j->state.node_name, "%s", (*ret)->node_name);
-        j->ctx.config = *ret;
-        if (is_offline_root(j->root) || run_options_skips(*ret, "preflight"))
+        snprintf(join->state.node_name, sizeof join->state.node_name, "%s", (*ret)->node_name);
+        join->ctx.config = *ret;
+        if (is_offline_root(join->root) || run_options_skips(*ret, "preflight"))
                 return 0;
-        join_install_expect(j);
-        return preflight_run(&j->ctx, false, e);
+        join_install_expect(join);
+        return preflight_run(&join->ctx, false, e);
 }
 
 /* Checks the payload against the requested cluster and role. It may come from a run that was killed before
  * it recorded the cluster in the journal. */
-static int check_payload(const struct join *j, const struct enroll_payload *b, struct error *e) {
+static int check_payload(const struct join *join, const struct enroll_payload *payload, struct error *e) {
         char pin[PKI_PIN_SIZE];
-        bool same = j->pins.n == 0;
+        bool same = join->pins.n == 0;
 
-        if (enroll_payload_pin(b, pin) < 0)
+        if (enroll_payload_pin(payload, pin) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the join journal is corrupt. Run `triarch reset` to start over");
-        for (size_t i = 0; i < j->pins.n; i++)
-                same |= !strcmp(pin, j->pins.v[i]);
-        if (same && b->role == j->state.role)
+        for (size_t i = 0; i < join->pins.n; i++)
+                same |= !strcmp(pin, join->pins.v[i]);
+        if (same && payload->role == join->state.role)
                 return 0;
         return error_set(
                 e, EXIT_INPUT,
                 "this machine is already joining %s cluster as a %s. Run `triarch reset` to start over",
-                same ? "the" : "another", enroll_role_name(b->role));
+                same ? "the" : "another", enroll_role_name(payload->role));
 }
 
-int join_enroll(struct join *j, struct error *e) {
+int join_enroll(struct join *join, struct error *e) {
         CLEANUP(config_freep) struct config *early = NULL;
-        CLEANUP(enroll_payload_done) struct enroll_payload b = { 0 };
-        int r = join_payload_load(j, &b, e);
+        CLEANUP(enroll_payload_done) struct enroll_payload payload = { 0 };
+        int r = join_payload_load(join, &payload, e);
 
-        if (r == -ENOENT && (r = join_prepare(j, &early, e)) == 0)
-                r = get_payload(j, early, &b, e);
-        j->ctx.config = NULL;
+        if (r == -ENOENT && (r = join_prepare(join, &early, e)) == 0)
+                r = get_payload(join, early, &payload, e);
+        join->ctx.config = NULL;
         if (r < 0)
                 return r;
-        if ((r = check_payload(j, &b, e)) < 0 || (r = note_cluster(&j->state, &b, e)) < 0 ||
-            (r = join_replace_note(j, &b.replaces, e)) < 0 ||
-            (r = join_generation_note(j, b.generation, e)) < 0)
+        if ((r = check_payload(join, &payload, e)) < 0 || (r = note_cluster(&join->state, &payload, e)) < 0 ||
+            (r = join_replace_note(join, &payload.replaces, e)) < 0 ||
+            (r = join_generation_note(join, payload.generation, e)) < 0)
                 return r;
-        return make_config(j, &b, e);
+        return make_config(join, &payload, e);
 }
 
 static int make_directory_of(const char *path, struct error *e) {
@@ -306,7 +309,7 @@ static int make_directory_of(const char *path, struct error *e) {
 
 /* Writes one file of the payload. output_put_file() is not used, because it prints a diff and some files are
  * keys. */
-static int put_entry(struct join *j, enum enroll_entry i, const char *text, struct error *e) {
+static int put_entry(struct join *join, enum enroll_entry i, const char *text, struct error *e) {
         const struct enroll_entry_place *place = enroll_entry_place(i);
         char path[PATH_MAX], *old = NULL;
         gid_t gid = (gid_t)-1;
@@ -314,12 +317,12 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
         size_t size;
         int r;
 
-        if (enroll_entry_path(i, j->root, j->config->cert_dir, &j->config->etcd_external, path) < 0)
+        if (enroll_entry_path(i, join->root, join->config->cert_dir, &join->config->etcd_external, path) < 0)
                 return error_set(e, EXIT_FAILED, "the path for %s is not configured or is too long",
                                  place->name);
         if (place->etcd == ENROLL_EXTERNAL_ETCD && (r = make_directory_of(path, e)) < 0)
                 return r;
-        if (place->agent && (r = phase_agent_gid(&j->ctx, &gid, e)) < 0)
+        if (place->agent && (r = phase_agent_gid(&join->ctx, &gid, e)) < 0)
                 return r;
         r = file_read(path, ENROLL_TEXT_MAX, &old, &size);
         same = r == 0 && size == strlen(text) && CRYPTO_memcmp(old, text, size) == 0;
@@ -327,7 +330,7 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
         if (r == -ENOENT)
                 r = file_write(path, place->mode, gid, text, strlen(text), FILE_EXCL);
         else if (r == 0 && same) {
-                phase_report(&j->ctx, "certs", false, path + strlen(j->root));
+                phase_report(&join->ctx, "certs", false, path + strlen(join->root));
                 return 0;
         } else if (r == 0)
                 r = -EEXIST;
@@ -336,20 +339,20 @@ static int put_entry(struct join *j, enum enroll_entry i, const char *text, stru
                                   r == -EEXIST ? "the file exists and differs from the cluster's copy. Run "
                                                  "`triarch reset` to start over"
                                                : strerror(-r));
-        phase_report(&j->ctx, "certs", true, path + strlen(j->root));
+        phase_report(&join->ctx, "certs", true, path + strlen(join->root));
         return 0;
 }
 
-int join_shared_pki(struct join *j, struct error *e) {
-        struct enroll_payload b = { 0 };
+int join_shared_pki(struct join *join, struct error *e) {
+        struct enroll_payload payload = { 0 };
         char dirs[3][PATH_MAX];
         size_t n_dirs;
-        int r = join_payload_load(j, &b, e);
+        int r = join_payload_load(join, &payload, e);
 
-        n_dirs = j->worker ? 1 : ARRAY_SIZE(dirs);
-        if (r == 0 && (root_path(dirs[0], j->root, j->config->cert_dir) < 0 ||
-                       root_path_below(dirs[1], j->root, j->config->cert_dir, "etcd") < 0 ||
-                       root_path(dirs[2], j->root, TRIARCH_PKI_DIR) < 0))
+        n_dirs = join->worker ? 1 : ARRAY_SIZE(dirs);
+        if (r == 0 && (root_path(dirs[0], join->root, join->config->cert_dir) < 0 ||
+                       root_path_below(dirs[1], join->root, join->config->cert_dir, "etcd") < 0 ||
+                       root_path(dirs[2], join->root, TRIARCH_PKI_DIR) < 0))
                 r = error_set(
                         e, EXIT_FAILED,
                         "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
@@ -357,8 +360,8 @@ int join_shared_pki(struct join *j, struct error *e) {
                 if ((r = file_mkdir_p(dirs[i], 0755)) < 0)
                         error_set(e, EXIT_FAILED, "failed to create %s: %s", dirs[i], strerror(-r));
         for (enum enroll_entry i = 0; i < ENROLL_ENTRIES && r == 0; i++)
-                if (b.entries[i])
-                        r = put_entry(j, i, b.entries[i], e);
-        enroll_payload_done(&b);
+                if (payload.entries[i])
+                        r = put_entry(join, i, payload.entries[i], e);
+        enroll_payload_done(&payload);
         return r;
 }

@@ -23,17 +23,18 @@ struct join_etcd {
 };
 
 /* Returns true if etcd is external. A join does not change the membership of an external etcd. */
-static inline bool join_etcd_is_external(const struct join *j) {
-        return j->config->etcd_external.endpoints.n > 0;
+static inline bool join_etcd_is_external(const struct join *join) {
+        return join->config->etcd_external.endpoints.n > 0;
 }
 
-int join_etcd_begin(struct join_etcd *x, struct join *j, const char *what, int64_t limit_us, struct error *e);
-/* Refreshes the member list from any voter. Returns false with x->why if no voter responds. */
-bool join_etcd_list(struct join_etcd *x);
-/* Shows progress with x->why as the reason, then pauses. Returns -ETIMEDOUT at the time limit. The caller
+int join_etcd_begin(struct join_etcd *etcd, struct join *join, const char *what, int64_t limit_us,
+                    struct error *e);
+/* Refreshes the member list from any voter. Returns false with etcd->why if no voter responds. */
+bool join_etcd_list(struct join_etcd *etcd);
+/* Shows progress with etcd->why as the reason, then pauses. Returns -ETIMEDOUT at the time limit. The caller
  * prints with progress_print() until progress_clear() has been called. */
-int join_etcd_pause(struct join_etcd *x, struct error *e);
+int join_etcd_pause(struct join_etcd *etcd, struct error *e);
 /* Restarts the time limit, because there was progress. */
-void join_etcd_moved(struct join_etcd *x);
+void join_etcd_moved(struct join_etcd *etcd);
 
 #endif

@@ -40,21 +40,21 @@ int join_initial_cluster(const struct etcd_members *m, const char *name, const c
 
 /* Records the member list for --initial-cluster. The list must be current until this member has started,
  * so a manifest with an outdated list is removed. */
-static int note_cluster(struct join *j, const struct etcd_members *m, const char *url, bool started,
+static int note_cluster(struct join *join, const struct etcd_members *m, const char *url, bool started,
                         struct error *e) {
-        char list[sizeof j->state.initial_cluster], path[PATH_MAX];
+        char list[sizeof join->state.initial_cluster], path[PATH_MAX];
         int r;
 
-        if (started && *j->state.initial_cluster)
+        if (started && *join->state.initial_cluster)
                 return 0;
-        if ((r = join_initial_cluster(m, j->state.node_name, url, list, sizeof list)) < 0)
+        if ((r = join_initial_cluster(m, join->state.node_name, url, list, sizeof list)) < 0)
                 return error_set(e, EXIT_FAILED, "etcd has too many members to list in --initial-cluster");
-        if (*j->state.initial_cluster && strcmp(j->state.initial_cluster, list) != 0 &&
-            phase_path(&j->ctx, KUBE_ETCD_MANIFEST, path) && (r = file_remove(path)) < 0) {
+        if (*join->state.initial_cluster && strcmp(join->state.initial_cluster, list) != 0 &&
+            phase_path(&join->ctx, KUBE_ETCD_MANIFEST, path) && (r = file_remove(path)) < 0) {
                 return error_errno(e, r, NULL, "failed to replace %s", path);
         }
-        memcpy(j->state.initial_cluster, list, sizeof list);
-        return join_state_save(j->root, &j->state, e);
+        memcpy(join->state.initial_cluster, list, sizeof list);
+        return join_state_save(join->root, &join->state, e);
 }
 
 /* Parses the major and minor version of "3.6.8" or "v3.6.8-0" as 3006. Returns 0 if the text is invalid. */
@@ -67,12 +67,12 @@ static unsigned minor_version(const char *text) {
 /* Returns -EPROTONOSUPPORT with *e if all members run a newer minor version than this machine would. Such
  * an etcd refuses to start, and once it is added, it blocks all other joins. The check passes if a version
  * cannot be fetched or parsed. */
-static int check_version(const struct join *j, const struct etcd_client *client, struct error *e) {
+static int check_version(const struct join *join, const struct etcd_client *client, struct error *e) {
         struct static_pod_image image;
         struct etcd_version v;
         struct error unused;
 
-        if (render_image_named(&j->ctx, "etcd", &image) < 0 || !minor_version(image.tag) ||
+        if (render_image_named(&join->ctx, "etcd", &image) < 0 || !minor_version(image.tag) ||
             etcd_version(client, &v, &unused) < 0 || minor_version(v.cluster) <= minor_version(image.tag))
                 return 0;
         error_set(e, EXIT_FAILED,
@@ -83,167 +83,169 @@ static int check_version(const struct join *j, const struct etcd_client *client,
         return -EPROTONOSUPPORT;
 }
 
-static bool has_data(const struct join *j) {
-        return root_has_below(j->root, j->config->etcd_data_dir, "member");
+static bool has_data(const struct join *join) {
+        return root_has_below(join->root, join->config->etcd_data_dir, "member");
 }
 
 /* Restarts the kubelet to clear its crash loop back-off, which can delay a container by five minutes. */
-static int clear_back_off(const struct join *j, struct error *e) {
+static int clear_back_off(const struct join *join, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;
 
-        if (is_offline_root(j->root) || !join_state_has(&j->state, "kubelet"))
+        if (is_offline_root(join->root) || !join_state_has(&join->state, "kubelet"))
                 return 0;
         return (r = unit_bus_open(&b, e)) < 0 ? r : unit_restart(b, UNIT_KUBELET, RESTART_S, e);
 }
 
 /* Stops the removed learner and deletes its data, because etcd does not start with the data of a removed
  * member. A learner's data is only a copy, so nothing is lost. */
-static int drop_learner(struct join *j, struct error *e) {
+static int drop_learner(struct join *join, struct error *e) {
         CLEANUP(reset_done) struct reset r = { 0 };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int k;
 
         progress_print("[etcd] this machine's learner was removed from the cluster; adding it again");
-        if ((k = reset_load(j->root, NULL, &r, e)) < 0 || (k = join_found_load(j->root, &r.found, e)) < 0 ||
-            (k = reset_manifests(&r, true, e)) < 0 ||
-            (!is_offline_root(j->root) && (k = unit_bus_open(&b, e)) < 0))
+        if ((k = reset_load(join->root, NULL, &r, e)) < 0 ||
+            (k = join_found_load(join->root, &r.found, e)) < 0 || (k = reset_manifests(&r, true, e)) < 0 ||
+            (!is_offline_root(join->root) && (k = unit_bus_open(&b, e)) < 0))
                 return k;
         if (b)
                 reset_wait_for_pods(&r, b, true);
-        return (k = reset_etcd_data(&r, e)) < 0 ? k : clear_back_off(j, e);
+        return (k = reset_etcd_data(&r, e)) < 0 ? k : clear_back_off(join, e);
 }
 
-static int rewind_to_add(struct join *j, struct error *e) {
+static int rewind_to_add(struct join *join, struct error *e) {
         bool later = false;
 
-        for (const struct join_step *step = join_steps(j->state.role); step->word; step++)
+        for (const struct join_step *step = join_steps(join->state.role); step->word; step++)
                 if ((later |= !strcmp(step->word, "etcd-add")))
-                        join_state_drop(&j->state, step->word);
-        return join_state_save(j->root, &j->state, e);
+                        join_state_drop(&join->state, step->word);
+        return join_state_save(join->root, &join->state, e);
 }
 
 /* Lists the members, after completing a removal of this machine's learner that was announced but not
  * carried out. */
-static bool list_settled(struct join_etcd *x) {
+static bool list_settled(struct join_etcd *etcd) {
         struct learner_note note;
 
-        if (!join_etcd_list(x))
+        if (!join_etcd_list(etcd))
                 return false;
-        if (!x->own || !x->own->learner)
+        if (!etcd->own || !etcd->own->learner)
                 return true;
-        if (learner_note_get(&x->client, x->own, &note, &x->why) < 0)
+        if (learner_note_get(&etcd->client, etcd->own, &note, &etcd->why) < 0)
                 return false;
         return !*note.removed_by ||
-               (etcd_member_remove(&x->client, x->own->id, &x->why) == 0 && join_etcd_list(x));
+               (etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why) == 0 && join_etcd_list(etcd));
 }
 
 /* Returns true if the stored member list is outdated. An etcd without data starts only with the current
  * list. */
-static bool list_is_stale(const struct join_etcd *x) {
-        const struct join_state *s = &x->join->state;
+static bool list_is_stale(const struct join_etcd *etcd) {
+        const struct join_state *s = &etcd->join->state;
         size_t n = 1;
 
         for (const char *c = s->initial_cluster; *c; c++)
                 n += *c == ',';
-        for (size_t i = 0; i < x->members.n; i++)
-                if (!strstr(s->initial_cluster, x->members.v[i].peer_url))
+        for (size_t i = 0; i < etcd->members.n; i++)
+                if (!strstr(s->initial_cluster, etcd->members.v[i].peer_url))
                         return true;
-        return n != x->members.n;
+        return n != etcd->members.n;
 }
 
-int join_etcd_resume(struct join *j, struct error *e) {
+int join_etcd_resume(struct join *join, struct error *e) {
         char last_log[LOG_TAIL_SIZE];
-        struct join_etcd x;
+        struct join_etcd etcd;
         int r;
 
-        if (join_etcd_is_external(j) || !join_state_has(&j->state, "etcd-add"))
+        if (join_etcd_is_external(join) || !join_state_has(&join->state, "etcd-add"))
                 return 0;
-        if ((r = join_etcd_begin(&x, j, "for the etcd member list", j->config->timeouts.etcd_call_us, e)) < 0)
+        if ((r = join_etcd_begin(&etcd, join, "for the etcd member list", join->config->timeouts.etcd_call_us,
+                                 e)) < 0)
                 return r;
         /* Continue anyway: the quorum may need this machine's vote, which the next steps may restore. */
-        if (!list_settled(&x))
+        if (!list_settled(&etcd))
                 return 0;
-        if (!x.own && join_state_has(&j->state, "etcd-promote"))
+        if (!etcd.own && join_state_has(&join->state, "etcd-promote"))
                 return error_set(e, EXIT_FAILED,
                                  "this machine was a voting etcd member and has been removed from the "
                                  "cluster. Run `triarch join --undo`, then join with a new token");
-        if (!x.own)
-                return (r = drop_learner(j, e)) < 0 ? r : rewind_to_add(j, e);
+        if (!etcd.own)
+                return (r = drop_learner(join, e)) < 0 ? r : rewind_to_add(join, e);
         /* An API server crash-loops while its etcd is a learner. */
-        if (x.own->learner && root_has(j->root, tmpl_path("kube-apiserver", NULL)) &&
-            (r = clear_back_off(j, e)) < 0)
+        if (etcd.own->learner && root_has(join->root, tmpl_path("kube-apiserver", NULL)) &&
+            (r = clear_back_off(join, e)) < 0)
                 return r;
-        if (!x.own->learner || learner_is_called())
+        if (!etcd.own->learner || learner_is_called())
                 return 0;
-        log_tail_of_pod(j->root, "etcd", 0, last_log);
-        if (*last_log && (r = clear_back_off(j, e)) < 0)
+        log_tail_of_pod(join->root, "etcd", 0, last_log);
+        if (*last_log && (r = clear_back_off(join, e)) < 0)
                 return r;
-        return (*x.own->name ? !has_data(j) : list_is_stale(&x)) ? rewind_to_add(j, e) : 0;
+        return (*etcd.own->name ? !has_data(join) : list_is_stale(&etcd)) ? rewind_to_add(join, e) : 0;
 }
 
-static void wait_for_slot(struct join_etcd *x, struct learner_watch *watch) {
-        for (const struct etcd_member *m = x->members.v; m < x->members.v + x->members.n; m++)
+static void wait_for_slot(struct join_etcd *etcd, struct learner_watch *watch) {
+        for (const struct etcd_member *m = etcd->members.v; m < etcd->members.v + etcd->members.n; m++)
                 if (m->learner) {
-                        if (learner_watch(watch, &x->client, &x->members, m, &x->why))
-                                join_etcd_moved(x);
+                        if (learner_watch(watch, &etcd->client, &etcd->members, m, &etcd->why))
+                                join_etcd_moved(etcd);
                         return;
                 }
 }
 
-/* Returns 1 if this machine is a member, 0 with x->why if not yet, or a negative value with *e on a
+/* Returns 1 if this machine is a member, 0 with etcd->why if not yet, or a negative value with *e on a
  * permanent failure. */
-static int try_add(struct join_etcd *x, struct learner_watch *watch, struct error *e) {
-        struct join *j = x->join;
+static int try_add(struct join_etcd *etcd, struct learner_watch *watch, struct error *e) {
+        struct join *join = etcd->join;
         struct etcd_members with;
         uint64_t id;
         int r;
 
-        if (!list_settled(x)) {
+        if (!list_settled(etcd)) {
                 watch->id = 0; /* do not count this time against the other learner */
                 return 0;
         }
-        if ((r = join_mark(j->root, JOIN_MEMBER, e)) < 0)
+        if ((r = join_mark(join->root, JOIN_MEMBER, e)) < 0)
                 return r;
-        if (x->own && *x->own->name && !has_data(j)) {
+        if (etcd->own && *etcd->own->name && !has_data(join)) {
                 progress_print("[etcd] member %s at %s has lost its data; removing it and adding it again",
-                               x->own->name, x->peer_url);
-                if ((r = etcd_member_remove(&x->client, x->own->id, &x->why)) < 0 && r != -ENOENT)
+                               etcd->own->name, etcd->peer_url);
+                if ((r = etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why)) < 0 && r != -ENOENT)
                         return 0;
-                x->own = NULL;
+                etcd->own = NULL;
         }
-        if (x->own)
+        if (etcd->own)
                 return 1;
-        if ((r = check_version(j, &x->client, e)) < 0)
+        if ((r = check_version(join, &etcd->client, e)) < 0)
                 return r;
-        if ((r = etcd_member_add_learner(&x->client, x->peer_url, &id, &with, &x->why)) == 0) {
-                progress_print("[etcd] added %s as a learner with ID %" PRIx64, x->peer_url, id);
-                x->members = with;
+        if ((r = etcd_member_add_learner(&etcd->client, etcd->peer_url, &id, &with, &etcd->why)) == 0) {
+                progress_print("[etcd] added %s as a learner with ID %" PRIx64, etcd->peer_url, id);
+                etcd->members = with;
                 return 1;
         }
         /* Compete for the slot only on this error. While a voter is down, etcd adds no member, so freeing
          * the slot would not help. */
-        if (r == -EAGAIN && strstr(x->why.message, "too many learner"))
-                wait_for_slot(x, watch);
+        if (r == -EAGAIN && strstr(etcd->why.message, "too many learner"))
+                wait_for_slot(etcd, watch);
         return 0; /* after -EEXIST, the next list contains the member */
 }
 
-int join_etcd_add(struct join *j, struct error *e) {
-        const struct timeouts *t = &j->config->timeouts;
-        struct learner_watch watch = { .name = j->state.node_name,
+int join_etcd_add(struct join *join, struct error *e) {
+        const struct timeouts *t = &join->config->timeouts;
+        struct learner_watch watch = { .name = join->state.node_name,
                                        .patience_us = t->etcd_call_us > PATIENCE_MIN_US ? t->etcd_call_us
                                                                                         : PATIENCE_MIN_US };
-        struct join_etcd x;
+        struct join_etcd etcd;
         int r;
 
-        if (join_etcd_is_external(j))
-                return is_offline_root(j->root) ? 0 : preflight_run_external_etcd(&j->ctx, e);
-        if ((r = join_etcd_begin(&x, j, "to be added to etcd as a learner",
+        if (join_etcd_is_external(join))
+                return is_offline_root(join->root) ? 0 : preflight_run_external_etcd(&join->ctx, e);
+        if ((r = join_etcd_begin(&etcd, join, "to be added to etcd as a learner",
                                  watch.patience_us + t->control_plane_us, e)) < 0)
                 return r;
-        (void)learner_peer_files(j->root, j->config->cert_dir, &watch.peer); /* shorter than x.files */
-        while ((r = try_add(&x, &watch, e)) == 0 && (r = join_etcd_pause(&x, e)) == 0)
+        (void)learner_peer_files(join->root, join->config->cert_dir,
+                                 &watch.peer); /* shorter than etcd.files */
+        while ((r = try_add(&etcd, &watch, e)) == 0 && (r = join_etcd_pause(&etcd, e)) == 0)
                 if (watch.id)
                         wait_pause(SLOT_PAUSE_MS); /* each refusal adds an entry to etcd's log */
-        return r < 0 ? r : note_cluster(j, &x.members, x.peer_url, x.own && *x.own->name, e);
+        return r < 0 ? r : note_cluster(join, &etcd.members, etcd.peer_url, etcd.own && *etcd.own->name, e);
 }

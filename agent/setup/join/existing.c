@@ -29,8 +29,8 @@ static bool kubelet_is_enabled(void) {
         return unit_bus_open(&b, NULL) == 0 && unit_enabled(b, UNIT_KUBELET, &enabled, NULL) == 0 && enabled;
 }
 
-int join_found_save(const struct join *j, struct error *e) {
-        const struct config *c = j->config;
+int join_found_save(const struct join *join, struct error *e) {
+        const struct config *c = join->config;
         const char *const places[] = {
                 KUBE_DIR,
                 KUBE_MANIFESTS_DIR,
@@ -57,11 +57,11 @@ int join_found_save(const struct join *j, struct error *e) {
         if (!out)
                 return error_memory(e);
         for (size_t i = 0; i < ARRAY_SIZE(places); i++)
-                list(out, j->root, places[i], "");
-        list(out, j->root, c->cert_dir, "/etcd");
-        if (!is_offline_root(j->root) && kubelet_is_enabled())
+                list(out, join->root, places[i], "");
+        list(out, join->root, c->cert_dir, "/etcd");
+        if (!is_offline_root(join->root) && kubelet_is_enabled())
                 fputs(UNIT_KUBELET "\n", out);
-        return fclose(out) != 0 ? error_memory(e) : join_file_put(j->root, JOIN_FOUND, text, size, e);
+        return fclose(out) != 0 ? error_memory(e) : join_file_put(join->root, JOIN_FOUND, text, size, e);
 }
 
 int join_found_load(const char *root, char **ret, struct error *e) {

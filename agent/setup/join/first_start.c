@@ -27,36 +27,36 @@ static void first_done(struct first *f) {
 }
 
 /* Returns true if the kubelet is configured, and so may already have started the pod from the manifest. */
-static bool kubelet_can_run(const struct join *j) {
-        return root_has(j->root, tmpl_path("kubelet-config", NULL));
+static bool kubelet_can_run(const struct join *join) {
+        return root_has(join->root, tmpl_path("kubelet-config", NULL));
 }
 
-static int read_pod(struct first *f, const struct join *j, struct error *why) {
+static int read_pod(struct first *f, const struct join *join, struct error *why) {
         const char *urls, *missing;
 
-        if (static_pod_load(j->root, "etcd", &f->pod, why) < 0)
+        if (static_pod_load(join->root, "etcd", &f->pod, why) < 0)
                 return error_set(why, EXIT_FAILED, "failed to read the etcd manifest");
         if ((missing = run_missing(&f->pod)))
                 return error_set(why, EXIT_FAILED,
                                  "the etcd pod has a value for \"%s\" that requires a kubelet", missing);
         if ((urls = static_pod_flag(&f->pod, "listen-metrics-urls")))
-                config_metrics_url(j->config, urls, f->metrics);
+                config_metrics_url(join->config, urls, f->metrics);
         return *f->metrics ? 0 : error_set(why, EXIT_FAILED, "etcd has no plain HTTP metrics port");
 }
 
-static int find_image(struct first *f, const struct join *j, struct error *why) {
+static int find_image(struct first *f, const struct join *join, struct error *why) {
         const struct ynode *name = ynode_get(f->pod.container, "image");
         struct cri_image image;
-        int r = cri_new(j->config->cri_socket, &f->cri, why);
+        int r = cri_new(join->config->cri_socket, &f->cri, why);
 
         if (r == 0 && name && name->value)
                 r = cri_image_status(f->cri, name->value, &image, why);
         return r == 0 ? error_set(why, EXIT_FAILED, "the etcd image has not been pulled yet") : r;
 }
 
-static int find_goal(struct first *f, struct join *j, struct error *why) {
+static int find_goal(struct first *f, struct join *join, struct error *why) {
         struct etcd_status voter;
-        int r = join_etcd_begin(&f->etcd, j, "for the etcd member list", STALL_US, why);
+        int r = join_etcd_begin(&f->etcd, join, "for the etcd member list", STALL_US, why);
 
         while (r == 0 && !(join_etcd_list(&f->etcd) && f->etcd.own))
                 r = join_etcd_pause(&f->etcd, why);
@@ -68,15 +68,15 @@ static int find_goal(struct first *f, struct join *j, struct error *why) {
 }
 
 /* Starts the pod, or reuses a running pod from an interrupted join. */
-static int start(struct first *f, const struct join *j, struct error *why) {
-        const char *socket = j->config->cri_socket;
+static int start(struct first *f, const struct join *join, struct error *why) {
+        const char *socket = join->config->cri_socket;
         int r = run_is_running(f->cri, why);
 
         if (r < 0 || (r == 0 && (r = run_remove(f->cri, why)) < 0))
                 return r;
-        if (join_file_put(j->root, JOIN_FIRST, socket, strlen(socket), why) < 0)
+        if (join_file_put(join->root, JOIN_FIRST, socket, strlen(socket), why) < 0)
                 return -EIO;
-        return r > 0 ? 0 : run_start(f->cri, &f->pod, runtime_systemd_cgroup(j->config), why);
+        return r > 0 ? 0 : run_start(f->cri, &f->pod, runtime_systemd_cgroup(join->config), why);
 }
 
 static bool has_data(const struct first *f) {
@@ -93,17 +93,17 @@ static bool has_data(const struct first *f) {
 
 /* Returns true if the data is still growing, because a large snapshot takes time. The progress is also
  * published for any machine that waits for the learner slot. */
-static bool data_grows(struct join_etcd *x, uint64_t *bytes) {
+static bool data_grows(struct join_etcd *etcd, uint64_t *bytes) {
         struct learner_facts facts;
         struct error unused;
 
-        learner_probe(x->join->root, x->join->config, &x->client, &x->members, x->own, &facts);
+        learner_probe(etcd->join->root, etcd->join->config, &etcd->client, &etcd->members, etcd->own, &facts);
         if (!facts.called || facts.data_bytes == *bytes)
                 return false;
         *bytes = facts.data_bytes;
         progress_print("[etcd] received %llu MiB so far", (unsigned long long)(*bytes >> 20));
-        return learner_describe(&x->client, x->own, "etcd is receiving the cluster's data", true, &unused) !=
-               -ECANCELED;
+        return learner_describe(&etcd->client, etcd->own, "etcd is receiving the cluster's data", true,
+                                &unused) != -ECANCELED;
 }
 
 static int fetch(struct first *f, struct error *why) {
@@ -126,12 +126,12 @@ static int fetch(struct first *f, struct error *why) {
         return error_set(why, EXIT_FAILED, "the data transfer has stalled or timed out");
 }
 
-static bool get_data(struct join *j) {
+static bool get_data(struct join *join) {
         CLEANUP(first_done) struct first f = { 0 };
         struct error why = { 0 };
 
-        if (read_pod(&f, j, &why) < 0 || find_image(&f, j, &why) < 0 || find_goal(&f, j, &why) < 0 ||
-            start(&f, j, &why) < 0 || fetch(&f, &why) < 0) {
+        if (read_pod(&f, join, &why) < 0 || find_image(&f, join, &why) < 0 || find_goal(&f, join, &why) < 0 ||
+            start(&f, join, &why) < 0 || fetch(&f, &why) < 0) {
                 progress_print("[etcd] leaving the first start to the kubelet: %s", why.message);
                 return false;
         }
@@ -139,12 +139,12 @@ static bool get_data(struct join *j) {
         return true;
 }
 
-int join_first_start(struct join *j, struct error *e) {
-        bool fetched =
-                !is_offline_root(j->root) && !join_etcd_is_external(j) && !kubelet_can_run(j) && get_data(j);
-        int r = join_first_end(j->root, e);
+int join_first_start(struct join *join, struct error *e) {
+        bool fetched = !is_offline_root(join->root) && !join_etcd_is_external(join) &&
+                       !kubelet_can_run(join) && get_data(join);
+        int r = join_first_end(join->root, e);
 
         /* This etcd will be a voter before an API server queries it, so the kubelet may start all pods
          * together. */
-        return r < 0 || !fetched ? r : phase_control_plane(&j->ctx, "all", e);
+        return r < 0 || !fetched ? r : phase_control_plane(&join->ctx, "all", e);
 }

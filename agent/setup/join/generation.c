@@ -17,19 +17,20 @@
 typedef int read_fn(const struct etcd_client *client, void *ret, struct error *e);
 
 /* Retries until a member of the cluster's etcd responds. */
-static int read_etcd(struct join *j, const char *what, read_fn *read_once, void *ret, struct error *e) {
-        struct join_etcd x;
-        int r = join_etcd_begin(&x, j, what, j->config->timeouts.etcd_call_us, e);
+static int read_etcd(struct join *join, const char *what, read_fn *read_once, void *ret, struct error *e) {
+        struct join_etcd etcd;
+        int r = join_etcd_begin(&etcd, join, what, join->config->timeouts.etcd_call_us, e);
 
-        if (r == 0 && join_etcd_is_external(j))
-                r = etcd_own_client(j->config, j->root, JOIN_ETCD_CALL_MS, &x.files, &x.client, e);
+        if (r == 0 && join_etcd_is_external(join))
+                r = etcd_own_client(join->config, join->root, JOIN_ETCD_CALL_MS, &etcd.files, &etcd.client,
+                                    e);
         while (r == 0) {
-                if (join_etcd_is_external(j))
-                        etcd_own_pick(j->config, &x.client);
-                if ((join_etcd_is_external(j) || join_etcd_list(&x)) &&
-                    read_once(&x.client, ret, &x.why) >= 0)
+                if (join_etcd_is_external(join))
+                        etcd_own_pick(join->config, &etcd.client);
+                if ((join_etcd_is_external(join) || join_etcd_list(&etcd)) &&
+                    read_once(&etcd.client, ret, &etcd.why) >= 0)
                         break;
-                r = join_etcd_pause(&x, e);
+                r = join_etcd_pause(&etcd, e);
         }
         progress_clear();
         return r;
@@ -39,8 +40,8 @@ static int read_record(const struct etcd_client *client, void *ret, struct error
         return record_load(client, ret, e);
 }
 
-static int load_record(struct join *j, struct record *ret, struct error *e) {
-        return read_etcd(j, "for the cluster's generation", read_record, ret, e);
+static int load_record(struct join *join, struct record *ret, struct error *e) {
+        return read_etcd(join, "for the cluster's generation", read_record, ret, e);
 }
 
 static int read_has_lease(const struct etcd_client *client, void *ret, struct error *e) {
@@ -52,14 +53,14 @@ static int read_has_lease(const struct etcd_client *client, void *ret, struct er
 
 /* An adopted cluster may have no generation, so the lease's member list is the evidence. `adopt --finish`
  * stores it before it commits, and does not commit if etcd has a member that has not switched. */
-int join_check_election(struct join *j, struct error *e) {
-        const struct vip_config *v = config_vip(j->config);
+int join_check_election(struct join *join, struct error *e) {
+        const struct vip_config *v = config_vip(join->config);
         bool has_lease = false;
         int r;
 
         if (!v || v->transport != VIP_TRANSPORT_IP)
                 return 0;
-        if ((r = read_etcd(j, "for the VIP member list", read_has_lease, &has_lease, e)) < 0 || !has_lease)
+        if ((r = read_etcd(join, "for the VIP member list", read_has_lease, &has_lease, e)) < 0 || !has_lease)
                 return r;
         return error_file(e, -ESTALE, NULL,
                           "this machine enrolled with plain VRRP, but the cluster has switched to the lease "
@@ -69,35 +70,35 @@ int join_check_election(struct join *j, struct error *e) {
 }
 
 /* The payload is deleted before this machine is added to etcd, so the number needs a file of its own. */
-int join_generation_note(const struct join *j, int64_t number, struct error *e) {
+int join_generation_note(const struct join *join, int64_t number, struct error *e) {
         char text[32];
 
         if (number == 0)
                 return 0;
         snprintf(text, sizeof text, "%lld\n", (long long)number);
-        return join_file_put(j->root, JOIN_GENERATION, text, strlen(text), e);
+        return join_file_put(join->root, JOIN_GENERATION, text, strlen(text), e);
 }
 
 /* Compares the generation's time with that of JOIN_CONFIG. Enrollment wrote that file and compared the
  * clocks. It waits for a rollout to finish, so a generation of the same second began afterwards. A timestamp
  * in the future came from a wrong clock, and is ignored. */
-static bool began_after_enrollment(const struct join *j, const json_t *generation) {
+static bool began_after_enrollment(const struct join *join, const json_t *generation) {
         json_int_t at = json_int(generation, "at");
         char path[PATH_MAX];
         struct stat st;
 
-        if (root_path(path, j->root, JOIN_DIR "/" JOIN_CONFIG) < 0 || stat(path, &st) < 0)
+        if (root_path(path, join->root, JOIN_DIR "/" JOIN_CONFIG) < 0 || stat(path, &st) < 0)
                 return false;
         return generation_number(generation) > 1 && at >= st.st_mtime && at <= time(NULL);
 }
 
 /* Older releases neither send the number nor store it. A recovery can lower it. */
-bool join_is_outdated_by(const struct join *j, const json_t *generation) {
+bool join_is_outdated_by(const struct join *join, const json_t *generation) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
 
-        if (join_file_get(j->root, JOIN_GENERATION, &text, &size, NULL) < 0)
-                return began_after_enrollment(j, generation);
+        if (join_file_get(join->root, JOIN_GENERATION, &text, &size, NULL) < 0)
+                return began_after_enrollment(join, generation);
         return strtoll(text, NULL, 10) != generation_number(generation);
 }
 
@@ -134,18 +135,19 @@ static int stale(struct error *e) {
 
 /* A rollout sees a joining master only once it is an etcd member, and pulling images before that can take
  * long. */
-int join_check_generation(struct join *j, struct error *e) {
+int join_check_generation(struct join *join, struct error *e) {
         CLEANUP(config_freep) struct config *current_gen = NULL;
         CLEANUP(record_done) struct record rec = { 0 };
-        const struct config *c = j->config;
+        const struct config *c = join->config;
         int r;
 
-        if (is_offline_root(j->root))
+        if (is_offline_root(join->root))
                 return 0;
-        if ((r = load_record(j, &rec, e)) < 0 || !rec.current_gen ||
+        if ((r = load_record(join, &rec, e)) < 0 || !rec.current_gen ||
             (r = generation_config(rec.current_gen, c, &current_gen, e)) < 0)
                 return r;
-        if (!record_desired(&rec) && !join_is_outdated_by(j, rec.current_gen) && has_current_keys(c, &rec) &&
+        if (!record_desired(&rec) && !join_is_outdated_by(join, rec.current_gen) &&
+            has_current_keys(c, &rec) &&
             live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) >= 0 &&
             (!config_vip(c) || !config_vip(current_gen) ||
              config_is_vip(config_vip(c), &config_vip(current_gen)->addresses[0].ip)))
@@ -153,30 +155,31 @@ int join_check_generation(struct join *j, struct error *e) {
         return stale(e);
 }
 
-int join_check_keys(struct join *j, struct error *e) {
+int join_check_keys(struct join *join, struct error *e) {
         CLEANUP(record_done) struct record rec = { 0 };
-        int r = is_offline_root(j->root) ? 0 : load_record(j, &rec, e);
+        int r = is_offline_root(join->root) ? 0 : load_record(join, &rec, e);
 
-        return r < 0 || has_current_keys(j->config, &rec) ? r : stale(e);
+        return r < 0 || has_current_keys(join->config, &rec) ? r : stale(e);
 }
 
-int join_patches(struct join *j, struct error *e) {
+int join_patches(struct join *join, struct error *e) {
         CLEANUP(record_done) struct record rec = { 0 };
         CLEANUP(freep) char *text = NULL;
         char dir[PATH_MAX];
         size_t size;
         int r;
 
-        if (is_offline_root(j->root) || j->config->patches_dir) /* --patches, or an earlier run */
+        if (is_offline_root(join->root) || join->config->patches_dir) /* --patches, or an earlier run */
                 return 0;
-        if ((r = load_record(j, &rec, e)) < 0 ||
+        if ((r = load_record(join, &rec, e)) < 0 ||
             !generation_patches_dir(generation_patches(rec.current_gen), dir))
                 return r;
         if ((r = generation_patches_write(generation_patches(rec.current_gen), dir, e)) < 0)
                 return r;
         printf("[join] stored the patches of generation %lld in %s\n",
                (long long)generation_number(rec.current_gen), dir);
-        if (!(j->config->patches_dir = strdup(dir)) || config_render(j->config, false, &text, &size) < 0)
+        if (!(join->config->patches_dir = strdup(dir)) ||
+            config_render(join->config, false, &text, &size) < 0)
                 return error_memory(e);
-        return join_file_put(j->root, JOIN_CONFIG, text, size, e);
+        return join_file_put(join->root, JOIN_CONFIG, text, size, e);
 }

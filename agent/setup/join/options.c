@@ -22,30 +22,30 @@ int join_options_check(const struct config *c, struct error *e) {
 }
 
 /* Applies this command's JoinConfiguration and flags to the stored text. */
-static int parse_wanted(const struct join *j, const char *stored, struct config **ret, struct error *e) {
-        struct config_flags flags = j->flags;
+static int parse_wanted(const struct join *join, const char *stored, struct config **ret, struct error *e) {
+        struct config_flags flags = join->flags;
         CLEANUP(freep) char *both = NULL;
-        int n = asprintf(&both, "%s%s%s", stored, j->overlay ? CONFIG_JOIN_SEPARATOR : "",
-                         j->overlay ? j->overlay : "");
+        int n = asprintf(&both, "%s%s%s", stored, join->overlay ? CONFIG_JOIN_SEPARATOR : "",
+                         join->overlay ? join->overlay : "");
 
         if (n < 0)
                 return error_memory(e);
-        flags.node_name = j->state.node_name;
-        flags.advertise_address = j->state.address;
+        flags.node_name = join->state.node_name;
+        flags.advertise_address = join->state.address;
         flags.ignore_preflight_errors = NULL; /* join_load_config() applies it */
         flags.join = true;
         return config_parse(both, (size_t)n, JOIN_CONFIG, &flags, ret, e);
 }
 
 /* Keeps the file's modification time, which join_is_outdated_by() may take as the time of enrollment. */
-static int store(const struct join *j, const char *text, size_t size, struct error *e) {
+static int store(const struct join *join, const char *text, size_t size, struct error *e) {
         char path[PATH_MAX];
         struct stat st;
         int r;
 
-        if (root_path(path, j->root, JOIN_DIR "/" JOIN_CONFIG) < 0 || stat(path, &st) < 0)
+        if (root_path(path, join->root, JOIN_DIR "/" JOIN_CONFIG) < 0 || stat(path, &st) < 0)
                 return error_set(e, EXIT_FAILED, "failed to read " JOIN_DIR "/" JOIN_CONFIG);
-        if ((r = join_file_put(j->root, JOIN_CONFIG, text, size, e)) < 0)
+        if ((r = join_file_put(join->root, JOIN_CONFIG, text, size, e)) < 0)
                 return r;
         if (utimensat(AT_FDCWD, path, (struct timespec[]){ st.st_atim, st.st_mtim }, 0) < 0)
                 return error_errno(e, -errno, path, "failed to set the modification time");
@@ -53,8 +53,8 @@ static int store(const struct join *j, const char *text, size_t size, struct err
 }
 
 /* The control plane's timeout also sets the startup probes, so it cannot change once manifests may exist. */
-static void keep_probe_timeout(const struct join *j, const struct config *stored, struct config *wanted) {
-        if (!join_state_has(&j->state, "etcd-add") ||
+static void keep_probe_timeout(const struct join *join, const struct config *stored, struct config *wanted) {
+        if (!join_state_has(&join->state, "etcd-add") ||
             wanted->timeouts.control_plane_us == stored->timeouts.control_plane_us)
                 return;
         clean_line(stderr,
@@ -63,26 +63,27 @@ static void keep_probe_timeout(const struct join *j, const struct config *stored
         wanted->timeouts.control_plane_us = stored->timeouts.control_plane_us;
 }
 
-int join_options_update(const struct join *j, struct error *e) {
+int join_options_update(const struct join *join, struct error *e) {
         CLEANUP(config_freep) struct config *stored = NULL, *wanted = NULL;
         CLEANUP(freep) char *old = NULL, *text = NULL;
-        const struct config_flags ignored = { .ignore_preflight_errors = j->flags.ignore_preflight_errors };
+        const struct config_flags ignored = { .ignore_preflight_errors =
+                                                      join->flags.ignore_preflight_errors };
         size_t size;
         int r;
 
-        if (!j->overlay && !j->flags.skip_phases && !j->flags.cri_socket && !j->flags.patches)
+        if (!join->overlay && !join->flags.skip_phases && !join->flags.cri_socket && !join->flags.patches)
                 return 0;
-        if ((r = join_file_get(j->root, JOIN_CONFIG, &old, &size, e)) < 0)
+        if ((r = join_file_get(join->root, JOIN_CONFIG, &old, &size, e)) < 0)
                 return r == -ENOENT ? 0 : r; /* join_load_config() reports a missing file */
         if ((r = config_parse(old, size, JOIN_CONFIG, &ignored, &stored, e)) < 0 ||
-            (r = parse_wanted(j, old, &wanted, e)) < 0 || (r = join_options_check(wanted, e)) < 0)
+            (r = parse_wanted(join, old, &wanted, e)) < 0 || (r = join_options_check(wanted, e)) < 0)
                 return r;
         if (!run_options_same_cluster(stored, wanted))
                 clean_line(stderr, "triarch: warning: this command changes the node's settings, but a "
                                    "resumed join keeps those that it began with. To change them, run "
                                    "`triarch join --undo` and join again");
-        keep_probe_timeout(j, stored, wanted);
+        keep_probe_timeout(join, stored, wanted);
         if (run_options_render(stored, wanted, &text, &size) < 0)
                 return error_memory(e);
-        return strcmp(old, text) == 0 ? 0 : store(j, text, size, e);
+        return strcmp(old, text) == 0 ? 0 : store(join, text, size, e);
 }

@@ -55,7 +55,7 @@ static bool only_own_node_is_unready(const json_t *report) {
         return own && !json_flag(own, "ready") && json_int(nodes, "notReady") == 1;
 }
 
-static bool cluster_view_is_behind(const json_t *report, char why[JOIN_OBSTACLE_SIZE]) {
+static bool cluster_status_is_behind(const json_t *report, char why[JOIN_OBSTACLE_SIZE]) {
         const struct components components = components_read(json_object_get(report, "components"));
         const json_t *nodes = json_object_get(report, "nodes");
 
@@ -71,7 +71,7 @@ static bool cluster_view_is_behind(const json_t *report, char why[JOIN_OBSTACLE_
 
 bool join_find_obstacle(const json_t *report, char why[JOIN_OBSTACLE_SIZE]) {
         return health_is_bad(report, why) || election_is_unsettled(report, why) ||
-               cluster_view_is_behind(report, why);
+               cluster_status_is_behind(report, why);
 }
 
 static bool agent_objects(const char *socket_path, char why[JOIN_OBSTACLE_SIZE]) {

@@ -6,110 +6,111 @@
 
 /* Stores the shared files of the bundle, and checks the files that flags name. This precedes any
  * change of etcd's members. */
-static int store_files(struct join *j, struct error *e) {
-        CLEANUP(enroll_payload_done) struct enroll_payload b = { 0 };
-        const struct key_state keys = key_state_of(j->config);
-        int r = join_payload_load(j, &b, e);
+static int store_files(struct join *join, struct error *e) {
+        CLEANUP(enroll_payload_done) struct enroll_payload payload = { 0 };
+        const struct key_state keys = key_state_of(join->config);
+        int r = join_payload_load(join, &payload, e);
 
-        if ((r < 0 && r != -ENOENT) || (r = ring_store(j->root, j->config->cert_dir, &b.keys, e)) < 0 ||
-            (r = ring_install(j->root, j->config->cert_dir, &keys, e)) < 0 ||
-            (r = file_set_store(j->root, &b.files, e)) < 0)
+        if ((r < 0 && r != -ENOENT) ||
+            (r = keyring_store(join->root, join->config->cert_dir, &payload.keys, e)) < 0 ||
+            (r = keyring_install(join->root, join->config->cert_dir, &keys, e)) < 0 ||
+            (r = file_set_store(join->root, &payload.files, e)) < 0)
                 return r;
         if (r > 0)
-                printf("[join] stored %zu shared file%s in %s\n", b.files.n, b.files.n == 1 ? "" : "s",
-                       b.files.dir);
-        host_identity_check(j->root, b.machine);
-        return preflight_run_files(&j->ctx, b.digests, e);
+                printf("[join] stored %zu shared file%s in %s\n", payload.files.n,
+                       payload.files.n == 1 ? "" : "s", payload.files.dir);
+        host_identity_check(join->root, payload.machine);
+        return preflight_run_files(&join->ctx, payload.digests, e);
 }
 
 /* Runs join_patches(), and checks the files that the patched manifests name. */
-static int step_patches(struct join *j, struct error *e) {
-        int r = join_patches(j, e);
+static int step_patches(struct join *join, struct error *e) {
+        int r = join_patches(join, e);
 
-        return r < 0 || !j->config->patches_dir ? r : preflight_run_files(&j->ctx, NULL, e);
+        return r < 0 || !join->config->patches_dir ? r : preflight_run_files(&join->ctx, NULL, e);
 }
 
-static int step_host(struct join *j, struct error *e) {
+static int step_host(struct join *join, struct error *e) {
         int r;
 
-        if ((r = join_install(j, e)) < 0 || (r = preflight_run_joined(&j->ctx, e)) < 0 ||
-            (r = store_files(j, e)) < 0)
+        if ((r = join_install(join, e)) < 0 || (r = preflight_run_joined(&join->ctx, e)) < 0 ||
+            (r = store_files(join, e)) < 0)
                 return r;
-        return phase_run(&j->ctx, "host", e);
+        return phase_run(&join->ctx, "host", e);
 }
 
-static int step_runtime(struct join *j, struct error *e) {
-        int r = phase_run(&j->ctx, "runtime", e);
+static int step_runtime(struct join *join, struct error *e) {
+        int r = phase_run(&join->ctx, "runtime", e);
 
-        return r < 0 || !j->worker ? r : join_worker_images(j, e);
+        return r < 0 || !join->worker ? r : join_worker_images(join, e);
 }
 
-static int step_images(struct join *j, struct error *e) {
-        return phase_run(&j->ctx, "images", e);
+static int step_images(struct join *join, struct error *e) {
+        return phase_run(&join->ctx, "images", e);
 }
 
-static int step_certs(struct join *j, struct error *e) {
-        return phase_certs(&j->ctx, "all", e);
+static int step_certs(struct join *join, struct error *e) {
+        return phase_certs(&join->ctx, "all", e);
 }
 
-static int step_forget_payload(struct join *j, struct error *e) {
-        int r = join_file_remove(j->root, JOIN_PAYLOAD, e);
+static int step_forget_payload(struct join *join, struct error *e) {
+        int r = join_file_remove(join->root, JOIN_PAYLOAD, e);
 
-        return r < 0 ? r : join_file_remove(j->root, JOIN_KEY, e);
+        return r < 0 ? r : join_file_remove(join->root, JOIN_KEY, e);
 }
 
-static int step_kubeconfig(struct join *j, struct error *e) {
-        return phase_kubeconfig(&j->ctx, "all", e);
+static int step_kubeconfig(struct join *join, struct error *e) {
+        return phase_kubeconfig(&join->ctx, "all", e);
 }
 
 /* No member is added to an external etcd. In that case the step starts with etcd's preflight checks, which
  * give the best error if it is unreachable. */
-static int step_etcd_add(struct join *j, struct error *e) {
-        bool external = j->config->etcd_external.endpoints.n > 0;
+static int step_etcd_add(struct join *join, struct error *e) {
+        bool external = join->config->etcd_external.endpoints.n > 0;
         int r;
 
-        if ((!external || join_has(j->root, JOIN_REPLACES)) &&
-            ((r = join_check_election(j, e)) < 0 || (r = join_check_generation(j, e)) < 0 ||
-             (r = step_patches(j, e)) < 0))
+        if ((!external || join_has(join->root, JOIN_REPLACES)) &&
+            ((r = join_check_election(join, e)) < 0 || (r = join_check_generation(join, e)) < 0 ||
+             (r = step_patches(join, e)) < 0))
                 return r;
-        if ((r = join_replace_and_add(j, e)) < 0)
+        if ((r = join_replace_and_add(join, e)) < 0)
                 return r;
-        return external ? join_check_generation(j, e) : join_check_keys(j, e);
+        return external ? join_check_generation(join, e) : join_check_keys(join, e);
 }
 
-static int step_etcd_pod(struct join *j, struct error *e) {
-        int r = join_patches(j, e);
+static int step_etcd_pod(struct join *join, struct error *e) {
+        int r = join_patches(join, e);
 
-        return r < 0 ? r : phase_etcd(&j->ctx, "local", e);
+        return r < 0 ? r : phase_etcd(&join->ctx, "local", e);
 }
 
-static int step_control_plane(struct join *j, struct error *e) {
-        return phase_control_plane(&j->ctx, "all", e);
+static int step_control_plane(struct join *join, struct error *e) {
+        return phase_control_plane(&join->ctx, "all", e);
 }
 
-static int step_kubelet(struct join *j, struct error *e) {
-        return phase_kubelet_start(&j->ctx, NULL, e);
+static int step_kubelet(struct join *join, struct error *e) {
+        return phase_kubelet_start(&join->ctx, NULL, e);
 }
 
 /* Checks the election again, because a resumed join skips the step that added the member. */
-static int step_agent(struct join *j, struct error *e) {
-        int r = join_check_election(j, e);
+static int step_agent(struct join *join, struct error *e) {
+        int r = join_check_election(join, e);
 
-        return r < 0 ? r : phase_agent(&j->ctx, NULL, e);
+        return r < 0 ? r : phase_agent(&join->ctx, NULL, e);
 }
 
-static int step_api_server(struct join *j, struct error *e) {
-        return phase_wait_api_server(&j->ctx, e);
+static int step_api_server(struct join *join, struct error *e) {
+        return phase_wait_api_server(&join->ctx, e);
 }
 
-static int step_wait(struct join *j, struct error *e) {
-        return phase_wait(&j->ctx, NULL, e);
+static int step_wait(struct join *join, struct error *e) {
+        return phase_wait(&join->ctx, NULL, e);
 }
 
-static int step_mark(struct join *j, struct error *e) {
-        int r = phase_kubelet_access(&j->ctx, "join", e);
+static int step_mark(struct join *join, struct error *e) {
+        int r = phase_kubelet_access(&join->ctx, "join", e);
 
-        return r < 0 ? r : phase_mark_control_plane(&j->ctx, NULL, e);
+        return r < 0 ? r : phase_mark_control_plane(&join->ctx, NULL, e);
 }
 
 /* The member is added before the etcd pod is created, because the pod needs the member list. It is

@@ -22,64 +22,67 @@ static int fail_unreachable(const struct error *why, bool begun, struct error *e
                          begun ? "the keys are kept for the next attempt" : "nothing was changed");
 }
 
-static bool etcd_reachable(struct join_etcd *x) {
-        const struct join *j = x->join;
+static bool etcd_reachable(struct join_etcd *etcd) {
+        const struct join *join = etcd->join;
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
 
-        if (!join_etcd_is_external(j))
-                return join_etcd_list(x);
-        return etcd_own_client(j->config, j->root, JOIN_ETCD_CALL_MS, &x->files, &x->client, &x->why) == 0 &&
-               etcd_get(&x->client, MASTERS_KEY, &v, &x->why) == 0;
+        if (!join_etcd_is_external(join))
+                return join_etcd_list(etcd);
+        return etcd_own_client(join->config, join->root, JOIN_ETCD_CALL_MS, &etcd->files, &etcd->client,
+                               &etcd->why) == 0 &&
+               etcd_get(&etcd->client, MASTERS_KEY, &v, &etcd->why) == 0;
 }
 
 /* Returns true if another member has this name. Two masters may each have enrolled a machine with it. */
-static bool name_in_use(const struct join_etcd *x, const char *name) {
-        for (const struct etcd_member *m = x->members.v; m < x->members.v + x->members.n; m++)
-                if (m != x->own && !strcmp(m->name, name))
+static bool name_in_use(const struct join_etcd *etcd, const char *name) {
+        for (const struct etcd_member *m = etcd->members.v; m < etcd->members.v + etcd->members.n; m++)
+                if (m != etcd->own && !strcmp(m->name, name))
                         return true;
         return false;
 }
 
-static bool forget_node(struct join_etcd *x) {
-        const struct join *j = x->join;
+static bool forget_node(struct join_etcd *etcd) {
+        const struct join *join = etcd->join;
 
-        return !j->forget || !root_has(j->root, TRIARCH_CONFIG_FILE) || name_in_use(x, j->state.node_name) ||
-               j->forget(&x->client, j->state.node_name, &x->why) >= 0;
+        return !join->forget || !root_has(join->root, TRIARCH_CONFIG_FILE) ||
+               name_in_use(etcd, join->state.node_name) ||
+               join->forget(&etcd->client, join->state.node_name, &etcd->why) >= 0;
 }
 
-static bool try_leave(struct join_etcd *x) {
+static bool try_leave(struct join_etcd *etcd) {
         size_t left;
 
-        if (!etcd_reachable(x))
+        if (!etcd_reachable(etcd))
                 return false;
-        if (join_etcd_is_external(x->join))
-                return masters_delist(x->join->config, &x->client, &left, &x->why) >= 0 && forget_node(x);
-        if (x->own) {
-                if (etcd_member_remove(&x->client, x->own->id, &x->why) < 0)
+        if (join_etcd_is_external(etcd->join))
+                return masters_delist(etcd->join->config, &etcd->client, &left, &etcd->why) >= 0 &&
+                       forget_node(etcd);
+        if (etcd->own) {
+                if (etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why) < 0)
                         return false;
-                progress_print("[reset] removed etcd member %s (%zu remaining)", x->peer_url,
-                               x->members.n - 1);
+                progress_print("[reset] removed etcd member %s (%zu remaining)", etcd->peer_url,
+                               etcd->members.n - 1);
         }
-        return learner_note_delete(&x->client, x->peer_url, &x->why) >= 0 && forget_node(x);
+        return learner_note_delete(&etcd->client, etcd->peer_url, &etcd->why) >= 0 && forget_node(etcd);
 }
 
-int join_leave_etcd(struct join *j, struct error *e) {
-        struct join_etcd x;
-        int r = join_etcd_begin(&x, j, "to leave etcd", LIMIT_US, e);
+int join_leave_etcd(struct join *join, struct error *e) {
+        struct join_etcd etcd;
+        int r = join_etcd_begin(&etcd, join, "to leave etcd", LIMIT_US, e);
 
-        while (r == 0 && !try_leave(&x))
-                if ((r = join_etcd_pause(&x, e)) < 0)
-                        *e = x.why;
+        while (r == 0 && !try_leave(&etcd))
+                if ((r = join_etcd_pause(&etcd, e)) < 0)
+                        *e = etcd.why;
         progress_clear();
         return r;
 }
 
 /* Deletes the Node. The kubelet must have stopped, or it might register the Node again. */
-static int leave_api(struct reset *r, const struct join_etcd *x, struct error *e) {
+static int leave_api(struct reset *r, const struct join_etcd *etcd, struct error *e) {
         struct error why;
 
         if (is_offline_root(r->root) || !root_has(r->root, PKI_KUBELET_HOME "/config.yaml") ||
-            name_in_use(x, r->node_name))
+            name_in_use(etcd, r->node_name))
                 return 0;
         if (root_has(r->root, KUBE_ADMIN_CONF))
                 return reset_node_delete(r, r->node_name, &why) < 0 ? fail_unreachable(&why, true, e) : 0;
@@ -92,67 +95,69 @@ static int leave_api(struct reset *r, const struct join_etcd *x, struct error *e
 
 /* Leaves the cluster, in the same order as reset. etcd runs until its member is removed, because the
  * removal may need its vote for a quorum. */
-static int leave(struct join *j, struct reset *r, struct unit_bus *b, struct error *e) {
-        bool member = join_may_be_member(j->root, &j->state);
-        struct join_etcd x = { 0 };
+static int leave(struct join *join, struct reset *r, struct unit_bus *b, struct error *e) {
+        bool member = join_may_be_member(join->root, &join->state);
+        struct join_etcd etcd = { 0 };
         int k;
 
-        if (member && (k = join_etcd_begin(&x, j, "to leave etcd", LIMIT_US, e)) < 0)
+        if (member && (k = join_etcd_begin(&etcd, join, "to leave etcd", LIMIT_US, e)) < 0)
                 return k;
-        if (member && !etcd_reachable(&x))
-                return fail_unreachable(&x.why, join_has(j->root, JOIN_UNDO), e);
-        if ((k = join_mark(j->root, JOIN_UNDO, e)) < 0)
+        if (member && !etcd_reachable(&etcd))
+                return fail_unreachable(&etcd.why, join_has(join->root, JOIN_UNDO), e);
+        if ((k = join_mark(join->root, JOIN_UNDO, e)) < 0)
                 return k;
-        if (member && (join_etcd_is_external(j) || (x.own && !x.own->learner)))
+        if (member && (join_etcd_is_external(join) || (etcd.own && !etcd.own->learner)))
                 reset_vip_member(r);
         if ((k = reset_control_plane_off(r, b, e)) < 0)
                 return k;
-        if (member && join_leave_etcd(j, &x.why) < 0)
-                return fail_unreachable(&x.why, true, e);
-        if ((k = reset_etcd_off(r, b, e)) < 0 || (k = leave_api(r, &x, e)) < 0)
+        if (member && join_leave_etcd(join, &etcd.why) < 0)
+                return fail_unreachable(&etcd.why, true, e);
+        if ((k = reset_etcd_off(r, b, e)) < 0 || (k = leave_api(r, &etcd, e)) < 0)
                 return k;
-        return join_mark(j->root, JOIN_LEFT, e);
+        return join_mark(join->root, JOIN_LEFT, e);
 }
 
-static int roll_back(struct join *j, struct error *e) {
+static int roll_back(struct join *join, struct error *e) {
         CLEANUP(reset_done) struct reset r = { 0 };
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int k;
 
-        j->worker = j->state.role == ENROLL_WORKER;
-        if ((k = reset_load(j->root, NULL, &r, e)) < 0 || (k = join_found_load(j->root, &r.found, e)) < 0 ||
-            (!is_offline_root(j->root) && (k = unit_bus_open(&b, e)) < 0))
+        join->worker = join->state.role == ENROLL_WORKER;
+        if ((k = reset_load(join->root, NULL, &r, e)) < 0 ||
+            (k = join_found_load(join->root, &r.found, e)) < 0 ||
+            (!is_offline_root(join->root) && (k = unit_bus_open(&b, e)) < 0))
                 return k;
-        if (!join_has(j->root, JOIN_LEFT) &&
-            ((k = join_load_config(j, e)) < 0 || (k = leave(j, &r, b, e)) < 0))
+        if (!join_has(join->root, JOIN_LEFT) &&
+            ((k = join_load_config(join, e)) < 0 || (k = leave(join, &r, b, e)) < 0))
                 return k;
         r.left = true;
-        phase_sweep(j->root, r.cert_dir);
+        phase_sweep(join->root, r.cert_dir);
         return reset_machine(&r, b, e);
 }
 
-int join_undo(struct join *j, struct error *e) {
+int join_undo(struct join *join, struct error *e) {
         CLEANUP(closep) int lock = -1;
-        int r = phase_lock(j->root, &lock, e);
+        int r = phase_lock(join->root, &lock, e);
 
         if (r < 0)
                 return r;
-        if (!root_has(j->root, JOIN_DIR)) {
+        if (!root_has(join->root, JOIN_DIR)) {
                 puts("No join is in progress on this machine; nothing was changed.");
                 return 0;
         }
-        if ((r = join_state_load(j->root, &j->state, e)) < 0 && r != -ENOENT)
+        if ((r = join_state_load(join->root, &join->state, e)) < 0 && r != -ENOENT)
                 return r;
-        if (j->state.finished)
+        if (join->state.finished)
                 return error_set(e, EXIT_FAILED,
                                  "this machine has already finished joining as %s, so nothing was changed. "
                                  "Run `triarch reset` to remove it from the cluster",
-                                 j->state.node_name);
+                                 join->state.node_name);
         /* Enrollment by itself changes only the journal. */
-        if ((j->state.n_done > 1 || (r == 0 && join_has(j->root, JOIN_FOUND))) && (r = roll_back(j, e)) < 0)
+        if ((join->state.n_done > 1 || (r == 0 && join_has(join->root, JOIN_FOUND))) &&
+            (r = roll_back(join, e)) < 0)
                 return r;
-        join_journal_remove(j->root, false);
-        if (root_has(j->root, JOIN_DIR))
+        join_journal_remove(join->root, false);
+        if (root_has(join->root, JOIN_DIR))
                 return error_set(e, EXIT_FAILED, "failed to remove " JOIN_DIR ". Check its contents");
         puts("The join was undone. Container images, logs and the pods' directories were kept. If kube-proxy "
              "ran here, its rules stay until the next reboot.");
@@ -160,13 +165,13 @@ int join_undo(struct join *j, struct error *e) {
 }
 
 void join_leave_by_journal(struct reset *r) {
-        CLEANUP(join_done) struct join j = { .root = r->root };
+        CLEANUP(join_done) struct join join = { .root = r->root };
         struct error e = { 0 };
 
-        if (join_state_load(r->root, &j.state, &e) < 0 || j.state.finished ||
-            !join_may_be_member(r->root, &j.state) || join_has(r->root, JOIN_LEFT))
+        if (join_state_load(r->root, &join.state, &e) < 0 || join.state.finished ||
+            !join_may_be_member(r->root, &join.state) || join_has(r->root, JOIN_LEFT))
                 return;
-        r->left = join_load_config(&j, &e) == 0 && join_leave_etcd(&j, &e) == 0;
+        r->left = join_load_config(&join, &e) == 0 && join_leave_etcd(&join, &e) == 0;
         if (!r->left)
                 reset_warn(r, "this machine may still be an etcd member: %s. Remove the member on a master",
                            e.message);

@@ -5,28 +5,28 @@
 
 /* Returns 1 if the journal is a witness's, else 0. A negative value means that the journal is unreadable,
  * which a later step reports. */
-static int was_witness(const struct join *j) {
+static int was_witness(const struct join *join) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(freep) char *text = NULL;
         struct error unused;
         size_t size;
         int r;
 
-        if ((r = join_file_get(j->root, JOIN_CONFIG, &text, &size, &unused)) < 0 ||
+        if ((r = join_file_get(join->root, JOIN_CONFIG, &text, &size, &unused)) < 0 ||
             (r = config_parse(text, size, JOIN_CONFIG, NULL, &c, &unused)) < 0)
                 return r;
         return c->witness;
 }
 
-int join_witness_same(const struct join *j, struct error *e) {
-        int was = *j->state.cluster_id ? was_witness(j) : -ENOENT;
+int join_witness_same(const struct join *join, struct error *e) {
+        int was = *join->state.cluster_id ? was_witness(join) : -ENOENT;
 
-        if (was < 0 || was == j->flags.witness || (was && !j->host))
+        if (was < 0 || was == join->flags.witness || (was && !join->host))
                 return 0;
         return error_set(
                 e, EXIT_INPUT,
                 "this machine %s the cluster as a %s. %s --witness, or run `triarch reset` to start over",
-                j->state.finished ? "has joined" : "is already joining",
+                join->state.finished ? "has joined" : "is already joining",
                 was ? "witness, not as a master" : "master, not as a witness", was ? "Add" : "Omit");
 }
 

@@ -171,7 +171,7 @@ static int remove_kubelet(struct reset *r, struct error *e) {
 
 /* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys. A
  * repeated reset finds no configuration, and must not delete what the first one has kept. */
-static bool ring_stays(const struct reset *r) {
+static bool keyring_stays(const struct reset *r) {
         if (r->left || root_has(r->root, TRIARCH_RETIRED_FILE))
                 return false;
         return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
@@ -194,12 +194,12 @@ static int remove_ring(struct reset *r, struct error *e) {
         int k = 0;
 
         snprintf(path, sizeof path, "%.4000s/" KEY_RING_DIR, r->cert_dir);
-        if (!ring_stays(r))
+        if (!keyring_stays(r))
                 k = empty_dir(r, path, e);
         else
                 k = remove_signers(r, e);
         remove_dir_if_empty(r, path);
-        r->kept_ring = ring_stays(r) && root_has(r->root, path);
+        r->kept_ring = keyring_stays(r) && root_has(r->root, path);
         return k;
 }
 

@@ -129,7 +129,7 @@ static int decrypt_with_other_key(const json_t *files, const char *root, const s
         int r = -EBADMSG;
 
         file_set_done(ret);
-        if (pki_authority_path(&p, rotation_view(&all.v[PKI_KIND_SERVICE_ACCOUNT]).other, PKI_AUTHORITY_KEY,
+        if (pki_authority_path(&p, rotation_trust(&all.v[PKI_KIND_SERVICE_ACCOUNT]).other, PKI_AUTHORITY_KEY,
                                path) &&
             pki_derive_key(path, KEY_LABEL, key) == 0)
                 r = decrypt_set(files, key, ret);

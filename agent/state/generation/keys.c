@@ -50,12 +50,12 @@ struct transfer {
         const struct etcd_client *client;
         uint8_t shared[PKI_AEAD_KEY];
         struct vip_envelope_pair pair;
-        struct ring ring;
+        struct keyring ring;
         struct error *e;
 };
 
 static void transfer_done(struct transfer *t) {
-        ring_done(&t->ring);
+        keyring_done(&t->ring);
         secret_wipe(t, sizeof *t);
 }
 
@@ -108,13 +108,13 @@ int generation_keys_fetch(const struct etcd_client *c, const struct config *own,
         const struct key_id *missing;
         int r;
 
-        ring_load("", own->cert_dir, s, &t.ring);
-        if (!ring_missing(&t.ring, s))
+        keyring_load("", own->cert_dir, s, &t.ring);
+        if (!keyring_missing(&t.ring, s))
                 return 0;
         if ((r = derive_shared(own, &t)) < 0 || (r = ask(&t)) < 0)
                 return r;
-        if (!(missing = ring_missing(&t.ring, s)))
-                return ring_store("", own->cert_dir, &t.ring, e);
+        if (!(missing = keyring_missing(&t.ring, s)))
+                return keyring_store("", own->cert_dir, &t.ring, e);
         return error_file(e, -ENOKEY, NULL,
                           "waiting for the encryption key %s from another master. If the master that began "
                           "this change is lost, roll back with `triarch rollout undo`",
@@ -127,13 +127,13 @@ int generation_signers_fetch(const struct etcd_client *c, const struct config *o
         const struct pki_id *missing;
         int r;
 
-        ring_load_signers("", own->cert_dir, from, to, &t.ring);
-        if (!ring_missing_signer(&t.ring, from, to))
+        keyring_load_signers("", own->cert_dir, from, to, &t.ring);
+        if (!keyring_missing_signer(&t.ring, from, to))
                 return 0;
         if ((r = derive_shared(own, &t)) < 0 || (r = ask(&t)) < 0)
                 return r;
-        if (!(missing = ring_missing_signer(&t.ring, from, to)))
-                return ring_store_signers("", own->cert_dir, &t.ring, e);
+        if (!(missing = keyring_missing_signer(&t.ring, from, to)))
+                return keyring_store_signers("", own->cert_dir, &t.ring, e);
         return error_file(e, -ENOKEY, NULL,
                           "waiting for the signing key %s from another master. If the master that began this "
                           "change is lost, roll back with `triarch rollout undo`",
@@ -169,9 +169,9 @@ int generation_keys_answer(const struct etcd_client *c, const struct config *own
             generation_rotations(record_desired(rec), own, &to, e) < 0 ||
             (key_state_is_off(&s) && rotations_same(&from, &to)))
                 return 0;
-        ring_load("", own->cert_dir, &s, &t.ring);
-        ring_load_signers("", own->cert_dir, &from, &to, &t.ring);
-        if (ring_missing(&t.ring, &s) || ring_missing_signer(&t.ring, &from, &to) ||
+        keyring_load("", own->cert_dir, &s, &t.ring);
+        keyring_load_signers("", own->cert_dir, &from, &to, &t.ring);
+        if (keyring_missing(&t.ring, &s) || keyring_missing_signer(&t.ring, &from, &to) ||
             derive_shared(own, &t) < 0)
                 return 0;
         return etcd_each(c, KEY_REQUESTS, answer_one, &t, e);

@@ -45,7 +45,7 @@ int keys_request_make(const uint8_t shared[PKI_AEAD_KEY], struct vip_envelope_pa
 /* Returns -EBADMSG for a request that no master has made. */
 int keys_request_open(const uint8_t shared[PKI_AEAD_KEY], const char *text, uint8_t ret[PKI_X25519_SIZE]);
 /* *ret is malloc'ed text. */
-int keys_answer_make(const uint8_t public[PKI_X25519_SIZE], const struct ring *r, char **ret);
-int keys_answer_open(const struct vip_envelope_pair *pair, const char *text, struct ring *ret);
+int keys_answer_make(const uint8_t public[PKI_X25519_SIZE], const struct keyring *r, char **ret);
+int keys_answer_open(const struct vip_envelope_pair *pair, const char *text, struct keyring *ret);
 
 #endif

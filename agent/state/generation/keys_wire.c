@@ -29,8 +29,8 @@ int keys_request_open(const uint8_t shared[PKI_AEAD_KEY], const char *text, uint
         return pki_aead_open(shared, purpose, (struct pki_bytes){ sealed, sizeof sealed }, ret);
 }
 
-int keys_answer_make(const uint8_t public[PKI_X25519_SIZE], const struct ring *r, char **ret) {
-        CLEANUP(jread_decref) json_t *o = ring_to_json(r);
+int keys_answer_make(const uint8_t public[PKI_X25519_SIZE], const struct keyring *r, char **ret) {
+        CLEANUP(jread_decref) json_t *o = keyring_to_json(r);
         CLEANUP(secret_freep) char *plain = o ? json_dumps(o, JSON_COMPACT) : NULL;
         struct vip_envelope_to to = { .n = 1 };
         size_t size;
@@ -45,7 +45,7 @@ int keys_answer_make(const uint8_t public[PKI_X25519_SIZE], const struct ring *r
 }
 
 /* The answer needs no signature, because the ID in the generation is a hash of the key. */
-int keys_answer_open(const struct vip_envelope_pair *pair, const char *text, struct ring *ret) {
+int keys_answer_open(const struct vip_envelope_pair *pair, const char *text, struct keyring *ret) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *plain = NULL;
         size_t size;
@@ -55,5 +55,5 @@ int keys_answer_open(const struct vip_envelope_pair *pair, const char *text, str
                 return r;
         o = jread_parse(plain, size);
         secret_wipe(plain, size);
-        return ring_from_json(o, ret);
+        return keyring_from_json(o, ret);
 }

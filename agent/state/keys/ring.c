@@ -8,13 +8,13 @@
 
 enum { HEX = 2 * RING_KEY_SIZE, BASE64 = 4 * ((RING_KEY_SIZE + 2) / 3), FILE_MAX = 4096 };
 
-void ring_done(struct ring *r) {
+void keyring_done(struct keyring *r) {
         while (r->n_signers > 0)
                 pki_authority_done(&r->signers[--r->n_signers]);
         secret_wipe(r, sizeof *r);
 }
 
-static const struct ring_key *find(const struct ring *r, struct key_id id) {
+static const struct keyring_key *find(const struct keyring *r, struct key_id id) {
         for (size_t i = 0; i < r->n; i++)
                 if (key_id_same(r->v[i].id, id))
                         return &r->v[i];
@@ -22,7 +22,7 @@ static const struct ring_key *find(const struct ring *r, struct key_id id) {
 }
 
 /* An ID that is derived from its key reveals a damaged or substituted key before an API server uses it. */
-static bool derive_id(struct ring_key *key) {
+static bool derive_id(struct keyring_key *key) {
         uint8_t hash[EVP_MAX_MD_SIZE];
 
         if (EVP_Digest(key->secret, sizeof key->secret, hash, NULL, EVP_sha256(), NULL) != 1)
@@ -32,14 +32,14 @@ static bool derive_id(struct ring_key *key) {
         return true;
 }
 
-static bool add(struct ring *r, const struct ring_key *key) {
+static bool add(struct keyring *r, const struct keyring_key *key) {
         if (!find(r, key->id) && r->n < ARRAY_SIZE(r->v))
                 r->v[r->n++] = *key;
         return find(r, key->id) != NULL;
 }
 
-int ring_generate(struct ring *r, struct key_id *ret, struct error *e) {
-        struct ring_key key = { 0 };
+int keyring_generate(struct keyring *r, struct key_id *ret, struct error *e) {
+        struct keyring_key key = { 0 };
         bool made = RAND_priv_bytes(key.secret, sizeof key.secret) == 1 && derive_id(&key) && add(r, &key);
 
         *ret = key.id;
@@ -48,8 +48,8 @@ int ring_generate(struct ring *r, struct key_id *ret, struct error *e) {
 }
 
 /* `id` is NULL if any key is welcome. */
-static bool add_hex(struct ring *r, const struct key_id *id, const char *text) {
-        struct ring_key key = { 0 };
+static bool add_hex(struct keyring *r, const struct key_id *id, const char *text) {
+        struct keyring_key key = { 0 };
         char hex[HEX + 1];
         bool added;
 
@@ -63,11 +63,11 @@ static bool add_hex(struct ring *r, const struct key_id *id, const char *text) {
         return added;
 }
 
-bool ring_add_text(struct ring *r, struct key_id id, const char *text) {
+bool keyring_add_text(struct keyring *r, struct key_id id, const char *text) {
         return add_hex(r, &id, text);
 }
 
-const struct key_id *ring_missing(const struct ring *r, const struct key_state *s) {
+const struct key_id *keyring_missing(const struct keyring *r, const struct key_state *s) {
         for (size_t i = 0; i < s->n; i++)
                 if (!key_id_is_identity(s->v[i]) && !find(r, s->v[i]))
                         return &s->v[i];
@@ -76,10 +76,10 @@ const struct key_id *ring_missing(const struct ring *r, const struct key_state *
 
 /* secretbox is used because aesgcm needs a new key every 200,000 writes, and aescbc is not authenticated. The
  * first key of the first provider encrypts new writes. */
-char *ring_render(const struct ring *r, const struct key_state *s) {
+char *keyring_render(const struct keyring *r, const struct key_state *s) {
         static const char identity[] = "  - identity: {}\n";
         const bool plain = key_id_is_identity(s->v[0]);
-        char *text = ring_missing(r, s) ? NULL : malloc(FILE_MAX), *end;
+        char *text = keyring_missing(r, s) ? NULL : malloc(FILE_MAX), *end;
 
         if (!text)
                 return NULL;
@@ -88,7 +88,7 @@ char *ring_render(const struct ring *r, const struct key_state *s) {
         end = stpcpy(end, plain ? identity : "");
         end = stpcpy(end, key_state_is_off(s) ? "" : "  - secretbox:\n      keys:\n");
         for (size_t i = 0; i < s->n; i++) {
-                const struct ring_key *key = find(r, s->v[i]);
+                const struct keyring_key *key = find(r, s->v[i]);
 
                 if (!key)
                         continue;
@@ -100,7 +100,7 @@ char *ring_render(const struct ring *r, const struct key_state *s) {
         return text;
 }
 
-json_t *ring_to_json(const struct ring *r) {
+json_t *keyring_to_json(const struct keyring *r) {
         CLEANUP(jread_decref) json_t *list = json_array();
         char hex[HEX + 1];
         int failed = 0;
@@ -112,11 +112,12 @@ json_t *ring_to_json(const struct ring *r) {
         secret_wipe(hex, sizeof hex);
         if (failed)
                 return NULL;
-        return r->n_signers ? json_pack("{s:O, s:o}", "encryption", list, "signers", ring_signers_to_json(r))
-                            : json_pack("{s:O}", "encryption", list);
+        return r->n_signers
+                       ? json_pack("{s:O, s:o}", "encryption", list, "signers", keyring_signers_to_json(r))
+                       : json_pack("{s:O}", "encryption", list);
 }
 
-int ring_from_json(const json_t *o, struct ring *ret) {
+int keyring_from_json(const json_t *o, struct keyring *ret) {
         const json_t *list = json_object_get(o, "encryption");
 
         if (!json_is_array(list))
@@ -124,12 +125,12 @@ int ring_from_json(const json_t *o, struct ring *ret) {
         for (size_t i = 0; i < json_array_size(list); i++)
                 if (!add_hex(ret, NULL, json_string_value(json_array_get(list, i))))
                         return -EBADMSG;
-        return ring_signers_from_json(json_object_get(o, "signers"), ret);
+        return keyring_signers_from_json(json_object_get(o, "signers"), ret);
 }
 
 /* ---- files ---- */
 
-bool ring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]) {
+bool keyring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]) {
         return snprintf(out, PATH_MAX, "%s/" KEY_RING_DIR "/encryption-%s.key", cert_dir, id.v) < PATH_MAX;
 }
 
@@ -140,14 +141,14 @@ static char *read_text(const char *root, const char *path) {
         return root_load(root, path, FILE_MAX, &text, NULL) == 0 ? text : NULL;
 }
 
-void ring_load(const char *root, const char *cert_dir, const struct key_state *s, struct ring *ret) {
+void keyring_load(const char *root, const char *cert_dir, const struct key_state *s, struct keyring *ret) {
         for (size_t i = 0; i < s->n; i++) {
                 CLEANUP(secret_freep) char *text = NULL;
                 char path[PATH_MAX];
 
-                if (!key_id_is_identity(s->v[i]) && ring_key_path(cert_dir, s->v[i], path))
+                if (!key_id_is_identity(s->v[i]) && keyring_key_path(cert_dir, s->v[i], path))
                         text = read_text(root, path);
-                (void)ring_add_text(ret, s->v[i], text);
+                (void)keyring_add_text(ret, s->v[i], text);
         }
 }
 
@@ -166,32 +167,32 @@ static int put(const char *root, const char *cert_dir, const char *path, const c
         return 1;
 }
 
-int ring_store(const char *root, const char *cert_dir, const struct ring *r, struct error *e) {
+int keyring_store(const char *root, const char *cert_dir, const struct keyring *r, struct error *e) {
         char path[PATH_MAX], text[HEX + 2] = "";
         int k = 0;
 
         for (size_t i = 0; i < r->n && k >= 0; i++) {
                 hex_encode(r->v[i].secret, RING_KEY_SIZE, text);
                 text[HEX] = '\n';
-                k = ring_key_path(cert_dir, r->v[i].id, path)
+                k = keyring_key_path(cert_dir, r->v[i].id, path)
                             ? put(root, cert_dir, path, text, e)
                             : error_errno(e, -ENAMETOOLONG, cert_dir, "failed to write a key");
         }
         secret_wipe(text, sizeof text);
-        return k < 0 ? k : ring_store_signers(root, cert_dir, r, e);
+        return k < 0 ? k : keyring_store_signers(root, cert_dir, r, e);
 }
 
-int ring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e) {
-        CLEANUP(ring_done) struct ring ring = { 0 };
+int keyring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e) {
+        CLEANUP(keyring_done) struct keyring ring = { 0 };
         CLEANUP(secret_freep) char *text = NULL;
         const struct key_id *missing;
         char path[PATH_MAX];
 
         if (key_state_is_off(s))
                 return 0;
-        ring_load(root, cert_dir, s, &ring);
-        if ((missing = ring_missing(&ring, s))) {
-                (void)ring_key_path(cert_dir, *missing, path);
+        keyring_load(root, cert_dir, s, &ring);
+        if ((missing = keyring_missing(&ring, s))) {
+                (void)keyring_key_path(cert_dir, *missing, path);
                 return error_file(e, -ENOKEY, path,
                                   "the encryption key is missing or damaged. Copy the file from another "
                                   "master or from a snapshot");
@@ -199,20 +200,20 @@ int ring_install(const char *root, const char *cert_dir, const struct key_state 
         if (!key_state_path(s, cert_dir, path))
                 return error_errno(e, -ENAMETOOLONG, cert_dir,
                                    "failed to write the encryption configuration");
-        return (text = ring_render(&ring, s)) ? put(root, cert_dir, path, text, e) : error_memory(e);
+        return (text = keyring_render(&ring, s)) ? put(root, cert_dir, path, text, e) : error_memory(e);
 }
 
 /* ---- CAs and service account keys ---- */
 
-const struct pki_authority *ring_signer(const struct ring *r, struct pki_id id) {
+const struct pki_authority *keyring_signer(const struct keyring *r, struct pki_id id) {
         for (size_t i = 0; i < r->n_signers; i++)
                 if (pki_id_same(r->signers[i].id, id))
                         return &r->signers[i];
         return NULL;
 }
 
-bool ring_take_signer(struct ring *r, struct pki_authority *a) {
-        if (ring_signer(r, a->id))
+bool keyring_take_signer(struct keyring *r, struct pki_authority *a) {
+        if (keyring_signer(r, a->id))
                 return true;
         if (r->n_signers == ARRAY_SIZE(r->signers))
                 return false;
@@ -230,8 +231,8 @@ static const struct pki_id *needed(const struct rotations *from, const struct ro
         return i % 2 ? &r->new : &r->old;
 }
 
-void ring_load_signers(const char *root, const char *cert_dir, const struct rotations *from,
-                       const struct rotations *to, struct ring *ret) {
+void keyring_load_signers(const char *root, const char *cert_dir, const struct rotations *from,
+                          const struct rotations *to, struct keyring *ret) {
         const struct pki_params p = { .root = root, .cert_dir = cert_dir };
 
         for (size_t i = 0; i < ARRAY_SIZE(ret->signers); i++) {
@@ -239,22 +240,22 @@ void ring_load_signers(const char *root, const char *cert_dir, const struct rota
                 const struct pki_id *id = needed(from, to, i);
 
                 if (id && pki_authority_load(&p, *id, &a, NULL) == 0)
-                        (void)ring_take_signer(ret, &a);
+                        (void)keyring_take_signer(ret, &a);
         }
 }
 
-const struct pki_id *ring_missing_signer(const struct ring *r, const struct rotations *from,
-                                         const struct rotations *to) {
+const struct pki_id *keyring_missing_signer(const struct keyring *r, const struct rotations *from,
+                                            const struct rotations *to) {
         for (size_t i = 0; i < ARRAY_SIZE(r->signers); i++) {
                 const struct pki_id *id = needed(from, to, i);
 
-                if (id && !ring_signer(r, *id))
+                if (id && !keyring_signer(r, *id))
                         return id;
         }
         return NULL;
 }
 
-json_t *ring_signers_to_json(const struct ring *r) {
+json_t *keyring_signers_to_json(const struct keyring *r) {
         CLEANUP(jread_decref) json_t *list = json_array();
 
         for (const struct pki_authority *a = r->signers; a < r->signers + r->n_signers; a++)
@@ -264,7 +265,7 @@ json_t *ring_signers_to_json(const struct ring *r) {
         return TAKE_PTR(list);
 }
 
-int ring_signers_from_json(const json_t *list, struct ring *ret) {
+int keyring_signers_from_json(const json_t *list, struct keyring *ret) {
         if (list && (!json_is_array(list) || json_array_size(list) > ARRAY_SIZE(ret->signers)))
                 return -EBADMSG;
         for (size_t i = 0; i < json_array_size(list); i++) {
@@ -273,13 +274,13 @@ int ring_signers_from_json(const json_t *list, struct ring *ret) {
 
                 if (json_unpack(json_array_get(list, i), "{s:s, s?:s, s?:s}", "public", &public, "key", &key,
                                 "cross", &cross) < 0 ||
-                    pki_authority_parse(public, key, cross, &a) < 0 || !ring_take_signer(ret, &a))
+                    pki_authority_parse(public, key, cross, &a) < 0 || !keyring_take_signer(ret, &a))
                         return -EBADMSG;
         }
         return 0;
 }
 
-int ring_store_signers(const char *root, const char *cert_dir, const struct ring *r, struct error *e) {
+int keyring_store_signers(const char *root, const char *cert_dir, const struct keyring *r, struct error *e) {
         const struct pki_params p = { .root = root, .cert_dir = cert_dir };
         struct pki_error why = { 0 };
 

@@ -20,8 +20,8 @@
 
 enum { RING_KEY_SIZE = 32 };
 
-struct ring { /* some keys in memory; zeros are the empty ring */
-        struct ring_key {
+struct keyring { /* some keys in memory; zeros are the empty ring */
+        struct keyring_key {
                 struct key_id id;
                 uint8_t secret[RING_KEY_SIZE];
         } v[KEY_STATE_MAX];
@@ -29,48 +29,48 @@ struct ring { /* some keys in memory; zeros are the empty ring */
         struct pki_authority signers[2 * PKI_KINDS]; /* owned */
         size_t n_signers;
 };
-void ring_done(struct ring *r); /* wipes the keys */
+void keyring_done(struct keyring *r); /* wipes the keys */
 
 /* Adds a random key to `r`, which must have room. */
-int ring_generate(struct ring *r, struct key_id *ret, struct error *e);
+int keyring_generate(struct keyring *r, struct key_id *ret, struct error *e);
 /* Adds the key in the text of a key file, which may be NULL. Returns false if it is not the key `id`. */
-bool ring_add_text(struct ring *r, struct key_id id, const char *text);
+bool keyring_add_text(struct keyring *r, struct key_id id, const char *text);
 /* Returns a key that the state needs and `r` lacks, or NULL. Borrowed from `s`. */
-const struct key_id *ring_missing(const struct ring *r, const struct key_state *s);
+const struct key_id *keyring_missing(const struct keyring *r, const struct key_state *s);
 /* Returns the EncryptionConfiguration, or NULL if a key is missing or memory runs out. Release it with
  * secret_free(). */
-char *ring_render(const struct ring *r, const struct key_state *s);
+char *keyring_render(const struct keyring *r, const struct key_state *s);
 
 /* Convert to and from JSON. Parsing adds to *ret, and returns 0 or -EBADMSG. */
-json_t *ring_to_json(const struct ring *r);
-int ring_from_json(const json_t *o, struct ring *ret);
+json_t *keyring_to_json(const struct keyring *r);
+int keyring_from_json(const json_t *o, struct keyring *ret);
 
 /* Formats the path of a key file, without the root. Returns false if it is too long. */
-bool ring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]);
+bool keyring_key_path(const char *cert_dir, struct key_id id, char out[PATH_MAX]);
 /* Adds those keys of the state that this machine has to *ret. A damaged file counts as missing. */
-void ring_load(const char *root, const char *cert_dir, const struct key_state *s, struct ring *ret);
+void keyring_load(const char *root, const char *cert_dir, const struct key_state *s, struct keyring *ret);
 /* Writes the keys that this machine lacks. */
-int ring_store(const char *root, const char *cert_dir, const struct ring *r, struct error *e);
+int keyring_store(const char *root, const char *cert_dir, const struct keyring *r, struct error *e);
 /* Derives the EncryptionConfiguration of a state from the stored keys. Returns 1 if the file was written, 0
  * if it exists or encryption is off, and -ENOKEY if a key is missing. */
-int ring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e);
+int keyring_install(const char *root, const char *cert_dir, const struct key_state *s, struct error *e);
 
 /* ---- signers. A ring needs both signers of each record in `to` that differs from the
  * record in `from`, or of every record if `from` is NULL ---- */
 
 /* Returns the signer with this ID, or NULL. Borrowed. */
-const struct pki_authority *ring_signer(const struct ring *r, struct pki_id id);
+const struct pki_authority *keyring_signer(const struct keyring *r, struct pki_id id);
 /* Moves a signer into the ring, unless the ring has it. Returns false if there is no room. */
-bool ring_take_signer(struct ring *r, struct pki_authority *a);
+bool keyring_take_signer(struct keyring *r, struct pki_authority *a);
 /* Adds the needed signers that this machine has to *ret. */
-void ring_load_signers(const char *root, const char *cert_dir, const struct rotations *from,
-                       const struct rotations *to, struct ring *ret);
+void keyring_load_signers(const char *root, const char *cert_dir, const struct rotations *from,
+                          const struct rotations *to, struct keyring *ret);
 /* Returns a needed signer that `r` lacks, or NULL. Borrowed from `to`. */
-const struct pki_id *ring_missing_signer(const struct ring *r, const struct rotations *from,
-                                         const struct rotations *to);
-/* The parts of ring_to_json(), ring_from_json() and ring_store() that deal with signers. */
-json_t *ring_signers_to_json(const struct ring *r);
-int ring_signers_from_json(const json_t *list, struct ring *ret);
-int ring_store_signers(const char *root, const char *cert_dir, const struct ring *r, struct error *e);
+const struct pki_id *keyring_missing_signer(const struct keyring *r, const struct rotations *from,
+                                            const struct rotations *to);
+/* The parts of keyring_to_json(), keyring_from_json() and keyring_store() that deal with signers. */
+json_t *keyring_signers_to_json(const struct keyring *r);
+int keyring_signers_from_json(const json_t *list, struct keyring *ret);
+int keyring_store_signers(const char *root, const char *cert_dir, const struct keyring *r, struct error *e);
 
 #endif

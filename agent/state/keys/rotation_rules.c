@@ -84,7 +84,7 @@ bool rotation_may_begin(const struct rotation *own, const struct rotation *from,
         return rotation_same(own, from) || rotation_same(own, to) || !ROTATION_RULE(AGREE);
 }
 
-bool rotation_view_same(const struct pki_view *a, const struct pki_view *b) {
+bool rotation_trust_same(const struct pki_trust_set *a, const struct pki_trust_set *b) {
         return pki_id_same(a->issuer, b->issuer) && a->both == b->both &&
                (!a->both || pki_id_same(a->other, b->other));
 }
@@ -96,10 +96,10 @@ bool rotation_may_join(const struct rotations *own, const struct rotations *curr
 
 /* Before the first stage, the record is absent or describes an earlier rotation. It does not name the key
  * that the rollback must remove. */
-struct pki_view rotation_view_before(const struct rotation *from, const struct rotation *to) {
+struct pki_trust_set rotation_trust_before(const struct rotation *from, const struct rotation *to) {
         if (pki_id_same(from->old, to->old) && pki_id_same(from->new, to->new))
-                return rotation_view(from);
-        return (struct pki_view){ .issuer = to->old, .other = to->new };
+                return rotation_trust(from);
+        return (struct pki_trust_set){ .issuer = to->old, .other = to->new };
 }
 
 bool rotation_drops(const struct rotation *from, const struct rotation *to) {

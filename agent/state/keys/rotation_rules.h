@@ -93,13 +93,13 @@ struct rotations rotation_kept(const struct rotations *now, const struct rotatio
 /* Returns true if a master whose configuration has the state `own` lets the generation begin. */
 bool rotation_may_begin(const struct rotation *own, const struct rotation *from, const struct rotation *to);
 /* Returns true if the files of both views are the same. */
-bool rotation_view_same(const struct pki_view *a, const struct pki_view *b);
+bool rotation_trust_same(const struct pki_trust_set *a, const struct pki_trust_set *b);
 /* Returns true if a machine that enrolled with the state `own` may become a master now. `wanted` is the
  * state of the desired generation, or else `current`. A stage that has passed all masters would miss it. */
 bool rotation_may_join(const struct rotations *own, const struct rotations *current,
                        const struct rotations *wanted);
 /* Returns the files of a master that rolls back from `to` to `from`, which differ. */
-struct pki_view rotation_view_before(const struct rotation *from, const struct rotation *to);
+struct pki_trust_set rotation_trust_before(const struct rotation *from, const struct rotation *to);
 /* Returns true if `to` no longer accepts a key of `from`. */
 bool rotation_drops(const struct rotation *from, const struct rotation *to);
 

@@ -55,19 +55,20 @@ static bool has_own_flag(const char *root, const struct config *c) {
                !encryption_of_pod(&api, &unused_state);
 }
 
-int encryption_at_init(const char *root, struct config *c, bool wanted, struct ring *ret, struct error *e) {
-        CLEANUP(ring_done) struct ring stored = { 0 };
+int encryption_at_init(const char *root, struct config *c, bool wanted, struct keyring *ret,
+                       struct error *e) {
+        CLEANUP(keyring_done) struct keyring stored = { 0 };
         struct key_state s = key_state_of(c);
         int r;
 
         if (find_decided(root, &s))
                 return key_state_put(&s, c) < 0 ? error_memory(e) : 0;
-        ring_load(root, c->cert_dir, &s, &stored);
-        if (key_state_is_off(&s) ? !wanted || has_own_flag(root, c) : !ring_missing(&stored, &s))
+        keyring_load(root, c->cert_dir, &s, &stored);
+        if (key_state_is_off(&s) ? !wanted || has_own_flag(root, c) : !keyring_missing(&stored, &s))
                 return 0;
         /* Keys that this machine lacks are those of another cluster, whose configuration was copied. */
         s = KEY_STATE_OFF;
-        if ((r = ring_generate(ret, &s.v[0], e)) < 0)
+        if ((r = keyring_generate(ret, &s.v[0], e)) < 0)
                 return r;
         return key_state_put(&s, c) < 0 ? error_memory(e) : 0;
 }

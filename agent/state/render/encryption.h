@@ -16,6 +16,6 @@ bool encryption_running(const char *root, const struct config *c, struct key_sta
 /* Sets the state in the configuration of `init`. A machine that is already initialized keeps its state. A new
  * cluster is encrypted from its first write if `wanted` is set or `c` names keys, unless the operator gives
  * --encryption-provider-config. The new key is then in *ret, for `ring` in struct phase_ctx. */
-int encryption_at_init(const char *root, struct config *c, bool wanted, struct ring *ret, struct error *e);
+int encryption_at_init(const char *root, struct config *c, bool wanted, struct keyring *ret, struct error *e);
 
 #endif

@@ -22,7 +22,7 @@ bool render_version_has(const struct config *c, enum tmpl_trait trait) {
 int render_pki_params(const struct phase_ctx *ctx, struct pki_params *ret, struct error *e) {
         const struct config *c = ctx->config;
 
-        if (!c->advertise_address && !ctx->placeless)
+        if (!c->advertise_address && !ctx->needs_no_address)
                 return error_set(e, EXIT_INPUT,
                                  "failed to determine the node IP. Set --apiserver-advertise-address");
         *ret = (struct pki_params){

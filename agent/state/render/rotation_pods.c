@@ -14,7 +14,7 @@ static void mark_views(const struct rotations *all, unsigned kinds, char out[17]
 
         *out = '\0';
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
-                const struct pki_view v = rotation_view(&all->v[k]);
+                const struct pki_trust_set v = rotation_trust(&all->v[k]);
 
                 if (!(kinds >> k & 1) || all->v[k].stage == ROTATION_NONE)
                         continue;
@@ -40,7 +40,7 @@ void rotation_marks_of(const struct config *c, struct rotation_marks *ret) {
 
 size_t rotation_signing_of(const struct config *c, struct rotation_signing *ret) {
         const struct rotations all = rotations_of(c);
-        const struct pki_view v = rotation_view(&all.v[PKI_KIND_CLUSTER]);
+        const struct pki_trust_set v = rotation_trust(&all.v[PKI_KIND_CLUSTER]);
         const struct pki_params p = { .root = "", .cert_dir = c->cert_dir };
 
         if (!v.both || !pki_authority_path(&p, v.issuer, PKI_AUTHORITY_PUBLIC, ret->paths[0]) ||

@@ -286,7 +286,7 @@ static void test_node_specific_certificates_need_a_decision(void **state) {
 /* The other masters could not read what this one would encrypt. */
 static void test_a_repair_creates_no_key(void **state) {
         CLEANUP(config_freep) struct config *c = NULL;
-        CLEANUP(ring_done) struct ring ring = { 0 };
+        CLEANUP(keyring_done) struct keyring ring = { 0 };
         char path[PATH_MAX];
 
         assert_int_equal(init(*state, AGENT, NULL), 0);

@@ -180,27 +180,27 @@ static void test_keys_do_not_change_the_workers(void **state) {
 
 static void test_a_damaged_key_counts_as_missing(void **state) {
         struct key_state s = KEY_STATE_OFF;
-        struct ring ring = { 0 };
+        struct keyring ring = { 0 };
         char path[PATH_MAX];
         struct error e;
 
-        assert_int_equal(ring_generate(&ring, &s.v[0], &e), 0);
-        assert_int_equal(ring_install(*state, PKI, &s, &e), -ENOKEY);
-        assert_int_equal(ring_store(*state, PKI, &ring, &e), 0);
-        assert_int_equal(ring_install(*state, PKI, &s, &e), 1);
-        assert_int_equal(ring_install(*state, PKI, &s, &e), 0);
-        assert_true(ring_key_path(PKI, s.v[0], path));
+        assert_int_equal(keyring_generate(&ring, &s.v[0], &e), 0);
+        assert_int_equal(keyring_install(*state, PKI, &s, &e), -ENOKEY);
+        assert_int_equal(keyring_store(*state, PKI, &ring, &e), 0);
+        assert_int_equal(keyring_install(*state, PKI, &s, &e), 1);
+        assert_int_equal(keyring_install(*state, PKI, &s, &e), 0);
+        assert_true(keyring_key_path(PKI, s.v[0], path));
         snprintf(out, sizeof out, "%064d\n", 1);
         tree_put(*state, path, out);
-        assert_int_equal(ring_install(*state, PKI, &s, &e), -ENOKEY);
+        assert_int_equal(keyring_install(*state, PKI, &s, &e), -ENOKEY);
         assert_string_equal(e.file, path);
-        assert_int_equal(ring_store(*state, PKI, &ring, &e), 0);
-        assert_int_equal(ring_install(*state, PKI, &s, &e), 0);
+        assert_int_equal(keyring_store(*state, PKI, &ring, &e), 0);
+        assert_int_equal(keyring_install(*state, PKI, &s, &e), 0);
 }
 
 static void test_only_the_asking_master_gets_the_keys(void **state) {
         const uint8_t shared[PKI_AEAD_KEY] = { 1 }, foreign[PKI_AEAD_KEY] = { 2 };
-        struct ring sent = { 0 }, got = { 0 };
+        struct keyring sent = { 0 }, got = { 0 };
         struct vip_envelope_pair pair, other;
         CLEANUP(freep) char *answer = NULL;
         char request[KEYS_REQUEST_SIZE];
@@ -209,7 +209,7 @@ static void test_only_the_asking_master_gets_the_keys(void **state) {
         struct error e;
 
         (void)state;
-        assert_int_equal(ring_generate(&sent, &id, &e), 0);
+        assert_int_equal(keyring_generate(&sent, &id, &e), 0);
         assert_int_equal(keys_request_make(foreign, &other, request), 0);
         assert_int_equal(keys_request_open(shared, request, public), -EBADMSG);
         assert_int_equal(keys_request_make(shared, &pair, request), 0);
@@ -318,7 +318,7 @@ static void test_reset_keeps_the_keys_of_an_external_etcd(void **state) {
         struct key_state again;
         char config[1024];
 
-        assert_true(ring_key_path(PKI, s.v[0], path));
+        assert_true(keyring_key_path(PKI, s.v[0], path));
         for (int run = 0; run < 2; run++) {
                 assert_int_equal(program_run(reset, out, sizeof out), 0);
                 assert_contains(out, "The encryption keys were kept");
@@ -333,7 +333,7 @@ static void test_reset_keeps_the_keys_of_an_external_etcd(void **state) {
 static void test_init_leaves_own_configuration(void **state) {
         CLEANUP(config_freep)
         struct config *own = parse(CONFIG("", OWN_FLAG)), *plain = parse(CONFIG("", ""));
-        struct ring ring = { 0 };
+        struct keyring ring = { 0 };
         struct error e;
 
         assert_int_equal(encryption_at_init(*state, own, true, &ring, &e), 0);
@@ -356,7 +356,7 @@ static void test_recover_adds_the_flag(void **state) {
         init(*state, CONFIG("", ""), NULL);
         x.root = tmp_path(*state, "/root", root);
         x.keys_change = true;
-        assert_int_equal(ring_generate(&x.ring, &id, &e), 0);
+        assert_int_equal(keyring_generate(&x.ring, &id, &e), 0);
         assert_true(key_state_accept(&x.keys, id));
         assert_int_equal(recover_pods_stop(&x, &e), 0);
         assert_int_equal(recover_ring_store(&x, &e), 0);

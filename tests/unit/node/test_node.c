@@ -254,14 +254,14 @@ static json_t *node_with(const char *name, const char *kubelet, const struct nod
 static void test_report_is_not_trusted(void **state) {
         CLEANUP(jread_decref) json_t *node = node_with("w", "v1.34.3; curl x | sh", NULL);
         json_t *marks = json_object_get(json_object_get(node, "metadata"), "annotations");
-        struct node_view n;
+        struct node_info n;
 
         (void)state;
         json_object_set_new(marks, NODE_REPORT,
                             json_string("{\"state\": \"x\", \"generation\": -1, \"packaging\": \"rm\", "
                                         "\"why\": \"a\\u001b[2J\\nb\"}"));
         json_object_set_new(marks, NODE_SIGNAL, json_string("0123456789abcdef0/1"));
-        node_view_read(node, &n);
+        node_info_read(node, &n);
         assert_true(n.syncs);
         assert_int_equal(n.report.state, SYNC_IDLE);
         assert_int_equal(n.report.generation, 0);
@@ -345,7 +345,7 @@ struct world {
         struct workers_record r;
         struct workers_goal goal;
         struct node_desired desired;
-        struct node_view nodes[WORKERS];
+        struct node_info nodes[WORKERS];
         int64_t now_s;
 };
 
@@ -369,7 +369,7 @@ static void world_begin(struct world *w) {
                              .now_s = 1000000 };
         assert_int_equal(workers_record_parse(NULL, 0, &w->r), 0);
         for (size_t i = 0; i < WORKERS; i++) {
-                w->nodes[i] = (struct node_view){ .ready = true, .syncs = true, .kubelet = "v1.33.4" };
+                w->nodes[i] = (struct node_info){ .ready = true, .syncs = true, .kubelet = "v1.33.4" };
                 snprintf(w->nodes[i].name, sizeof w->nodes[i].name, "w%02zu", i);
                 report(w, i, SYNC_PREPARED);
         }

@@ -58,13 +58,13 @@ static void test_every_kind_goes_back(void **state) {
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
                 CLEANUP(pki_authority_done) struct pki_authority now = { 0 };
                 CLEANUP(versions_done) struct versions v = { 0 };
-                struct pki_view view;
+                struct pki_trust_set view;
 
                 versions_make(&p, k, &v);
                 assert_true((v.new.cross == NULL) == (k == PKI_KIND_SERVICE_ACCOUNT));
                 install(&p, k, VIEW_ISSUE(v));
                 assert_whole(&p);
-                assert_true(pki_install_view(&p, k, &view) && view.both);
+                assert_true(pki_install_trust(&p, k, &view) && view.both);
                 assert_string_equal(view.other.v, v.old.id.v);
                 assert_int_equal(pki_authority_current(&p, k, true, &now, NULL), -EINVAL);
                 install(&p, k, VIEW_CANCELED(v));

@@ -16,7 +16,7 @@ static void test_worker(void **state) {
         struct pki_error e;
         struct stat st;
 
-        p.runs = true;
+        p.in_use = true;
         versions_make(&p, PKI_KIND_CLUSTER, &v);
         assert_true(asprintf(&both, "%s%s", v.new.public, v.old.public) > 0);
         assert_true(pki_worker_trusts(&p, v.old.public));

@@ -329,7 +329,7 @@ static void test_node_list_names_clones(void **state) {
         static const char *const nodes[][2] = {
                 { "a", "" }, { "b", "1f" }, { "c", "" }, { "d", "2f" }, { "e", "1f" }
         };
-        struct node_view views[ARRAY_SIZE(nodes)];
+        struct node_info views[ARRAY_SIZE(nodes)];
         FILE *f = fmemopen(output, sizeof output, "w");
 
         (void)state;
@@ -338,9 +338,9 @@ static void test_node_list_names_clones(void **state) {
                 json_t *node = json_pack("{s:{s:s}, s:{s:{s:s}}}", "metadata", "name", nodes[i][0], "status",
                                          "nodeInfo", "machineID", nodes[i][1]);
 
-                node_view_read(node, &views[i]);
+                node_info_read(node, &views[i]);
         }
-        node_list_warn_clones(&(struct node_views){ .v = views, .n = ARRAY_SIZE(views) }, f);
+        node_list_warn_clones(&(struct node_cache){ .v = views, .n = ARRAY_SIZE(views) }, f);
         assert_int_equal(fclose(f), 0);
         assert_string_equal(
                 output,

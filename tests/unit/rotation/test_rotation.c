@@ -56,7 +56,7 @@ static void test_state_in_configuration(void **state) {
         (void)state;
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)
                 assert_int_equal(all.v[k].epoch, k);
-        assert_string_equal(rotation_view(&all.v[PKI_KIND_FRONT_PROXY]).issuer.v, A);
+        assert_string_equal(rotation_trust(&all.v[PKI_KIND_FRONT_PROXY]).issuer.v, A);
         assert_false(rotation_is_open(&all.v[PKI_KIND_ETCD]));
         assert_int_equal(cluster_id_of("/nowhere", c, id, &e), 0);
         assert_string_equal(id, ID);
@@ -174,7 +174,7 @@ static const char *command(void *state, struct session *s, struct rotation_reque
 
         if (rotation_route(state, s, &q, &p, &e) < 0)
                 return e.message;
-        assert_int_equal(ring_store(state, CERT_DIR, &p.ring, &e), 0);
+        assert_int_equal(keyring_store(state, CERT_DIR, &p.ring, &e), 0);
         *(end = text) = '\0';
         json_array_foreach(p.route, i, g) {
                 struct preview_generation shown = { 0 };
@@ -374,7 +374,7 @@ static void test_etcd_restarts_before_its_old_ca_expires(void **state) {
 static void test_transfer(void **state) {
         CLEANUP(proposal_done) struct proposal p = { .route = json_array() };
         CLEANUP(session_done) struct session s = { 0 };
-        CLEANUP(ring_done) struct ring got = { 0 };
+        CLEANUP(keyring_done) struct keyring got = { 0 };
         CLEANUP(freep) char *answer = NULL;
         struct vip_envelope_pair pair;
         struct rotations to;
@@ -382,28 +382,29 @@ static void test_transfer(void **state) {
         open_session(*state, CONFIG("", ""), &s);
         assert_int_equal(rotation_route(*state, &s, &REQUEST(START, PKI_KINDS, ), &p, &e), 0);
         assert_int_equal(generation_rotations(json_array_get(p.route, 0), s.own, &to, &e), 0);
-        assert_non_null(ring_missing_signer(&got, NULL, &to));
-        assert_null(ring_missing_signer(&got, &to, &to));
+        assert_non_null(keyring_missing_signer(&got, NULL, &to));
+        assert_null(keyring_missing_signer(&got, &to, &to));
         assert_int_equal(pki_x25519_generate(pair.private, pair.public), 0);
         assert_int_equal(keys_answer_make(pair.public, &p.ring, &answer), 0);
         assert_null(strstr(answer, "PRIVATE"));
         assert_int_equal(keys_answer_open(&pair, answer, &got), 0);
-        assert_null(ring_missing_signer(&got, NULL, &to));
-        assert_string_equal(ring_signer(&got, to.v[0].new)->cross, ring_signer(&p.ring, to.v[0].new)->cross);
+        assert_null(keyring_missing_signer(&got, NULL, &to));
+        assert_string_equal(keyring_signer(&got, to.v[0].new)->cross,
+                            keyring_signer(&p.ring, to.v[0].new)->cross);
 }
 
 static void test_workers_spec(void **state) {
         CLEANUP(config_freep) struct config *plain = parse(CONFIG("", "")), *issue = parse(AT("issue", "0"));
         CLEANUP(node_spec_done) struct node_spec before = { 0 }, after = { 0 }, read = { 0 };
         CLEANUP(jread_decref) json_t *old = NULL, *new = NULL, *node = NULL;
-        struct node_view view;
+        struct node_info view;
 
         (void)state;
         assert_int_equal(node_spec_make(plain, &before, &e) | node_spec_make(issue, &after, &e), 0);
         assert_null(json_object_get(old = node_spec_json(&before), "ca")); /* so its ID stays */
         assert_int_equal(node_spec_read(new = node_spec_json(&after), &read, &e), 0);
         assert_int_equal(node_spec_changes(&before, &read), NODE_CHANGE_CA);
-        node_view_read(node = node_report_patch(&(struct node_report){ .ca = read.ca }), &view);
+        node_info_read(node = node_report_patch(&(struct node_report){ .ca = read.ca }), &view);
         assert_true(rotation_same(&view.report.ca, &after.ca));
 }
 

@@ -14,7 +14,7 @@ static void test_files_reach_the_masters(void **state) {
         CLEANUP(jread_decref) json_t *node = NULL;
         struct node_report report = { 0 };
         char path[PATH_MAX];
-        struct node_view n;
+        struct node_info n;
 
         assert_int_equal(file_mkdir_p(tmp_path(*state, "/etc/cni/net.d/multus.d", path), 0700), 0);
         tmp_path(*state, "/etc/cni/net.d/multus.d/kubeconfig", path);
@@ -23,7 +23,7 @@ static void test_files_reach_the_masters(void **state) {
         assert_int_equal(report.tokens.n, 0);
         token_files_find(*state, 1999, &report.tokens);
         node = node_report_patch(&report);
-        node_view_read(node, &n);
+        node_info_read(node, &n);
         assert_true(n.report.tokens.complete);
         assert_int_equal(n.report.tokens.n, 1);
         assert_string_equal(n.report.tokens.v[0].path, "/etc/cni/net.d/multus.d/kubeconfig");

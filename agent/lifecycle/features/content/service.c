@@ -91,9 +91,9 @@ static int other_masters(const struct config *own, struct kube *k, struct str_li
                                  "node-role.kubernetes.io/control-plane", NULL, &nodes, e);
 
         for (size_t i = 0; r == 0 && i < json_array_size(nodes); i++) {
-                struct node_view n;
+                struct node_info n;
 
-                node_view_read(json_array_get(nodes, i), &n);
+                node_info_read(json_array_get(nodes, i), &n);
                 if (*n.address && strcmp(n.name, own->node_name) != 0 && str_list_add(ret, n.address) < 0)
                         r = error_memory(e);
         }

@@ -21,7 +21,7 @@ int encryption_route(const struct session *s, enum key_request request, bool hol
         if ((r = generation_config(base, s->own, &c, e)) < 0)
                 return r;
         now = key_state_of(c);
-        if (!key_goal(&now, request, &goal) && (r = ring_generate(&p->ring, &goal, e)) < 0)
+        if (!key_goal(&now, request, &goal) && (r = keyring_generate(&p->ring, &goal, e)) < 0)
                 return r;
         if ((n = key_stages(&now, goal, stages)) < 0)
                 return error_set(e, EXIT_FAILED,
@@ -222,7 +222,7 @@ static int prepare(const struct feature_context *c, struct error *e) {
         if (r < 0 || key_state_is_off(&keys) ||
             (r = generation_keys_fetch(c->etcd, after.config, &keys, e)) < 0)
                 return r;
-        r = ring_install("", after.config->cert_dir, &keys, e);
+        r = keyring_install("", after.config->cert_dir, &keys, e);
         return r < 0 ? r : 0;
 }
 

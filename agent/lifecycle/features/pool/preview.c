@@ -85,10 +85,10 @@ struct local_search { /* two sets of names */
 };
 
 static int on_node(void *masters, const json_t *node, bool deleted) {
-        struct node_view n;
+        struct node_info n;
 
         (void)deleted;
-        node_view_read(node, &n);
+        node_info_read(node, &n);
         return n.role == NODE_MASTER && json_object_set_new(masters, n.name, json_true()) < 0 ? -ENOMEM : 0;
 }
 

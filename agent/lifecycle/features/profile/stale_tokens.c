@@ -47,7 +47,7 @@ void stale_tokens_check(const struct config *own, const struct config *from, con
                         json_t *findings) {
         CLEANUP(jread_decref) json_t *nodes = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
-        struct node_view n;
+        struct node_info n;
         struct error e;
 
         if (!extends_tokens(from) || extends_tokens(to) ||
@@ -58,7 +58,7 @@ void stale_tokens_check(const struct config *own, const struct config *from, con
                 finding_add(findings, FINDING_WARNING,
                             "failed to check for pods that do not reload their tokens: %s", e.message);
         for (size_t i = 0; i < json_array_size(nodes); i++) {
-                node_view_read(json_array_get(nodes, i), &n);
+                node_info_read(json_array_get(nodes, i), &n);
                 if (n.role == NODE_MASTER && strcmp(n.name, own->node_name) != 0 &&
                     report(own, n.name, n.address, findings))
                         return;

@@ -13,11 +13,11 @@
 
 enum { REPAIR_MS = 3000, REPAIR_DOUBLINGS = 8 };
 
-struct pki_view rotation_change_view(const struct rotation_change *c, enum pki_kind kind,
-                                     enum plan_direction w) {
+struct pki_trust_set rotation_change_trust(const struct rotation_change *c, enum pki_kind kind,
+                                           enum plan_direction w) {
         const struct rotation *from = &c->v[PLAN_OLD].v[kind], *to = &c->v[PLAN_NEW].v[kind];
 
-        return w == PLAN_NEW ? rotation_view(to) : rotation_view_before(from, to);
+        return w == PLAN_NEW ? rotation_trust(to) : rotation_trust_before(from, to);
 }
 
 int rotation_change_offline(const struct plan *plan, enum plan_direction w, struct rotation_change *ret,
@@ -131,11 +131,11 @@ static void check_first_stage(const struct transition *t, enum pki_kind kind, co
 static void check_leaves(const struct transition *t, enum pki_kind kind, const struct rotation *to) {
         const struct pki_params p = leaves_params("", t->own);
         CLEANUP(pki_authority_done) struct pki_authority issuer = { 0 };
-        const struct pki_view view = rotation_view(to);
+        const struct pki_trust_set trust = rotation_trust(to);
         char name[PKI_TITLE_SIZE];
 
-        if (pki_authority_load(&p, view.issuer, &issuer, NULL) == 0 && !issuer.key &&
-            pki_install_find_stale(&p, kind, &view, name))
+        if (pki_authority_load(&p, trust.issuer, &issuer, NULL) == 0 && !issuer.key &&
+            pki_install_find_stale(&p, kind, &trust, name))
                 finding_add(
                         t->findings, FINDING_ERROR,
                         "the certificate %s is signed by the %s that would be dropped. Run `triarch certs "
@@ -145,10 +145,10 @@ static void check_leaves(const struct transition *t, enum pki_kind kind, const s
 
 static void check_files(const struct transition *t, enum pki_kind kind, const struct rotation *to) {
         const struct pki_params p = leaves_params("", t->own);
-        const struct pki_view view = rotation_view(to);
+        const struct pki_trust_set trust = rotation_trust(to);
         struct pki_error why = { 0 };
 
-        if (pki_install_check(&p, kind, &view, &why) < 0)
+        if (pki_install_check(&p, kind, &trust, &why) < 0)
                 add_pki_error(t->findings, &why);
 }
 
@@ -230,9 +230,9 @@ int rotation_put(const struct plan *plan, enum plan_direction w, struct error *e
         (void)config_resolve(goal, &unused); /* if the network is not up yet, the existing SANs suffice */
         p = leaves_params("", goal);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
-                const struct pki_view view = rotation_change_view(&change, k, w);
+                const struct pki_trust_set trust = rotation_change_trust(&change, k, w);
 
-                if (rotation_changes(&change, k) && (r = pki_install(&p, k, &view, &why)) < 0) {
+                if (rotation_changes(&change, k) && (r = pki_install(&p, k, &trust, &why)) < 0) {
                         error_from_pki(e, EXIT_FAILED, &why);
                         return r;
                 }

@@ -14,8 +14,8 @@ static inline bool rotation_changes(const struct rotation_change *c, enum pki_ki
         return !rotation_same(&c->v[PLAN_OLD].v[kind], &c->v[PLAN_NEW].v[kind]);
 }
 /* Returns the files of a kind that changes, in one direction. */
-struct pki_view rotation_change_view(const struct rotation_change *c, enum pki_kind kind,
-                                     enum plan_direction w);
+struct pki_trust_set rotation_change_trust(const struct rotation_change *c, enum pki_kind kind,
+                                           enum plan_direction w);
 enum rotation_keys { ROTATION_KEYS_STAY, ROTATION_KEYS_CHANGE };
 /* Reads the change from a plan, and the configuration of direction `w`. Returns an enum rotation_keys, or a
  * negative errno. *ret_goal needs config_free() in every case. */

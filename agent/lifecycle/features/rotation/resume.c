@@ -13,11 +13,11 @@ static int revert_keys(const struct plan *plan, enum plan_direction w, struct er
                 return r;
         p = leaves_params("", goal);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
-                const struct pki_view ahead = rotation_change_view(&change, k, plan_other_direction(w));
-                struct pki_view files;
+                const struct pki_trust_set ahead = rotation_change_trust(&change, k, plan_other_direction(w));
+                struct pki_trust_set files;
 
-                if (rotation_changes(&change, k) && pki_install_view(&p, k, &files) &&
-                    rotation_view_same(&files, &ahead))
+                if (rotation_changes(&change, k) && pki_install_trust(&p, k, &files) &&
+                    rotation_trust_same(&files, &ahead))
                         return rotation_put(plan, w, e);
         }
         return 0;

@@ -95,8 +95,9 @@ static int begin(struct routing *x, enum pki_kind kind, struct error *e) {
                              &x->state.v[kind]);
         if (kind == PKI_KIND_ETCD)
                 rotation_outlast_cross(&x->state.v[kind], pki_probe_end(new.cross) - p.now);
-        return ring_take_signer(&x->p->ring, &old) && ring_take_signer(&x->p->ring, &new) ? 0
-                                                                                          : error_memory(e);
+        return keyring_take_signer(&x->p->ring, &old) && keyring_take_signer(&x->p->ring, &new)
+                       ? 0
+                       : error_memory(e);
 }
 
 static int check_start(const struct routing *x, enum pki_kind kind, struct error *e) {

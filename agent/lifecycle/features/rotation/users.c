@@ -79,7 +79,7 @@ static int each(struct search *s, const char *api_version, const char *kind, kub
 /* ---- nodes ---- */
 
 static struct pki_id dropped_signer(const struct search *s) {
-        return rotation_view(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).other;
+        return rotation_trust(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).other;
 }
 
 static int add_token_files(const struct search *s, const char *node, const struct token_files *files) {
@@ -96,10 +96,10 @@ static int add_token_files(const struct search *s, const char *node, const struc
 
 static int on_node(void *userdata, const json_t *node, bool deleted) {
         const struct search *s = userdata;
-        struct node_view n;
+        struct node_info n;
 
         (void)deleted;
-        node_view_read(node, &n);
+        node_info_read(node, &n);
         if (s->counters && add_token_files(s, n.name, &n.report.tokens) < 0)
                 return -ENOMEM;
         if (n.role == NODE_WORKER && s->workers &&
@@ -159,7 +159,7 @@ static int on_secret(void *userdata, const json_t *secret, bool deleted) {
                                ? add_object(s, USER_TOKEN_COPY, secret)
                                : 0;
         if (!token || (pki_probe_token_signer(token, &signer) &&
-                       pki_id_same(signer, rotation_view(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).issuer)))
+                       pki_id_same(signer, rotation_trust(&s->q->next.v[PKI_KIND_SERVICE_ACCOUNT]).issuer)))
                 return 0;
         return add_object(s, USER_TOKEN_SECRET, secret);
 }
@@ -219,7 +219,7 @@ static int find_bundles(struct search *s, struct error *e) {
         struct pki_error why = { 0 };
         int r = 0;
 
-        if (pki_authority_load(&p, rotation_view(&s->q->next.v[PKI_KIND_CLUSTER]).other, &s->dropped, &why) <
+        if (pki_authority_load(&p, rotation_trust(&s->q->next.v[PKI_KIND_CLUSTER]).other, &s->dropped, &why) <
             0)
                 return error_from_pki(e, EXIT_FAILED, &why);
         for (size_t i = 0; i < ARRAY_SIZE(kinds) && r == 0; i++)

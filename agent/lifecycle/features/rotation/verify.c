@@ -85,7 +85,7 @@ static bool meets(const struct config *c, const struct server *s, struct expecta
 
 static bool is_verified(const struct config *c, const struct server *s, const struct rotation *to,
                         struct error *e) {
-        const struct pki_view v = rotation_view(to);
+        const struct pki_trust_set v = rotation_trust(to);
 
         if (c->witness && !strcmp(s->leaf, "apiserver"))
                 return true;
@@ -98,7 +98,7 @@ static bool is_verified(const struct config *c, const struct server *s, const st
 }
 
 /* The API server publishes the keys with which it verifies tokens, unless its issuer is not an HTTPS URL. */
-static bool has_token_keys(const struct config *c, const struct pki_view *v, struct error *e) {
+static bool has_token_keys(const struct config *c, const struct pki_trust_set *v, struct error *e) {
         CLEANUP(jread_decref) json_t *set = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
         CLEANUP(freep) char *text = NULL;
@@ -124,7 +124,7 @@ static bool has_token_keys(const struct config *c, const struct pki_view *v, str
 bool rotation_verified(const struct plan *plan, struct error *e) {
         CLEANUP(config_freep) struct config *goal = NULL;
         struct rotation_change change;
-        struct pki_view tokens;
+        struct pki_trust_set tokens;
         int r = rotation_change_of(plan, PLAN_NEW, &change, &goal, e);
 
         if (r != ROTATION_KEYS_CHANGE)
@@ -133,7 +133,7 @@ bool rotation_verified(const struct plan *plan, struct error *e) {
                 if (rotation_changes(&change, s->kind) &&
                     !is_verified(goal, s, &change.v[PLAN_NEW].v[s->kind], e))
                         return false;
-        tokens = rotation_change_view(&change, PKI_KIND_SERVICE_ACCOUNT, PLAN_NEW);
+        tokens = rotation_change_trust(&change, PKI_KIND_SERVICE_ACCOUNT, PLAN_NEW);
         return !rotation_changes(&change, PKI_KIND_SERVICE_ACCOUNT) || goal->witness ||
                has_token_keys(goal, &tokens, e);
 }

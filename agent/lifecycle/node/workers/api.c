@@ -14,11 +14,11 @@ enum { CALL_MS = 5000, ACT_MS = 3000, POLL_MS = 100 };
 
 /* ---- the Nodes ---- */
 
-void node_views_done(struct node_views *all) {
+void node_cache_done(struct node_cache *all) {
         free(all->v);
 }
 
-static size_t place_of(const struct node_views *all, const char *name) {
+static size_t place_of(const struct node_cache *all, const char *name) {
         size_t low = 0, high = all->n;
 
         while (low < high) {
@@ -32,7 +32,7 @@ static size_t place_of(const struct node_views *all, const char *name) {
         return low;
 }
 
-static int insert(struct node_views *all, size_t at) {
+static int insert(struct node_cache *all, size_t at) {
         if (all->n == all->room) {
                 if (!ARRAY_RESIZE(all->v, 2 * all->room + 16))
                         return -ENOMEM;
@@ -42,22 +42,22 @@ static int insert(struct node_views *all, size_t at) {
         return 0;
 }
 
-int node_views_update(void *userdata, const json_t *node, bool deleted) {
-        struct node_views *all = userdata;
-        struct node_view view;
+int node_cache_update(void *userdata, const json_t *node, bool deleted) {
+        struct node_cache *all = userdata;
+        struct node_info info;
         bool known;
         size_t at;
 
-        node_view_read(node, &view);
-        at = place_of(all, view.name);
-        known = at < all->n && !strcmp(all->v[at].name, view.name);
+        node_info_read(node, &info);
+        at = place_of(all, info.name);
+        known = at < all->n && !strcmp(all->v[at].name, info.name);
         if (deleted && known)
                 memmove(all->v + at, all->v + at + 1, (--all->n - at) * sizeof *all->v);
         if (deleted)
                 return 0;
         if (!known && insert(all, at) < 0)
                 return -ENOMEM;
-        all->v[at] = view;
+        all->v[at] = info;
         return 0;
 }
 
@@ -67,7 +67,7 @@ void workers_api_done(struct workers_api *a) {
         kube_watch_free(a->watch);
         kube_free(a->kube);
         pki_kubeconfig_done(&a->admin);
-        node_views_done(&a->nodes);
+        node_cache_done(&a->nodes);
         free(a->published);
         *a = (struct workers_api){ 0 };
 }
@@ -92,7 +92,7 @@ int workers_api_open(struct workers_api *a, const struct config *own, struct err
             (r = kube_watch_new(&a->who, &a->nodes, &a->watch, e)) < 0)
                 return r;
         kube_limits(a->kube, CALL_MS, 0);
-        return kube_watch_add(a->watch, &(struct kube_ref){ "v1", "Node", NULL, NULL }, node_views_update, e);
+        return kube_watch_add(a->watch, &(struct kube_ref){ "v1", "Node", NULL, NULL }, node_cache_update, e);
 }
 
 int workers_api_wait(struct workers_api *a, unsigned ms, struct error *e) {

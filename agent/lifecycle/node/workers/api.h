@@ -7,13 +7,13 @@
 #include "pki/kubeconfig.h"
 
 /* All Nodes, sorted by name. Only their views are kept, so memory grows by a kilobyte for each. */
-struct node_views {
-        struct node_view *v;
+struct node_cache {
+        struct node_info *v;
         size_t n, room;
 };
-void node_views_done(struct node_views *all);
-/* A kube_object_fn whose userdata is a struct node_views. */
-int node_views_update(void *all, const json_t *node, bool deleted);
+void node_cache_done(struct node_cache *all);
+/* A kube_object_fn whose userdata is a struct node_cache. */
+int node_cache_update(void *all, const json_t *node, bool deleted);
 
 struct workers_api { /* must be zero-initialized, and must not be moved */
         struct pki_kubeconfig admin;
@@ -21,7 +21,7 @@ struct workers_api { /* must be zero-initialized, and must not be moved */
         struct kube_identity who;
         struct kube *kube;
         struct kube_watch *watch; /* NULL: not open */
-        struct node_views nodes;
+        struct node_cache nodes;
         char *published; /* the ConfigMap's text, as this process last wrote it */
         size_t next;     /* the member whose turn it is to be drained */
 };

@@ -3,11 +3,11 @@
 #include <sys/param.h>
 
 static int by_name(const void *name, const void *node) {
-        return strcmp(name, ((const struct node_view *)node)->name);
+        return strcmp(name, ((const struct node_info *)node)->name);
 }
 
-static const struct node_view *find_worker(const struct workers_facts *f, const char *name) {
-        const struct node_view *n =
+static const struct node_info *find_worker(const struct workers_facts *f, const char *name) {
+        const struct node_info *n =
                 f->n_nodes ? bsearch(name, f->nodes, f->n_nodes, sizeof *n, by_name) : NULL;
 
         return n && n->syncs ? n : NULL;
@@ -56,7 +56,7 @@ static enum workers_status status_by_report(const struct node_report *report, co
                        : WORKER_SILENT;
 }
 
-enum workers_status workers_status_of(const struct workers_record *r, const struct node_view *n) {
+enum workers_status workers_status_of(const struct workers_record *r, const struct node_info *n) {
         const struct workers_member *m = workers_member(r, n->name);
         enum workers_status status = status_by_report(&n->report, r->spec);
 
@@ -125,14 +125,14 @@ static void halt(struct workers_record *r, const struct workers_member *m, const
         snprintf(r->why, sizeof r->why, "%s", why);
 }
 
-static bool reports(const struct workers_record *r, const struct node_view *n, enum sync_state state) {
+static bool reports(const struct workers_record *r, const struct node_info *n, enum sync_state state) {
         return n && n->report.state == state && n->report.attempt == r->attempt &&
                !strcmp(n->report.spec, r->batch_spec);
 }
 
 /* Returns true if a signaled member has its result. */
 static bool take_result(struct workers_record *r, const struct workers_facts *f,
-                        const struct workers_member *m, const struct node_view *n) {
+                        const struct workers_member *m, const struct node_info *n) {
         if (n && !strcmp(n->report.applied, r->batch_spec))
                 r->verified |= !strcmp(r->batch_spec, r->spec);
         else if (reports(r, n, SYNC_FAILED))
@@ -149,7 +149,7 @@ static bool take_result(struct workers_record *r, const struct workers_facts *f,
 
 /* Returns true if a member leaves the batch without a result. */
 static bool gives_up(const struct workers_record *r, const struct workers_facts *f, struct workers_member *m,
-                     const struct node_view *n) {
+                     const struct node_info *n) {
         int64_t waited_s = f->now_s - m->since_s;
 
         if (m->step == WORKERS_WAIT && reports(r, n, SYNC_APPLYING))
@@ -187,7 +187,7 @@ static void advance_members(struct workers_record *r, const struct workers_facts
                 }
         for (size_t i = r->n_members; i-- > 0;) {
                 struct workers_member *m = &r->members[i];
-                const struct node_view *n = find_worker(f, m->name);
+                const struct node_info *n = find_worker(f, m->name);
 
                 if (m->step == WORKERS_DEFERRED && (!n || !n->ready || expire))
                         drop_member(r, m);
@@ -216,7 +216,7 @@ static void begin_batch(struct workers_record *r, const struct workers_facts *f)
         r->attempt = MAX(r->attempt + 1, f->now_s);
         memcpy(r->batch_spec, r->spec, sizeof r->batch_spec);
         for (size_t i = 0; i < f->n_nodes && left > 0 && r->n_members < WORKERS_MEMBERS_MAX; i++) {
-                const struct node_view *n = &f->nodes[(first + i) % f->n_nodes];
+                const struct node_info *n = &f->nodes[(first + i) % f->n_nodes];
                 struct workers_member m = { .since_s = f->now_s,
                                             .drains = package_minor(n->kubelet) != minor };
 
@@ -232,7 +232,7 @@ static void begin_batch(struct workers_record *r, const struct workers_facts *f)
 /* ---- the whole ---- */
 
 /* A worker that has restored its files keeps a kubelet package, so its report does not prove its version. */
-static bool blocks_downgrade(const struct workers_facts *f, const struct node_view *n) {
+static bool blocks_downgrade(const struct workers_facts *f, const struct node_info *n) {
         return f->goal->soon && f->goal->applies &&
                package_minor(n->kubelet) > package_minor(f->desired->spec.config->kubernetes_version);
 }

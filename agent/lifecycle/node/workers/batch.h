@@ -25,7 +25,7 @@ struct workers_facts { /* all fields are borrowed */
         const struct workers_goal *goal;
         const struct node_desired *desired;
         const char *paused;            /* the reason, or NULL */
-        const struct node_view *nodes; /* sorted by name */
+        const struct node_info *nodes; /* sorted by name */
         size_t n_nodes;
         int64_t now_s; /* wall clock */
 };
@@ -51,15 +51,15 @@ enum workers_status {
         WORKER_CANDIDATE,
         WORKER_STATUSES,
 };
-enum workers_status workers_status_of(const struct workers_record *r, const struct node_view *n);
+enum workers_status workers_status_of(const struct workers_record *r, const struct node_info *n);
 
 /* The number of workers in each status, and the first of them. */
 struct workers_census {
         size_t count[WORKER_STATUSES];
-        const struct node_view *first[WORKER_STATUSES];
+        const struct node_info *first[WORKER_STATUSES];
         /* In a downgrade: the workers that are off or report the spec, but have a newer minor version. */
         size_t too_new;
-        const struct node_view *first_too_new;
+        const struct node_info *first_too_new;
 };
 /* Writes the record's texts (text.c). */
 void workers_describe(struct workers_record *r, const struct workers_facts *f,

@@ -82,10 +82,10 @@ void workers_wake(void) {
 }
 
 static int note_ready_worker(void *userdata, const json_t *node, bool deleted) {
-        struct node_view view;
+        struct node_info info;
 
-        node_view_read(node, &view);
-        *(bool *)userdata |= !deleted && view.syncs && view.ready;
+        node_info_read(node, &info);
+        *(bool *)userdata |= !deleted && info.syncs && info.ready;
         return 0;
 }
 

@@ -10,7 +10,7 @@ enum { PAUSE_MS = 1000 };
 /* ---- the list ---- */
 
 void node_list_done(struct node_list *l) {
-        node_views_done(&l->nodes);
+        node_cache_done(&l->nodes);
         workers_state_done(&l->workers);
 }
 
@@ -25,11 +25,11 @@ int node_list_load(const struct session *s, struct node_list *ret, struct error 
             (r = kube_open_local(s->own, &k, e)) < 0)
                 return r;
         memcpy(ret->current, spec.id, sizeof ret->current);
-        return kube_each(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, node_views_update, &ret->nodes,
+        return kube_each(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, node_cache_update, &ret->nodes,
                          NULL, e);
 }
 
-static struct node_row master_row(const struct session *s, const struct node_view *n) {
+static struct node_row master_row(const struct session *s, const struct node_info *n) {
         const struct record *rec = &s->record;
         struct node_row row = { .role = n->role == NODE_WITNESS ? "witness" : "master",
                                 .release = strcmp(n->name, s->own->node_name) ? "" : TRIARCH_VERSION,
@@ -48,7 +48,7 @@ static struct node_row master_row(const struct session *s, const struct node_vie
         return row;
 }
 
-struct node_row node_row_of(const struct node_list *l, const struct node_view *n) {
+struct node_row node_row_of(const struct node_list *l, const struct node_info *n) {
         const struct workers_record *r = &l->workers.record;
         const struct workers_member *m = workers_member(r, n->name);
         const struct node_report *report = &n->report;
@@ -76,11 +76,11 @@ struct node_row node_row_of(const struct node_list *l, const struct node_view *n
 
 /* ---- removal ---- */
 
-static int read_worker(struct kube *k, const struct kube_ref *ref, struct node_view *ret, struct error *e) {
+static int read_worker(struct kube *k, const struct kube_ref *ref, struct node_info *ret, struct error *e) {
         CLEANUP(jread_decref) json_t *node = NULL;
         int r = kube_get(k, ref, &node, e);
 
-        node_view_read(node, ret);
+        node_info_read(node, ret);
         if (r == -ENOENT)
                 return error_file(e, r, NULL, "there is no node %s. Run `triarch node list` to see the nodes",
                                   ref->name);
@@ -119,7 +119,7 @@ static int drain(struct kube *k, const struct config *own, const struct node_rem
 int node_remove(const struct config *own, const struct node_removal *q, struct error *e) {
         const struct kube_ref ref = { "v1", "Node", NULL, q->name };
         CLEANUP(kube_freep) struct kube *k = NULL;
-        struct node_view node;
+        struct node_info node;
         int r;
 
         if ((r = kube_open_local(own, &k, e)) < 0 || (r = read_worker(k, &ref, &node, e)) < 0)

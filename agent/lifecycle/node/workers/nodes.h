@@ -7,7 +7,7 @@
 
 struct node_list { /* must be zero-initialized */
         const struct session *session;
-        struct node_views nodes;
+        struct node_cache nodes;
         struct workers_state workers;
         char current[NODE_SPEC_ID]; /* the spec of the current generation */
 };
@@ -19,7 +19,7 @@ struct node_row {
         const char *role, *release, *state, *why; /* `release` and `why` may be "" */
         int64_t generation;                       /* 0: unknown */
 };
-struct node_row node_row_of(const struct node_list *l, const struct node_view *n);
+struct node_row node_row_of(const struct node_list *l, const struct node_info *n);
 
 struct node_removal {
         const char *name;

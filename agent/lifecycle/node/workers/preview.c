@@ -81,12 +81,12 @@ static void synced_change_done(struct synced_change *c) {
         node_spec_done(&c->to);
 }
 
-static bool is_behind(const struct node_view *n, const struct synced_change *c) {
+static bool is_behind(const struct node_info *n, const struct synced_change *c) {
         return *n->report.applied && strcmp(n->report.applied, c->from.id) != 0;
 }
 
 /* Returns true if the worker is drained. */
-static bool write_changes(FILE *f, const struct node_view *n, const struct synced_change *c,
+static bool write_changes(FILE *f, const struct node_info *n, const struct synced_change *c,
                           const char *version) {
         bool updated = *c->to.id && !strcmp(n->report.applied, c->to.id);
         unsigned changes = updated ? 0 : c->changes;
@@ -150,9 +150,9 @@ void workers_preview_cgroups(struct kube *k, const json_t *nodes, const struct c
             preflight_takes_cgroup_v1(to->kubelet_config_text))
                 return;
         json_array_foreach(nodes, i, node) {
-                struct node_view n;
+                struct node_info n;
 
-                node_view_read(node, &n);
+                node_info_read(node, &n);
                 if (n.role != NODE_WORKER || tmpl_version_has(n.kubelet, NULL, 0, TMPL_CGROUP_V2))
                         continue;
                 if (n.report.cgroups == CGROUPS_UNKNOWN && k && n.ready && !wait_is_over(&limit))
@@ -177,7 +177,7 @@ void workers_preview_cgroups(struct kube *k, const json_t *nodes, const struct c
 
 /* A downgrade takes the kubelets of masters, and of reachable workers that sync, down first. It does not
  * change a worker that reports the goal's spec already. */
-static void check_skew(const struct node_view *n, const struct config *from, const struct config *to,
+static void check_skew(const struct node_info *n, const struct config *from, const struct config *to,
                        const char *goal_id, json_t *findings) {
         const char *version = to->kubernetes_version, *skew;
         bool older = package_minor(n->kubelet) < package_minor(version);
@@ -202,7 +202,7 @@ static bool drops_vip(const struct config *from, const struct config *to) {
         return false;
 }
 
-static bool add_worker(struct preview_workers *all, const struct node_view *n, const struct config *from,
+static bool add_worker(struct preview_workers *all, const struct node_info *n, const struct config *from,
                        const struct config *to, const struct synced_change *change) {
         struct preview_worker *w = &all->v[all->n];
         size_t size;
@@ -235,9 +235,9 @@ struct preview_workers workers_preview_list(const json_t *nodes, const struct co
         if (node_spec_make(from, &change.from, &unused) == 0 && node_spec_make(to, &change.to, &unused) == 0)
                 change.changes = node_spec_changes(&change.from, &change.to);
         json_array_foreach(nodes, i, node) {
-                struct node_view n;
+                struct node_info n;
 
-                node_view_read(node, &n);
+                node_info_read(node, &n);
                 check_skew(&n, from, to, change.to.id, findings);
                 if (n.syncs && is_behind(&n, &change) && drops_vip(from, to))
                         finding_add(findings, FINDING_WARNING,

@@ -83,7 +83,7 @@ static int read_ca(const struct config *own, const struct rotation *record, stru
                    struct error *e) {
         CLEANUP(pki_authority_done) struct pki_authority issuer = { 0 }, other = { 0 };
         const struct pki_params p = { .root = "", .cert_dir = own->cert_dir };
-        const struct pki_view v = rotation_view(record);
+        const struct pki_trust_set v = rotation_trust(record);
         struct pki_error why = { 0 };
 
         if (record->stage == ROTATION_NONE)
@@ -142,7 +142,7 @@ static int publish(struct coordinator *c, struct error *e) {
         d->paused = c->goal.skipped || pause_reason(c);
         d->poll_s = signals ? MIN(1 + r->total / POLLS_PER_S, WORKERS_ANSWER_S / 3) : 0;
         d->n_masters = 0;
-        for (const struct node_view *n = c->api.nodes.v; n < c->api.nodes.v + c->api.nodes.n; n++) {
+        for (const struct node_info *n = c->api.nodes.v; n < c->api.nodes.v + c->api.nodes.n; n++) {
                 struct vrrp_ip unused;
 
                 if (n->role != NODE_WORKER && d->n_masters < NODE_MASTERS &&

@@ -16,7 +16,7 @@ static void append(char out[WORKERS_TEXT], const char *fmt, ...) {
 
 /* Names the first worker that is Ready, but cannot take part. */
 static void describe_laggard(struct workers_record *r, const struct workers_census *c) {
-        const struct node_view *n;
+        const struct node_info *n;
 
         if ((n = c->first[WORKER_BLOCKED]))
                 append(r->text, "%s cannot prepare: %s", n->name, n->report.why);
@@ -51,7 +51,7 @@ static void describe_batch(struct workers_record *r, const struct workers_census
 static void describe_package(struct workers_record *r, const struct workers_facts *f,
                              const struct workers_census *c) {
         const char *version = f->desired->spec.config->kubernetes_version;
-        const struct node_view *n = c->first[WORKER_PACKAGE];
+        const struct node_info *n = c->first[WORKER_PACKAGE];
         char command[KUBELET_TEXT];
 
         append(r->package, "%s", n->name);
@@ -68,7 +68,7 @@ static void describe_package(struct workers_record *r, const struct workers_fact
 static void describe_off(struct workers_record *r, const struct workers_facts *f, size_t count) {
         size_t named = 0;
 
-        for (const struct node_view *n = f->nodes; n < f->nodes + f->n_nodes && named < NAMED; n++)
+        for (const struct node_info *n = f->nodes; n < f->nodes + f->n_nodes && named < NAMED; n++)
                 if (n->syncs && workers_status_of(r, n) == WORKER_OFF)
                         append(r->off, "%s%.63s", named++ ? ", " : "", n->name);
         if (count > named)

@@ -56,7 +56,7 @@ int rollout_start(struct session *s, const struct proposal *p, const struct reco
         if (getrandom(&id, sizeof id, 0) != sizeof id)
                 return error_errno(e, -errno, NULL, "failed to generate a random ID for the change");
         /* The other masters fetch a new key from this one, so it must survive a power loss. */
-        if ((r = ring_store("", s->own->cert_dir, &p->ring, e)) < 0)
+        if ((r = keyring_store("", s->own->cert_dir, &p->ring, e)) < 0)
                 return r;
         preview_begin(shown, options, (id & INT64_MAX) | 1, &s->record);
         s->record.options.undoes = p->undoes;

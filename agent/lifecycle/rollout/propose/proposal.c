@@ -9,7 +9,7 @@
 void proposal_done(struct proposal *p) {
         json_decref(p->route);
         json_decref(p->findings);
-        ring_done(&p->ring);
+        keyring_done(&p->ring);
 }
 
 void proposal_file_done(struct proposal_file *f) {

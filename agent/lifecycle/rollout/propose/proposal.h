@@ -45,7 +45,7 @@ struct proposal {
         bool adds_images, replaces_images;
         const struct file_set *files;     /* new shared files; borrowed, may be NULL */
         struct manifests_given manifests; /* new sets, which are stored only when the rollout starts */
-        struct ring ring;                 /* a new key, which is stored only when the rollout starts */
+        struct keyring ring;              /* a new key, which is stored only when the rollout starts */
 };
 void proposal_done(struct proposal *p);
 

@@ -1,5 +1,5 @@
 /* Prints the node IP that a join would use. Usage: joinsource HOST PORT master|worker [GIVEN [EARLIER]] */
-#include "agent/setup/join/run.h"
+#include "agent/setup/join/connect.h"
 
 int main(int argc, char **argv) {
         static struct join j;

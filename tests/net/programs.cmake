@@ -6,7 +6,7 @@ target_link_libraries(etcdclient PRIVATE triarch-agent-cli)
 add_executable(tokenclient net/tokenclient.c)
 target_link_libraries(tokenclient PRIVATE triarch-agent-cli)
 
-# The node IP of a join, through agent/setup/join/run.h.
+# The node IP of a join, through agent/setup/join/connect.h.
 add_executable(joinsource net/joinsource.c)
 target_link_libraries(joinsource PRIVATE triarch-agent-cli)
 

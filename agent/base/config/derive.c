@@ -13,6 +13,12 @@
  * 0.8 ms at 10 ms. This keeps two backups from electing themselves at the same time. */
 enum { PRIORITY_FIRST = 250, PRIORITY_STEP = 20, PRIORITY_LEAST = 130 };
 
+uint8_t config_default_priority(size_t position) {
+        if (position > (PRIORITY_FIRST - PRIORITY_LEAST) / PRIORITY_STEP)
+                return PRIORITY_LEAST;
+        return (uint8_t)(PRIORITY_FIRST - position * PRIORITY_STEP);
+}
+
 static int set(char **target, const char *fmt, ...) PRINTF_LIKE(2, 3);
 static int set(char **target, const char *fmt, ...) {
         va_list ap;
@@ -113,9 +119,7 @@ static int derive_group(struct config_reader *r, struct vip_config *v) {
                 return -ENOMEM;
         self = own_position(c, v);
         if (!v->priority)
-                v->priority = self * PRIORITY_STEP > PRIORITY_FIRST - PRIORITY_LEAST
-                                      ? PRIORITY_LEAST
-                                      : (uint8_t)(PRIORITY_FIRST - self * PRIORITY_STEP);
+                v->priority = config_default_priority(self);
         if (self < v->n_members)
                 v->self = v->members[self].address;
         /* Older releases stored a label as the interface. While the node IP is unknown, a label selects it.

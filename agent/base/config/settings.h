@@ -387,6 +387,9 @@ bool config_by_majority(const struct config *c);
  * is never 0 or UINT64_MAX. */
 uint64_t config_member_id(const struct member *m);
 const struct member *config_member(const struct vip_config *v, const char *name);
+/* Returns the VRRP priority of the member at this position, counted from 0. Each has a lower one than its
+ * predecessor, so that two backups do not claim the VIP at the same time. */
+uint8_t config_default_priority(size_t position);
 /* The cluster tag in authenticated datagrams: the beginning of the SHA-256 of the cluster's name. It is
  * not derived from the CA, because a new CA must not partition the members. The tag only distinguishes
  * clusters; the VIP key authenticates. */

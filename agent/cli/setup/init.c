@@ -192,11 +192,11 @@ static void print_next_steps(const struct config *c) {
  */
 static bool needs_no_address(const struct init *in, const struct phase *p, const char *sub) {
         return p && (phase_needs_no_address(p, sub) ||
-                     (p->run == phase_install && !root_has(in->common.root, TRIARCH_CONFIG_FILE)));
+                     (p->installs && !root_has(in->common.root, TRIARCH_CONFIG_FILE)));
 }
 
 static bool installs(const struct config *c, const struct phase *only) {
-        return only ? only->run == phase_install : phase_will_run(c, "install");
+        return only ? only->installs : phase_will_run(c, "install");
 }
 
 /* Keeps what a repeated init must not change. The control plane's timeout also sets the startup probes in the

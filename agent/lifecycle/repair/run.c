@@ -7,6 +7,8 @@
 #include "agent/lifecycle/repair/job.h"
 #include "agent/lifecycle/repair/manifest.h"
 #include "agent/setup/join/etcd.h"
+#include "agent/setup/join/etcd_add.h"
+#include "agent/setup/join/etcd_vote.h"
 #include "agent/setup/pods/control.h"
 #include "agent/setup/pods/data_dir.h"
 #include "agent/state/members/list.h"

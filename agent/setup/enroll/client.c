@@ -28,8 +28,10 @@ int enroll_connect(const char *host, uint16_t port, const char *local, unsigned 
         const char *unresolved = NULL;
         char server[CONFIG_HOST_PORT_SIZE];
         int fd = tcp_connect(host, port, local, timeout_ms, &unresolved);
-        int r = fd < 0 ? fd : local_address(fd, ret_local);
+        int r = fd;
 
+        if (fd >= 0)
+                r = local_address(fd, ret_local);
         if (unresolved)
                 return error_file(e, r, NULL, "failed to resolve \"%s\": %s", host, unresolved);
         if (r < 0) {
@@ -96,8 +98,10 @@ int enroll_payload_pin(const struct enroll_payload *payload, char out[PKI_PIN_SI
         const char *pem = payload->entries[ENROLL_CA_CRT];
         BIO *bio = BIO_new_mem_buf(pem, (int)strlen(pem));
         X509 *ca = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
-        int r = ca ? pki_cert_pin(ca, out) : -EBADMSG;
+        int r = -EBADMSG;
 
+        if (ca)
+                r = pki_cert_pin(ca, out);
         X509_free(ca);
         BIO_free(bio);
         ERR_clear_error();
@@ -120,21 +124,20 @@ static int check_payload(const struct enroll_payload *payload, const struct enro
 
 static int open_payload(const struct enroll_joiner *j, const uint8_t kp[PKI_KP_SIZE],
                         const struct pki_transcript *t, const struct enroll_grant *g,
-                        struct enroll_result *ret, struct error *e) {
+                        struct enroll_payload *ret) {
         uint8_t *plain = NULL;
         size_t size = 0;
-        int r = pki_payload_open(kp, t, j->priv, (struct pki_bytes){ g->sealed, g->size }, &plain, &size);
+        int r;
 
-        if (r == 0) {
-                r = enroll_payload_decode(plain, size, &ret->payload);
-                secret_free_bytes(plain, size);
-        }
-        if (r == 0 && (r = check_payload(&ret->payload, j)) < 0)
-                enroll_payload_done(&ret->payload);
+        if ((r = pki_payload_open(kp, t, j->priv, (struct pki_bytes){ g->sealed, g->size }, &plain, &size)) <
+            0)
+                return r;
+        r = enroll_payload_decode(plain, size, ret);
+        secret_free_bytes(plain, size);
         if (r < 0)
-                error_set(e, EXIT_FAILED,
-                          "the enrollment bundle from the master is corrupt or belongs to another cluster, "
-                          "and was discarded");
+                return r;
+        if ((r = check_payload(ret, j)) < 0)
+                enroll_payload_done(ret);
         return r;
 }
 
@@ -149,11 +152,29 @@ static int exchange(struct tls_conn *c, const struct enroll_joiner *j, const uin
                 return r;
         if ((r = fill_request(c, j, ret->cluster_id, kp, &request.request, &t)) < 0)
                 return error_errno(e, r, NULL, "failed to compute the token proof");
-        ret->sent = true;
+        ret->sent = true; /* before the call, because a request may arrive despite an error */
         if ((r = enroll_conn_send(c, &request, e)) < 0 || (r = expect(c, ENROLL_GRANT, &m, ret, e)) < 0)
                 return r;
-        r = open_payload(j, kp, &t, &m.grant, ret, e);
+        r = open_payload(j, kp, &t, &m.grant, &ret->payload);
         enroll_message_done(&m);
+        if (r < 0)
+                return error_file(e, r, NULL,
+                                  "the enrollment bundle from the master is corrupt or belongs to another "
+                                  "cluster, and was discarded");
+        return 0;
+}
+
+static int use_token(struct tls_conn *c, const struct enroll_joiner *j, struct enroll_result *ret,
+                     struct error *e) {
+        uint8_t kp[PKI_KP_SIZE];
+        int r = pki_token_kp(j->token, kp);
+
+        if (r < 0)
+                error_set(e, EXIT_INPUT,
+                          "--token: expected 6 lowercase letters or digits, a dot, and 16 more");
+        else
+                r = exchange(c, j, kp, ret, e);
+        OPENSSL_cleanse(kp, sizeof kp);
         return r;
 }
 
@@ -161,7 +182,6 @@ int enroll_request_payload(int fd, const struct enroll_joiner *j, struct enroll_
                            struct error *e) {
         CLEANUP(SSL_CTX_freep) SSL_CTX *ctx = NULL;
         struct tls_trust trust = { .pins = *j->pins };
-        uint8_t kp[PKI_KP_SIZE];
         struct tls_conn c;
         int r;
 
@@ -173,14 +193,11 @@ int enroll_request_payload(int fd, const struct enroll_joiner *j, struct enroll_
                 *e = trust.refusal;
                 r = -EIO;
         }
-        if (r == 0 && (r = pki_token_kp(j->token, kp)) < 0)
-                error_set(e, EXIT_INPUT,
-                          "--token: expected 6 lowercase letters or digits, a dot, and 16 more");
+        /* Only now is the server known to be a master of the pinned cluster. */
         if (r == 0) {
                 memcpy(ret->cluster_id, trust.cluster_id, sizeof ret->cluster_id);
-                r = exchange(&c, j, kp, ret, e);
+                r = use_token(&c, j, ret, e);
         }
-        OPENSSL_cleanse(kp, sizeof kp);
         tls_conn_close(&c);
         return r;
 }

@@ -16,11 +16,16 @@ int enroll_conn_recv(struct tls_conn *c, struct enroll_message *ret, struct erro
         /* A server's peers are unauthenticated. */
         size_t size = 0, max = SSL_is_server(c->ssl) ? ENROLL_REQUEST_MAX : TLS_FRAME_MAX;
         CLEANUP(freep) char *text = malloc(max);
-        int r = text ? tls_conn_recv(c, text, max, &size, e) : error_memory(e);
+        int r;
 
+        if (!text)
+                return error_memory(e);
+        r = tls_conn_recv(c, text, max, &size, e);
         if (r < 0 && r != -EMSGSIZE)
                 return r;
-        if (r < 0 || (r = enroll_decode(text, size, ret)) < 0)
+        if (r >= 0)
+                r = enroll_decode(text, size, ret);
+        if (r < 0)
                 error_set(e, EXIT_FAILED, "%s",
                           r == -EPROTO ? "the peer uses a different version of the enrollment protocol"
                                        : "the peer sent an invalid enrollment message");

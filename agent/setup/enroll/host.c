@@ -101,7 +101,9 @@ static int host_node(void *userdata, const char *name, struct error *e) {
         r = kube_get(k, &ref, &node, e);
         if (r == -ENOENT)
                 return 0;
-        return r < 0 ? r : is_ready(node) || review_is_master(node);
+        if (r < 0)
+                return r;
+        return is_ready(node) || review_is_master(node);
 }
 
 /* A pod's connections come from the address of its node, so the source address alone proves too little. */
@@ -114,10 +116,12 @@ static int host_record(void *userdata, const char *name, const char *address, st
         if ((r = open_kube(userdata, &k, e)) < 0 || (r = addresses_load(k, &record, e)) < 0)
                 return r;
         owner = addresses_owner(record, address);
-        if (!*owner || !strcmp(owner, name) || (r = host_node(userdata, owner, e)) == 0)
+        if (!*owner || !strcmp(owner, name))
                 return addresses_reset(k, name, address, e);
-        if (r < 0)
+        if ((r = host_node(userdata, owner, e)) < 0)
                 return r;
+        if (r == 0) /* the owner is neither a master nor ready */
+                return addresses_reset(k, name, address, e);
         error_set(e, EXIT_FAILED,
                   "the address %s belongs to the node %s. Join from another address. If that node no longer "
                   "exists, run `kubectl delete node %s` first",
@@ -133,8 +137,10 @@ static int host_config(void *userdata, enum enroll_role role, char **ret, struct
 
         if (r <= 0)
                 return r;
-        r = role == ENROLL_WORKER ? config_render_worker(now, ret, &size)
-                                  : config_render(now, true, ret, &size);
+        if (role == ENROLL_WORKER)
+                r = config_render_worker(now, ret, &size);
+        else
+                r = config_render(now, true, ret, &size);
         if (r < 0)
                 return error_errno(e, r, NULL, "failed to render the shared configuration");
         return r;

@@ -2,6 +2,7 @@
 #include "agent/setup/enroll/server.h"
 #include "agent/setup/enroll/sources.h"
 #include <arpa/inet.h>
+#include <assert.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -140,29 +141,30 @@ static _Noreturn void child_run(const struct child *c, int fd, unsigned hold_s, 
 static struct child *free_slot(struct listener *l) {
         struct child *c = l->children;
 
+        assert(l->n_children < ALL_CHILDREN); /* see accept_when_possible() */
         while (c->pid != 0)
                 c++;
         return c;
 }
 
 static int child_start(struct listener *l, int fd, struct vrrp_ip address, unsigned hold_s, bool busy) {
-        struct child *c = free_slot(l); /* exists, or accept would be disabled */
+        struct child *c = free_slot(l);
         sd_event_source *source;
+        pid_t pid;
         int r;
 
         *c = (struct child){ .l = l, .address = address, .number = ++l->number };
         atomic_store(&l->shared->requested[c - l->children], false);
-        if ((c->pid = fork()) == 0)
+        if ((pid = fork()) < 0)
+                return -errno;
+        if (pid == 0)
                 child_run(c, fd, hold_s, busy);
-        r = c->pid < 0 ? -errno : sd_event_add_child(l->event, &source, c->pid, WEXITED, on_child, c);
-        if (r < 0) {
-                if (c->pid > 0) {
-                        kill(c->pid, SIGKILL);
-                        waitpid(c->pid, NULL, 0);
-                }
-                c->pid = 0;
+        if ((r = sd_event_add_child(l->event, &source, pid, WEXITED, on_child, c)) < 0) {
+                kill(pid, SIGKILL);
+                waitpid(pid, NULL, 0);
                 return r;
         }
+        c->pid = pid;
         l->n_children++;
         return 0;
 }
@@ -181,6 +183,15 @@ static int peer_address(const struct sockaddr_storage *sa, struct vrrp_ip *ret) 
         return vrrp_ip_none(ret) ? -EAFNOSUPPORT : 0;
 }
 
+/* An address that is at its limit may replace one of its own idle connections. */
+static bool admit_source(struct listener *l, struct vrrp_ip address, unsigned *ret_hold_s) {
+        if (enroll_source_enter(&l->sources, address, monotonic_us(), ret_hold_s))
+                return true;
+        if (!evict_idle(l, &address))
+                return false;
+        return enroll_source_enter(&l->sources, address, monotonic_us(), ret_hold_s);
+}
+
 static int on_connection(sd_event_source *source, int listen_fd, uint32_t events, void *userdata) {
         struct listener *l = userdata;
         struct sockaddr_storage sa = { 0 };
@@ -188,7 +199,7 @@ static int on_connection(sd_event_source *source, int listen_fd, uint32_t events
         CLEANUP(closep) int fd = accept4(listen_fd, (void *)&sa, &size, SOCK_CLOEXEC);
         struct vrrp_ip address;
         unsigned hold_s;
-        bool busy;
+        bool busy = false;
         int r;
 
         (void)source;
@@ -198,12 +209,12 @@ static int on_connection(sd_event_source *source, int listen_fd, uint32_t events
                         log_line(l, LOG_ERR, "failed to accept a connection", -errno);
                 return 0;
         }
-        if (peer_address(&sa, &address) < 0 ||
-            (!enroll_source_enter(&l->sources, address, monotonic_us(), &hold_s) &&
-             !(evict_idle(l, &address) &&
-               enroll_source_enter(&l->sources, address, monotonic_us(), &hold_s))))
+        if (peer_address(&sa, &address) < 0)
                 return 0;
-        busy = being_served(l) >= MAX_CHILDREN && !evict_idle(l, NULL);
+        if (!admit_source(l, address, &hold_s))
+                return 0;
+        if (being_served(l) >= MAX_CHILDREN)
+                busy = !evict_idle(l, NULL);
         if ((r = child_start(l, fd, address, hold_s, busy)) < 0) {
                 log_line(l, LOG_ERR, "failed to serve a connection", r);
                 enroll_source_leave(&l->sources, address, false, monotonic_us());

@@ -43,7 +43,9 @@ int enroll_entry_path(enum enroll_entry i, const char *root, const char *cert_di
 
         if (!file)
                 return -ENOENT;
-        return *file == '/' ? root_path(out, root, file) : root_path_below(out, root, cert_dir, file);
+        if (*file == '/')
+                return root_path(out, root, file);
+        return root_path_below(out, root, cert_dir, file);
 }
 
 bool enroll_entry_of(enum enroll_role role, bool external_etcd, enum enroll_entry i) {
@@ -105,9 +107,13 @@ int enroll_payload_encode(const struct enroll_payload *payload, char **ret, size
         CLEANUP(jread_decref) json_t *o = payload_to_json(payload);
         char *text;
 
-        if (!o ||
-            (*payload->machine && json_object_set_new(o, "machine", json_string(payload->machine)) < 0) ||
-            !(text = json_dumps(o, JSON_COMPACT)))
+        if (!o)
+                return -ENOMEM;
+        if (*payload->machine) {
+                if (json_object_set_new(o, "machine", json_string(payload->machine)) < 0)
+                        return -ENOMEM;
+        }
+        if (!(text = json_dumps(o, JSON_COMPACT)))
                 return -ENOMEM;
         if (strlen(text) > ENROLL_SEALED_MAX - 128) {
                 secret_free(text);
@@ -132,9 +138,12 @@ static int entries_from_json(const json_t *o, struct enroll_payload *payload) {
                                 (struct jread_field)JFIELD_TEXT(places[i].name, &text[i], ENROLL_TEXT_MAX);
         if ((r = jread_object(o, fields, NULL)) < 0)
                 return r;
-        for (size_t i = 0; i < ENROLL_ENTRIES; i++)
-                if (text[i] && !(payload->entries[i] = strdup(text[i])))
+        for (size_t i = 0; i < ENROLL_ENTRIES; i++) {
+                if (!text[i])
+                        continue;
+                if (!(payload->entries[i] = strdup(text[i])))
                         return -ENOMEM;
+        }
         return 0;
 }
 
@@ -170,12 +179,14 @@ static int master_from_json(const json_t *o, struct jread_field *fields, size_t 
         if ((r = jread_object(o, fields, NULL)) < 0 ||
             (r = master_ref_from_json(json_object_get(o, "replaces"), &payload->replaces)) < 0)
                 return r;
-        if (json_object_get(o, "files") &&
-            (r = file_set_from_json(json_object_get(o, "files"), &payload->files)) < 0)
-                return r;
-        if (json_object_get(o, "keys") &&
-            (r = keyring_from_json(json_object_get(o, "keys"), &payload->keys)) < 0)
-                return r;
+        if (json_object_get(o, "files")) {
+                if ((r = file_set_from_json(json_object_get(o, "files"), &payload->files)) < 0)
+                        return r;
+        }
+        if (json_object_get(o, "keys")) {
+                if ((r = keyring_from_json(json_object_get(o, "keys"), &payload->keys)) < 0)
+                        return r;
+        }
         payload->digests = json_incref(json_object_get(o, "digests"));
         payload->generation = json_int(o, "generation") > 0 ? json_int(o, "generation") : 0;
         payload->position = (unsigned)position;
@@ -190,7 +201,9 @@ static int worker_from_json(const json_t *o, struct jread_field *fields, size_t 
         fields[n] = (struct jread_field)JFIELD_TEXT("certificate", &certificate, ENROLL_TEXT_MAX);
         if ((r = jread_object(o, fields, NULL)) < 0)
                 return r;
-        return (payload->certificate = strdup(certificate)) ? 0 : -ENOMEM;
+        if (!(payload->certificate = strdup(certificate)))
+                return -ENOMEM;
+        return 0;
 }
 
 /* The role is read first, because it determines which other fields exist. */
@@ -200,7 +213,8 @@ static int payload_from_json(const json_t *o, struct enroll_payload *payload) {
         const char *config = NULL;
         json_t *entries = NULL;
         int64_t version;
-        struct jread_field fields[8] = {
+        enum { COMMON_FIELDS = 4, MAX_FIELDS = 8 };
+        struct jread_field fields[MAX_FIELDS] = {
                 JFIELD_INT("version", &version, ENROLL_VERSION, ENROLL_VERSION),
                 JFIELD_STRING("role", role_text),
                 JFIELD_OBJECT("entries", &entries),
@@ -210,11 +224,18 @@ static int payload_from_json(const json_t *o, struct enroll_payload *payload) {
 
         if (!json_is_string(role) || enroll_role_parse(json_string_value(role), &payload->role) < 0)
                 return -EBADMSG;
-        r = (payload->role == ENROLL_WORKER ? worker_from_json : master_from_json)(o, fields, 4, payload);
-        if (r < 0 || (r = entries_from_json(entries, payload)) < 0)
+        if (payload->role == ENROLL_WORKER)
+                r = worker_from_json(o, fields, COMMON_FIELDS, payload);
+        else
+                r = master_from_json(o, fields, COMMON_FIELDS, payload);
+        if (r < 0)
+                return r;
+        if ((r = entries_from_json(entries, payload)) < 0)
                 return r;
         (void)sscanf(json_string_value(json_object_get(o, "machine")) ?: "", "%64[0-9a-f]", payload->machine);
-        return (payload->config = strdup(config)) ? 0 : -ENOMEM;
+        if (!(payload->config = strdup(config)))
+                return -ENOMEM;
+        return 0;
 }
 
 int enroll_payload_decode(const void *data, size_t size, struct enroll_payload *ret) {

@@ -6,6 +6,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -158,7 +159,9 @@ static int update(const char *text, const struct enroll_newcomer *who, unsigned 
                         "was this machine before a reset, the name is released within %d s",
                         rival->address, who->name, RIVAL_S);
         *ret = enroll_position_pick(&p, who->members, who->name, who->address, time(NULL));
-        return (*ret_text = positions_to_text(&p)) ? 0 : error_memory(e);
+        if (!(*ret_text = positions_to_text(&p)))
+                return error_memory(e);
+        return 0;
 }
 
 static int take_in_etcd(const struct etcd_client *etcd, const char *first, const struct enroll_newcomer *who,
@@ -169,8 +172,9 @@ static int take_in_etcd(const struct etcd_client *etcd, const char *first, const
                 int r;
 
                 if ((r = etcd_get(etcd, POSITIONS_KEY, &v, e)) < 0 ||
-                    (r = update(v.data ? v.data : first, who, ret, &text, e)) < 0 || !text)
+                    (r = update(v.data ? v.data : first, who, ret, &text, e)) < 0)
                         return r;
+                assert(text);
                 if ((r = etcd_put_if(etcd, POSITIONS_KEY, v.revision, text, strlen(text), e)) != 0)
                         return r < 0 ? r : 0;
         }
@@ -186,15 +190,20 @@ int enroll_position_take(const struct token_store *s, const struct enroll_newcom
         if ((r = root_path(file, s->root, POSITIONS_FILE)) < 0 ||
             (r = root_path(lock, s->root, POSITIONS_LOCK)) < 0)
                 return error_errno(e, r, s->root, "failed to build the path of the masters' positions file");
-        if (!s->etcd && ((fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) < 0 ||
-                         flock(fd, LOCK_EX) < 0))
-                return error_errno(e, -errno, lock, "failed to lock the masters' positions");
-        if ((r = file_read(file, 65536, &before, NULL)) < 0 && r != -ENOENT)
+        /* With etcd, the file is only read. */
+        if (!s->etcd) {
+                if ((fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) < 0 ||
+                    flock(fd, LOCK_EX) < 0)
+                        return error_errno(e, -errno, lock, "failed to lock the masters' positions");
+        }
+        r = file_read(file, 65536, &before, NULL);
+        if (r < 0 && r != -ENOENT)
                 return error_errno(e, r, file, "failed to read the masters' positions");
         if (s->etcd)
                 return take_in_etcd(s->etcd, before, who, ret, e);
-        if ((r = update(before, who, ret, &text, e)) < 0 || !text)
+        if ((r = update(before, who, ret, &text, e)) < 0)
                 return r;
+        assert(text);
         r = file_write_text(file, 0600, text);
         return r < 0 ? error_errno(e, r, file, "failed to record the position of the joining master") : 0;
 }

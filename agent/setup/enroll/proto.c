@@ -164,7 +164,9 @@ static int request_from_json(const json_t *o, struct enroll_request *q) {
         };
         int r = jread_object(o, fields, NULL);
 
-        if (r < 0 || (r = enroll_role_parse(role, &q->role)) < 0 || (r = take_csr(csr, q)) < 0 ||
+        if (r < 0)
+                return r;
+        if ((r = enroll_role_parse(role, &q->role)) < 0 || (r = take_csr(csr, q)) < 0 ||
             (r = check_name(q->node_name)) < 0)
                 return r;
         if (strlen(q->token_id) != PKI_TOKEN_ID ||

@@ -161,7 +161,7 @@ struct enroll_payload {
         char *entries[ENROLL_ENTRIES];    /* owned; PEM or key file text; NULL if not for this role */
         char *config;                     /* config_render(shared); owned */
         char *certificate;                /* worker: the kubelet's certificate in PEM; owned */
-        unsigned position;                /* master: its position; the priority is 250 - 20 * position */
+        unsigned position;                /* master: for config_default_priority() */
         int64_t generation;               /* master: the number of the current generation; 0: unknown */
         struct etcd_members members;      /* master: the members before this join */
         struct master_ref replaces;       /* master: the master that it replaces */

@@ -55,14 +55,14 @@ static void answer_refusal(struct tls_conn *c, const struct enroll_refusal *f) {
 static void fill_transcript(struct session *session) {
         struct pki_transcript *t = &session->transcript;
 
-        t->cluster_id = session->s->cluster_id;
-        t->token_id = session->q.token_id;
-        t->role = enroll_role_name(session->q.role);
-        t->csr = session->q.csr;
-        t->node_name = session->q.node_name;
-        t->node_address = session->q.node_address;
-        t->clock_ns = session->q.clock_ns;
-        memcpy(t->joiner_pub, session->q.joiner_pub, sizeof t->joiner_pub);
+        t->cluster_id = session->server->cluster_id;
+        t->token_id = session->request.token_id;
+        t->role = enroll_role_name(session->request.role);
+        t->csr = session->request.csr;
+        t->node_name = session->request.node_name;
+        t->node_address = session->request.node_address;
+        t->clock_ns = session->request.clock_ns;
+        memcpy(t->joiner_pub, session->request.joiner_pub, sizeof t->joiner_pub);
 }
 
 static void sleep_until(int64_t when_us) {
@@ -83,17 +83,18 @@ static enum enroll_outcome answer(struct session *session, struct tls_conn *c, i
         char line[512];
         int r;
 
-        session->store = open_store(session->s, true, &session->etcd);
+        session->store = open_store(session->server, true, &session->etcd);
         if (enroll_admit(session, &m.grant) < 0) {
                 if (session->wrong) /* answer all failed attempts after the same delay, whatever the cause */
-                        sleep_until(came_us + (int64_t)session->s->wrong_delay_ms * 1000);
-                audit_refusal(session->s, session->peer, &session->q, &session->refusal);
+                        sleep_until(came_us + (int64_t)session->server->wrong_delay_ms * 1000);
+                audit_refusal(session->server, session->peer, &session->request, &session->refusal);
                 answer_refusal(c, &session->refusal);
                 return session->wrong ? ENROLL_OUT_WRONG : ENROLL_OUT_REFUSED;
         }
-        snprintf(line, sizeof line, "enrollment granted: %s at %s as %s, token %s", session->q.node_name,
-                 session->q.node_address, enroll_role_name(session->q.role), session->q.token_id);
-        session->s->ops.audit(session->s->ops.userdata, LOG_NOTICE, line);
+        snprintf(line, sizeof line, "enrollment granted: %s at %s as %s, token %s",
+                 session->request.node_name, session->request.node_address,
+                 enroll_role_name(session->request.role), session->request.token_id);
+        session->server->ops.audit(session->server->ops.userdata, LOG_NOTICE, line);
         r = enroll_conn_send(c, &m, NULL);
         enroll_message_done(&m);
         tls_conn_close(c);
@@ -106,23 +107,23 @@ static int exchange_hello(struct session *session, struct tls_conn *c, struct er
 
         if (r < 0)
                 return r;
-        memcpy(m.hello.cluster_id, session->s->cluster_id, sizeof m.hello.cluster_id);
-        m.hello.clock_ns = session->sent_ns = session->s->ops.clock_ns(session->s->ops.userdata);
+        memcpy(m.hello.cluster_id, session->server->cluster_id, sizeof m.hello.cluster_id);
+        m.hello.clock_ns = session->sent_ns = session->server->ops.clock_ns(session->server->ops.userdata);
         if ((r = enroll_conn_send(c, &m, e)) < 0 || (r = enroll_conn_recv(c, &m, e)) < 0)
                 return r;
-        session->received_ns = session->s->ops.clock_ns(session->s->ops.userdata);
+        session->received_ns = session->server->ops.clock_ns(session->server->ops.userdata);
         if (m.type != ENROLL_REQUEST) {
                 enroll_message_done(&m);
                 return -EBADMSG;
         }
-        session->q = m.request;
+        session->request = m.request;
         fill_transcript(session);
         return 0;
 }
 
 static enum enroll_outcome handle_request(const struct enroll_server *s, struct tls_conn *c,
                                           const char *peer) {
-        struct session session = { .s = s, .peer = peer };
+        struct session session = { .server = s, .peer = peer };
         struct error e = { 0 };
         enum enroll_outcome out;
         int r = exchange_hello(&session, c, &e);

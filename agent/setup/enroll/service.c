@@ -89,10 +89,13 @@ static void reject_clients(const int *fds, size_t n) {
 
         for (size_t i = 0; i < n; i++)
                 p[i] = (struct pollfd){ .fd = fds[i], .events = POLLIN };
-        while ((left_us = end_us - monotonic_us()) > 0 && poll(p, n, (int)(left_us / 1000) + 1) > 0)
+        while ((left_us = end_us - monotonic_us()) > 0) {
+                if (poll(p, n, (int)(left_us / 1000) + 1) <= 0)
+                        return;
                 for (size_t i = 0; i < n; i++)
                         if ((fd = accept4(fds[i], NULL, NULL, SOCK_CLOEXEC)) >= 0)
                                 close(fd);
+        }
 }
 
 static int serve(const char *root, const int *fds, size_t n, unsigned idle_s, struct error *e) {
@@ -117,7 +120,9 @@ int enroll_service_run(const char *root, const char *listen_on, unsigned idle_s,
         int fds[MAX_SOCKETS] = { -1 }, r;
         size_t n = 0;
 
-        if ((r = get_sockets(listen_on, fds, &n, e)) < 0 || (r = serve(root, fds, n, idle_s, e)) == 0)
+        if ((r = get_sockets(listen_on, fds, &n, e)) < 0)
+                return r;
+        if ((r = serve(root, fds, n, idle_s, e)) == 0)
                 return r;
         if (!listen_on)
                 reject_clients(fds, n);

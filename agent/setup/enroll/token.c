@@ -1,5 +1,6 @@
 #include "agent/setup/enroll/token.h"
 #include "agent/base/common/jread.h"
+#include <assert.h>
 #include <errno.h>
 
 enum { TOKEN_VERSION = 2 };
@@ -81,7 +82,9 @@ int token_parse(const char *text, size_t size, struct token *t) {
         };
         int r = jread_object(o, fields, NULL);
 
-        if (r < 0 || (r = enroll_role_parse(role, &t->role)) < 0 ||
+        if (r < 0)
+                return r;
+        if ((r = enroll_role_parse(role, &t->role)) < 0 ||
             (r = master_ref_from_json(json_object_get(o, "replaces"), &t->replaces)) < 0)
                 return r;
         t->uses_left = (unsigned)uses;
@@ -131,6 +134,7 @@ int token_use(struct token *t, int64_t now_s, const struct enroll_request *q, st
 
         if (r < 0 || token_was_used_by(t, q))
                 return r;
+        assert(t->uses_left > 0 && t->n_bound < TOKEN_MAX_USES);
         b = &t->bound[t->n_bound++];
         memcpy(b->pub, q->joiner_pub, PKI_X25519_SIZE);
         snprintf(b->node, sizeof b->node, "%s", q->node_name);

@@ -53,7 +53,11 @@ int token_print_new(const char *root, const struct config *c, const struct token
                 return error_set(
                         e, EXIT_INPUT,
                         "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
-        if ((whole && (r = find_pin(root, c, pin, e)) < 0) || (r = token_access_open(&a, root, c, e)) < 0 ||
+        if (whole) {
+                if ((r = find_pin(root, c, pin, e)) < 0)
+                        return r;
+        }
+        if ((r = token_access_open(&a, root, c, e)) < 0 ||
             (r = token_create(&a.store, key, terms, token, e)) < 0)
                 return r;
         if (r == TOKEN_HERE_ONLY)

@@ -20,14 +20,18 @@ static int put(const struct etcd_client *c, const struct token *t, const struct 
                struct error *e) {
         CLEANUP(freep) char *text = token_render(t);
 
-        return text ? etcd_put_over(c, key_of(t->id).v, before, text, strlen(text), e) : error_memory(e);
+        if (!text)
+                return error_memory(e);
+        return etcd_put_over(c, key_of(t->id).v, before, text, strlen(text), e);
 }
 
 static int fetch(const struct etcd_client *c, const char *id, struct etcd_value *v, struct token *ret,
                  struct error *e) {
-        int r = token_id_ok(id) ? etcd_get(c, key_of(id).v, v, e) : 0;
+        int r;
 
-        if (r < 0)
+        if (!token_id_ok(id))
+                return token_unknown(id, e);
+        if ((r = etcd_get(c, key_of(id).v, v, e)) < 0)
                 return r;
         if (!v->data)
                 return token_unknown(id, e);
@@ -43,7 +47,9 @@ int token_etcd_add(const struct etcd_client *c, const struct token *t, struct er
         struct etcd_value none = { 0 };
         int r = etcd_lease_grant(c, (unsigned)(t->expires_s - t->created_s) + KEPT_S, &none.lease, e);
 
-        if (r < 0 || (r = put(c, t, &none, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = put(c, t, &none, e)) < 0)
                 return r;
         return r ? 0 : -EEXIST;
 }
@@ -57,7 +63,9 @@ static int list_one(void *userdata, const struct etcd_value *v) {
         const struct listing *l = userdata;
         struct token t;
 
-        return token_parse(v->data, v->size, &t) < 0 ? 0 : l->fn(l->userdata, &t);
+        if (token_parse(v->data, v->size, &t) < 0)
+                return 0;
+        return l->fn(l->userdata, &t);
 }
 
 int token_etcd_list(const struct etcd_client *c, token_fn fn, void *userdata, struct error *e) {
@@ -80,7 +88,9 @@ int token_etcd_delete(const struct etcd_client *c, const char *id, struct error 
         struct token t;
         int r = token_etcd_get(c, id, &t, e);
 
-        return r < 0 && r != -EBADMSG ? r : etcd_delete(c, key_of(id).v, e);
+        if (r < 0 && r != -EBADMSG)
+                return r;
+        return etcd_delete(c, key_of(id).v, e);
 }
 
 /* The loop terminates, because each concurrent writer that wins consumes one of a few uses. */
@@ -91,7 +101,9 @@ int token_etcd_consume(const struct etcd_client *c, int64_t now_s, const struct 
                 struct token t;
                 int r;
 
-                if ((r = fetch(c, q->token_id, &v, &t, e)) < 0 || (r = token_use(&t, now_s, q, e)) <= 0)
+                if ((r = fetch(c, q->token_id, &v, &t, e)) < 0)
+                        return r;
+                if ((r = token_use(&t, now_s, q, e)) <= 0) /* a joiner that returns uses nothing up */
                         return r;
                 if ((r = put(c, &t, &v, e)) != 0)
                         return r < 0 ? r : 0;

@@ -66,7 +66,7 @@ int token_file_get(const char *root, const char *id, struct token *ret, struct e
                 return token_unknown(id, e);
         if (r < 0)
                 return error_errno(e, r, path, "failed to read the token");
-        if ((r = token_parse(text, size, ret)) < 0 || strcmp(ret->id, id) != 0)
+        if (token_parse(text, size, ret) < 0 || strcmp(ret->id, id) != 0)
                 return error_file(e, -EBADMSG, path, "not a valid token file. Remove it");
         return 0;
 }
@@ -114,7 +114,9 @@ int token_file_delete(const char *root, const char *id, struct error *e) {
         int r;
 
         /* Check before locking as well, because locking would create the directory. */
-        if ((r = token_file_get(root, id, &t, e)) == -ENOENT || (r = lock_store(root, &lock, e)) < 0)
+        if ((r = token_file_get(root, id, &t, e)) == -ENOENT)
+                return r;
+        if ((r = lock_store(root, &lock, e)) < 0)
                 return r;
         r = token_file_get(root, id, &t, e);
         if (r < 0 && r != -EBADMSG) /* a corrupt file can be deleted too */
@@ -146,7 +148,9 @@ int token_file_purge(const char *root, int64_t now_s, struct error *e) {
         CLEANUP(closep) int lock = -1;
         int r = lock_store(root, &lock, e);
 
-        return r < 0 ? r : token_file_list(root, purge_one, &(struct purge){ root, now_s }, e);
+        if (r < 0)
+                return r;
+        return token_file_list(root, purge_one, &(struct purge){ root, now_s }, e);
 }
 
 int token_file_add(const char *root, const struct token *t, struct error *e) {
@@ -156,16 +160,16 @@ int token_file_add(const char *root, const struct token *t, struct error *e) {
 bool token_file_any(const char *root) {
         const struct dirent *d;
         char path[PATH_MAX];
-        bool any = false;
         CLEANUP(closedirp) DIR *dir = NULL;
 
         if (root_path(path, root, TRIARCH_TOKEN_DIR) < 0)
                 return true;
         if (!(dir = opendir(path)))
                 return errno != ENOENT;
-        while (!any && (d = readdir(dir)))
-                any = is_token_file(d);
-        return any;
+        while ((d = readdir(dir)))
+                if (is_token_file(d))
+                        return true;
+        return false;
 }
 
 int token_file_consume(const char *root, int64_t now_s, const struct enroll_request *q, struct error *e) {
@@ -173,8 +177,9 @@ int token_file_consume(const char *root, int64_t now_s, const struct enroll_requ
         struct token t = { 0 };
         int r;
 
-        if ((r = lock_store(root, &lock, e)) < 0 || (r = token_file_get(root, q->token_id, &t, e)) < 0 ||
-            (r = token_use(&t, now_s, q, e)) <= 0)
+        if ((r = lock_store(root, &lock, e)) < 0 || (r = token_file_get(root, q->token_id, &t, e)) < 0)
+                return r;
+        if ((r = token_use(&t, now_s, q, e)) <= 0) /* a joiner that returns uses nothing up */
                 return r;
         return store(root, &t, 0, e);
 }

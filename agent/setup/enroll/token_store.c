@@ -37,8 +37,12 @@ static int add(const char *root, const struct etcd_client *etcd, const char *ca_
         do { /* -EEXIST: the ID is in use; with 36^6 IDs, one retry is enough */
                 if ((r = pki_token_generate(out)) < 0)
                         return error_errno(e, r, "", "failed to generate a random token");
-                if ((r = token_fill(t, ca_key_path, out, e)) == 0)
-                        r = etcd ? token_etcd_add(etcd, t, e) : token_file_add(root, t, e);
+                if ((r = token_fill(t, ca_key_path, out, e)) < 0)
+                        break;
+                if (etcd)
+                        r = token_etcd_add(etcd, t, e);
+                else
+                        r = token_file_add(root, t, e);
         } while (r == -EEXIST);
         if (r < 0)
                 OPENSSL_cleanse(out, PKI_TOKEN_SIZE);
@@ -64,11 +68,13 @@ int token_create(const struct token_store *s, const char *ca_key_path, const str
         snprintf(t.address, sizeof t.address, "%s", terms->address ? terms->address : "");
         if ((r = token_file_purge(s->root, t.created_s, e)) < 0)
                 return r;
-        if (s->etcd && add(s->root, s->etcd, ca_key_path, &t, out, &why) == 0)
+        if (!s->etcd)
+                return add(s->root, NULL, ca_key_path, &t, out, e);
+        if (add(s->root, s->etcd, ca_key_path, &t, out, &why) == 0)
                 return 0;
         /* Generate a different token, because etcd may have stored the first one despite the error. The
          * secret of the first one is never shown. */
-        if ((r = add(s->root, NULL, ca_key_path, &t, out, e)) < 0 || !s->etcd)
+        if ((r = add(s->root, NULL, ca_key_path, &t, out, e)) < 0)
                 return r;
         error_set(e, EXIT_FAILED,
                   "warning: the token is stored only on this master, so join through this master's node IP. "
@@ -81,8 +87,10 @@ int token_list(const struct token_store *s, token_fn fn, void *userdata, struct 
         struct error why = { 0 };
         int r = token_file_list(s->root, fn, userdata, e);
 
-        if (r < 0 || !s->etcd || token_etcd_list(s->etcd, fn, userdata, &why) == 0)
+        if (r < 0 || !s->etcd)
                 return r;
+        if (token_etcd_list(s->etcd, fn, userdata, &why) == 0)
+                return 0;
         error_set(e, EXIT_FAILED, "warning: this list does not include the tokens in etcd: %.800s",
                   why.message);
         return TOKEN_HERE_ONLY;
@@ -94,20 +102,30 @@ bool token_any(const struct token_store *s) {
 
 /* etcd is queried first, so that all IDs get the same response while it is unavailable. */
 int token_get(const struct token_store *s, const char *id, struct token *ret, struct error *e) {
-        int r = s->etcd ? token_etcd_get(s->etcd, id, ret, e) : -ENOENT;
+        if (s->etcd) {
+                int r = token_etcd_get(s->etcd, id, ret, e);
 
-        return r == -ENOENT ? token_file_get(s->root, id, ret, e) : r;
+                if (r != -ENOENT)
+                        return r;
+        }
+        return token_file_get(s->root, id, ret, e);
 }
 
 int token_delete(const struct token_store *s, const char *id, struct error *e) {
         int r = token_file_delete(s->root, id, e);
 
-        return r == -ENOENT && s->etcd ? token_etcd_delete(s->etcd, id, e) : r;
+        if (r == -ENOENT && s->etcd)
+                return token_etcd_delete(s->etcd, id, e);
+        return r;
 }
 
 int token_consume(const struct token_store *s, int64_t now_s, const struct enroll_request *q,
                   struct error *e) {
-        int r = s->etcd ? token_etcd_consume(s->etcd, now_s, q, e) : -ENOENT;
+        if (s->etcd) {
+                int r = token_etcd_consume(s->etcd, now_s, q, e);
 
-        return r == -ENOENT ? token_file_consume(s->root, now_s, q, e) : r;
+                if (r != -ENOENT)
+                        return r;
+        }
+        return token_file_consume(s->root, now_s, q, e);
 }

@@ -246,7 +246,9 @@ static int read_addon(const struct addon_query *q, const struct addon *a, struct
         /* A DaemonSet wants no pods until its controller has seen it. */
         if (daemons && h->desired == 0 && number(o, "status", "observedGeneration") == 0)
                 h->desired = 1;
-        return h->ready >= h->desired ? 0 : read_pods(q, a, h, e);
+        if (h->ready >= h->desired)
+                return 0;
+        return read_pods(q, a, h, e);
 }
 
 /* CoreDNS cannot start without a pod network. That is not a failure if the operator has to install one. */

@@ -24,5 +24,7 @@ int api_service_put_slice(struct phase_ctx *ctx, struct kube *k, const char *nam
 int api_service_put(struct phase_ctx *ctx, struct kube *k, struct error *e) {
         int r = api_service_put_slice(ctx, k, "kubernetes", e);
 
-        return r < 0 ? r : put(ctx, k, "api-endpoints", NULL, e);
+        if (r < 0)
+                return r;
+        return put(ctx, k, "api-endpoints", NULL, e);
 }

@@ -64,7 +64,11 @@ static int check_pods(struct crash_watch *w, struct error *e) {
         const struct config *c = w->ctx->config;
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct error unused;
-        int r = w->ctx->worker || !c->cri_socket ? -1 : cri_new(c->cri_socket, &cri, &unused);
+        int r;
+
+        if (w->ctx->worker || !c->cri_socket)
+                return 0;
+        r = cri_new(c->cri_socket, &cri, &unused);
 
         for (size_t i = 0; i < CRASH_PODS && r >= 0; i++) {
                 struct cri_exited last;
@@ -106,6 +110,8 @@ int crash_watch_confirm_kubelet(struct crash_watch *w, struct error *e) {
                 else if (time(NULL) - (time_t)(since_us / SECOND_US) >= STABLE_S ||
                          (!exited && wait_seconds(&waiting) >= CONFIRM_S))
                         return 0;
-        } while ((r = check_kubelet(w, e)) == 0 && wait_more(&waiting));
-        return r;
+                if ((r = check_kubelet(w, e)) < 0)
+                        return r;
+        } while (wait_more(&waiting));
+        return 0;
 }

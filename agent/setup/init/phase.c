@@ -4,6 +4,7 @@
 #include "agent/machine/host/parts.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/preflight/checks.h"
+#include <assert.h>
 #include <fcntl.h>
 #include <strings.h>
 #include <sys/file.h>
@@ -12,38 +13,43 @@
  * interrupted at any point. The agent starts before wait-control-plane, because the VIP must be up for
  * clients that wait for it. */
 static const struct phase phases[] = {
-        { "preflight", NULL, NULL, "run preflight checks", phase_preflight },
-        { "install", NULL, NULL, "install the missing programs from --bundle or --download", phase_install },
+        { "preflight", NULL, NULL, "run preflight checks", .run = phase_preflight },
+        { "install", NULL, NULL, "install the missing programs from --bundle or --download",
+          .run = phase_install, .first_change = true, .installs = true },
         { "host", NULL, "all modules sysctls swap names dns firewall selinux time",
-          "prepare this machine: modules, sysctls, swap, names, firewall, time", phase_host },
-        { "runtime", NULL, NULL, "configure containerd: sandbox image, cgroups, registries", phase_runtime },
+          "prepare this machine: modules, sysctls, swap, names, firewall, time", .run = phase_host },
+        { "runtime", NULL, NULL, "configure containerd: sandbox image, cgroups, registries",
+          .run = phase_runtime },
         { "images", NULL, NULL, "pull the control plane images that are missing",
-          phase_images }, /* after the runtime is configured */
-        { "certs", NULL, "all triarch vip-key", "generate certificates and keys", phase_certs },
-        { "kubeconfig", NULL, "all", "generate the kubeconfig files", phase_kubeconfig },
-        { "etcd", NULL, "local", "generate the static pod manifest for etcd", phase_etcd },
+          .run = phase_images }, /* after the runtime is configured */
+        { "certs", NULL, "all triarch vip-key", "generate certificates and keys", .run = phase_certs,
+          .pki_sub = pki_certs_name, .needs_no_address = pki_certs_needs_no_address },
+        { "kubeconfig", NULL, "all", "generate the kubeconfig files", .run = phase_kubeconfig,
+          .pki_sub = pki_kubeconfig_name },
+        { "etcd", NULL, "local", "generate the static pod manifest for etcd", .run = phase_etcd },
         { "control-plane", NULL, "all apiserver controller-manager scheduler",
-          "generate the static pod manifests for the control plane", phase_control_plane },
+          "generate the static pod manifests for the control plane", .run = phase_control_plane },
         { "kubelet-start", "kubelet", NULL, "write the kubelet's settings and start the kubelet",
-          phase_kubelet_start },
+          .run = phase_kubelet_start },
         { "agent", NULL, NULL, "write the agent's configuration, start the agent and the enrollment service",
-          phase_agent },
+          .run = phase_agent },
         { "wait-control-plane", NULL, NULL, "wait for the API server on this machine to become healthy",
-          phase_wait },
+          .run = phase_wait, .waits = true },
         { "upload-config", NULL, "all kubeadm kubelet",
-          "upload the cluster and kubelet configurations to ConfigMaps", phase_upload_config },
-        { "mark-control-plane", NULL, NULL, "label and taint this node", phase_mark_control_plane },
+          "upload the cluster and kubelet configurations to ConfigMaps", .run = phase_upload_config },
+        { "mark-control-plane", NULL, NULL, "label and taint this node", .run = phase_mark_control_plane },
         { "bootstrap-token", NULL, NULL, "create cluster-info and the RBAC rules for bootstrap tokens",
-          phase_bootstrap_token },
+          .run = phase_bootstrap_token },
         { "kubelet-finalize", NULL, "all enable-client-cert-rotation",
-          "enable rotation of the kubelet's client certificate", phase_kubelet_finalize },
+          "enable rotation of the kubelet's client certificate", .run = phase_kubelet_finalize },
         { "addon", NULL, "all coredns kube-proxy flannel", "install CoreDNS, kube-proxy and flannel",
-          phase_addon },
+          .run = phase_addon },
         { "wait-addons", NULL, NULL, "wait up to 20 s for the add-ons, and name those that do not work",
-          phase_wait_addons },
+          .run = phase_wait_addons },
         { "content", NULL, NULL, "apply the manifests, and list the bundle's own images for all nodes",
-          phase_content },
-        { "show-join-command", "token", NULL, "create a token and print the join command", phase_show_join },
+          .run = phase_content },
+        { "show-join-command", "token", NULL, "create a token and print the join command",
+          .run = phase_show_join },
 };
 
 const struct phase *phase_at(size_t i) {
@@ -70,22 +76,17 @@ static bool nth_word(const char *s, size_t i, char out[64]) {
         return false;
 }
 
-/* Returns the i-th sub-phase that the certificate table defines. These are listed right after "all". */
-static const char *pki_sub(const struct phase *p, size_t i) {
-        return p->run == phase_certs        ? pki_certs_name(i)
-               : p->run == phase_kubeconfig ? pki_kubeconfig_name(i)
-                                            : NULL;
-}
-
 bool phase_sub(const struct phase *p, size_t i, char out[64]) {
-        size_t named = 0;
+        size_t n_pki = 0;
 
-        for (const char *name; i > 0 && (name = pki_sub(p, named)); named++)
-                if (named + 1 == i) {
-                        snprintf(out, 64, "%s", name);
-                        return true;
-                }
-        return nth_word(p->sub, i - named, out);
+        if (i == 0 || !p->pki_sub)
+                return nth_word(p->sub, i, out);
+        while (p->pki_sub(n_pki))
+                n_pki++;
+        if (i > n_pki)
+                return nth_word(p->sub, i - n_pki, out);
+        snprintf(out, 64, "%s", p->pki_sub(i - 1));
+        return true;
 }
 
 bool phase_has_sub(const struct phase *p, const char *sub) {
@@ -98,7 +99,7 @@ bool phase_has_sub(const struct phase *p, const char *sub) {
 }
 
 bool phase_needs_no_address(const struct phase *p, const char *sub) {
-        return sub && p->run == phase_certs && pki_certs_needs_no_address(sub);
+        return sub && p->needs_no_address && p->needs_no_address(sub);
 }
 
 /* Splits "certs" or "certs/apiserver" into phase and sub-phase. The sub-phase is "" if there is none. */
@@ -153,27 +154,34 @@ static int run_subs(struct phase_ctx *ctx, const struct phase *p, struct error *
         char sub[64];
         int r;
 
-        for (size_t i = 0; phase_sub(p, i, sub); i++)
-                if (strcmp(sub, "all") != 0 && !skipped(ctx->config, p, sub) && (r = p->run(ctx, sub, e)) < 0)
+        for (size_t i = 0; phase_sub(p, i, sub); i++) {
+                if (phase_selects_all(sub) || skipped(ctx->config, p, sub))
+                        continue;
+                if ((r = p->run(ctx, sub, e)) < 0)
                         return r;
+        }
         return 0;
 }
 
 int phase_run(struct phase_ctx *ctx, const char *name, struct error *e) {
         const struct phase *p = phase_find(name);
 
+        assert(p);
         if (skipped(ctx->config, p, ""))
                 return 0;
-        return p->sub ? run_subs(ctx, p, e) : p->run(ctx, NULL, e);
+        if (p->sub)
+                return run_subs(ctx, p, e);
+        return p->run(ctx, NULL, e);
 }
 
-static int run_wait(const struct phase_ctx *ctx, uint32_t wait_us, struct error *e) {
+static int run_with_timeout(const struct phase_ctx *ctx, const struct phase *p, uint32_t wait_us,
+                            struct error *e) {
         struct config config = *ctx->config; /* a shallow copy */
         struct phase_ctx own = *ctx;
 
         config.timeouts.control_plane_us = wait_us;
         own.config = &config;
-        return phase_run(&own, "wait-control-plane", e);
+        return phase_run(&own, p->name, e);
 }
 
 /* Finds the files that later phases would refuse. Unlike a preflight error, such a refusal cannot be ignored.
@@ -181,24 +189,44 @@ static int run_wait(const struct phase_ctx *ctx, uint32_t wait_us, struct error 
 static int check_existing_files(const struct phase_ctx *ctx, struct error *e) {
         int r;
 
-        if ((phase_will_run(ctx->config, "runtime") && (r = phase_runtime_check(ctx, e)) < 0) ||
-            (r = phase_certs_check(ctx, e)) < 0)
+        if (phase_will_run(ctx->config, "runtime")) {
+                if ((r = phase_runtime_check(ctx, e)) < 0)
+                        return r;
+        }
+        if ((r = phase_certs_check(ctx, e)) < 0)
                 return r;
-        return phase_will_run(ctx->config, "agent") ? phase_agent_check(ctx, e) : 0;
+        if (!phase_will_run(ctx->config, "agent"))
+                return 0;
+        return phase_agent_check(ctx, e);
+}
+
+static int run_in_sequence(struct phase_ctx *ctx, const struct phase *p, uint32_t wait_us, struct error *e) {
+        int r;
+
+        /* A dry run reports each such file in its own phase. */
+        if (p->first_change && !phase_is_dry(ctx)) {
+                if ((r = check_existing_files(ctx, e)) < 0)
+                        return r;
+        }
+        if (p->waits)
+                return run_with_timeout(ctx, p, wait_us, e);
+        return phase_run(ctx, p->name, e);
+}
+
+static int sync_disks(const struct phase_ctx *ctx, struct error *e) {
+        if (phase_is_dry(ctx))
+                return 0;
+        return disk_sync_node(ctx->root, e);
 }
 
 int phase_run_all(struct phase_ctx *ctx, uint32_t wait_us, struct error *e) {
         int r;
 
-        if (!phase_is_dry(ctx) && (r = disk_sync_node(ctx->root, e)) < 0)
+        /* The phases keep the files that they find, so those must survive a power loss too. */
+        if ((r = sync_disks(ctx, e)) < 0)
                 return r;
-        for (size_t i = 0; i < ARRAY_SIZE(phases); i++) {
-                if (phases[i].run == phase_install && !phase_is_dry(ctx) &&
-                    (r = check_existing_files(ctx, e)) < 0)
+        for (size_t i = 0; i < ARRAY_SIZE(phases); i++)
+                if ((r = run_in_sequence(ctx, &phases[i], wait_us, e)) < 0)
                         return r;
-                if ((r = phases[i].run == phase_wait ? run_wait(ctx, wait_us, e)
-                                                     : phase_run(ctx, phases[i].name, e)) < 0)
-                        return r;
-        }
-        return phase_is_dry(ctx) ? 0 : disk_sync_node(ctx->root, e);
+        return sync_disks(ctx, e);
 }

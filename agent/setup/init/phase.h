@@ -11,7 +11,24 @@ struct phase {
         const char *help;
         /* Runs the phase. `sub` is one of the sub-phases, or NULL, which means "all". */
         int (*run)(struct phase_ctx *ctx, const char *sub, struct error *e);
+
+        /* The remaining fields are optional. */
+        const char *(*pki_sub)(size_t i); /* sub-phases from the certificate table, which follow "all" */
+        bool (*needs_no_address)(const char *sub); /* see phase_needs_no_address() */
+        bool first_change; /* a whole init checks the existing files before this phase, even if it is skipped
+                            */
+        bool installs;     /* it reads --bundle or --download */
+        bool waits;        /* its timeout is that of the command, even if the manifests keep an earlier one */
 };
+
+static inline bool phase_selects_all(const char *sub) {
+        return !sub || !strcmp(sub, "all");
+}
+
+/* Tells whether a phase that was called with `sub` has to run its sub-phase `name`. */
+static inline bool phase_selects(const char *sub, const char *name) {
+        return phase_selects_all(sub) || !strcmp(sub, name);
+}
 
 const struct phase *phase_find(const char *name);
 const struct phase *phase_at(size_t i); /* in the order of init; NULL past the end */

@@ -73,9 +73,10 @@ static int put_part(struct phase_ctx *ctx, const struct render_values *v, struct
         struct kube_text t = { .name = part->name, .mode = part->mode };
         int r;
 
-        if (k && !strcmp(part->name, "coredns-deployment") &&
-            (r = dns_replicas(k, &from.dns_replicas, e)) < 0)
-                return r;
+        if (k && !strcmp(part->name, "coredns-deployment")) {
+                if ((r = dns_replicas(k, &from.dns_replicas, e)) < 0)
+                        return r;
+        }
         if (!strcmp(part->name, "flannel-daemonset"))
                 runtime_cni_bin_dir(ctx, cni_bin_dir);
         if ((r = addon_render(&from, part, &text, &t.size, e)) < 0)
@@ -84,7 +85,9 @@ static int put_part(struct phase_ctx *ctx, const struct render_values *v, struct
         if (!k)
                 return phase_kube_put(ctx, "addon", NULL, &t, e);
         r = kube_objects_parse(text, t.size, part->name, &objects, e);
-        return r < 0 ? r : put_objects(ctx, k, objects, part->mode, e);
+        if (r < 0)
+                return r;
+        return put_objects(ctx, k, objects, part->mode, e);
 }
 
 static int put_addon(struct phase_ctx *ctx, const struct render_values *v, struct kube *k, const char *addon,
@@ -115,7 +118,7 @@ int phase_addon(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if ((r = render_values_new(ctx, &v, e)) < 0 || (r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(addons); i++)
-                if (!sub || !strcmp(sub, "all") || !strcmp(sub, addons[i]))
+                if (phase_selects(sub, addons[i]))
                         if ((r = put_addon(ctx, v, k, addons[i], e)) < 0)
                                 return r;
         return 0;

@@ -20,7 +20,7 @@ static bool dry_list_kubeconfigs(struct phase_ctx *ctx, const char *sub) {
         for (size_t i = 0; (name = pki_kubeconfig_name(i)); i++) {
                 char path[64];
 
-                if (sub && strcmp(sub, "all") != 0 && strcmp(sub, name) != 0)
+                if (!phase_selects(sub, name))
                         continue;
                 if (ctx->join && !strcmp(name, "super-admin"))
                         continue;
@@ -81,17 +81,37 @@ static int certs_triarch(struct phase_ctx *ctx, const struct pki_params *p, stru
 static int complete_for_rotation(const struct phase_ctx *ctx, const struct pki_params *p, struct error *e) {
         struct pki_error pe = { 0 };
 
-        for (enum pki_kind k = 0; k < PKI_KINDS && !p->dry_run; k++)
-                if (ctx->config->rotation.records[k] && pki_install_repair(p, k, NULL, NULL, &pe) < 0)
+        if (p->dry_run)
+                return 0;
+        for (enum pki_kind k = 0; k < PKI_KINDS; k++) {
+                if (!ctx->config->rotation.records[k])
+                        continue;
+                if (pki_install_repair(p, k, NULL, NULL, &pe) < 0)
                         return error_from_pki(e, EXIT_FAILED, &pe);
+        }
+        return 0;
+}
+
+static int certs_kubeadm(struct phase_ctx *ctx, const struct pki_params *p, const char *name,
+                         struct error *e) {
+        struct reporter reporter = { ctx, "certs" };
+        struct pki_error pe = { 0 };
+        int r;
+
+        /* First, because reset keeps a key that is not in this record. */
+        if ((r = provided_note_generated(ctx, name, e)) < 0)
+                return r;
+        if (pki_certs_ensure(p, name, on_pki, &reporter, &pe) < 0) {
+                /* The operator may still provide the keys that were not generated. */
+                (void)provided_note_generated(ctx, "", e);
+                return error_from_pki(e, EXIT_FAILED, &pe);
+        }
         return 0;
 }
 
 int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        struct reporter reporter = { ctx, "certs" };
-        struct pki_error pe = { 0 };
         struct pki_params p;
-        bool all = !sub || !strcmp(sub, "all");
+        bool all = phase_selects_all(sub);
         int r;
 
         if (sub && !strcmp(sub, "vip-key"))
@@ -99,18 +119,19 @@ int phase_certs(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if ((r = phase_clock_gate(ctx, e)) < 0 || (r = render_pki_params(ctx, &p, e)) < 0)
                 return r;
         if (all || strcmp(sub, "triarch") != 0) {
-                if ((r = provided_note_generated(ctx, all ? "all" : sub, e)) < 0)
+                if ((r = certs_kubeadm(ctx, &p, all ? "all" : sub, e)) < 0)
                         return r;
-                if (pki_certs_ensure(&p, all ? "all" : sub, on_pki, &reporter, &pe) < 0) {
-                        (void)provided_note_generated(ctx, "", e);
-                        return error_from_pki(e, EXIT_FAILED, &pe);
-                }
         }
-        if ((all || !strcmp(sub, "triarch")) && (r = certs_triarch(ctx, &p, e)) < 0)
-                return r;
+        /* Second, because the cluster CA signs them. */
+        if (phase_selects(sub, "triarch")) {
+                if ((r = certs_triarch(ctx, &p, e)) < 0)
+                        return r;
+        }
         if ((r = complete_for_rotation(ctx, &p, e)) < 0)
                 return r;
-        return all ? phase_vip_files(ctx, e) : 0;
+        if (!all)
+                return 0;
+        return phase_vip_files(ctx, e);
 }
 
 int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
@@ -126,10 +147,14 @@ int phase_kubeconfig(struct phase_ctx *ctx, const char *sub, struct error *e) {
         if ((r = phase_clock_gate(ctx, e)) < 0 || (r = render_pki_params(ctx, &p, e)) < 0)
                 return r;
         /* An operator who provides all certificates may skip their phase. */
-        if ((!sub || !strcmp(sub, "all")) && (r = provided_note_generated(ctx, "", e)) < 0)
-                return r;
+        if (phase_selects_all(sub)) {
+                if ((r = provided_note_generated(ctx, "", e)) < 0)
+                        return r;
+        }
         r = pki_kubeconfig_ensure(&p, sub ? sub : "all", on_pki, &reporter, &pe);
-        return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : complete_for_rotation(ctx, &p, e);
+        if (r < 0)
+                return error_from_pki(e, EXIT_FAILED, &pe);
+        return complete_for_rotation(ctx, &p, e);
 }
 
 static void report_nothing(void *userdata, enum pki_action action, const char *file) {
@@ -164,9 +189,11 @@ static int check_without_ca(const struct pki_params *p, struct error *e) {
         struct pki_error unused;
         char path[PATH_MAX];
 
-        if (root_has_below(p->root, p->cert_dir, "ca.key") || !root_has(p->root, TRIARCH_ENROLL_KEY) ||
-            root_path(path, p->root, TRIARCH_ENROLL_CRT) < 0 || pki_load_cert(path, &crt, &unused) < 0 ||
-            !crt || pki_cert_expired(crt, p->now))
+        if (root_has_below(p->root, p->cert_dir, "ca.key") || !root_has(p->root, TRIARCH_ENROLL_KEY))
+                return 0;
+        if (root_path(path, p->root, TRIARCH_ENROLL_CRT) < 0 || pki_load_cert(path, &crt, &unused) < 0)
+                return 0;
+        if (!crt || pki_cert_expired(crt, p->now))
                 return 0;
         return error_file(
                 e, -EEXIST, path,
@@ -190,8 +217,9 @@ int phase_certs_check(const struct phase_ctx *ctx, struct error *e) {
                 r = pki_triarch_ensure(&p, (gid_t)-1, report_nothing, NULL, &pe);
         if (r >= 0 && runs_completely(ctx->config, "kubeconfig"))
                 r = pki_kubeconfig_ensure(&p, "all", report_nothing, NULL, &pe);
-        if (r >= 0 ||
-            (!is_offline_root(ctx->root) && pe.outside_validity)) /* host/time may correct the clock */
+        if (r >= 0)
+                return 0;
+        if (!is_offline_root(ctx->root) && pe.outside_validity) /* host/time may correct the clock */
                 return 0;
         return error_from_pki(e, EXIT_FAILED, &pe);
 }

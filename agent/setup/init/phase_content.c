@@ -21,7 +21,11 @@ static int list_images(const struct phase_ctx *ctx, struct kube *k, struct error
         CLEANUP(image_list_done) struct image_list list = { 0 };
         int r = image_list_load(k, &list, e);
 
-        return r < 0 || *list.id ? r : image_list_add_bundle(k, ctx->config, &ctx->bundle->bundle, &list, e);
+        if (r < 0)
+                return r;
+        if (*list.id)
+                return 0;
+        return image_list_add_bundle(k, ctx->config, &ctx->bundle->bundle, &list, e);
 }
 
 /* The service may have run just before the sets were stored. */
@@ -32,12 +36,16 @@ static int apply(const struct phase_ctx *ctx, struct kube *k, struct error *e) {
         struct error why;
         int r;
 
-        if ((r = inventory_load(k, &inventory, e)) < 0 || (*inventory.version && !*inventory.problem) ||
-            (r = manifests_store(k, &given, e)) < 0)
+        if ((r = inventory_load(k, &inventory, e)) < 0)
+                return r;
+        if (*inventory.version && !*inventory.problem)
+                return 0;
+        if ((r = manifests_store(k, &given, e)) < 0)
                 return r;
         kube_limits(k, CALL_MS, 0);
-        while ((r = manifests_apply(k, &inventory, ctx->config, MANIFESTS_CHANGES, &why)) == -EBUSY &&
-               wait_more(&w)) {
+        while ((r = manifests_apply(k, &inventory, ctx->config, MANIFESTS_CHANGES, &why)) == -EBUSY) {
+                if (!wait_more(&w))
+                        break;
                 inventory_done(&inventory);
                 if ((r = inventory_load(k, &inventory, &why)) < 0)
                         break;
@@ -61,7 +69,14 @@ int phase_content(struct phase_ctx *ctx, const char *sub, struct error *e) {
                             "listed the bundle's own images for all nodes, and applied the manifests");
                 return 0;
         }
-        if ((r = phase_kube_open(ctx, &k, e)) < 0 || (has_images(ctx) && (r = list_images(ctx, k, e)) < 0))
+        if ((r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
-        return refs.n ? apply(ctx, k, e) : 0;
+        /* Before the manifests, whose pods may need the images. */
+        if (has_images(ctx)) {
+                if ((r = list_images(ctx, k, e)) < 0)
+                        return r;
+        }
+        if (!refs.n)
+                return 0;
+        return apply(ctx, k, e);
 }

@@ -20,8 +20,10 @@ static int open_as(const struct phase_ctx *ctx, const char *conf, struct kube **
         char path[PATH_MAX], server[CONFIG_URL_SIZE];
         int r;
 
-        if (!phase_path(ctx, conf, path))
-                return error_set(e, EXIT_INPUT, "--root: the path is too long"), -ENAMETOOLONG;
+        if (!phase_path(ctx, conf, path)) {
+                error_set(e, EXIT_INPUT, "--root: the path is too long");
+                return -ENAMETOOLONG;
+        }
         if ((r = kube_open(path, config_api_url(ctx->config, server), ret, e)) < 0)
                 return r;
         if (ctx->config->timeouts.api_call_us)
@@ -36,7 +38,9 @@ static int create_missing(struct phase_ctx *ctx, const char *phase, struct kube 
         int r = render_objects(t.name, NULL, &text, &t.size, e);
 
         t.text = text;
-        return r < 0 ? r : phase_kube_put(ctx, phase, k, &t, e);
+        if (r < 0)
+                return r;
+        return phase_kube_put(ctx, phase, k, &t, e);
 }
 
 /* Creates the binding for admin.conf. `super` must be a client that needs no binding itself. */
@@ -48,8 +52,9 @@ static int wait_for_access(struct kube *admin, struct error *e) {
         struct waiting w = wait_begin(ACCESS_LIMIT_MS * UINT64_C(1000), ACCESS_PAUSE_MS);
         int r;
 
-        while ((r = kube_get(admin, &admins, NULL, e)) == -EPERM && wait_more(&w))
-                ;
+        do
+                r = kube_get(admin, &admins, NULL, e);
+        while (r == -EPERM && wait_more(&w));
         return r;
 }
 
@@ -145,7 +150,7 @@ static int print_object(struct phase_ctx *ctx, const char *phase, const json_t *
         if (r < 0)
                 return r;
         if (!document)
-                return error_set(e, EXIT_FAILED, "%s: out of memory", ref.name), -ENOMEM;
+                return error_file(e, -ENOMEM, NULL, "%s: out of memory", ref.name);
         kube_subject(&ref, subject);
         printf("[%s] would have applied %s\n", phase, subject);
         if (strcmp(ref.kind, "Secret") != 0)
@@ -165,8 +170,10 @@ static int print_objects(struct phase_ctx *ctx, const char *phase, const struct 
 
         if (r < 0)
                 return r;
-        json_array_foreach(objects, i,
-                           object) if ((r = print_object(ctx, phase, object, &text, e)) < 0) return r;
+        json_array_foreach(objects, i, object) {
+                if ((r = print_object(ctx, phase, object, &text, e)) < 0)
+                        return r;
+        }
         fflush(stdout);
         return 0;
 }
@@ -194,5 +201,7 @@ int phase_kube_apply(struct phase_ctx *ctx, const char *phase, struct kube *k, c
         int r = render_objects(name, pairs, &text, &t.size, e);
 
         t.text = text;
-        return r < 0 ? r : phase_kube_put(ctx, phase, k, &t, e);
+        if (r < 0)
+                return r;
+        return phase_kube_put(ctx, phase, k, &t, e);
 }

@@ -19,10 +19,6 @@ static int no_memory(const char *what, struct error *e) {
         return -ENOMEM;
 }
 
-static bool wants(const char *sub, const char *name) {
-        return !sub || !strcmp(sub, "all") || !strcmp(sub, name);
-}
-
 /* ---- upload-config ---- */
 
 /* phase_kube_apply(), or only_parse(). */
@@ -73,6 +69,21 @@ static int upload_kubelet(struct phase_ctx *ctx, struct kube *k, apply_fn *apply
         return apply(ctx, "upload-config", k, "kubelet-config", pairs, e);
 }
 
+static int upload_cluster_objects(struct phase_ctx *ctx, struct kube *k, struct error *e) {
+        int r;
+
+        /* In a real run, phase_kube_open() has created this binding. */
+        if (phase_is_dry(ctx)) {
+                if ((r = phase_kube_apply(ctx, "upload-config", k, "cluster-admins", NULL, e)) < 0)
+                        return r;
+        }
+        if ((r = upload_kubeadm(ctx, k, phase_kube_apply, e)) < 0)
+                return r;
+        if (!ctx->config->api_service_on_vip)
+                return 0;
+        return api_service_put(ctx, k, e);
+}
+
 int phase_upload_config(struct phase_ctx *ctx, const char *sub, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r;
@@ -81,13 +92,13 @@ int phase_upload_config(struct phase_ctx *ctx, const char *sub, struct error *e)
                 return 0;
         if ((r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
-        if (wants(sub, "kubeadm") &&
-            ((!k && (r = phase_kube_apply(ctx, "upload-config", k, "cluster-admins", NULL, e)) < 0) ||
-             (r = upload_kubeadm(ctx, k, phase_kube_apply, e)) < 0))
-                return r;
-        if (wants(sub, "kubeadm") && ctx->config->api_service_on_vip && (r = api_service_put(ctx, k, e)) < 0)
-                return r;
-        return wants(sub, "kubelet") ? upload_kubelet(ctx, k, phase_kube_apply, e) : 0;
+        if (phase_selects(sub, "kubeadm")) {
+                if ((r = upload_cluster_objects(ctx, k, e)) < 0)
+                        return r;
+        }
+        if (!phase_selects(sub, "kubelet"))
+                return 0;
+        return upload_kubelet(ctx, k, phase_kube_apply, e);
 }
 
 static int only_parse(struct phase_ctx *ctx, const char *phase, struct kube *k, const char *name,
@@ -100,13 +111,17 @@ static int only_parse(struct phase_ctx *ctx, const char *phase, struct kube *k, 
         (void)ctx;
         (void)phase;
         (void)k;
-        return r < 0 ? r : kube_objects_parse(text, size, name, &objects, e);
+        if (r < 0)
+                return r;
+        return kube_objects_parse(text, size, name, &objects, e);
 }
 
 int phase_upload_config_check(struct phase_ctx *ctx, struct error *e) {
         int r = upload_kubeadm(ctx, NULL, only_parse, e);
 
-        return r < 0 ? r : upload_kubelet(ctx, NULL, only_parse, e);
+        if (r < 0)
+                return r;
+        return upload_kubelet(ctx, NULL, only_parse, e);
 }
 
 /* ---- mark-control-plane ---- */
@@ -161,15 +176,19 @@ int phase_mark_control_plane(struct phase_ctx *ctx, const char *sub, struct erro
                 return 0;
         if ((r = phase_kube_open(ctx, &k, e)) < 0)
                 return r;
-        if (!k)
-                return print_marks(ctx->config, &marks), 0;
+        if (phase_is_dry(ctx)) {
+                print_marks(ctx->config, &marks);
+                return 0;
+        }
         return put_marks(ctx, "mark-control-plane", k, &marks, e);
 }
 
 int phase_mark_worker(struct phase_ctx *ctx, struct kube *k, struct error *e) {
         const struct kube_node_marks marks = { .cri_socket = socket_annotation(ctx->config) };
 
-        return marks.cri_socket ? put_marks(ctx, "mark-node", k, &marks, e) : 0;
+        if (!marks.cri_socket)
+                return 0;
+        return put_marks(ctx, "mark-node", k, &marks, e);
 }
 
 /* ---- bootstrap-token ---- */
@@ -180,8 +199,11 @@ static int read_ca(const struct phase_ctx *ctx, char **ret, struct error *e) {
 
         if (r == 0)
                 r = file_read(path, CA_MAX, ret, NULL);
-        if (r == -ENOENT && ctx->config->dry_run) /* a real run would have created it */
-                return (*ret = strdup("(CA certificate)")) ? 0 : no_memory("cluster-info", e);
+        if (r == -ENOENT && ctx->config->dry_run) { /* a real run would have created it */
+                if (!(*ret = strdup("(CA certificate)")))
+                        return no_memory("cluster-info", e);
+                return 0;
+        }
         if (r < 0) {
                 error_set(e, EXIT_FAILED, "failed to read: %s", strerror(-r));
                 if (e)
@@ -212,14 +234,19 @@ static int cluster_info(struct phase_ctx *ctx, struct kube *k, struct error *e) 
         return phase_kube_apply(ctx, "bootstrap-token", k, "cluster-info", pairs, e);
 }
 
+/* Returns 0 for a token that never expires. */
+static int64_t expiry_of(const struct bootstrap_token *t) {
+        if (t->expires || !t->ttl_s)
+                return t->expires;
+        return (int64_t)time(NULL) + t->ttl_s;
+}
+
 static int put_token(struct phase_ctx *ctx, struct kube *k, const struct bootstrap_token *t,
                      struct error *e) {
         const struct kube_token token = {
                 .token = t->token,
                 .description = t->description,
-                .expires_s = t->expires ? t->expires
-                             : t->ttl_s ? (int64_t)time(NULL) + t->ttl_s
-                                        : 0,
+                .expires_s = expiry_of(t),
                 .usages = &t->usages,
                 .groups = &t->groups,
         };
@@ -232,7 +259,9 @@ static int put_token(struct phase_ctx *ctx, struct kube *k, const struct bootstr
         if (!k) {
                 r = kube_token_render(&token, &text, &shown.size, e);
                 shown.text = text;
-                return r < 0 ? r : phase_kube_put(ctx, "bootstrap-token", k, &shown, e);
+                if (r < 0)
+                        return r;
+                return phase_kube_put(ctx, "bootstrap-token", k, &shown, e);
         }
         if ((r = kube_bootstrap_token_put(k, &token, &outcome, e)) < 0)
                 return r;
@@ -257,8 +286,11 @@ int phase_bootstrap_token(struct phase_ctx *ctx, const char *sub, struct error *
             (r = phase_kube_apply(ctx, "bootstrap-token", k, "kubelet-access", NULL, e)) < 0 ||
             (r = cluster_info(ctx, k, e)) < 0)
                 return r;
-        for (size_t i = 0; i < tokens->n; i++)
-                if (tokens->items[i].token && (r = put_token(ctx, k, &tokens->items[i], e)) < 0)
+        for (size_t i = 0; i < tokens->n; i++) {
+                if (!tokens->items[i].token)
+                        continue;
+                if ((r = put_token(ctx, k, &tokens->items[i], e)) < 0)
                         return r;
+        }
         return 0;
 }

@@ -66,8 +66,11 @@ static int store_keys(struct phase_ctx *ctx, struct error *e) {
                                     dir, KEY_RING_DIR);
                 return 0;
         }
-        if ((ctx->keyring && (r = keyring_store(ctx->root, dir, ctx->keyring, e)) < 0) ||
-            (r = keyring_install(ctx->root, dir, &keys, e)) < 0)
+        if (ctx->keyring) {
+                if ((r = keyring_store(ctx->root, dir, ctx->keyring, e)) < 0)
+                        return r;
+        }
+        if ((r = keyring_install(ctx->root, dir, &keys, e)) < 0)
                 return r;
         phase_report(ctx, "control-plane", r > 0, path);
         return 0;
@@ -84,6 +87,15 @@ static int refuse_missing_data(const struct phase_ctx *ctx, struct error *e) {
                           "status` shows how to get the data back");
 }
 
+static int make_private_dir(const struct phase_ctx *ctx, const char *dir, char ret_real[PATH_MAX],
+                            struct error *e) {
+        int r = root_path(ret_real, ctx->root, dir);
+
+        if (r == 0 && !phase_is_dry(ctx))
+                r = file_mkdir_p(ret_real, 0700);
+        return r < 0 ? error_errno(e, r, dir, "failed to create the directory") : 0;
+}
+
 int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
         CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *dir = ctx->config->etcd_data_dir;
@@ -97,12 +109,13 @@ int phase_etcd(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return register_external(ctx, e);
         if ((r = refuse_missing_data(ctx, e)) < 0)
                 return r;
-        r = !phase_path(ctx, dir, real) ? -ENAMETOOLONG : phase_is_dry(ctx) ? 0 : file_mkdir_p(real, 0700);
-        if (r < 0)
-                return error_errno(e, r, dir, "failed to create the directory");
+        if ((r = make_private_dir(ctx, dir, real, e)) < 0)
+                return r;
         /* The mount point of a separate disk already exists, usually with mode 0755. */
-        if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx) && chmod(real, 0700) < 0)
-                return error_errno(e, -errno, dir, "failed to set the directory's mode to 0700");
+        if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx)) {
+                if (chmod(real, 0700) < 0)
+                        return error_errno(e, -errno, dir, "failed to set the directory's mode to 0700");
+        }
         if (phase_is_dry(ctx) && access(real, F_OK) < 0)
                 phase_would(ctx, "etcd", "created %s/", dir);
         return output_put_template(ctx, "etcd", v, "etcd", e);
@@ -119,12 +132,9 @@ static const struct {
 /* Creates the manifests directory on a witness. With an external etcd a witness has no static pod, and the
  * kubelet logs errors if the directory is missing. */
 static int no_control_plane(const struct phase_ctx *ctx, struct error *e) {
-        char dir[PATH_MAX];
-        int r = !phase_path(ctx, KUBE_MANIFESTS_DIR, dir) ? -ENAMETOOLONG
-                : phase_is_dry(ctx)                       ? 0
-                                                          : file_mkdir_p(dir, 0700);
+        char real[PATH_MAX];
 
-        return r < 0 ? error_errno(e, r, KUBE_MANIFESTS_DIR, "failed to create the directory") : 0;
+        return make_private_dir(ctx, KUBE_MANIFESTS_DIR, real, e);
 }
 
 int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e) {
@@ -136,11 +146,13 @@ int phase_control_plane(struct phase_ctx *ctx, const char *sub, struct error *e)
         if ((r = render_values_new(ctx, &v, e)) < 0 || (r = store_files(ctx, e)) < 0 ||
             (r = store_keys(ctx, e)) < 0)
                 return r;
-        if ((!sub || !strcmp(sub, "all") || !strcmp(sub, "apiserver")) &&
-            (r = profile_files_put(ctx, "control-plane", e)) < 0)
-                return r;
+        if (phase_selects(sub, "apiserver")) {
+                if ((r = profile_files_put(ctx, "control-plane", e)) < 0)
+                        return r;
+        }
+        /* Last, because a running kubelet starts a pod as soon as its manifest appears. */
         for (size_t i = 0; i < ARRAY_SIZE(pods); i++)
-                if (!sub || !strcmp(sub, "all") || !strcmp(sub, pods[i].sub))
+                if (phase_selects(sub, pods[i].sub))
                         if ((r = output_put_template(ctx, "control-plane", v, pods[i].template, e)) < 0)
                                 return r;
         return 0;

@@ -20,9 +20,11 @@ static const char *const our_dirs[] = { KUBE_DIR,
 static void sweep_dir(const char *root, const char *dir) {
         const struct dirent *entry;
         char path[PATH_MAX];
-        CLEANUP(closedirp) DIR *d = root_path(path, root, dir) < 0 ? NULL : opendir(path);
+        CLEANUP(closedirp) DIR *d = NULL;
 
-        while (d && (entry = readdir(d))) {
+        if (root_path(path, root, dir) < 0 || !(d = opendir(path)))
+                return;
+        while ((entry = readdir(d))) {
                 size_t n = strlen(entry->d_name);
 
                 if (*entry->d_name == '.' && n > 8 && !strcmp(entry->d_name + n - 8, ".triarch"))

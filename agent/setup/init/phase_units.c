@@ -9,6 +9,7 @@
 #include "agent/setup/init/phase.h"
 #include "agent/setup/init/run_options.h"
 #include "agent/state/render/profile.h"
+#include <assert.h>
 
 enum { MAX_KUBELET_FILES = 8, MAX_UNITS = 3, START_S = 90 };
 
@@ -23,8 +24,10 @@ static int enable(struct phase_ctx *ctx, const char *phase, struct unit_bus *b, 
         char state[32];
         int r;
 
-        if ((r = unit_enabled(b, unit, &enabled, e)) < 0 || enabled)
+        if ((r = unit_enabled(b, unit, &enabled, e)) < 0)
                 return r;
+        if (enabled)
+                return 0;
         if ((r = unit_link(b, unit, &changed, e)) < 0) {
                 (void)host_unit_state(b, unit, state, e); /* clearer error if it is not installed */
                 return r;
@@ -63,11 +66,15 @@ static int converge(struct phase_ctx *ctx, const char *phase, const struct wante
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct unit_order orders[MAX_UNITS];
         unsigned due = 0;
-        int r = unit_bus_open(&b, e);
+        int r;
 
-        for (size_t i = 0; i < n && r >= 0; i++)
-                r = enable(ctx, phase, b, v[i].unit, e);
-        if (r < 0 || (r = unit_daemon_reload(b, e)) < 0)
+        assert(n <= MAX_UNITS && !phase_is_dry(ctx) && !is_offline_root(ctx->root));
+        if ((r = unit_bus_open(&b, e)) < 0)
+                return r;
+        for (size_t i = 0; i < n; i++)
+                if ((r = enable(ctx, phase, b, v[i].unit, e)) < 0)
+                        return r;
+        if ((r = unit_daemon_reload(b, e)) < 0)
                 return r;
         for (size_t i = 0; i < n; i++) {
                 if ((r = needs_start(b, &v[i], &orders[due], e)) < 0)
@@ -87,10 +94,14 @@ struct reporter {
 /* Returns true if no unit is to be started: in a dry run, which prints the actions instead, or with
  * --root. */
 static bool skip_start(const struct phase_ctx *ctx, const char *phase, const struct wanted *units, size_t n) {
-        for (size_t i = 0; i < n && phase_is_dry(ctx) && !is_offline_root(ctx->root); i++)
+        if (is_offline_root(ctx->root))
+                return true;
+        if (!phase_is_dry(ctx))
+                return false;
+        for (size_t i = 0; i < n; i++)
                 phase_would(ctx, phase, "enabled and started %s, or restarted it if its files changed",
                             units[i].unit);
-        return phase_is_dry(ctx) || is_offline_root(ctx->root);
+        return true;
 }
 
 static void on_finalize(void *userdata, enum pki_action action, const char *file) {
@@ -122,12 +133,16 @@ static int kubelet_files(struct phase_ctx *ctx, struct error *e) {
 
         if ((r = render_values_new(ctx, &v, e)) < 0)
                 return r;
-        for (size_t i = 0; (name = tmpl_kubelet_file(i)); i++)
-                if (render_wanted(v, name) && (r = output_put_template(ctx, "kubelet-start", v, name, e)) < 0)
+        for (size_t i = 0; (name = tmpl_kubelet_file(i)); i++) {
+                if (!render_wanted(v, name))
+                        continue;
+                if ((r = output_put_template(ctx, "kubelet-start", v, name, e)) < 0)
                         return r;
-        if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx) &&
-            (r = profile_restrict_kubelet(ctx->root, e)) < 0)
-                return r;
+        }
+        if (ctx->config->profile == PROFILE_HARDENED && !phase_is_dry(ctx)) {
+                if ((r = profile_restrict_kubelet(ctx->root, e)) < 0)
+                        return r;
+        }
         if (ctx->worker) /* its credentials came from enrollment */
                 return 0;
         return finalize(ctx, "kubelet-start", e);
@@ -140,8 +155,10 @@ int phase_kubelet_start(struct phase_ctx *ctx, const char *sub, struct error *e)
         int r;
 
         (void)sub;
-        if ((r = kubelet_files(ctx, e)) < 0 || skip_start(ctx, "kubelet-start", units, 1))
+        if ((r = kubelet_files(ctx, e)) < 0)
                 return r;
+        if (skip_start(ctx, "kubelet-start", units, 1))
+                return 0;
         for (size_t i = 0; i < MAX_KUBELET_FILES && (name = tmpl_kubelet_file(i)); i++)
                 files[i] = tmpl_path(name, NULL);
         return converge(ctx, "kubelet-start", units, 1, e);
@@ -158,9 +175,10 @@ int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error 
         (void)sub;
         if (phase_path(ctx, KUBE_KUBELET_CONF, conf) && access(conf, F_OK) < 0)
                 return 0; /* the phase that creates it was skipped */
-        if ((r = finalize(ctx, "kubelet-finalize", e)) < 0 || is_offline_root(ctx->root) ||
-            ctx->made == made || phase_is_dry(ctx))
+        if ((r = finalize(ctx, "kubelet-finalize", e)) < 0)
                 return r;
+        if (is_offline_root(ctx->root) || ctx->made == made || phase_is_dry(ctx))
+                return 0;
         if ((r = unit_bus_open(&b, e)) < 0)
                 return r;
         return host_unit_start(ctx, "kubelet-finalize", b, UNIT_KUBELET, true, e);
@@ -254,12 +272,16 @@ int phase_agent(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 { UNIT_ENROLL_SOCKET, enroll },
                 { UNIT_RECONCILE, agent },
         };
-        size_t n = config_by_majority(ctx->config) ? 3 : 2;
+        size_t n = config_by_majority(ctx->config) ? MAX_UNITS
+                                                   : MAX_UNITS - 1; /* the last one keeps the member list */
         int r;
 
         (void)sub;
-        if ((r = agent_files(ctx, e)) < 0 || skip_start(ctx, "agent", units, n) ||
-            (r = phase_vip_fetch(ctx, e)) < 0)
+        if ((r = agent_files(ctx, e)) < 0)
+                return r;
+        if (skip_start(ctx, "agent", units, n))
+                return 0;
+        if ((r = phase_vip_fetch(ctx, e)) < 0)
                 return r;
         return converge(ctx, "agent", units, n, e);
 }

@@ -42,9 +42,14 @@ static int key_file(struct phase_ctx *ctx, struct error *e) {
                 return r;
         if (!phase_path(ctx, TRIARCH_VIP_KEY, path) || !phase_path(ctx, TRIARCH_PKI_DIR, dir))
                 return too_long(e, TRIARCH_VIP_KEY);
-        if (!ctx->join && (r = file_mkdir_p(dir, 0755)) < 0)
-                return error_errno(e, r, NULL, "failed to create %s", dir);
-        if ((r = ctx->join ? vip_key_check(path, gid, e) : vip_key_ensure(path, gid, &made, e)) < 0)
+        if (ctx->join)
+                r = vip_key_check(path, gid, e);
+        else {
+                if ((r = file_mkdir_p(dir, 0755)) < 0)
+                        return error_errno(e, r, NULL, "failed to create %s", dir);
+                r = vip_key_ensure(path, gid, &made, e);
+        }
+        if (r < 0)
                 return r;
         phase_report(ctx, "certs", made, TRIARCH_VIP_KEY);
         return 0;
@@ -84,8 +89,7 @@ static int members_file(struct phase_ctx *ctx, struct error *e) {
                 return 0;
         if ((r = list_of_one(ctx->config, &list, e)) < 0)
                 return r;
-        o = members_to_json(&list);
-        if (!(text = o ? json_dumps(o, JSON_INDENT(2)) : NULL))
+        if (!(o = members_to_json(&list)) || !(text = json_dumps(o, JSON_INDENT(2))))
                 return error_memory(e);
         if (!phase_is_dry(ctx))
                 remove_old_lists(ctx);
@@ -97,7 +101,9 @@ static int members_file(struct phase_ctx *ctx, struct error *e) {
 int phase_vip_files(struct phase_ctx *ctx, struct error *e) {
         int r = key_file(ctx, e);
 
-        return r < 0 ? r : members_file(ctx, e);
+        if (r < 0)
+                return r;
+        return members_file(ctx, e);
 }
 
 static void print_progress(void *userdata, const char *text) {
@@ -106,17 +112,18 @@ static void print_progress(void *userdata, const char *text) {
 }
 
 static int fetch(struct phase_ctx *ctx, struct error *e) {
-        struct reconcile x;
-        int r = reconcile_init(&x, ctx->root, ctx->config, NULL, e);
+        struct reconcile members;
+        int r = reconcile_init(&members, ctx->root, ctx->config, NULL, e);
 
-        x.say = ctx->verbose ? print_progress : NULL;
-        for (unsigned i = 0; r == 0 && i < FETCH_TRIES; i++) {
-                if ((r = reconcile_fetch(&x, e)) != -EAGAIN)
+        if (r < 0)
+                return r;
+        members.say = ctx->verbose ? print_progress : NULL;
+        for (unsigned i = 0; i < FETCH_TRIES; i++) {
+                if ((r = reconcile_fetch(&members, e)) != -EAGAIN)
                         return r;
                 wait_pause(PAUSE_MS);
-                r = 0;
         }
-        return r < 0 ? r : -EAGAIN;
+        return -EAGAIN;
 }
 
 int phase_vip_fetch(struct phase_ctx *ctx, struct error *e) {

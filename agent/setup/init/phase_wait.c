@@ -172,7 +172,9 @@ static bool find_cause(const char *name, char out[CAUSE_SIZE]) {
         struct stat st;
 
         snprintf(manifest, sizeof manifest, KUBE_MANIFESTS_DIR "/%s.yaml", name);
-        if (stat(manifest, &st) < 0 || (kind = pod_reason_find(name, st.st_mtime, reason)) < POD_REASON_CRASH)
+        if (stat(manifest, &st) < 0)
+                return false;
+        if ((kind = pod_reason_find(name, st.st_mtime, reason)) < POD_REASON_CRASH)
                 return false;
         if (kind == POD_REASON_CRASH)
                 log_tail_of_pod("", name, st.st_mtime, log);
@@ -185,11 +187,12 @@ static bool find_cause(const char *name, char out[CAUSE_SIZE]) {
 
 /* Prints each new cause once. The API server exits without etcd, so etcd's cause comes first. */
 static void report_cause(struct wait *w, const struct probe *p) {
-        char cause[CAUSE_SIZE];
+        char cause[CAUSE_SIZE] = "";
 
-        if (!(!p->name && find_cause("etcd", cause)) &&
-            !find_cause(p->name ? p->name : "kube-apiserver", cause))
-                *cause = '\0';
+        if (p->name)
+                find_cause(p->name, cause);
+        else if (!find_cause("etcd", cause))
+                find_cause("kube-apiserver", cause);
         if (*cause && strcmp(cause, w->cause) != 0)
                 progress_print("[wait-control-plane] %s", cause);
         memcpy(w->cause, cause, sizeof cause);
@@ -245,7 +248,8 @@ static int wait_loop(struct wait *w, struct error *e) {
         for (probe_unhealthy(w); (p = first_unhealthy(w)); probe_unhealthy(w)) {
                 if ((r = check_crashes(w, &crashes, e)) < 0)
                         return r;
-                if (timed_out(limits, elapsed = wait_seconds(&waiting), &w->kubelet)) {
+                elapsed = wait_seconds(&waiting);
+                if (timed_out(limits, elapsed, &w->kubelet)) {
                         report_cause(w, p);
                         progress_clear();
                         return fail_timeout(w, p, elapsed, e);
@@ -266,12 +270,23 @@ static int wait_loop(struct wait *w, struct error *e) {
         return crash_watch_confirm_kubelet(&crashes, e);
 }
 
-static int open_all(struct wait *w, bool all, struct error *e) {
-        int r = (w->multi = curl_multi_init()) ? 0 : -ENOMEM;
+static int open_api_server_and_kubelet(struct wait *w) {
+        int r;
 
+        if (!(w->multi = curl_multi_init()))
+                return -ENOMEM;
         w->n = 1;
-        if (r < 0 || (r = api_server_open(w->ctx, &w->v[0])) < 0 ||
-            (w->ctx->config->health.kubelet.enabled && (r = probe_open(&w->kubelet)) < 0))
+        if ((r = api_server_open(w->ctx, &w->v[0])) < 0)
+                return r;
+        if (!w->ctx->config->health.kubelet.enabled)
+                return 0;
+        return probe_open(&w->kubelet);
+}
+
+static int open_all(struct wait *w, bool all, struct error *e) {
+        int r;
+
+        if ((r = open_api_server_and_kubelet(w)) < 0)
                 return error_errno(e, r, NULL, "failed to set up the health check for the API server");
         for (unsigned i = 0; all && i < COMPONENTS; i++) {
                 if ((r = component_open(w->ctx, i, &w->v[w->n], e)) < 0)
@@ -289,7 +304,9 @@ static int wait_for(const struct phase_ctx *ctx, bool all, struct error *e) {
         if (is_offline_root(ctx->root) || ctx->config->dry_run || ctx->config->witness)
                 return 0;
         snprintf(w.kubelet.url, sizeof w.kubelet.url, "%s", ctx->config->health.kubelet.endpoint);
-        return (r = open_all(&w, all, e)) < 0 ? r : wait_loop(&w, e);
+        if ((r = open_all(&w, all, e)) < 0)
+                return r;
+        return wait_loop(&w, e);
 }
 
 int phase_wait(struct phase_ctx *ctx, const char *sub, struct error *e) {

@@ -18,8 +18,9 @@ static int origin_load(struct origin *o, struct error *e) {
         char path[PATH_MAX];
         int r = root_path(path, o->root, GENERATED_KEYS_FILE);
 
-        return r < 0 ? error_errno(e, r, GENERATED_KEYS_FILE, "failed to read")
-                     : text_file_read(path, &o->generated, e);
+        if (r < 0)
+                return error_errno(e, r, GENERATED_KEYS_FILE, "failed to read");
+        return text_file_read(path, &o->generated, e);
 }
 
 bool provided_has(const char *list, const char *line) {
@@ -68,17 +69,21 @@ int provided_note_generated(const struct phase_ctx *ctx, const char *sub, struct
         if (!(out = open_memstream(&text, &size)))
                 return error_memory(e);
         for (const struct pki_row *row = pki_rows; row < pki_rows + PKI_ROWS; row++) {
-                bool due = !strcmp(sub, "all") || !strcmp(sub, row->name);
+                bool generated = !strcmp(sub, "all") || !strcmp(sub, row->name);
                 struct pair pair;
 
                 pair_find(&o, row, &pair);
-                if (row->dir == PKI_CERT_DIR &&
-                    (pair.has_key || pair.has_crt ? provided_has(o.generated, pair.key) : due))
+                /* An existing pair is ours only if an earlier run has recorded it. */
+                if (pair.has_key || pair.has_crt)
+                        generated = provided_has(o.generated, pair.key);
+                if (generated && row->dir == PKI_CERT_DIR)
                         fprintf(out, "%s\n", pair.key);
         }
         if (fclose(out) != 0)
                 return error_memory(e);
-        return o.generated && !strcmp(o.generated, text) ? 0 : store(o.root, text, e);
+        if (o.generated && !strcmp(o.generated, text))
+                return 0;
+        return store(o.root, text, e);
 }
 
 /* ---- reset ---- */

@@ -1,7 +1,6 @@
-/* The connection to the master. Its source address becomes the node IP. */
+#include "agent/setup/join/connect.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/config/node_ip.h"
-#include "agent/setup/join/run.h"
 #include "vrrp/link/address.h"
 
 static void warn(void *userdata, const char *text) {

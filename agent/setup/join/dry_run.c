@@ -1,8 +1,9 @@
-/* `triarch join --dry-run`, which checks and prints everything that can be known without enrolling and
- * using up a token. It writes nothing, not even the journal. */
+#include "agent/setup/join/dry_run.h"
 #include "agent/base/common/paths.h"
 #include "agent/setup/init/phase.h"
-#include "agent/setup/join/run.h"
+#include "agent/setup/join/config.h"
+#include "agent/setup/join/connect.h"
+#include "agent/setup/join/enroll.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/live_config.h"
 #include "pki/kubelet.h"
@@ -52,11 +53,12 @@ static int check_master(struct join *join, struct error *e) {
         CLEANUP(SSL_CTX_freep) SSL_CTX *tls = NULL;
         struct tls_conn conn = { 0 };
         char local[ENROLL_ADDRESS_SIZE], server[CONFIG_HOST_PORT_SIZE];
-        CLEANUP(closep)
-        int fd = join_connect(join, local, e);
-        int r = fd;
+        CLEANUP(closep) int fd = join_connect(join, local, e);
+        int r;
 
-        if (r < 0 || (r = tls_context_client(&trust, &tls, e)) < 0)
+        if (fd < 0)
+                return fd;
+        if ((r = tls_context_client(&trust, &tls, e)) < 0)
                 return r;
         if ((r = tls_conn_open(&conn, tls, fd, false, JOIN_CONNECT_MS, e)) == 0)
                 printf("[join] %s is a master of the cluster with CA hash sha256:%.16s...; this machine "
@@ -73,7 +75,9 @@ static int dry_new(struct join *join, struct error *e) {
         CLEANUP(config_freep) struct config *early = NULL;
         int r = join_prepare(join, &early, e);
 
-        if (r == 0 && (r = check_master(join, e)) == 0) {
+        if (r == 0)
+                r = check_master(join, e);
+        if (r == 0) {
                 name_files(join);
                 printf("Dry run: nothing was changed, and the token was not used. File contents cannot be "
                        "shown, because they depend on the cluster's configuration, which is received at "
@@ -89,20 +93,30 @@ static int dry_known(struct join *join, struct error *e) {
         struct phase_ctx *ctx = &join->ctx;
         int r = join_load_config(join, e);
 
-        if (r < 0 || (!join->worker && (r = live_config_upgraded(ctx, &join->config, e)) < 0))
+        if (r < 0)
                 return r;
+        if (!join->worker) {
+                if ((r = live_config_upgraded(ctx, &join->config, e)) < 0)
+                        return r;
+        }
         join->config->dry_run = true;
         ctx->initial_cluster = *join->state.initial_cluster ? join->state.initial_cluster : NULL;
-        if (!join->worker &&
-            ((r = phase_certs(ctx, "all", e)) < 0 || (r = phase_kubeconfig(ctx, "all", e)) < 0 ||
-             (r = phase_etcd(ctx, "local", e)) < 0 || (r = phase_control_plane(ctx, "all", e)) < 0))
+        if (!join->worker) {
+                if ((r = phase_certs(ctx, "all", e)) < 0 || (r = phase_kubeconfig(ctx, "all", e)) < 0 ||
+                    (r = phase_etcd(ctx, "local", e)) < 0 || (r = phase_control_plane(ctx, "all", e)) < 0)
+                        return r;
+        }
+        if ((r = phase_kubelet_start(ctx, NULL, e)) < 0)
                 return r;
-        if ((r = phase_kubelet_start(ctx, NULL, e)) < 0 ||
-            (!join->worker && (r = phase_agent(ctx, NULL, e)) < 0))
-                return r;
+        if (!join->worker) {
+                if ((r = phase_agent(ctx, NULL, e)) < 0)
+                        return r;
+        }
         return output_finish_dry(ctx, "join", e);
 }
 
 int join_dry_run(struct join *join, struct error *e) {
-        return *join->state.cluster_id ? dry_known(join, e) : dry_new(join, e);
+        if (*join->state.cluster_id)
+                return dry_known(join, e);
+        return dry_new(join, e);
 }

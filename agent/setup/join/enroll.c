@@ -1,15 +1,19 @@
+#include "agent/setup/join/enroll.h"
 #include "agent/base/clients/chrony.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/monotonic.h"
-#include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
-#include "agent/base/config/join.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/enroll/clock.h"
 #include "agent/setup/init/run_options.h"
+#include "agent/setup/join/config.h"
+#include "agent/setup/join/connect.h"
+#include "agent/setup/join/generation.h"
+#include "agent/setup/join/install.h"
 #include "agent/setup/join/options.h"
-#include "agent/setup/join/run.h"
+#include "agent/setup/join/replace.h"
+#include "agent/setup/join/worker.h"
 #include "agent/setup/preflight/checks.h"
 #include <errno.h>
 #include <openssl/crypto.h>
@@ -82,9 +86,32 @@ static int one_try(struct join *join, struct enroll_joiner *joiner, struct enrol
         return enroll_request_payload(fd, joiner, ret, e);
 }
 
+static int request_with_retries(struct join *join, const struct config *c, struct enroll_joiner *joiner,
+                                struct clock_state *clock, struct enroll_result *ret, struct error *e) {
+        const int64_t deadline_us = monotonic_us() + c->timeouts.discovery_us;
+        unsigned cuts = 0;
+
+        for (;;) {
+                int r;
+
+                clock_read(c->health.clock.port, CHRONY_TIMEOUT_MS, c->time_max_offset_s, clock);
+                r = one_try(join, joiner, ret, e);
+                if (r == -ECONNRESET || r == -EPIPE) {
+                        if (!worth_another_try(++cuts, deadline_us))
+                                return r;
+                        continue;
+                }
+                if (r != -EACCES || !worth_waiting(&ret->refusal, deadline_us))
+                        return r;
+                clean_line(stdout, "[enroll] retrying in %u s: %s", ret->refusal.retry_s,
+                           ret->refusal.message);
+                fflush(stdout);
+                wait_pause(ret->refusal.retry_s * 1000);
+        }
+}
+
 static int request_enrollment(struct join *join, const struct config *c, struct enroll_result *ret,
                               struct error *e) {
-        int64_t deadline_us = monotonic_us() + c->timeouts.discovery_us;
         struct clock_state clock;
         CLEANUP(freep) char *csr = NULL;
         struct enroll_joiner joiner = { .token = join->token,
@@ -93,29 +120,17 @@ static int request_enrollment(struct join *join, const struct config *c, struct 
                                         .pins = &join->pins,
                                         .clock_ns = own_clock,
                                         .userdata = &clock.correction };
-        unsigned cuts = 0;
         int r;
 
-        if (join->worker && (r = join_worker_key(join, NULL, &csr, e)) < 0)
-                return r;
+        if (join->worker) {
+                if ((r = join_worker_key(join, NULL, &csr, e)) < 0)
+                        return r;
+        }
         joiner.csr = csr;
         memcpy(joiner.priv, join->state.key, sizeof joiner.priv);
         r = pki_x25519_public(joiner.priv, joiner.pub);
-        while (r == 0) {
-                clock_read(c->health.clock.port, CHRONY_TIMEOUT_MS, c->time_max_offset_s, &clock);
-                r = one_try(join, &joiner, ret, e);
-                if ((r == -ECONNRESET || r == -EPIPE) && worth_another_try(++cuts, deadline_us)) {
-                        r = 0;
-                        continue;
-                }
-                if (r != -EACCES || !worth_waiting(&ret->refusal, deadline_us))
-                        break;
-                clean_line(stdout, "[enroll] retrying in %u s: %s", ret->refusal.retry_s,
-                           ret->refusal.message);
-                fflush(stdout);
-                wait_pause(ret->refusal.retry_s * 1000);
-                r = 0;
-        }
+        if (r == 0)
+                r = request_with_retries(join, c, &joiner, &clock, ret, e);
         OPENSSL_cleanse(joiner.priv, sizeof joiner.priv);
         return r;
 }
@@ -132,7 +147,6 @@ static int store_payload(struct join *join, const struct enroll_payload *payload
         return r;
 }
 
-/* Requests the payload from the master and stores it. If the master refuses, the journal is removed. */
 static int get_payload(struct join *join, const struct config *c, struct enroll_payload *ret,
                        struct error *e) {
         struct enroll_result result = { 0 };
@@ -148,16 +162,19 @@ static int get_payload(struct join *join, const struct config *c, struct enroll_
         r = request_enrollment(join, c, &result, e);
         if (r == 0)
                 r = store_payload(join, &result.payload, e);
-        if (r < 0 && (r == -EACCES || (!result.sent && !join->resumed)))
-                join_journal_remove(join->root, !had_base);
-        if (r == 0)
+        if (r == 0) {
                 *ret = result.payload;
-        else
-                enroll_payload_done(&result.payload);
+                return 0;
+        }
+        /* Unless the master has refused, a request that was sent may have bound the token to the journal's
+         * key. */
+        if (r == -EACCES || (!result.sent && !join->resumed))
+                join_journal_remove(join->root, !had_base);
+        enroll_payload_done(&result.payload);
         return r;
 }
 
-int join_payload_load(struct join *join, struct enroll_payload *ret, struct error *e) {
+int join_payload_load(const struct join *join, struct enroll_payload *ret, struct error *e) {
         char *text = NULL;
         size_t size;
         int r = join_file_get(join->root, JOIN_PAYLOAD, &text, &size, e);
@@ -190,55 +207,6 @@ static int note_cluster(struct join_state *s, const struct enroll_payload *paylo
         return 0;
 }
 
-/* Stores the cluster's configuration, merged with this node's own values. */
-static int make_config(struct join *join, const struct enroll_payload *payload, struct error *e) {
-        struct config_flags flags = join->flags;
-        CLEANUP(config_freep) struct config *c = NULL;
-        CLEANUP(freep) char *text = NULL, *both = NULL;
-        unsigned priority = 250 - 20 * (payload->position < 6 ? payload->position : 6);
-        size_t size;
-        int n, r;
-
-        flags.node_name = join->state.node_name;
-        flags.advertise_address = join->state.address;
-        flags.ignore_preflight_errors = NULL;
-        flags.join = true;
-        flags.worker = join->worker;
-        if (!payload->config) /* cannot happen: a payload is decoded as a whole */
-                return -EBADMSG;
-        if ((n = asprintf(&both, "%s%s%s", payload->config, join->overlay ? CONFIG_JOIN_SEPARATOR : "",
-                          join->overlay ? join->overlay : "")) < 0)
-                return error_memory(e);
-        if ((r = config_parse(both, (size_t)n, "the configuration from the master", &flags, &c, e)) < 0)
-                return r;
-        if ((r = join_witness_useful(c, e)) < 0) {
-                join_journal_remove(join->root, false); /* it contains the CA keys */
-                return r;
-        }
-        for (size_t i = 0; i < c->vips.n; i++)
-                if (!config_member(&c->vips.items[i], c->node_name))
-                        c->vips.items[i].priority = (uint8_t)priority;
-        if ((r = config_render(c, false, &text, &size)) < 0)
-                return error_errno(e, r, NULL, "failed to render this machine's configuration");
-        return join_file_put(join->root, JOIN_CONFIG, text, size, e);
-}
-
-int join_load_config(struct join *join, struct error *e) {
-        const struct config_flags flags = { .ignore_preflight_errors = join->flags.ignore_preflight_errors };
-        CLEANUP(freep) char *text = NULL;
-        size_t size;
-        int r = join_file_get(join->root, JOIN_CONFIG, &text, &size, e);
-
-        if (r == -ENOENT)
-                return error_set(e, EXIT_FAILED,
-                                 "%s is missing from the join journal. Run `triarch reset` to start over",
-                                 JOIN_CONFIG);
-        if (r < 0 || (r = config_parse(text, size, JOIN_CONFIG, &flags, &join->config, e)) < 0)
-                return r;
-        join->ctx.config = join->config;
-        return is_offline_root(join->root) || join->worker ? 0 : config_resolve(join->config, e);
-}
-
 int join_prepare(struct join *join, struct config **ret, struct error *e) {
         const char *overlay = join->overlay ? join->overlay : "";
         struct config_flags flags = join->flags;
@@ -251,7 +219,9 @@ int join_prepare(struct join *join, struct config **ret, struct error *e) {
         flags.control_plane_endpoint = join->host;
         r = config_parse(overlay, strlen(overlay), join->overlay ? "the JoinConfiguration" : "", &flags, ret,
                          e);
-        if (r < 0 || (r = join_options_check(*ret, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = join_options_check(*ret, e)) < 0)
                 return r;
         snprintf(join->state.node_name, sizeof join->state.node_name, "%s", (*ret)->node_name);
         join->ctx.config = *ret;
@@ -280,88 +250,22 @@ static int check_payload(const struct join *join, const struct enroll_payload *p
                 same ? "the" : "another", enroll_role_name(payload->role));
 }
 
-int join_enroll(struct join *join, struct error *e) {
+int join_payload_request(struct join *join, struct enroll_payload *ret, struct error *e) {
         CLEANUP(config_freep) struct config *early = NULL;
-        CLEANUP(enroll_payload_done) struct enroll_payload payload = { 0 };
-        int r = join_payload_load(join, &payload, e);
+        int r = join_prepare(join, &early, e);
 
-        if (r == -ENOENT && (r = join_prepare(join, &early, e)) == 0)
-                r = get_payload(join, early, &payload, e);
-        join->ctx.config = NULL;
-        if (r < 0)
-                return r;
-        if ((r = check_payload(join, &payload, e)) < 0 || (r = note_cluster(&join->state, &payload, e)) < 0 ||
-            (r = join_replace_note(join, &payload.replaces, e)) < 0 ||
-            (r = join_generation_note(join, payload.generation, e)) < 0)
-                return r;
-        return make_config(join, &payload, e);
-}
-
-static int make_directory_of(const char *path, struct error *e) {
-        char dir[PATH_MAX];
-        int r;
-
-        snprintf(dir, sizeof dir, "%.*s", (int)(strrchr(path, '/') - path), path);
-        if ((r = file_mkdir_p(dir, 0755)) < 0)
-                return error_errno(e, r, NULL, "failed to create %s", dir);
+        if (r >= 0)
+                r = get_payload(join, early, ret, e);
+        join->ctx.config = NULL; /* it pointed to `early` */
         return r;
 }
 
-/* Writes one file of the payload. output_put_file() is not used, because it prints a diff and some files are
- * keys. */
-static int put_entry(struct join *join, enum enroll_entry i, const char *text, struct error *e) {
-        const struct enroll_entry_place *place = enroll_entry_place(i);
-        char path[PATH_MAX], *old = NULL;
-        gid_t gid = (gid_t)-1;
-        bool same;
-        size_t size;
+int join_record_enrollment(struct join *join, const struct enroll_payload *payload, struct error *e) {
         int r;
 
-        if (enroll_entry_path(i, join->root, join->config->cert_dir, &join->config->etcd_external, path) < 0)
-                return error_set(e, EXIT_FAILED, "the path for %s is not configured or is too long",
-                                 place->name);
-        if (place->etcd == ENROLL_EXTERNAL_ETCD && (r = make_directory_of(path, e)) < 0)
+        if ((r = check_payload(join, payload, e)) < 0 || (r = note_cluster(&join->state, payload, e)) < 0 ||
+            (r = join_replace_note(join, &payload->replaces, e)) < 0 ||
+            (r = join_generation_note(join, payload->generation, e)) < 0)
                 return r;
-        if (place->agent && (r = phase_agent_gid(&join->ctx, &gid, e)) < 0)
-                return r;
-        r = file_read(path, ENROLL_TEXT_MAX, &old, &size);
-        same = r == 0 && size == strlen(text) && CRYPTO_memcmp(old, text, size) == 0;
-        secret_free(old);
-        if (r == -ENOENT)
-                r = file_write(path, place->mode, gid, text, strlen(text), FILE_EXCL);
-        else if (r == 0 && same) {
-                phase_report(&join->ctx, "certs", false, path + strlen(join->root));
-                return 0;
-        } else if (r == 0)
-                r = -EEXIST;
-        if (r < 0)
-                return error_file(e, r, path, "%s",
-                                  r == -EEXIST ? "the file exists and differs from the cluster's copy. Run "
-                                                 "`triarch reset` to start over"
-                                               : strerror(-r));
-        phase_report(&join->ctx, "certs", true, path + strlen(join->root));
-        return 0;
-}
-
-int join_shared_pki(struct join *join, struct error *e) {
-        struct enroll_payload payload = { 0 };
-        char dirs[3][PATH_MAX];
-        size_t n_dirs;
-        int r = join_payload_load(join, &payload, e);
-
-        n_dirs = join->worker ? 1 : ARRAY_SIZE(dirs);
-        if (r == 0 && (root_path(dirs[0], join->root, join->config->cert_dir) < 0 ||
-                       root_path_below(dirs[1], join->root, join->config->cert_dir, "etcd") < 0 ||
-                       root_path(dirs[2], join->root, TRIARCH_PKI_DIR) < 0))
-                r = error_set(
-                        e, EXIT_FAILED,
-                        "the path of a certificate is longer than 4095 bytes. Use a shorter certificatesDir");
-        for (size_t i = 0; i < n_dirs && r == 0; i++)
-                if ((r = file_mkdir_p(dirs[i], 0755)) < 0)
-                        error_set(e, EXIT_FAILED, "failed to create %s: %s", dirs[i], strerror(-r));
-        for (enum enroll_entry i = 0; i < ENROLL_ENTRIES && r == 0; i++)
-                if (payload.entries[i])
-                        r = put_entry(join, i, payload.entries[i], e);
-        enroll_payload_done(&payload);
-        return r;
+        return join_store_config(join, payload, e);
 }

@@ -1,16 +1,23 @@
-/* The step that adds this machine to etcd as a learner, or adds it again after a removal. */
+#include "agent/setup/join/etcd_add.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/join/etcd.h"
+#include "agent/setup/join/existing.h"
 #include "agent/setup/join/learner_cause.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/setup/reset/steps.h"
 #include "agent/state/render/static_pod.h"
+#include <assert.h>
 #include <inttypes.h>
 
 enum { PATIENCE_MIN_US = 10000000, RESTART_S = 90, SLOT_PAUSE_MS = 800 };
+
+/* Only a member that has started has published its name. */
+static bool has_started(const struct etcd_member *m) {
+        return *m->name != '\0';
+}
 
 int join_initial_cluster(const struct etcd_members *m, const char *name, const char *peer_url, char *out,
                          size_t size) {
@@ -19,18 +26,15 @@ int join_initial_cluster(const struct etcd_members *m, const char *name, const c
         *out = '\0';
         for (size_t i = 0; i < m->n; i++) {
                 const struct etcd_member *v = &m->v[i];
-                bool own = !strcmp(v->peer_url, peer_url);
                 char id[17];
+                const char *other = has_started(v) ? v->name : id;
+                const bool own = !strcmp(v->peer_url, peer_url);
                 int n;
 
                 /* A member that has not started has no name yet. etcd compares only URLs, so any name
                  * works. */
                 snprintf(id, sizeof id, "%" PRIx64, v->id);
-                n = snprintf(out + at, size - at, "%s%s=%s", i ? "," : "",
-                             own        ? name
-                             : *v->name ? v->name
-                                        : id,
-                             v->peer_url);
+                n = snprintf(out + at, size - at, "%s%s=%s", i ? "," : "", own ? name : other, v->peer_url);
                 if (n < 0 || (size_t)n >= size - at)
                         return -E2BIG;
                 at += (size_t)n;
@@ -49,9 +53,12 @@ static int note_cluster(struct join *join, const struct etcd_members *m, const c
                 return 0;
         if ((r = join_initial_cluster(m, join->state.node_name, url, list, sizeof list)) < 0)
                 return error_set(e, EXIT_FAILED, "etcd has too many members to list in --initial-cluster");
-        if (*join->state.initial_cluster && strcmp(join->state.initial_cluster, list) != 0 &&
-            phase_path(&join->ctx, KUBE_ETCD_MANIFEST, path) && (r = file_remove(path)) < 0) {
-                return error_errno(e, r, NULL, "failed to replace %s", path);
+        const bool outdated = *join->state.initial_cluster && strcmp(join->state.initial_cluster, list) != 0;
+
+        /* Before the journal, because a repeated run could no longer tell that the manifest is outdated. */
+        if (outdated && phase_path(&join->ctx, KUBE_ETCD_MANIFEST, path)) {
+                if ((r = file_remove(path)) < 0)
+                        return error_errno(e, r, NULL, "failed to replace %s", path);
         }
         memcpy(join->state.initial_cluster, list, sizeof list);
         return join_state_save(join->root, &join->state, e);
@@ -94,7 +101,9 @@ static int clear_back_off(const struct join *join, struct error *e) {
 
         if (is_offline_root(join->root) || !join_state_has(&join->state, "kubelet"))
                 return 0;
-        return (r = unit_bus_open(&b, e)) < 0 ? r : unit_restart(b, UNIT_KUBELET, RESTART_S, e);
+        if ((r = unit_bus_open(&b, e)) < 0)
+                return r;
+        return unit_restart(b, UNIT_KUBELET, RESTART_S, e);
 }
 
 /* Stops the removed learner and deletes its data, because etcd does not start with the data of a removed
@@ -104,22 +113,29 @@ static int drop_learner(struct join *join, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int k;
 
+        assert(!join_state_has(&join->state, "etcd-promote"));
         progress_print("[etcd] this machine's learner was removed from the cluster; adding it again");
         if ((k = reset_load(join->root, NULL, &r, e)) < 0 ||
-            (k = join_found_load(join->root, &r.found, e)) < 0 || (k = reset_manifests(&r, true, e)) < 0 ||
-            (!is_offline_root(join->root) && (k = unit_bus_open(&b, e)) < 0))
+            (k = join_found_load(join->root, &r.found, e)) < 0 || (k = reset_manifests(&r, true, e)) < 0)
                 return k;
-        if (b)
+        if (!is_offline_root(join->root)) {
+                if ((k = unit_bus_open(&b, e)) < 0)
+                        return k;
                 reset_wait_for_pods(&r, b, true);
-        return (k = reset_etcd_data(&r, e)) < 0 ? k : clear_back_off(join, e);
+        }
+        if ((k = reset_etcd_data(&r, e)) < 0)
+                return k;
+        return clear_back_off(join, e);
 }
 
 static int rewind_to_add(struct join *join, struct error *e) {
         bool later = false;
 
-        for (const struct join_step *step = join_steps(join->state.role); step->word; step++)
-                if ((later |= !strcmp(step->word, "etcd-add")))
+        for (const struct join_step *step = join_steps(join->state.role); step->word; step++) {
+                later |= !strcmp(step->word, "etcd-add");
+                if (later)
                         join_state_drop(&join->state, step->word);
+        }
         return join_state_save(join->root, &join->state, e);
 }
 
@@ -134,8 +150,11 @@ static bool list_settled(struct join_etcd *etcd) {
                 return true;
         if (learner_note_get(&etcd->client, etcd->own, &note, &etcd->why) < 0)
                 return false;
-        return !*note.removed_by ||
-               (etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why) == 0 && join_etcd_list(etcd));
+        if (!*note.removed_by)
+                return true;
+        if (etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why) < 0)
+                return false;
+        return join_etcd_list(etcd);
 }
 
 /* Returns true if the stored member list is outdated. An etcd without data starts only with the current
@@ -152,8 +171,50 @@ static bool list_is_stale(const struct join_etcd *etcd) {
         return n != etcd->members.n;
 }
 
-int join_etcd_resume(struct join *join, struct error *e) {
+static int resume_removed(struct join *join, struct error *e) {
+        int r;
+
+        if (join_state_has(&join->state, "etcd-promote"))
+                return error_set(e, EXIT_FAILED,
+                                 "this machine was a voting etcd member and has been removed from the "
+                                 "cluster. Run `triarch join --undo`, then join with a new token");
+        /* Before the journal, because a run that finds it rewound would keep the old data. */
+        if ((r = drop_learner(join, e)) < 0)
+                return r;
+        return rewind_to_add(join, e);
+}
+
+static bool learner_can_start(const struct join_etcd *etcd) {
+        if (has_started(etcd->own))
+                return has_data(etcd->join);
+        return !list_is_stale(etcd);
+}
+
+static int resume_learner(const struct join_etcd *etcd, struct error *e) {
+        struct join *join = etcd->join;
         char last_log[LOG_TAIL_SIZE];
+        int r;
+
+        assert(etcd->own->learner);
+        /* An API server crash-loops while its etcd is a learner. */
+        if (root_has(join->root, tmpl_path("kube-apiserver", NULL))) {
+                if ((r = clear_back_off(join, e)) < 0)
+                        return r;
+        }
+        if (learner_has_peers())
+                return 0;
+        /* An etcd that has a log, but no peers, has probably exited. */
+        log_tail_of_pod(join->root, "etcd", 0, last_log);
+        if (*last_log) {
+                if ((r = clear_back_off(join, e)) < 0)
+                        return r;
+        }
+        if (learner_can_start(etcd))
+                return 0;
+        return rewind_to_add(join, e);
+}
+
+int join_etcd_resume(struct join *join, struct error *e) {
         struct join_etcd etcd;
         int r;
 
@@ -165,22 +226,11 @@ int join_etcd_resume(struct join *join, struct error *e) {
         /* Continue anyway: the quorum may need this machine's vote, which the next steps may restore. */
         if (!list_settled(&etcd))
                 return 0;
-        if (!etcd.own && join_state_has(&join->state, "etcd-promote"))
-                return error_set(e, EXIT_FAILED,
-                                 "this machine was a voting etcd member and has been removed from the "
-                                 "cluster. Run `triarch join --undo`, then join with a new token");
         if (!etcd.own)
-                return (r = drop_learner(join, e)) < 0 ? r : rewind_to_add(join, e);
-        /* An API server crash-loops while its etcd is a learner. */
-        if (etcd.own->learner && root_has(join->root, tmpl_path("kube-apiserver", NULL)) &&
-            (r = clear_back_off(join, e)) < 0)
-                return r;
-        if (!etcd.own->learner || learner_is_called())
-                return 0;
-        log_tail_of_pod(join->root, "etcd", 0, last_log);
-        if (*last_log && (r = clear_back_off(join, e)) < 0)
-                return r;
-        return (*etcd.own->name ? !has_data(join) : list_is_stale(&etcd)) ? rewind_to_add(join, e) : 0;
+                return resume_removed(join, e);
+        if (etcd.own->learner)
+                return resume_learner(&etcd, e);
+        return 0;
 }
 
 static void wait_for_slot(struct join_etcd *etcd, struct learner_watch *watch) {
@@ -192,8 +242,9 @@ static void wait_for_slot(struct join_etcd *etcd, struct learner_watch *watch) {
                 }
 }
 
-/* Returns 1 if this machine is a member, 0 with etcd->why if not yet, or a negative value with *e on a
- * permanent failure. */
+enum { ADD_PENDING, ADD_DONE };
+
+/* Returns ADD_DONE, ADD_PENDING with etcd->why, or a negative value with *e on a permanent failure. */
 static int try_add(struct join_etcd *etcd, struct learner_watch *watch, struct error *e) {
         struct join *join = etcd->join;
         struct etcd_members with;
@@ -202,31 +253,33 @@ static int try_add(struct join_etcd *etcd, struct learner_watch *watch, struct e
 
         if (!list_settled(etcd)) {
                 watch->id = 0; /* do not count this time against the other learner */
-                return 0;
+                return ADD_PENDING;
         }
+        /* First, because an undo must look for the member even if etcd's response is lost. */
         if ((r = join_mark(join->root, JOIN_MEMBER, e)) < 0)
                 return r;
-        if (etcd->own && *etcd->own->name && !has_data(join)) {
+        if (etcd->own && has_started(etcd->own) && !has_data(join)) {
                 progress_print("[etcd] member %s at %s has lost its data; removing it and adding it again",
                                etcd->own->name, etcd->peer_url);
-                if ((r = etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why)) < 0 && r != -ENOENT)
-                        return 0;
+                r = etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why);
+                if (r < 0 && r != -ENOENT)
+                        return ADD_PENDING;
                 etcd->own = NULL;
         }
         if (etcd->own)
-                return 1;
+                return ADD_DONE;
         if ((r = check_version(join, &etcd->client, e)) < 0)
                 return r;
         if ((r = etcd_member_add_learner(&etcd->client, etcd->peer_url, &id, &with, &etcd->why)) == 0) {
                 progress_print("[etcd] added %s as a learner with ID %" PRIx64, etcd->peer_url, id);
                 etcd->members = with;
-                return 1;
+                return ADD_DONE;
         }
         /* Compete for the slot only on this error. While a voter is down, etcd adds no member, so freeing
          * the slot would not help. */
         if (r == -EAGAIN && strstr(etcd->why.message, "too many learner"))
                 wait_for_slot(etcd, watch);
-        return 0; /* after -EEXIST, the next list contains the member */
+        return ADD_PENDING; /* after -EEXIST, the next list contains the member */
 }
 
 int join_etcd_add(struct join *join, struct error *e) {
@@ -237,15 +290,23 @@ int join_etcd_add(struct join *join, struct error *e) {
         struct join_etcd etcd;
         int r;
 
-        if (join_etcd_is_external(join))
-                return is_offline_root(join->root) ? 0 : preflight_run_external_etcd(&join->ctx, e);
+        if (join_etcd_is_external(join)) {
+                if (is_offline_root(join->root))
+                        return 0;
+                return preflight_run_external_etcd(&join->ctx, e);
+        }
         if ((r = join_etcd_begin(&etcd, join, "to be added to etcd as a learner",
                                  watch.patience_us + t->control_plane_us, e)) < 0)
                 return r;
         (void)learner_peer_files(join->root, join->config->cert_dir,
                                  &watch.peer); /* shorter than etcd.files */
-        while ((r = try_add(&etcd, &watch, e)) == 0 && (r = join_etcd_pause(&etcd, e)) == 0)
+        while ((r = try_add(&etcd, &watch, e)) == ADD_PENDING) {
+                if ((r = join_etcd_pause(&etcd, e)) < 0)
+                        return r;
                 if (watch.id)
                         wait_pause(SLOT_PAUSE_MS); /* each refusal adds an entry to etcd's log */
-        return r < 0 ? r : note_cluster(join, &etcd.members, etcd.peer_url, etcd.own && *etcd.own->name, e);
+        }
+        if (r < 0)
+                return r;
+        return note_cluster(join, &etcd.members, etcd.peer_url, etcd.own && has_started(etcd.own), e);
 }

@@ -1,4 +1,4 @@
-/* The steps that take this machine's etcd from a learner to a voter that serves clients. */
+#include "agent/setup/join/etcd_vote.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/progress.h"
@@ -55,6 +55,16 @@ static int pause_unless_crashing(struct join_etcd *etcd, struct crash_watch *cra
         return r;
 }
 
+static int fail_removed(const struct join *join, const char *cause, struct error *e) {
+        return error_file(
+                e, -ECANCELED, NULL,
+                "this machine's learner was removed from etcd, either by another joining machine or by an "
+                "operator%s%s. %s",
+                *cause ? ". It had not caught up: " : "", cause,
+                join->remedy
+                        ?: "Run `triarch join` to add it again, or `triarch join --undo` to undo the join");
+}
+
 /* Polls until `try` returns 0 for this machine's member, which is etcd->own. */
 static int until(struct join_etcd *etcd, int (*try)(struct join_etcd *etcd), struct error *e) {
         struct probe_state s = { .at_us = monotonic_us(), .behind = LEARNER_SILENT };
@@ -64,16 +74,14 @@ static int until(struct join_etcd *etcd, int (*try)(struct join_etcd *etcd), str
         do {
                 if (!join_etcd_list(etcd))
                         continue;
-                if ((r = etcd->own ? try(etcd) : -ECANCELED) == 0)
+                if (!etcd->own)
+                        return fail_removed(etcd->join, s.cause, e);
+                if ((r = try(etcd)) == 0)
                         return 0;
-                if (r == -ECANCELED || probe(etcd, &s) == -ECANCELED)
-                        return error_file(e, -ECANCELED, NULL,
-                                          "this machine's learner was removed from etcd, either by another "
-                                          "joining machine or by an operator%s%s. %s",
-                                          *s.cause ? ". It had not caught up: " : "", s.cause,
-                                          etcd->join->remedy
-                                                  ?: "Run `triarch join` to add it again, or `triarch join "
-                                                     "--undo` to undo the join");
+                if (r != -ECANCELED)
+                        r = probe(etcd, &s);
+                if (r == -ECANCELED)
+                        return fail_removed(etcd->join, s.cause, e);
                 if (*s.cause && !s.caught_up)
                         error_set(&etcd->why, EXIT_FAILED, "%s", s.cause);
         } while ((r = pause_unless_crashing(etcd, &crashes, e)) == 0);
@@ -81,9 +89,9 @@ static int until(struct join_etcd *etcd, int (*try)(struct join_etcd *etcd), str
 }
 
 static int has_started(struct join_etcd *etcd) {
-        return *etcd->own->name
-                       ? 0
-                       : error_set(&etcd->why, EXIT_FAILED, "the other members have not seen it start yet");
+        if (*etcd->own->name)
+                return 0;
+        return error_set(&etcd->why, EXIT_FAILED, "the other members have not seen it start yet");
 }
 
 int join_etcd_started(struct join *join, struct error *e) {
@@ -91,13 +99,17 @@ int join_etcd_started(struct join *join, struct error *e) {
         int r = join_etcd_begin(&etcd, join, "for this machine's etcd to start",
                                 join->config->timeouts.control_plane_us, e);
 
-        return r < 0 || join_etcd_is_external(join) ? r : until(&etcd, has_started, e);
+        if (r < 0)
+                return r;
+        if (join_etcd_is_external(join))
+                return 0;
+        return until(&etcd, has_started, e);
 }
 
 static int responds(struct join_etcd *etcd) {
-        return learner_behind(&etcd->client, etcd->own) != LEARNER_SILENT
-                       ? 0
-                       : error_set(&etcd->why, EXIT_FAILED, "the learner does not respond to clients yet");
+        if (learner_behind(&etcd->client, etcd->own) != LEARNER_SILENT)
+                return 0;
+        return error_set(&etcd->why, EXIT_FAILED, "the learner does not respond to clients yet");
 }
 
 int join_etcd_responds(struct join *join, struct error *e) {
@@ -105,7 +117,9 @@ int join_etcd_responds(struct join *join, struct error *e) {
         int r = join_etcd_begin(&etcd, join, "for the cluster's data",
                                 join->config->timeouts.control_plane_us, e);
 
-        return r < 0 ? r : until(&etcd, responds, e);
+        if (r < 0)
+                return r;
+        return until(&etcd, responds, e);
 }
 
 /* Registers this master in an external etcd, instead of adding a member. */
@@ -113,7 +127,9 @@ static int register_external(struct join *join, struct error *e) {
         struct join_etcd etcd;
         int r = join_etcd_begin(&etcd, join, "for the external etcd", join->config->timeouts.etcd_call_us, e);
 
-        if (r < 0 || (r = join_mark(join->root, JOIN_MEMBER, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = join_mark(join->root, JOIN_MEMBER, e)) < 0)
                 return r;
         do {
                 if ((r = etcd_own_client(join->config, join->root, JOIN_ETCD_CALL_MS, &etcd.files,
@@ -142,7 +158,7 @@ static int promote(struct join_etcd *etcd) {
         if (etcd->own->learner) {
                 if ((r = responds(etcd)) < 0)
                         return r;
-                if (!learner_is_called())
+                if (!learner_has_peers())
                         return error_set(&etcd->why, EXIT_FAILED,
                                          "the other members have not connected to the learner yet");
                 if ((r = learner_promote(&etcd->client, etcd->own, &etcd->why)) < 0)
@@ -162,7 +178,9 @@ int join_etcd_promote(struct join *join, struct error *e) {
                 return register_external(join, e);
         r = join_etcd_begin(&etcd, join, "for etcd to promote this machine to a voting member",
                             join->config->timeouts.etcd_call_us, e);
-        return r < 0 ? r : until(&etcd, promote, e);
+        if (r < 0)
+                return r;
+        return until(&etcd, promote, e);
 }
 
 /* A voting member may not serve yet. etcd first publishes its name through raft, and misses the

@@ -1,8 +1,7 @@
-/* The record of what existed on a machine before its join, in the locations that reset clears. */
+#include "agent/setup/join/existing.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/setup/join/run.h"
 #include "agent/setup/reset/steps.h"
 #include "pki/kubelet.h"
 #include <glob.h>
@@ -61,7 +60,9 @@ int join_found_save(const struct join *join, struct error *e) {
         list(out, join->root, c->cert_dir, "/etcd");
         if (!is_offline_root(join->root) && kubelet_is_enabled())
                 fputs(UNIT_KUBELET "\n", out);
-        return fclose(out) != 0 ? error_memory(e) : join_file_put(join->root, JOIN_FOUND, text, size, e);
+        if (fclose(out) != 0)
+                return error_memory(e);
+        return join_file_put(join->root, JOIN_FOUND, text, size, e);
 }
 
 int join_found_load(const char *root, char **ret, struct error *e) {

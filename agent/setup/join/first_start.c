@@ -70,13 +70,21 @@ static int find_goal(struct first *f, struct join *join, struct error *why) {
 /* Starts the pod, or reuses a running pod from an interrupted join. */
 static int start(struct first *f, const struct join *join, struct error *why) {
         const char *socket = join->config->cri_socket;
-        int r = run_is_running(f->cri, why);
+        const int running = run_is_running(f->cri, why);
+        int r;
 
-        if (r < 0 || (r == 0 && (r = run_remove(f->cri, why)) < 0))
-                return r;
+        if (running < 0)
+                return running;
+        if (!running) {
+                if ((r = run_remove(f->cri, why)) < 0)
+                        return r;
+        }
+        /* Before the start, so that any later run or undo removes the pod. */
         if (join_file_put(join->root, JOIN_FIRST, socket, strlen(socket), why) < 0)
                 return -EIO;
-        return r > 0 ? 0 : run_start(f->cri, &f->pod, runtime_systemd_cgroup(join->config), why);
+        if (running)
+                return 0;
+        return run_start(f->cri, &f->pod, runtime_systemd_cgroup(join->config), why);
 }
 
 static bool has_data(const struct first *f) {
@@ -140,11 +148,17 @@ static bool get_data(struct join *join) {
 }
 
 int join_first_start(struct join *join, struct error *e) {
-        bool fetched = !is_offline_root(join->root) && !join_etcd_is_external(join) &&
-                       !kubelet_can_run(join) && get_data(join);
-        int r = join_first_end(join->root, e);
+        bool fetched = false;
+        int r;
 
+        if (!is_offline_root(join->root) && !join_etcd_is_external(join) && !kubelet_can_run(join))
+                fetched = get_data(join);
+        /* In any case, because an interrupted run may have left its pod. */
+        if ((r = join_first_end(join->root, e)) < 0)
+                return r;
+        if (!fetched)
+                return 0;
         /* This etcd will be a voter before an API server queries it, so the kubelet may start all pods
          * together. */
-        return r < 0 || !fetched ? r : phase_control_plane(&join->ctx, "all", e);
+        return phase_control_plane(&join->ctx, "all", e);
 }

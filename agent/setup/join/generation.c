@@ -1,5 +1,4 @@
-/* Access to the current generation for a joining master. The generation is read from etcd, because the
- * bundle has a fixed list of entries that masters of older releases share. */
+#include "agent/setup/join/generation.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/common/progress.h"
@@ -16,6 +15,13 @@
 
 typedef int read_fn(const struct etcd_client *client, void *ret, struct error *e);
 
+static bool pick_member(struct join_etcd *etcd) {
+        if (!join_etcd_is_external(etcd->join))
+                return join_etcd_list(etcd);
+        etcd_own_pick(etcd->join->config, &etcd->client);
+        return true;
+}
+
 /* Retries until a member of the cluster's etcd responds. */
 static int read_etcd(struct join *join, const char *what, read_fn *read_once, void *ret, struct error *e) {
         struct join_etcd etcd;
@@ -25,10 +31,7 @@ static int read_etcd(struct join *join, const char *what, read_fn *read_once, vo
                 r = etcd_own_client(join->config, join->root, JOIN_ETCD_CALL_MS, &etcd.files, &etcd.client,
                                     e);
         while (r == 0) {
-                if (join_etcd_is_external(join))
-                        etcd_own_pick(join->config, &etcd.client);
-                if ((join_etcd_is_external(join) || join_etcd_list(&etcd)) &&
-                    read_once(&etcd.client, ret, &etcd.why) >= 0)
+                if (pick_member(&etcd) && read_once(&etcd.client, ret, &etcd.why) >= 0)
                         break;
                 r = join_etcd_pause(&etcd, e);
         }
@@ -60,8 +63,10 @@ int join_check_election(struct join *join, struct error *e) {
 
         if (!v || v->transport != VIP_TRANSPORT_IP)
                 return 0;
-        if ((r = read_etcd(join, "for the VIP member list", read_has_lease, &has_lease, e)) < 0 || !has_lease)
+        if ((r = read_etcd(join, "for the VIP member list", read_has_lease, &has_lease, e)) < 0)
                 return r;
+        if (!has_lease)
+                return 0;
         return error_file(e, -ESTALE, NULL,
                           "this machine enrolled with plain VRRP, but the cluster has switched to the lease "
                           "(etcd has the key " VIP_ETCD_MEMBERS
@@ -103,7 +108,7 @@ bool join_is_outdated_by(const struct join *join, const json_t *generation) {
 }
 
 static const json_t *wanted_generation(const struct record *rec) {
-        return record_desired(rec) ? record_desired(rec) : rec->current_gen;
+        return record_desired(rec) ?: rec->current_gen;
 }
 
 static bool has_current_signers(const struct config *c, const struct record *rec) {
@@ -126,6 +131,12 @@ static bool has_current_keys(const struct config *c, const struct record *rec) {
                                      key_may_join(&own, &current, &wanted) && has_current_signers(c, rec));
 }
 
+static bool has_current_vip(const struct config *own, const struct config *current) {
+        if (!config_vip(own) || !config_vip(current))
+                return true;
+        return config_is_vip(config_vip(own), &config_vip(current)->addresses[0].ip);
+}
+
 static int stale(struct error *e) {
         error_set(e, EXIT_FAILED,
                   "the cluster's configuration has changed since this machine enrolled, or a rollout is in "
@@ -143,23 +154,32 @@ int join_check_generation(struct join *join, struct error *e) {
 
         if (is_offline_root(join->root))
                 return 0;
-        if ((r = load_record(join, &rec, e)) < 0 || !rec.current_gen ||
-            (r = generation_config(rec.current_gen, c, &current_gen, e)) < 0)
+        if ((r = load_record(join, &rec, e)) < 0)
                 return r;
-        if (!record_desired(&rec) && !join_is_outdated_by(join, rec.current_gen) &&
-            has_current_keys(c, &rec) &&
-            live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) >= 0 &&
-            (!config_vip(c) || !config_vip(current_gen) ||
-             config_is_vip(config_vip(c), &config_vip(current_gen)->addresses[0].ip)))
+        if (!rec.current_gen)
                 return 0;
-        return stale(e);
+        if ((r = generation_config(rec.current_gen, c, &current_gen, e)) < 0)
+                return r;
+        if (record_desired(&rec) || join_is_outdated_by(join, rec.current_gen))
+                return stale(e);
+        if (!has_current_keys(c, &rec) || !has_current_vip(c, current_gen))
+                return stale(e);
+        if (live_config_compare(c->kubernetes_version, current_gen->kubernetes_version) < 0)
+                return stale(e);
+        return 0;
 }
 
 int join_check_keys(struct join *join, struct error *e) {
         CLEANUP(record_done) struct record rec = { 0 };
-        int r = is_offline_root(join->root) ? 0 : load_record(join, &rec, e);
+        int r;
 
-        return r < 0 || has_current_keys(join->config, &rec) ? r : stale(e);
+        if (is_offline_root(join->root))
+                return 0;
+        if ((r = load_record(join, &rec, e)) < 0)
+                return r;
+        if (has_current_keys(join->config, &rec))
+                return 0;
+        return stale(e);
 }
 
 int join_patches(struct join *join, struct error *e) {
@@ -171,9 +191,10 @@ int join_patches(struct join *join, struct error *e) {
 
         if (is_offline_root(join->root) || join->config->patches_dir) /* --patches, or an earlier run */
                 return 0;
-        if ((r = load_record(join, &rec, e)) < 0 ||
-            !generation_patches_dir(generation_patches(rec.current_gen), dir))
+        if ((r = load_record(join, &rec, e)) < 0)
                 return r;
+        if (!generation_patches_dir(generation_patches(rec.current_gen), dir))
+                return 0;
         if ((r = generation_patches_write(generation_patches(rec.current_gen), dir, e)) < 0)
                 return r;
         printf("[join] stored the patches of generation %lld in %s\n",

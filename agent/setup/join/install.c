@@ -1,13 +1,14 @@
-/* The parts of a join that get the cluster's bundle from a master and install it. A master accepts
- * connections to its bundle service only if it has a bundle. Without one, they do nothing. */
-#include "agent/machine/bundle/install.h"
+#include "agent/setup/join/install.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/bundle/fetch.h"
-#include "agent/setup/join/run.h"
+#include "agent/machine/bundle/install.h"
+#include "agent/setup/join/shared_pki.h"
+#include "agent/setup/join/worker.h"
 #include "pki/node.h"
+#include <assert.h>
 #include <errno.h>
 
 enum { HOST_SIZE = 256 };
@@ -30,13 +31,14 @@ void join_install_expect(struct join *join) {
 
 /* A master has no kubelet certificate yet. It signs one with the CA key that it has received, and keeps the
  * pair only in memory. */
-static int sign_own(struct join *join, struct credentials *c, struct error *e) {
+static int sign_own(struct join *join, const struct enroll_payload *payload, struct credentials *c,
+                    struct error *e) {
         CLEANUP(freep) char *csr = NULL;
         struct pki_error pe = { 0 };
         struct pki_params p;
         int r;
 
-        if ((r = join_shared_pki(join, e)) < 0 || (r = render_pki_params(&join->ctx, &p, e)) < 0)
+        if ((r = join_shared_pki(join, payload, e)) < 0 || (r = render_pki_params(&join->ctx, &p, e)) < 0)
                 return r;
         if (pki_node_key(&c->key) < 0 || pki_node_request(c->key, &csr) < 0)
                 return error_memory(e);
@@ -44,18 +46,16 @@ static int sign_own(struct join *join, struct credentials *c, struct error *e) {
         return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
 }
 
-static int get_credentials(struct join *join, struct credentials *c, struct error *e) {
-        CLEANUP(enroll_payload_done) struct enroll_payload enrolled = { 0 };
-        int r = join_payload_load(join, &enrolled, e);
-
-        if (r < 0)
-                return r;
-        if (enroll_payload_pin(&enrolled, c->pins.v[c->pins.n++]) < 0)
+static int get_credentials(struct join *join, const struct enroll_payload *payload, struct credentials *c,
+                           struct error *e) {
+        if (enroll_payload_pin(payload, c->pins.v[c->pins.n++]) < 0)
                 return error_set(e, EXIT_FAILED,
                                  "the join journal is corrupt. Run `triarch reset` to start over");
         if (!join->worker)
-                return sign_own(join, c, e);
-        c->certificate = TAKE_PTR(enrolled.certificate);
+                return sign_own(join, payload, c, e);
+        assert(payload->certificate); /* the decoder requires it for a worker */
+        if (!(c->certificate = strdup(payload->certificate)))
+                return error_memory(e);
         return join_worker_key(join, &c->key, NULL, e);
 }
 
@@ -74,9 +74,12 @@ static bool candidate(const struct join *join, size_t i, char out[HOST_SIZE]) {
         return i <= join->state.n_endpoints + 1;
 }
 
-/* Returns 1 if the bundle was fetched, or 0 if no master serves one. A machine that lacks nothing asks only
+enum { NOT_SERVED, FETCHED };
+
+/* Returns FETCHED, NOT_SERVED, or the last master's error. A machine that lacks nothing asks only
  * the master on the command line. */
-static int fetch(struct join *join, bool needed, struct bundle *ret, struct error *e) {
+static int fetch(struct join *join, const struct enroll_payload *payload, bool needed, struct bundle *ret,
+                 struct error *e) {
         CLEANUP(credentials_done) struct credentials c = { 0 };
         struct bundle_peer peer = { .port = PORT_BUNDLE,
                                     .pins = &c.pins,
@@ -84,25 +87,31 @@ static int fetch(struct join *join, bool needed, struct bundle *ret, struct erro
                                     .optional = !needed };
         char host[HOST_SIZE];
         struct store store;
-        int r = store_of_machine(join->root, &store, e), last = 0;
+        int r, last = NOT_SERVED;
 
-        for (size_t i = 0; r == 0 && (needed || i == 0) && candidate(join, i, host); i++) {
+        if ((r = store_of_machine(join->root, &store, e)) < 0)
+                return r;
+        for (size_t i = 0; (needed || i == 0) && candidate(join, i, host); i++) {
                 if (!*host || (i > 0 && join->host && !strcmp(host, join->host)) ||
                     !bundle_is_served(host, PORT_BUNDLE))
                         continue;
-                if (!c.key && (r = get_credentials(join, &c, e)) < 0)
-                        return r;
-                peer.host = host, peer.certificate = c.certificate, peer.key = c.key;
+                if (!c.key) {
+                        if ((r = get_credentials(join, payload, &c, e)) < 0)
+                                return r;
+                }
+                peer.host = host;
+                peer.certificate = c.certificate;
+                peer.key = c.key;
                 bundle_done(ret);
                 if ((last = bundle_fetch(&peer, join->config->kubernetes_version, &store, ret, e)) == 0)
-                        return 1;
-                if (last == -ENOSPC || last == -ENOEXEC)
+                        return FETCHED;
+                if (last == -ENOSPC || last == -ENOEXEC) /* another master cannot help */
                         break;
         }
-        return r < 0 ? r : last;
+        return last;
 }
 
-int join_install(struct join *join, struct error *e) {
+int join_install(struct join *join, const struct enroll_payload *payload, struct error *e) {
         CLEANUP(bundle_done) struct bundle b = { 0 };
         bool needed;
         int r;
@@ -111,14 +120,16 @@ int join_install(struct join *join, struct error *e) {
                 return 0;
         needed = bundle_install_needs(&join->ctx) & (PHASE_GETS_KUBELET | PHASE_GETS_RUNTIME);
         join->ctx.gets = 0;
-        r = fetch(join, needed, &b, e);
+        r = fetch(join, payload, needed, &b, e);
         if (r < 0 && !needed) {
                 if (r != -ENOENT)
                         progress_print("[install] warning: %s. Continuing with this machine's own programs",
                                        e->message);
                 return 0;
         }
-        if (r <= 0 || (r = bundle_install_check(&join->ctx, &b, e)) < 0)
+        if (r != FETCHED)
+                return r;
+        if ((r = bundle_install_check(&join->ctx, &b, e)) < 0)
                 return r;
         return bundle_install(&join->ctx, &b, e);
 }

@@ -58,9 +58,9 @@ static int note_put(const struct etcd_client *c, const struct etcd_member *m, st
         if (!o || !(text = json_dumps(o, JSON_COMPACT)))
                 return error_memory(e);
         r = etcd_put_if(c, key_of(m->peer_url, key), n->revision, text, strlen(text), e);
-        return r == 0  ? error_file(e, -EAGAIN, NULL, "another machine changed %s concurrently", key)
-               : r < 0 ? r
-                       : 0;
+        if (r == 0)
+                return error_file(e, -EAGAIN, NULL, "another machine changed %s concurrently", key);
+        return r < 0 ? r : 0;
 }
 
 int learner_note_delete(const struct etcd_client *c, const char *peer_url, struct error *e) {
@@ -73,10 +73,12 @@ static int own_note(const struct etcd_client *c, const struct etcd_member *own, 
                     struct error *e) {
         int r = learner_note_get(c, own, ret, e);
 
-        return r < 0 || !*ret->removed_by
-                       ? r
-                       : error_file(e, -ECANCELED, NULL, "%s is removing this learner in order to join",
-                                    ret->removed_by);
+        if (r < 0)
+                return r;
+        if (*ret->removed_by)
+                return error_file(e, -ECANCELED, NULL, "%s is removing this learner in order to join",
+                                  ret->removed_by);
+        return 0;
 }
 
 int learner_describe(const struct etcd_client *c, const struct etcd_member *own, const char *cause,
@@ -119,7 +121,9 @@ int learner_promote(const struct etcd_client *c, const struct etcd_member *own, 
 int learner_peer_files(const char *root, const char *cert_dir, struct etcd_files *ret) {
         int r = etcd_files_init(ret, root, cert_dir);
 
-        if (r < 0 || (r = root_path_below(ret->crt, root, cert_dir, "etcd/peer.crt")) < 0)
+        if (r < 0)
+                return r;
+        if ((r = root_path_below(ret->crt, root, cert_dir, "etcd/peer.crt")) < 0)
                 return r;
         return root_path_below(ret->key, root, cert_dir, "etcd/peer.key");
 }
@@ -150,8 +154,11 @@ static double snapshots(const struct etcd_client *c, const struct etcd_members *
                 const char *at;
                 size_t size;
 
-                if (!members->v[i].learner && etcd_call_get(&voter, "/metrics", &text, &size, &unused) == 0 &&
-                    text && (at = strstr(text, series)))
+                if (members->v[i].learner)
+                        continue;
+                if (etcd_call_get(&voter, "/metrics", &text, &size, &unused) != 0 || !text)
+                        continue;
+                if ((at = strstr(text, series)))
                         sum += strtod(at + n, NULL);
         }
         return sum;
@@ -198,7 +205,9 @@ static int evict(const char *by, const struct etcd_client *c, const struct etcd_
         int r = is_learner(c, m->id, e); /* otherwise the note may be its successor's */
 
         snprintf(n->removed_by, sizeof n->removed_by, "%s", by);
-        if (r <= 0 || (r = note_put(c, m, n, e)) < 0)
+        if (r <= 0)
+                return r;
+        if ((r = note_put(c, m, n, e)) < 0)
                 return r;
         if (n->promoting) {
                 progress_print("[etcd] learner %s has requested promotion; waiting up to %d s for the result",
@@ -207,7 +216,10 @@ static int evict(const char *by, const struct etcd_client *c, const struct etcd_
                      is_learner(c, m->id, e) != 0 && wait_more(&w);)
                         ;
         }
-        if ((r = is_learner(c, m->id, e)) <= 0 || (r = etcd_member_remove(c, m->id, e)) < 0)
+        /* The note now forbids a promotion, so this answer stays true until the removal. */
+        if ((r = is_learner(c, m->id, e)) <= 0)
+                return r;
+        if ((r = etcd_member_remove(c, m->id, e)) < 0)
                 return r;
         return 1;
 }
@@ -240,7 +252,9 @@ bool learner_watch(struct learner_watch *w, const struct etcd_client *c, const s
                 w->moved_us = monotonic_us();
                 return true;
         }
-        if (!over || evict(w->name, c, m, &n, why) <= 0)
+        if (!over)
+                return false;
+        if (evict(w->name, c, m, &n, why) <= 0)
                 return false;
         progress_print(
                 "[etcd] removed learner %s, which made no progress for %d s; run `triarch join` there to "

@@ -30,7 +30,7 @@ static bool has_peer_connection(const char *table) {
         return found;
 }
 
-bool learner_is_called(void) {
+bool learner_has_peers(void) {
         return has_peer_connection("/proc/net/tcp") || has_peer_connection("/proc/net/tcp6");
 }
 
@@ -114,7 +114,7 @@ void learner_probe(const char *root, const struct config *c, const struct etcd_c
 
         *ret = (struct learner_facts){ .data_dir = c->etcd_data_dir,
                                        .free_bytes = UINT64_MAX,
-                                       .called = learner_is_called() };
+                                       .called = learner_has_peers() };
         if (learner_peer_files(root, c->cert_dir, &peer) == 0)
                 for (const struct etcd_member *m = members->v; m < members->v + members->n; m++)
                         if (m == own || !m->learner)

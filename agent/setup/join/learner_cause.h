@@ -26,7 +26,7 @@ void learner_probe(const char *root, const struct config *c, const struct etcd_c
                    const struct etcd_members *members, const struct etcd_member *own,
                    struct learner_facts *ret);
 /* Returns only the fact `called`, without blocking. */
-bool learner_is_called(void);
+bool learner_has_peers(void);
 /* Formats the cause and the remedy. Pure. */
 void learner_cause(const struct learner_facts *f, char out[LEARNER_CAUSE_SIZE]);
 

@@ -1,8 +1,8 @@
+#include "agent/setup/join/members.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
-#include "agent/setup/join/run.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/reconcile.h"
 #include <errno.h>
@@ -68,7 +68,9 @@ static int fetch(struct reconcile *members, struct error *e) {
 
         if (r == 0)
                 r = reconcile_note_id(members, e);
-        return r == -ENOENT || r == -EAGAIN ? 0 : r < 0 ? r : 1;
+        if (r == -ENOENT || r == -EAGAIN)
+                return 0;
+        return r < 0 ? r : 1;
 }
 
 int join_members_fetch(struct join *join, struct error *e) {

@@ -85,5 +85,7 @@ int join_options_update(const struct join *join, struct error *e) {
         keep_probe_timeout(join, stored, wanted);
         if (run_options_render(stored, wanted, &text, &size) < 0)
                 return error_memory(e);
-        return strcmp(old, text) == 0 ? 0 : store(join, text, size, e);
+        if (strcmp(old, text) == 0)
+                return 0;
+        return store(join, text, size, e);
 }

@@ -1,7 +1,5 @@
-/* The record of the master that this machine replaces. It stays in the journal after the bundle is
- * deleted. */
+#include "agent/setup/join/replace.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/setup/join/run.h"
 #include <errno.h>
 
 int join_replace_note(struct join *join, const struct master_ref *old, struct error *e) {
@@ -9,7 +7,9 @@ int join_replace_note(struct join *join, const struct master_ref *old, struct er
 
         if (!old->id)
                 return 0;
-        return text ? join_file_put(join->root, JOIN_REPLACES, text, strlen(text), e) : error_memory(e);
+        if (!text)
+                return error_memory(e);
+        return join_file_put(join->root, JOIN_REPLACES, text, strlen(text), e);
 }
 
 static int replace(struct join *join, bool joined, struct error *e) {
@@ -31,12 +31,8 @@ static int replace(struct join *join, bool joined, struct error *e) {
         return join->replace(join, &old, joined, e);
 }
 
-/* These form one step, so that a join that timed out while being added checks again whether the old master
- * is still running. */
-int join_replace_and_add(struct join *join, struct error *e) {
-        int r = replace(join, false, e);
-
-        return r < 0 ? r : join_etcd_add(join, e);
+int join_replace_begin(struct join *join, struct error *e) {
+        return replace(join, false, e);
 }
 
 int join_replace_end(struct join *join, struct error *e) {

@@ -3,10 +3,17 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/setup/join/config.h"
+#include "agent/setup/join/dry_run.h"
+#include "agent/setup/join/enroll.h"
+#include "agent/setup/join/etcd_add.h"
+#include "agent/setup/join/members.h"
 #include "agent/setup/join/options.h"
 #include "agent/setup/join/settle.h"
+#include "agent/setup/join/witness.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
+#include <assert.h>
 #include <errno.h>
 #include <openssl/crypto.h>
 
@@ -106,38 +113,86 @@ static int check_needed(const struct join *join, struct error *e) {
         return 0;
 }
 
-static int before_first_change(struct join *join, struct error *e) {
-        int r = render_validate(&join->ctx, e);
+static int resume(struct join *join, struct error *e) {
+        int r;
 
-        return r < 0 || join_has(join->root, JOIN_FOUND) ? r : join_found_save(join, e);
+        printf("[join] resuming an earlier join as %s at %s\n", join->state.node_name, join->state.address);
+        /* First, because it rewrites the stored configuration. */
+        if ((r = join_options_update(join, e)) < 0)
+                return r;
+        if ((r = join_load_config(join, e)) < 0)
+                return r;
+        r = join_etcd_resume(join, e);
+        progress_clear();
+        return r;
+}
+
+/* Fills *payload, unless an earlier step of this run has needed it too. */
+static int provide_payload(struct join *join, const struct join_step *step, struct enroll_payload *payload,
+                           struct error *e) {
+        int r;
+
+        if (payload->config)
+                return 0;
+        r = join_payload_load(join, payload, e);
+        if (r != -ENOENT)
+                return r;
+        if (step->enrolls)
+                return join_payload_request(join, payload, e);
+        return error_set(e, EXIT_FAILED,
+                         "%s is missing from the join journal. Run `triarch reset` to start over",
+                         JOIN_PAYLOAD);
+}
+
+static int run_step(struct join *join, const struct join_step *step, struct enroll_payload *payload,
+                    struct error *e) {
+        int r;
+
+        assert(step->enrolls || join->config);
+        if (step->before) {
+                if ((r = step->before(join, e)) < 0)
+                        return r;
+        }
+        join->ctx.initial_cluster = *join->state.initial_cluster ? join->state.initial_cluster : NULL;
+        if (step->run)
+                return step->run(join, e);
+        if ((r = provide_payload(join, step, payload, e)) < 0)
+                return r;
+        return step->use_payload(join, payload, e);
+}
+
+static int record_step(struct join *join, const struct join_step *step, struct error *e) {
+        int r;
+
+        join_state_add(&join->state, step->word);
+        join->state.finished = !join_next_step(&join->state);
+        if ((r = join_state_save(join->root, &join->state, e)) < 0)
+                return r;
+        if (join->config)
+                return 0;
+        /* The other steps get the configuration from the journal, as they do in a resumed join. */
+        assert(step->enrolls);
+        return join_load_config(join, e);
 }
 
 static int run_steps(struct join *join, struct error *e) {
+        CLEANUP(enroll_payload_done) struct enroll_payload payload = { 0 };
         const struct join_step *step;
         int r;
 
+        assert(!join->state.finished && !join->flags.dry_run);
         if (join->state.n_done > 0) {
-                printf("[join] resuming an earlier join as %s at %s\n", join->state.node_name,
-                       join->state.address);
-                if ((r = join_options_update(join, e)) >= 0 && (r = join_load_config(join, e)) >= 0)
-                        r = join_etcd_resume(join, e);
-                progress_clear();
-                if (r < 0)
+                if ((r = resume(join, e)) < 0)
                         return r;
         }
         while ((step = join_next_step(&join->state))) {
-                if (join->state.n_done == 1 && (r = before_first_change(join, e)) < 0)
-                        return r;
-                join->ctx.initial_cluster = *join->state.initial_cluster ? join->state.initial_cluster : NULL;
-                r = step->run(join, e);
+                r = run_step(join, step, &payload, e);
                 progress_clear();
                 if (r < 0)
                         return r;
-                join_state_add(&join->state, step->word);
-                join->state.finished = !join_next_step(&join->state);
-                if ((r = join_state_save(join->root, &join->state, e)) < 0)
-                        return r;
-                if (!join->config && (r = join_load_config(join, e)) < 0)
+                if (!join_has(join->root, JOIN_PAYLOAD))
+                        enroll_payload_done(&payload);
+                if ((r = record_step(join, step, e)) < 0)
                         return r;
         }
         return 0;
@@ -161,9 +216,12 @@ static int complete(struct join *join, struct error *e) {
                 return 0;
         if (root_path(file, join->root, TRIARCH_CONFIG_FILE) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
-        if ((r = config_load(file, NULL, &join->config, e)) < 0 ||
-            (r = is_offline_root(join->root) ? 0 : config_resolve(join->config, e)) < 0)
+        if ((r = config_load(file, NULL, &join->config, e)) < 0)
                 return r;
+        if (!is_offline_root(join->root)) {
+                if ((r = config_resolve(join->config, e)) < 0)
+                        return r;
+        }
         if ((r = live_config(join->config, join->root, !is_offline_root(join->root), &now, e)) < 0)
                 return r;
         if (now) {
@@ -171,7 +229,9 @@ static int complete(struct join *join, struct error *e) {
                 join->config = now;
         }
         join->ctx.config = join->config;
-        return (r = phase_certs(&join->ctx, "all", e)) < 0 ? r : phase_kubeconfig(&join->ctx, "all", e);
+        if ((r = phase_certs(&join->ctx, "all", e)) < 0)
+                return r;
+        return phase_kubeconfig(&join->ctx, "all", e);
 }
 
 static void print_closing_text(const struct join *join) {
@@ -216,9 +276,15 @@ int join_run(struct join *join, struct error *e) {
                                       : "nothing was changed");
                 return 0;
         }
-        if ((r = check_needed(join, e)) < 0 || (r = check_words(&join->state, e)) < 0 ||
-            (r = disk_sync_node(join->root, e)) < 0 || (r = run_steps(join, e)) < 0 ||
-            (r = disk_sync_node(join->root, e)) < 0)
+        if ((r = check_needed(join, e)) < 0 || (r = check_words(&join->state, e)) < 0)
+                return r;
+        /* Package scripts do not sync their files, and the steps rely on them. */
+        if ((r = disk_sync_node(join->root, e)) < 0)
+                return r;
+        if ((r = run_steps(join, e)) < 0)
+                return r;
+        /* Nor do the kubelet and the runtime, and a power loss must not undo a reported success. */
+        if ((r = disk_sync_node(join->root, e)) < 0)
                 return r;
         if (!join->worker && !is_offline_root(join->root))
                 join_settle(join->config->socket_path, join->verbose);

@@ -52,7 +52,7 @@ static bool is_like_token(const char *file) {
 }
 
 int join_token_read(const char *file, char out[PKI_TOKEN_SIZE], struct error *e) {
-        bool input = !strcmp(file, "-"), found;
+        bool input = !strcmp(file, "-"), found = false;
         FILE *f = input ? stdin : fopen(file, "re");
         int error = errno;
 
@@ -60,15 +60,16 @@ int join_token_read(const char *file, char out[PKI_TOKEN_SIZE], struct error *e)
                 return error_set(e, EXIT_INPUT,
                                  "--token-file: expected a file name, but the value looks like a token. Pass "
                                  "it with --token, or on standard input with --token-file -");
-        found = f && find_token(f, out);
-        if (f)
+        if (f) {
+                found = find_token(f, out);
                 error = ferror(f) ? errno : 0;
-        if (f && !input)
-                fclose(f);
-        return found ? 0
-                     : error_set(e, EXIT_INPUT, "--token-file: %s: %s. " REMEDY,
-                                 input ? "standard input" : file,
-                                 error ? strerror(error) : "no token found (" FORM ")");
+                if (!input)
+                        fclose(f);
+        }
+        if (found)
+                return 0;
+        return error_set(e, EXIT_INPUT, "--token-file: %s: %s. " REMEDY, input ? "standard input" : file,
+                         error ? strerror(error) : "no token found (" FORM ")");
 }
 
 /* Reads one line and returns 0, or returns the number of a signal that arrived first. */

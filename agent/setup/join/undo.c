@@ -5,11 +5,14 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/setup/join/config.h"
 #include "agent/setup/join/etcd.h"
+#include "agent/setup/join/existing.h"
 #include "agent/setup/join/learner.h"
 #include "agent/setup/reset/steps.h"
 #include "agent/state/members/masters.h"
 #include "pki/kubelet.h"
+#include <assert.h>
 
 enum { LIMIT_US = 30000000 };
 
@@ -44,9 +47,12 @@ static bool name_in_use(const struct join_etcd *etcd, const char *name) {
 static bool forget_node(struct join_etcd *etcd) {
         const struct join *join = etcd->join;
 
-        return !join->forget || !root_has(join->root, TRIARCH_CONFIG_FILE) ||
-               name_in_use(etcd, join->state.node_name) ||
-               join->forget(&etcd->client, join->state.node_name, &etcd->why) >= 0;
+        /* Without a configuration, no service has run here. */
+        if (!join->forget || !root_has(join->root, TRIARCH_CONFIG_FILE))
+                return true;
+        if (name_in_use(etcd, join->state.node_name))
+                return true;
+        return join->forget(&etcd->client, join->state.node_name, &etcd->why) >= 0;
 }
 
 static bool try_leave(struct join_etcd *etcd) {
@@ -54,19 +60,23 @@ static bool try_leave(struct join_etcd *etcd) {
 
         if (!etcd_reachable(etcd))
                 return false;
-        if (join_etcd_is_external(etcd->join))
-                return masters_delist(etcd->join->config, &etcd->client, &left, &etcd->why) >= 0 &&
-                       forget_node(etcd);
+        if (join_etcd_is_external(etcd->join)) {
+                if (masters_delist(etcd->join->config, &etcd->client, &left, &etcd->why) < 0)
+                        return false;
+                return forget_node(etcd);
+        }
         if (etcd->own) {
                 if (etcd_member_remove(&etcd->client, etcd->own->id, &etcd->why) < 0)
                         return false;
                 progress_print("[reset] removed etcd member %s (%zu remaining)", etcd->peer_url,
                                etcd->members.n - 1);
         }
-        return learner_note_delete(&etcd->client, etcd->peer_url, &etcd->why) >= 0 && forget_node(etcd);
+        if (learner_note_delete(&etcd->client, etcd->peer_url, &etcd->why) < 0)
+                return false;
+        return forget_node(etcd);
 }
 
-int join_leave_etcd(struct join *join, struct error *e) {
+static int leave_etcd(struct join *join, struct error *e) {
         struct join_etcd etcd;
         int r = join_etcd_begin(&etcd, join, "to leave etcd", LIMIT_US, e);
 
@@ -100,18 +110,23 @@ static int leave(struct join *join, struct reset *r, struct unit_bus *b, struct 
         struct join_etcd etcd = { 0 };
         int k;
 
-        if (member && (k = join_etcd_begin(&etcd, join, "to leave etcd", LIMIT_US, e)) < 0)
-                return k;
-        if (member && !etcd_reachable(&etcd))
-                return fail_unreachable(&etcd.why, join_has(join->root, JOIN_UNDO), e);
+        if (member) {
+                if ((k = join_etcd_begin(&etcd, join, "to leave etcd", LIMIT_US, e)) < 0)
+                        return k;
+                if (!etcd_reachable(&etcd))
+                        return fail_unreachable(&etcd.why, join_has(join->root, JOIN_UNDO), e);
+        }
+        /* From here on, the join cannot be resumed. */
         if ((k = join_mark(join->root, JOIN_UNDO, e)) < 0)
                 return k;
         if (member && (join_etcd_is_external(join) || (etcd.own && !etcd.own->learner)))
                 reset_vip_member(r);
         if ((k = reset_control_plane_off(r, b, e)) < 0)
                 return k;
-        if (member && join_leave_etcd(join, &etcd.why) < 0)
-                return fail_unreachable(&etcd.why, true, e);
+        if (member) {
+                if (leave_etcd(join, &etcd.why) < 0)
+                        return fail_unreachable(&etcd.why, true, e);
+        }
         if ((k = reset_etcd_off(r, b, e)) < 0 || (k = leave_api(r, &etcd, e)) < 0)
                 return k;
         return join_mark(join->root, JOIN_LEFT, e);
@@ -122,17 +137,30 @@ static int roll_back(struct join *join, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int k;
 
+        assert(!join->state.finished);
         join->worker = join->state.role == ENROLL_WORKER;
         if ((k = reset_load(join->root, NULL, &r, e)) < 0 ||
-            (k = join_found_load(join->root, &r.found, e)) < 0 ||
-            (!is_offline_root(join->root) && (k = unit_bus_open(&b, e)) < 0))
+            (k = join_found_load(join->root, &r.found, e)) < 0)
                 return k;
-        if (!join_has(join->root, JOIN_LEFT) &&
-            ((k = join_load_config(join, e)) < 0 || (k = leave(join, &r, b, e)) < 0))
-                return k;
+        if (!is_offline_root(join->root)) {
+                if ((k = unit_bus_open(&b, e)) < 0)
+                        return k;
+        }
+        if (!join_has(join->root, JOIN_LEFT)) {
+                if ((k = join_load_config(join, e)) < 0 || (k = leave(join, &r, b, e)) < 0)
+                        return k;
+        }
         r.left = true;
         phase_sweep(join->root, r.cert_dir);
         return reset_machine(&r, b, e);
+}
+
+/* JOIN_FOUND precedes the first change, but the journals of older releases lack it. */
+static bool has_changed_machine(const struct join *join) {
+        for (const struct join_step *step = join_steps(join->state.role); step->word; step++)
+                if (!step->enrolls && join_state_has(&join->state, step->word))
+                        return true;
+        return join_has(join->root, JOIN_FOUND);
 }
 
 int join_undo(struct join *join, struct error *e) {
@@ -145,17 +173,18 @@ int join_undo(struct join *join, struct error *e) {
                 puts("No join is in progress on this machine; nothing was changed.");
                 return 0;
         }
-        if ((r = join_state_load(join->root, &join->state, e)) < 0 && r != -ENOENT)
+        r = join_state_load(join->root, &join->state, e);
+        if (r < 0 && r != -ENOENT)
                 return r;
         if (join->state.finished)
                 return error_set(e, EXIT_FAILED,
                                  "this machine has already finished joining as %s, so nothing was changed. "
                                  "Run `triarch reset` to remove it from the cluster",
                                  join->state.node_name);
-        /* Enrollment by itself changes only the journal. */
-        if ((join->state.n_done > 1 || (r == 0 && join_has(join->root, JOIN_FOUND))) &&
-            (r = roll_back(join, e)) < 0)
-                return r;
+        if (r == 0 && has_changed_machine(join)) {
+                if ((r = roll_back(join, e)) < 0)
+                        return r;
+        }
         join_journal_remove(join->root, false);
         if (root_has(join->root, JOIN_DIR))
                 return error_set(e, EXIT_FAILED, "failed to remove " JOIN_DIR ". Check its contents");
@@ -171,7 +200,7 @@ void join_leave_by_journal(struct reset *r) {
         if (join_state_load(r->root, &join.state, &e) < 0 || join.state.finished ||
             !join_may_be_member(r->root, &join.state) || join_has(r->root, JOIN_LEFT))
                 return;
-        r->left = join_load_config(&join, &e) == 0 && join_leave_etcd(&join, &e) == 0;
+        r->left = join_load_config(&join, &e) == 0 && leave_etcd(&join, &e) == 0;
         if (!r->left)
                 reset_warn(r, "this machine may still be an etcd member: %s. Remove the member on a master",
                            e.message);

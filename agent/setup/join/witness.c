@@ -1,6 +1,4 @@
-/* The checks for joining as a witness. A witness uses a master's token, bundle and steps. Its
- * configuration has `witness: true`, which makes each phase skip what a witness does not need. */
-#include "agent/setup/join/run.h"
+#include "agent/setup/join/witness.h"
 #include <errno.h>
 
 /* Returns 1 if the journal is a witness's, else 0. A negative value means that the journal is unreadable,
@@ -19,7 +17,10 @@ static int was_witness(const struct join *join) {
 }
 
 int join_witness_same(const struct join *join, struct error *e) {
-        int was = *join->state.cluster_id ? was_witness(join) : -ENOENT;
+        if (!*join->state.cluster_id) /* not enrolled yet */
+                return 0;
+
+        const int was = was_witness(join);
 
         if (was < 0 || was == join->flags.witness || (was && !join->host))
                 return 0;

@@ -1,3 +1,4 @@
+#include "agent/setup/join/worker.h"
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
@@ -7,8 +8,8 @@
 #include "agent/machine/host/parts.h"
 #include "agent/setup/init/crash_watch.h"
 #include "agent/setup/init/phase_kube.h"
-#include "agent/setup/join/run.h"
 #include "pki/node.h"
+#include <assert.h>
 #include <errno.h>
 
 enum { PAUSE_MS = 300, CALL_TIMEOUT_MS = 3000, START_S = 30 };
@@ -59,21 +60,17 @@ static int install(struct join *join, const char *key, const char *certificate, 
 
 /* Also creates the static pod directory, because the kubelet watches it and logs errors while it is
  * missing. */
-int join_worker_credentials(struct join *join, struct error *e) {
+int join_worker_credentials(struct join *join, const struct enroll_payload *payload, struct error *e) {
         CLEANUP(secret_freep) char *key = NULL;
-        struct enroll_payload payload = { 0 };
-        char dir[PATH_MAX];
         int r;
 
-        if ((r = join_payload_load(join, &payload, e)) == 0 &&
-            (r = join_worker_key(join, &key, NULL, e)) == 0)
-                r = install(join, key, payload.certificate, e);
-        enroll_payload_done(&payload);
-        if (r < 0)
+        assert(join->worker);
+        if ((r = join_worker_key(join, &key, NULL, e)) < 0 ||
+            (r = install(join, key, payload->certificate, e)) < 0)
                 return r;
-        r = phase_path(&join->ctx, KUBE_MANIFESTS_DIR, dir) ? file_mkdir_p(dir, 0700) : -ENAMETOOLONG;
-        return r < 0 ? error_set(e, EXIT_FAILED, "failed to create %s: %s", KUBE_MANIFESTS_DIR, strerror(-r))
-                     : 0;
+        if ((r = root_mkdir(join->root, KUBE_MANIFESTS_DIR, 0700)) < 0)
+                return error_set(e, EXIT_FAILED, "failed to create %s: %s", KUBE_MANIFESTS_DIR, strerror(-r));
+        return 0;
 }
 
 /* Returns 1 if the Node exists, or 0 with the reason in *why if it does not exist yet. */
@@ -95,7 +92,9 @@ static int mark(struct join *join, struct error *e) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r = kube_open(KUBE_KUBELET_CONF, NULL, &k, e);
 
-        return r < 0 ? r : phase_mark_worker(&join->ctx, k, e);
+        if (r < 0)
+                return r;
+        return phase_mark_worker(&join->ctx, k, e);
 }
 
 /* The service runs at once, so that the next rollout's preview already knows this worker. */
@@ -142,5 +141,7 @@ int join_worker_wait(struct join *join, struct error *e) {
                        wait_seconds(&w));
         if ((r = crash_watch_confirm_kubelet(&crashes, e)) < 0)
                 return r;
-        return (r = mark(join, e)) < 0 ? r : start_sync(join, e);
+        if ((r = mark(join, e)) < 0)
+                return r;
+        return start_sync(join, e);
 }

@@ -2,7 +2,9 @@
  * what is waited for never comes. Of `discovery` see test_join.c, for its wait needs a master that is busy.
  */
 #include "agent/setup/init/phase_kube.h"
+#include "agent/setup/join/etcd_vote.h"
 #include "agent/setup/join/run.h"
+#include "agent/setup/join/worker.h"
 #include "tests/unit/enroll_service.h"
 #include "tests/unit/kube_server.h"
 #include <sys/mman.h>

@@ -4,6 +4,8 @@
 #include "tests/unit/join_fixture.h"
 
 #include "agent/cli/command.h"
+#include "agent/setup/join/config.h"
+#include "agent/setup/join/generation.h"
 #include <fcntl.h>
 
 static void test_missing_words_are_asked_for(void **state) {

@@ -1,5 +1,6 @@
 /* join from the master's answer up to the point where it needs etcd: what the machine has then, what the
  * journal keeps, how a killed run is taken up. The tree is under a root; the enrolment service is real. */
+#include "agent/setup/join/etcd_add.h"
 #include "tests/unit/join_fixture.h"
 
 static void expect_same_file(const struct fixture *f, const char *file, mode_t mode) {

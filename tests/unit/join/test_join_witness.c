@@ -4,6 +4,8 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/machine/runtime/images.h"
+#include "agent/setup/join/config.h"
+#include "agent/setup/join/witness.h"
 #include "agent/setup/preflight/checks.h"
 #include <sys/sysinfo.h>
 

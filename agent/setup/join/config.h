@@ -1,0 +1,12 @@
+/* The configuration of a joining machine, which is JOIN_CONFIG in the journal. */
+#ifndef AGENT_JOIN_CONFIG_H
+#define AGENT_JOIN_CONFIG_H
+
+#include "agent/setup/join/run.h"
+
+/* Stores the cluster's configuration, merged with this node's own values. */
+int join_store_config(struct join *join, const struct enroll_payload *payload, struct error *e);
+/* Loads it into join->config. */
+int join_load_config(struct join *join, struct error *e);
+
+#endif

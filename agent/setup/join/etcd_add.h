@@ -1,0 +1,17 @@
+/* The step that adds this machine to etcd as a learner, or adds it again after a removal. */
+#ifndef AGENT_JOIN_ETCD_ADD_H
+#define AGENT_JOIN_ETCD_ADD_H
+
+#include "agent/setup/join/run.h"
+
+/* Adds the learner, or reuses the member that an earlier run added. */
+int join_etcd_add(struct join *join, struct error *e);
+/* Prepares to resume a join: rewinds the journal to the step etcd-add if the learner has been removed or
+ * cannot start. */
+int join_etcd_resume(struct join *join, struct error *e);
+/* Builds "--initial-cluster" for the member at peer_url: NAME=URL for every member, using `name` for that
+ * member. Pure. May return -E2BIG. */
+int join_initial_cluster(const struct etcd_members *m, const char *name, const char *peer_url, char *out,
+                         size_t size);
+
+#endif

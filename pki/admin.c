@@ -17,8 +17,9 @@ static int issue(const struct pki_params *p, const struct pki_pair *ca, struct p
         EVP_PKEY **keys[] = { &item->pair.key };
         int r = pki_keys_generate(p->alg, keys, 1);
 
-        return r < 0 ? r
-                     : pki_cert_issue(&item->spec, item->pair.key, ca->crt, ca->key, p->now, &item->pair.crt);
+        if (r < 0)
+                return r;
+        return pki_cert_issue(&item->spec, item->pair.key, ca->crt, ca->key, p->now, &item->pair.crt);
 }
 
 static int render(const struct pki_params *p, const struct pki_pair *ca, struct pki_item *item, char **ret) {
@@ -42,13 +43,13 @@ static int render(const struct pki_params *p, const struct pki_pair *ca, struct 
 int pki_admin_kubeconfig(const struct pki_params *p, char **ret, time_t *ret_ends, struct pki_error *e) {
         struct pki_params running = *p;
         const struct pki_run run = { .p = &running, .agent_gid = (gid_t)-1 };
-        CLEANUP(pki_item_done) struct pki_item ca = { 0 }, t = { 0 };
+        CLEANUP(pki_item_done) struct pki_item ca = { 0 }, admin = { 0 };
         int r;
 
         running.in_use = true;
         if ((r = pki_ca_load(&run, PKI_CLUSTER_CA, &ca, e)) < 0 ||
-            (r = pki_item_init(&run, pki_row_find("admin"), &t, e)) < 0 ||
-            (r = pki_conf_server(&run, &t, e)) < 0)
+            (r = pki_item_init(&run, pki_row_find("admin"), &admin, e)) < 0 ||
+            (r = pki_conf_server(&run, &admin, e)) < 0)
                 return r;
         if (!ca.pair.key)
                 return pki_fail(
@@ -56,10 +57,11 @@ int pki_admin_kubeconfig(const struct pki_params *p, char **ret, time_t *ret_end
                         "run the command on a master that has the key, or have the external CA issue a "
                         "client certificate for CN=kubernetes-admin, O=kubeadm:cluster-admins",
                         "the key of the cluster's CA is not on this machine");
-        if (issue(p, &ca.pair, &t) < 0)
+        if (issue(p, &ca.pair, &admin) < 0)
                 return pki_fail_crypto(e, NULL, "issue a certificate");
-        if ((r = render(p, &ca.pair, &t, ret)) < 0)
+        if ((r = render(p, &ca.pair, &admin, ret)) < 0)
                 return pki_fail_errno(e, r, ca.pair.crt_path, "build a kubeconfig");
-        *ret_ends = end_of(t.pair.crt) < end_of(ca.pair.crt) ? end_of(t.pair.crt) : end_of(ca.pair.crt);
+        *ret_ends =
+                end_of(admin.pair.crt) < end_of(ca.pair.crt) ? end_of(admin.pair.crt) : end_of(ca.pair.crt);
         return 0;
 }

@@ -42,12 +42,16 @@ static int parse_public(const char *text, struct pki_authority *a, EVP_PKEY **re
         if (pki_cert_from_pem(text, strlen(text), &crt) == 0) {
                 if (!(*ret = X509_get_pubkey(crt)))
                         return pki_result(false, -EINVAL);
-                return (r = authority_id_of(crt, &a->id)) < 0 ? r : pki_cert_to_pem(crt, &a->public);
+                if ((r = authority_id_of(crt, &a->id)) < 0)
+                        return r;
+                return pki_cert_to_pem(crt, &a->public);
         }
         if (pki_key_public_from_pem(text, strlen(text), ret) < 0)
                 return -EINVAL;
         size = i2d_PUBKEY(*ret, &der);
-        return (r = id_of_bytes(der, size, &a->id)) < 0 ? r : pki_key_public_to_pem(*ret, &a->public);
+        if ((r = id_of_bytes(der, size, &a->id)) < 0)
+                return r;
+        return pki_key_public_to_pem(*ret, &a->public);
 }
 
 static int parse_key(const char *text, const EVP_PKEY *public, char **ret) {
@@ -67,19 +71,31 @@ static int parse_cross(const char *text, const EVP_PKEY *public, char **ret) {
         return pki_cert_to_pem(crt, ret);
 }
 
-int pki_authority_parse(const char *public, const char *key, const char *cross, struct pki_authority *ret) {
+static int parse_parts(const char *public, const char *key, const char *cross, struct pki_authority *ret) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *public_key = NULL;
         int r;
 
+        if ((r = parse_public(public, ret, &public_key)) < 0)
+                return r;
+        if (key) {
+                if ((r = parse_key(key, public_key, &ret->key)) < 0)
+                        return r;
+        }
+        if (!cross)
+                return 0;
+        return parse_cross(cross, public_key, &ret->cross);
+}
+
+int pki_authority_parse(const char *public, const char *key, const char *cross, struct pki_authority *ret) {
+        int r;
+
         *ret = (struct pki_authority){ 0 };
-        if ((r = parse_public(public, ret, &public_key)) < 0 ||
-            (key && (r = parse_key(key, public_key, &ret->key)) < 0) ||
-            (cross && (r = parse_cross(cross, public_key, &ret->cross)) < 0))
+        if ((r = parse_parts(public, key, cross, ret)) < 0)
                 pki_authority_done(ret);
         return r;
 }
 
-/* ---- the ring ---- */
+/* ---- the key ring ---- */
 
 bool pki_authority_path(const struct pki_params *p, struct pki_id id, const char *ending,
                         char out[PATH_MAX]) {
@@ -128,14 +144,16 @@ static int write_part(const struct pki_params *p, struct pki_id id, const char *
 
         if (!pki_authority_path(p, id, ending, path))
                 return pki_fail(e, -ENAMETOOLONG, p->cert_dir, NULL, "the path is too long");
-        return text ? pki_put(path, 0600, (gid_t)-1, text, true, e) : 0;
+        if (!text)
+                return 0;
+        return pki_put(path, 0600, (gid_t)-1, text, true, e);
 }
 
-int authority_make_ring(const struct pki_params *p, char out[PATH_MAX], struct pki_error *e) {
-        int r = snprintf(out, PATH_MAX, "%s%s/" PKI_RING_DIR, p->root, p->cert_dir) < PATH_MAX
-                        ? file_mkdir_p(out, 0700)
-                        : -ENAMETOOLONG;
+int authority_make_keyring(const struct pki_params *p, char out[PATH_MAX], struct pki_error *e) {
+        int r = -ENAMETOOLONG;
 
+        if (snprintf(out, PATH_MAX, "%s%s/" PKI_RING_DIR, p->root, p->cert_dir) < PATH_MAX)
+                r = file_mkdir_p(out, 0700);
         return r < 0 ? pki_fail_errno(e, r, out, "create the directory") : 0;
 }
 
@@ -147,10 +165,11 @@ int pki_authority_store(const struct pki_params *p, const struct pki_authority *
         if (pki_authority_load(p, a->id, &there, NULL) == 0 && (there.key || !a->key) &&
             (there.cross || !a->cross))
                 return 0;
-        if ((r = authority_make_ring(p, dir, e)) < 0 ||
+        if ((r = authority_make_keyring(p, dir, e)) < 0 ||
             (r = write_part(p, a->id, PKI_AUTHORITY_KEY, a->key, e)) < 0 ||
             (r = write_part(p, a->id, PKI_AUTHORITY_CROSS, a->cross, e)) < 0)
                 return r;
+        /* Last, because a public file without its key would load as an external CA. */
         return write_part(p, a->id, PKI_AUTHORITY_PUBLIC, a->public, e);
 }
 
@@ -198,7 +217,7 @@ int pki_authority_current(const struct pki_params *p, enum pki_kind kind, bool a
 }
 
 /* etcd's CA file is one level below the certificates directory. */
-bool authority_is_in_ring(const char *ca_path, const X509 *ca) {
+bool authority_is_in_keyring(const char *ca_path, const X509 *ca) {
         const char *slash = strrchr(ca_path, '/');
         char path[PATH_MAX];
         struct pki_id id;

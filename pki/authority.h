@@ -27,15 +27,15 @@ void pki_authority_done(struct pki_authority *a);
  * Returns -ENOMEM, or -EINVAL if a text cannot be parsed or is for another key than `public`. Pure. */
 int pki_authority_parse(const char *public, const char *key, const char *cross, struct pki_authority *ret);
 
-/* Formats the path of a file in the ring, with the root. Returns false if it is too long. */
+/* Formats the path of a file in the key ring, with the root. Returns false if it is too long. */
 bool pki_authority_path(const struct pki_params *p, struct pki_id id, const char *ending, char out[PATH_MAX]);
-/* Loads an authority from the ring. Returns -ENOKEY if it is missing or damaged. */
+/* Loads an authority from the key ring. Returns -ENOKEY if it is missing or damaged. */
 int pki_authority_load(const struct pki_params *p, struct pki_id id, struct pki_authority *ret,
                        struct pki_error *e);
-/* Adds an authority to the ring, unless the ring has it. */
+/* Adds an authority to the key ring, unless the key ring has it. */
 int pki_authority_store(const struct pki_params *p, const struct pki_authority *a, struct pki_error *e);
 
-/* Reads the authority that issues on this machine, with its cross certificate if the ring has one. With
+/* Reads the authority that issues on this machine, with its cross certificate if the key ring has one. With
  * `alone`, a file that also lists other CAs or public keys is an error. */
 int pki_authority_current(const struct pki_params *p, enum pki_kind kind, bool alone,
                           struct pki_authority *ret, struct pki_error *e);

@@ -25,8 +25,7 @@ static int close_pair(const struct pki_pair *pair, const char *cross, struct pki
                       struct pki_error *e) {
         CLEANUP(pki_authority_done) struct pki_authority raw = { 0 };
 
-        if ((pair->crt ? pki_cert_to_pem(pair->crt, &raw.public)
-                       : pki_key_public_to_pem(pair->key, &raw.public)) < 0 ||
+        if (pki_pair_public_to_pem(pair, &raw.public) < 0 ||
             (pair->key && pki_key_to_pem(pair->key, &raw.key) < 0) ||
             pki_authority_parse(raw.public, raw.key, cross, ret) < 0)
                 return pki_fail_crypto(e, NULL, "encode the new key");
@@ -84,9 +83,10 @@ static int fail_external(const struct pki_params *p, enum pki_kind kind, struct 
         struct authority_files files;
         int r = authority_files(p, kind, &files, e);
 
-        return r < 0 ? r
-                     : pki_fail(e, -EREMOTE, files.key, HAVE_IT_ISSUED,
-                                "the file is missing, so the %s is external", pki_kind_title(kind));
+        if (r < 0)
+                return r;
+        return pki_fail(e, -EREMOTE, files.key, HAVE_IT_ISSUED, "the file is missing, so the %s is external",
+                        pki_kind_title(kind));
 }
 
 /* A self-signed successor would silently take the cluster out of the operator's PKI. */
@@ -119,8 +119,10 @@ int pki_authority_generate(const struct pki_params *p, enum pki_kind kind, const
                 return fail_external(p, kind, e);
         if (pki_keys_generate(p->alg, keys, 1) < 0)
                 return pki_fail_crypto(e, NULL, "generate a key");
-        if (kind != PKI_KIND_SERVICE_ACCOUNT && (r = succeed_ca(p, kind, old, &new, &cross, e)) < 0)
-                return r;
+        if (kind != PKI_KIND_SERVICE_ACCOUNT) {
+                if ((r = succeed_ca(p, kind, old, &new, &cross, e)) < 0)
+                        return r;
+        }
         return close_pair(&new, cross, ret, e);
 }
 
@@ -162,7 +164,9 @@ static int load_given(const struct pki_params *p, const char *crt_path, const ch
                         *e->remedy = '\0'; /* it is about the cluster's own files */
                 return r;
         }
-        if (!key_path || (r = pki_load_key(key_path, PKI_ANY_MODE, &ret->key, e)) < 0)
+        if (!key_path)
+                return 0;
+        if ((r = pki_load_key(key_path, PKI_ANY_MODE, &ret->key, e)) < 0)
                 return r;
         return pki_check_key_fits(ret->crt, ret->key, crt_path, key_path, e);
 }
@@ -185,16 +189,18 @@ static int check_extension(const char *path, X509 *old, X509 *new, struct pki_er
                         "the existing certificates");
 }
 
-/* The ring has one cross certificate for each CA, and masters that have the CA do not fetch it again. */
+/* The key ring has one cross certificate for each CA, and masters that have the CA do not fetch it again. */
 static int check_unused(const struct pki_params *p, const char *path, X509 *old, const X509 *new,
-                        bool bridged, struct pki_error *e) {
+                        struct pki_error *e) {
         CLEANUP(pki_authority_done) struct pki_authority stored = { 0 };
         CLEANUP(X509_freep) X509 *cross = NULL;
         struct pki_id id;
 
-        if (!bridged || authority_id_of(new, &id) < 0 || pki_authority_load(p, id, &stored, NULL) < 0 ||
-            (stored.cross && pki_cert_from_pem(stored.cross, strlen(stored.cross), &cross) == 0 &&
-             pki_signed_by(cross, old)))
+        if (authority_id_of(new, &id) < 0 || pki_authority_load(p, id, &stored, NULL) < 0)
+                return 0;
+        if (stored.cross)
+                (void)pki_cert_from_pem(stored.cross, strlen(stored.cross), &cross);
+        if (cross && pki_signed_by(cross, old))
                 return 0;
         return pki_fail(e, -EINVAL, path, "use a new CA", "the cluster has used this CA before");
 }
@@ -219,8 +225,11 @@ int pki_authority_import(const struct pki_params *p, const char *crt_path, const
                 return pki_fail(e, -EINVAL, crt_path, before.key ? "add --key" : "omit --key",
                                 "the current CA is %s, and a rotation cannot change that",
                                 before.key ? "not external" : "external");
-        if ((r = cross_sign(&before, new.crt, p->now, &cross, e)) < 0 ||
-            (r = check_unused(p, crt_path, before.crt, new.crt, cross != NULL, e)) < 0)
+        if ((r = cross_sign(&before, new.crt, p->now, &cross, e)) < 0)
                 return r;
+        if (cross) {
+                if ((r = check_unused(p, crt_path, before.crt, new.crt, e)) < 0)
+                        return r;
+        }
         return close_pair(&new, cross, ret, e);
 }

@@ -8,9 +8,9 @@
 /* Returns 0 or -ENOMEM. */
 int authority_id_of(const X509 *crt, struct pki_id *ret);
 /* Returns true if the key ring that belongs to this CA file has the certificate. */
-bool authority_is_in_ring(const char *ca_path, const X509 *ca);
-/* Creates the ring's directory, and writes its path. */
-int authority_make_ring(const struct pki_params *p, char out[PATH_MAX], struct pki_error *e);
+bool authority_is_in_keyring(const char *ca_path, const X509 *ca);
+/* Creates the key ring's directory, and writes its path. */
+int authority_make_keyring(const struct pki_params *p, char out[PATH_MAX], struct pki_error *e);
 
 struct authority_files { /* ca.crt and ca.key, or their equivalents, with the root */
         char public[PATH_MAX], key[PATH_MAX];

@@ -94,9 +94,10 @@ static int load_embedded(const struct pki_run *run, struct pki_item *item, const
         if (!k->key_pem)
                 return pki_fail(e, -EINVAL, item->path, remove_it,
                                 "the kubeconfig needs both client-certificate-data and client-key-data");
-        if (!k->crt_pem && (r = load_signed(run, item, e)) < 0)
-                return r;
-        if (k->crt_pem && pki_cert_from_pem(k->crt_pem, strlen(k->crt_pem), &item->pair.crt) < 0)
+        if (!k->crt_pem) {
+                if ((r = load_signed(run, item, e)) < 0)
+                        return r;
+        } else if (pki_cert_from_pem(k->crt_pem, strlen(k->crt_pem), &item->pair.crt) < 0)
                 return pki_fail(e, -EINVAL, item->path, remove_it,
                                 "client-certificate-data does not contain a certificate");
         if ((r = load_embedded_key(item, k, e)) < 0)
@@ -131,26 +132,35 @@ static int load_in_use(const struct pki_run *run, struct pki_item *item, struct 
         item->pair.crt = TAKE_PTR(c.pair.crt);
         item->pair.key = TAKE_PTR(c.pair.key);
         c.entry.ca_pem = c.ca_pem ? TAKE_PTR(c.ca_pem) : strdup("");
-        return c.entry.ca_pem ? check_ca(item, &c.entry, e) : pki_fail_errno(e, -ENOMEM, item->path, "read");
+        if (!c.entry.ca_pem)
+                return pki_fail_errno(e, -ENOMEM, item->path, "read");
+        return check_ca(item, &c.entry, e);
 }
 
 int pki_conf_load(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
         CLEANUP(pki_kubeconfig_done) struct pki_kubeconfig k = { 0 };
         int r = pki_conf_server(run, item, e);
 
-        if (r == 0 && run->p->in_use)
-                return load_in_use(run, item, e);
-        if (r < 0 || (r = read_conf(item, &k, e)) < 0 || !k.server) /* the file does not exist */
+        if (r < 0)
                 return r;
+        if (run->p->in_use)
+                return load_in_use(run, item, e);
+        if ((r = read_conf(item, &k, e)) < 0)
+                return r;
+        if (!k.server) /* the file does not exist */
+                return 0;
         if (run->p->requests) {
                 item->satisfied = k.crt_pem || !k.key_pem;
-                return item->satisfied ? 0 : load_embedded_key(item, &k, e);
+                if (item->satisfied)
+                        return 0;
+                return load_embedded_key(item, &k, e);
         }
         if ((r = check_server(item, &k, e)) < 0 || (r = check_ca(item, &k, e)) < 0)
                 return r;
         item->by_file = item->row->form == PKI_KUBELET && points_to_current(&k);
-        return item->by_file ? pki_kubelet_load_valid(run->p, &item->pair, e)
-                             : load_embedded(run, item, &k, e);
+        if (item->by_file)
+                return pki_kubelet_load_valid(run->p, &item->pair, e);
+        return load_embedded(run, item, &k, e);
 }
 
 int pki_conf_render(const struct pki_run *run, const struct pki_item *item, char **ret, struct pki_error *e) {
@@ -180,17 +190,23 @@ static int put_conf(const struct pki_run *run, const struct pki_item *item, stru
         CLEANUP(secret_freep) char *text = NULL;
         int r = pki_conf_render(run, item, &text, e);
 
-        return r < 0 ? r : pki_put(item->path, 0600, (gid_t)-1, text, item->exists, e);
+        if (r < 0)
+                return r;
+        return pki_put(item->path, 0600, (gid_t)-1, text, item->exists, e);
 }
 
 int pki_conf_write(const struct pki_run *run, const struct pki_item *item, struct pki_error *e) {
         bool made = !item->exists || (item->pair.new_crt && !item->by_file);
-        int r = made && !run->p->dry_run ? put_conf(run, item, e) : 0;
+        int r;
 
-        if (r < 0)
-                return r;
+        if (made && !run->p->dry_run) {
+                if ((r = put_conf(run, item, e)) < 0)
+                        return r;
+        }
         pki_report(run, made, item->path);
-        return item->by_file ? pki_kubelet_write(run, &item->pair, e) : 0;
+        if (!item->by_file)
+                return 0;
+        return pki_kubelet_write(run, &item->pair, e);
 }
 
 /* Loads kubelet.conf, and validates its certificate unless that has expired. */
@@ -214,8 +230,10 @@ static int choose_pair(const struct pki_run *run, struct pki_item *item, struct 
                        struct pki_error *e) {
         int r = pki_kubelet_load_valid(run->p, own, e);
 
-        if (r < 0 || own->crt)
-                return r < 0 ? r : pki_item_check(run, item, own, e);
+        if (r < 0)
+                return r;
+        if (own->crt)
+                return pki_item_check(run, item, own, e);
         if (item->by_file)
                 return pki_fail(e, -EINVAL, own->crt_path, "run `triarch init phase kubeconfig kubelet`",
                                 "the file is missing, but %s refers to it", item->path);
@@ -243,8 +261,10 @@ int pki_kubelet_finalize(const struct pki_params *p, pki_report_fn report, void 
                 return r;
         made = !item.by_file;
         item.by_file = true;
-        if (made && !p->dry_run && (r = put_conf(&run, &item, e)) < 0)
-                return r;
+        if (made && !p->dry_run) {
+                if ((r = put_conf(&run, &item, e)) < 0)
+                        return r;
+        }
         pki_report(&run, made, item.path);
         return 0;
 }

@@ -91,7 +91,7 @@ static void load_ca(const struct source *s, struct pki_credential *c) {
 
 /* Loads one context. Returns -ENOENT without filling *e if the index is past the end of the list. */
 static int load_context(const struct source *s, int context, struct pki_credential *c, struct pki_error *e) {
-        struct pki_params in_use = *s->p;
+        struct pki_params params = *s->p;
         char why[200] = "out of memory";
         int r;
 
@@ -101,12 +101,14 @@ static int load_context(const struct source *s, int context, struct pki_credenti
         load_ca(s, c);
         if (!c->entry.crt_pem && c->entry.crt_file && strcmp(c->entry.crt_file, PKI_KUBELET_CURRENT) == 0) {
                 c->form = PKI_CREDENTIAL_ROTATED;
-                in_use.in_use = true;
-                return pki_kubelet_load(&in_use, &c->pair, e);
+                params.in_use = true;
+                return pki_kubelet_load(&params, &c->pair, e);
         }
         memcpy(c->pair.crt_path, s->path, PATH_MAX);
         memcpy(c->pair.key_path, s->path, PATH_MAX);
-        return (r = load_crt(s, c, e)) < 0 ? r : load_key(s, c, e);
+        if ((r = load_crt(s, c, e)) < 0)
+                return r;
+        return load_key(s, c, e);
 }
 
 static enum rank rank_of(const struct source *s, const struct pki_credential *c) {

@@ -50,14 +50,19 @@ int pki_csr_to_pem(const struct pki_spec *spec, EVP_PKEY *key, char **ret) {
 int pki_csr_write(const struct pki_run *run, const char *path, const struct pki_spec *spec, EVP_PKEY *key,
                   struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
-        bool exists = access(path, F_OK) == 0;
         int r;
 
-        if (!exists && pki_csr_to_pem(spec, key, &pem) < 0)
+        if (access(path, F_OK) == 0) {
+                pki_report(run, false, path);
+                return 0;
+        }
+        if (pki_csr_to_pem(spec, key, &pem) < 0)
                 return pki_fail_crypto(e, path, "encode a CSR");
-        if (!exists && !run->p->dry_run && (r = pki_put(path, 0644, (gid_t)-1, pem, false, e)) < 0)
-                return r;
-        pki_report(run, !exists, path);
+        if (!run->p->dry_run) {
+                if ((r = pki_put(path, 0644, (gid_t)-1, pem, false, e)) < 0)
+                        return r;
+        }
+        pki_report(run, true, path);
         return 0;
 }
 
@@ -67,16 +72,17 @@ bool pki_csr_covers(const char *path, const struct pki_spec *spec, const EVP_PKE
         CLEANUP(freep) char *text = NULL;
         CLEANUP(BIO_free_allp) BIO *bio = NULL;
         STACK_OF(X509_EXTENSION) * extensions;
-        bool covers = false;
+        bool covers;
 
-        if (file_read(path, PKI_MAX_FILE, &text, NULL) == 0 && (bio = BIO_new_mem_buf(text, -1)) &&
-            (request = PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL))) {
-                extensions = X509_REQ_get_extensions(request);
-                sans = X509V3_get_d2i(extensions, NID_subject_alt_name, NULL, NULL);
-                sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
-                covers = EVP_PKEY_eq(X509_REQ_get0_pubkey(request), key) == 1 &&
-                         pki_san_has_all(sans, spec->sans);
+        if (file_read(path, PKI_MAX_FILE, &text, NULL) < 0 || !(bio = BIO_new_mem_buf(text, -1)) ||
+            !(request = PEM_read_bio_X509_REQ(bio, NULL, NULL, NULL))) {
+                ERR_clear_error();
+                return false;
         }
+        extensions = X509_REQ_get_extensions(request);
+        sans = X509V3_get_d2i(extensions, NID_subject_alt_name, NULL, NULL);
+        sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
+        covers = EVP_PKEY_eq(X509_REQ_get0_pubkey(request), key) == 1 && pki_san_has_all(sans, spec->sans);
         ERR_clear_error();
         return covers;
 }

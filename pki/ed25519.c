@@ -37,8 +37,9 @@ int pki_ed25519_from_pem(const char *text, EVP_PKEY **ret, char ret_public[PKI_E
         uint8_t raw[KEY_SIZE];
         size_t size = sizeof raw;
 
-        if (!bio || !(key = PEM_read_bio_PrivateKey(bio, NULL, NULL, passphrase)) ||
-            !EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_get_raw_public_key(key, raw, &size) != 1)
+        if (bio)
+                key = PEM_read_bio_PrivateKey(bio, NULL, NULL, passphrase);
+        if (!key || !EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_get_raw_public_key(key, raw, &size) != 1)
                 return pki_result(false, -EINVAL);
         memcpy(ret_public, PUBLIC_PREFIX, sizeof PUBLIC_PREFIX);
         EVP_EncodeBlock((uint8_t *)ret_public + PREFIX_LENGTH, raw, KEY_SIZE);

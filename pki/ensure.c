@@ -52,7 +52,9 @@ static int set_load_signer(struct set *s, const struct pki_row *row, struct pki_
         if (!s->run.p->dry_run || row->dir != PKI_CERT_DIR || row_file_exists(s->run.p, ca, "crt"))
                 return pki_ca_load(&s->run, ca->name, item, e);
         r = pki_item_init(&s->run, ca, item, e);
-        return r < 0 ? r : pki_item_load(&s->run, item, e);
+        if (r < 0)
+                return r;
+        return pki_item_load(&s->run, item, e);
 }
 
 static int set_load_row(struct set *s, const struct pki_row *row, struct pki_error *e) {
@@ -60,16 +62,25 @@ static int set_load_row(struct set *s, const struct pki_row *row, struct pki_err
         int r = pki_item_init(&s->run, row, item, e);
 
         item->ca = row->signer ? &set_signer(s, row)->pair : NULL;
-        return r < 0 ? r : pki_item_load(&s->run, item, e);
+        if (r < 0)
+                return r;
+        return pki_item_load(&s->run, item, e);
 }
 
 static int set_load(struct set *s, struct pki_error *e) {
-        int r = 0;
+        int r;
 
-        for (size_t i = 0; i < PKI_ROWS && r == 0; i++)
-                if (s->selected[i] && (!pki_rows[i].signer || (r = set_load_signer(s, &pki_rows[i], e)) == 0))
-                        r = set_load_row(s, &pki_rows[i], e);
-        return r;
+        for (size_t i = 0; i < PKI_ROWS; i++) {
+                if (!s->selected[i])
+                        continue;
+                if (pki_rows[i].signer) {
+                        if ((r = set_load_signer(s, &pki_rows[i], e)) < 0)
+                                return r;
+                }
+                if ((r = set_load_row(s, &pki_rows[i], e)) < 0)
+                        return r;
+        }
+        return 0;
 }
 
 static int set_make_keys(struct set *s, struct pki_error *e) {
@@ -107,12 +118,30 @@ static int set_write(const struct set *s, struct pki_error *e) {
  * exist. Any other missing CA is skipped, because it will be created locally. */
 static int set_request(struct set *s, const struct pki_row *row, struct pki_error *e) {
         const struct pki_row *ca = pki_row_find(row->signer);
-        int r = row->dir == PKI_KUBE_DIR ? set_load_signer(s, row, e) : 0;
+        int r;
 
-        if (r < 0 || !row_file_exists(s->run.p, ca, "crt") || row_file_exists(s->run.p, ca, "key"))
-                return r;
+        if (row->dir == PKI_KUBE_DIR) {
+                if ((r = set_load_signer(s, row, e)) < 0)
+                        return r;
+        }
+
+        const bool external = row_file_exists(s->run.p, ca, "crt") && !row_file_exists(s->run.p, ca, "key");
+
+        if (!external)
+                return 0;
         r = set_load_row(s, row, e);
-        return r < 0 ? r : pki_item_request(&s->run, &s->items[row - pki_rows], e);
+        if (r < 0)
+                return r;
+        return pki_item_request(&s->run, &s->items[row - pki_rows], e);
+}
+
+static int set_request_all(struct set *s, struct pki_error *e) {
+        int r = 0;
+
+        for (size_t i = 0; i < PKI_ROWS && r == 0; i++)
+                if (s->selected[i] && pki_rows[i].signer)
+                        r = set_request(s, &pki_rows[i], e);
+        return r;
 }
 
 static int ensure(const struct pki_run *run, enum pki_dir dir, const char *name, struct pki_error *e) {
@@ -125,12 +154,11 @@ static int ensure(const struct pki_run *run, enum pki_dir dir, const char *name,
         if ((r = set_select(s, dir, name)) < 0)
                 return pki_fail(e, r, NULL, NULL, "there is no %s named \"%s\"",
                                 dir == PKI_KUBE_DIR ? "kubeconfig" : "certificate", name);
-        for (size_t i = 0; run->p->requests && i < PKI_ROWS && r == 0; i++)
-                if (s->selected[i] && pki_rows[i].signer)
-                        r = set_request(s, &pki_rows[i], e);
-        if (run->p->requests || (r = set_load(s, e)) < 0 || (r = set_make_keys(s, e)) < 0 ||
-            (r = set_sign_or_check(s, e)) < 0)
+        if (run->p->requests)
+                return set_request_all(s, e);
+        if ((r = set_load(s, e)) < 0 || (r = set_make_keys(s, e)) < 0 || (r = set_sign_or_check(s, e)) < 0)
                 return r;
+        /* Only now, so that an invalid file leaves all others as they are. */
         return set_write(s, e);
 }
 

@@ -12,7 +12,9 @@ int pki_expires_at(const char *path, time_t *ret) {
         size_t n;
         int r = file_read(path, PKI_MAX_FILE, &text, &n);
 
-        if (r < 0 || (r = pki_cert_from_pem(text, n, &crt)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = pki_cert_from_pem(text, n, &crt)) < 0)
                 return r;
         if (ASN1_TIME_to_tm(X509_get0_notAfter(crt), &tm) != 1) {
                 ERR_clear_error();

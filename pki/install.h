@@ -9,7 +9,8 @@
  *   certificate is skipped.
  *
  * Every function does only what is missing, and one process at a time runs them. ring/installing-KIND holds
- * the view from before the first write until after the last one, so that a boot can complete the work. */
+ * the trust set from before the first write until after the last one, so that a boot can complete the work.
+ */
 #ifndef PKI_INSTALL_H
 #define PKI_INSTALL_H
 
@@ -30,8 +31,8 @@ int pki_install_check(const struct pki_params *p, enum pki_kind kind, const stru
  * pki_install(). `report` may be NULL. */
 int pki_install_repair(const struct pki_params *p, enum pki_kind kind, pki_report_fn report, void *userdata,
                        struct pki_error *e);
-/* Finds the view that the files have, or that an unfinished pki_install() leads to. Returns false if the ring
- * does not have the issuer. */
+/* Finds the trust set that the files have, or that an unfinished pki_install() leads to. Returns false if the
+ * key ring does not have the issuer. */
 bool pki_install_trust(const struct pki_params *p, enum pki_kind kind, struct pki_trust_set *ret);
 /* Returns true if a leaf lacks its cross certificate, and no pki_install() is unfinished. Read-only. */
 bool pki_install_is_damaged(const struct pki_params *p, enum pki_kind kind);

@@ -6,6 +6,7 @@
 #include "pki/csr.h"
 #include "pki/fail.h"
 #include "pki/key.h"
+#include <assert.h>
 #include <errno.h>
 #include <sys/stat.h>
 
@@ -45,7 +46,9 @@ int pki_item_init(const struct pki_run *run, const struct pki_row *row, struct p
         int r;
 
         *item = (struct pki_item){ .row = row, .sans = GENERAL_NAMES_new() };
-        item->pair.key_mode = run->p->in_use ? PKI_ANY_MODE : for_agent ? 0640 : 0600;
+        item->pair.key_mode = for_agent ? 0640 : 0600;
+        if (run->p->in_use)
+                item->pair.key_mode = PKI_ANY_MODE;
         item->pair.key_gid = for_agent ? run->agent_gid : (gid_t)-1;
         init_spec(run, item);
         if (!item->sans)
@@ -53,8 +56,11 @@ int pki_item_init(const struct pki_run *run, const struct pki_row *row, struct p
         if (snprintf(item->cn, sizeof item->cn, "%s%s", row->cn, node) >= (int)sizeof item->cn)
                 return pki_fail(e, -EINVAL, NULL, "use a shorter name", "the name \"%.100s\" is too long",
                                 node);
-        r = row->sans ? row->sans(row, run->p, item->sans, e) : 0;
-        return r < 0 ? r : item_paths(run, item, e);
+        if (row->sans) {
+                if ((r = row->sans(row, run->p, item->sans, e)) < 0)
+                        return r;
+        }
+        return item_paths(run, item, e);
 }
 
 void pki_item_done(struct pki_item *item) {
@@ -126,7 +132,7 @@ static int load_ca(const struct pki_run *run, struct pki_item *item, struct pki_
                 return 0;
         if (pair->key && !strcmp(item->row->name, PKI_CLUSTER_CA) &&
             !find_dependent(run->p, item->row, path) && holds_several(pair->crt_path) &&
-            !authority_is_in_ring(pair->crt_path, pair->crt))
+            !authority_is_in_keyring(pair->crt_path, pair->crt))
                 return pki_fail(e, -EINVAL, pair->crt_path,
                                 "keep only the cluster's CA certificate, and remove its parent CAs",
                                 "the file contains more than one certificate, which prevents "
@@ -178,9 +184,11 @@ static int check_group(const struct pki_pair *pair, struct pki_error *e) {
 static int load_leaf(struct pki_pair *pair, struct pki_error *e) {
         int r = pki_pair_load(pair, e);
 
-        if (r == 0 && pair->lost_key)
+        if (r < 0)
+                return r;
+        if (pair->lost_key)
                 drop_crt(pair);
-        return r < 0 ? r : check_group(pair, e);
+        return check_group(pair, e);
 }
 
 int pki_item_load(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
@@ -188,7 +196,9 @@ int pki_item_load(const struct pki_run *run, struct pki_item *item, struct pki_e
                 return pki_conf_load(run, item, e);
         if (item->row->form == PKI_KEYS)
                 return pki_pair_load_keys(&item->pair, e);
-        return is_ca(item->row) ? load_ca(run, item, e) : load_leaf(&item->pair, e);
+        if (is_ca(item->row))
+                return load_ca(run, item, e);
+        return load_leaf(&item->pair, e);
 }
 
 /* ---- sign, check, write ---- */
@@ -196,6 +206,7 @@ int pki_item_load(const struct pki_run *run, struct pki_item *item, struct pki_e
 static int sign(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
         struct pki_pair *pair = &item->pair;
 
+        assert(!pair->crt);
         if (item->ca && !item->ca->key)
                 return pki_fail_external(e, item->path, item->ca);
         if (pki_cert_issue(&item->spec, pair->key, item->ca ? item->ca->crt : NULL,
@@ -213,12 +224,15 @@ int pki_item_settle(const struct pki_run *run, struct pki_item *item, struct pki
                 drop_crt(&item->pair);
                 item->pair.ended = true;
         }
-        return item->pair.crt ? pki_item_check(run, item, &item->pair, e) : sign(run, item, e);
+        if (item->pair.crt)
+                return pki_item_check(run, item, &item->pair, e);
+        return sign(run, item, e);
 }
 
 int pki_item_write(const struct pki_run *run, const struct pki_item *item, struct pki_error *e) {
-        return item->row->dir == PKI_KUBE_DIR ? pki_conf_write(run, item, e)
-                                              : pki_pair_write(run, &item->pair, e);
+        if (item->row->dir == PKI_KUBE_DIR)
+                return pki_conf_write(run, item, e);
+        return pki_pair_write(run, &item->pair, e);
 }
 
 int pki_item_request(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
@@ -234,6 +248,12 @@ int pki_item_request(const struct pki_run *run, struct pki_item *item, struct pk
                 return pki_fail_crypto(e, item->path, "generate a key");
         if (pki_row_path(item->row, run->p, conf ? "conf.csr" : "csr", path) < 0)
                 return pki_fail(e, -ENAMETOOLONG, item->path, NULL, "the path is too long");
-        r = conf ? pki_conf_write(run, item, e) : pki_pair_write_key(run, &item->pair, e);
-        return r < 0 ? r : pki_csr_write(run, path, &item->spec, item->pair.key, e);
+        /* The key comes first, because a CSR without it is useless. */
+        if (conf)
+                r = pki_conf_write(run, item, e);
+        else
+                r = pki_pair_write_key(run, &item->pair, e);
+        if (r < 0)
+                return r;
+        return pki_csr_write(run, path, &item->spec, item->pair.key, e);
 }

@@ -28,7 +28,9 @@ static const struct {
 };
 
 static EVP_PKEY *generate(enum pki_alg alg) {
-        return algorithms[alg].curve ? EVP_EC_gen(algorithms[alg].curve) : EVP_RSA_gen(algorithms[alg].bits);
+        if (algorithms[alg].curve)
+                return EVP_EC_gen(algorithms[alg].curve);
+        return EVP_RSA_gen(algorithms[alg].bits);
 }
 
 static void *worker(void *arg) {
@@ -73,7 +75,9 @@ int pki_bio_text(BIO *bio, char **ret) {
         char *data, *copy;
         long n = BIO_get_mem_data(bio, &data);
 
-        if (n < 0 || !(copy = malloc((size_t)n + 1)))
+        if (n < 0)
+                return -ENOMEM;
+        if (!(copy = malloc((size_t)n + 1)))
                 return -ENOMEM;
         if (n > 0) /* an empty BIO has no buffer */
                 memcpy(copy, data, (size_t)n);
@@ -126,11 +130,15 @@ static int take_key(EVP_PKEY *key, EVP_PKEY **ret) {
 int pki_key_from_pem(const char *text, size_t size, EVP_PKEY **ret) {
         CLEANUP(BIO_free_allp) BIO *bio = size > INT_MAX ? NULL : BIO_new_mem_buf(text, (int)size);
 
-        return bio ? take_key(PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL), ret) : -ENOMEM;
+        if (!bio)
+                return -ENOMEM;
+        return take_key(PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL), ret);
 }
 
 int pki_key_public_from_pem(const char *text, size_t size, EVP_PKEY **ret) {
         CLEANUP(BIO_free_allp) BIO *bio = size > INT_MAX ? NULL : BIO_new_mem_buf(text, (int)size);
 
-        return bio ? take_key(PEM_read_bio_PUBKEY(bio, NULL, no_passphrase, NULL), ret) : -ENOMEM;
+        if (!bio)
+                return -ENOMEM;
+        return take_key(PEM_read_bio_PUBKEY(bio, NULL, no_passphrase, NULL), ret);
 }

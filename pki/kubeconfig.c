@@ -28,7 +28,9 @@ void pki_kubeconfig_done(struct pki_kubeconfig *k) {
  * therefore needs only one check at its end. */
 
 static int scalar(yaml_document_t *doc, const char *text, yaml_scalar_style_t style) {
-        return text ? yaml_document_add_scalar(doc, NULL, (yaml_char_t *)text, (int)strlen(text), style) : 0;
+        if (!text)
+                return 0;
+        return yaml_document_add_scalar(doc, NULL, (yaml_char_t *)text, (int)strlen(text), style);
 }
 
 static int map_put(yaml_document_t *doc, int map, const char *key, int value) {
@@ -131,7 +133,9 @@ int pki_kubeconfig_render(const struct pki_kubeconfig *k, char **ret) {
                 yaml_document_delete(&doc);
                 return -ENOMEM;
         }
-        return dump(&doc, bio) ? pki_bio_text(bio, ret) : -ENOMEM;
+        if (!dump(&doc, bio))
+                return -ENOMEM;
+        return pki_bio_text(bio, ret);
 }
 
 /* Returns the text of a scalar, or NULL if the node is not a scalar or contains a NUL byte. */
@@ -186,8 +190,11 @@ static int read_field(yaml_document_t *doc, const yaml_node_t *map, const char *
 
         if (!text || !*text)
                 return 0;
-        if (!base64)
-                return (*ret = strdup(text)) ? 0 : -ENOMEM;
+        if (!base64) {
+                if (!(*ret = strdup(text)))
+                        return -ENOMEM;
+                return 0;
+        }
         r = pki_base64_decode(text, ret);
         if (r == -EINVAL)
                 snprintf(why, 200, "%s is not valid base64", key);
@@ -264,7 +271,9 @@ static int read_context(yaml_document_t *doc, int index, struct pki_kubeconfig *
         if (!(ret->cluster = strdup(cluster)) || !(ret->user = strdup(user)))
                 return -ENOMEM;
         r = read_cluster(doc, root, ret, why);
-        return r < 0 ? r : read_user(doc, root, ret, why);
+        if (r < 0)
+                return r;
+        return read_user(doc, root, ret, why);
 }
 
 static int load(const char *text, size_t size, yaml_document_t *ret, char why[200]) {
@@ -322,8 +331,10 @@ static int splice(const char *text, size_t size, const yaml_node_t *node, const 
 
         while (to > from && (text[to - 1] == '\n' || text[to - 1] == '\r'))
                 to--;
+        if (!value)
+                return -ENOMEM;
         /* One allocation of the final size leaves no copy of a key behind. */
-        if (!value || !(*ret = malloc(size + strlen(value) + 1)))
+        if (!(*ret = malloc(size + strlen(value) + 1)))
                 return -ENOMEM;
         end = stpcpy(mempcpy(*ret, text, from), value);
         *(char *)mempcpy(end, text + to, size - to) = '\0';

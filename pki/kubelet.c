@@ -44,7 +44,9 @@ static int find_name(const struct pki_params *p, struct pki_pair *pair, char nam
         if (n < 0) {
                 snprintf(path, sizeof path, "%s%s", p->root, PKI_KUBELET_DIR);
                 find_latest(path, name);
-                return *name ? 0 : new_name(p->now, name);
+                if (*name)
+                        return 0;
+                return new_name(p->now, name);
         }
         target[n] = '\0';
         base = strrchr(target, '/') ? strrchr(target, '/') + 1 : target;
@@ -93,7 +95,11 @@ int pki_kubelet_next(const struct pki_params *p, struct pki_pair *pair, struct p
 int pki_kubelet_load_valid(const struct pki_params *p, struct pki_pair *pair, struct pki_error *e) {
         int r = pki_kubelet_load(p, pair, e);
 
-        return r < 0 || !pair->crt || !pki_cert_expired(pair->crt, p->now) ? r : pki_kubelet_next(p, pair, e);
+        if (r < 0)
+                return r;
+        if (!pair->crt || !pki_cert_expired(pair->crt, p->now))
+                return 0;
+        return pki_kubelet_next(p, pair, e);
 }
 
 void pki_kubelet_take(struct pki_pair *pair, struct pki_pair *from) {
@@ -126,14 +132,20 @@ int pki_kubelet_write(const struct pki_run *run, const struct pki_pair *pair, st
         int r;
 
         snprintf(path, sizeof path, "%s%s", run->p->root, PKI_KUBELET_HOME);
-        if (!dry_run && (r = file_mkdir_p(path, 0700)) < 0)
-                return pki_fail_errno(e, r, path, "create the directory");
-        if (pair->new_crt && !dry_run && (r = put_pair(pair, e)) < 0)
-                return r;
+        if (!dry_run) {
+                if ((r = file_mkdir_p(path, 0700)) < 0)
+                        return pki_fail_errno(e, r, path, "create the directory");
+        }
+        if (pair->new_crt && !dry_run) {
+                if ((r = put_pair(pair, e)) < 0)
+                        return r;
+        }
         pki_report(run, pair->new_crt, pair->crt_path);
         snprintf(path, sizeof path, "%s%s", run->p->root, PKI_KUBELET_CURRENT);
-        if (!pair->linked && !dry_run && (r = make_link(path, strrchr(pair->crt_path, '/') + 1, e)) < 0)
-                return r;
+        if (!pair->linked && !dry_run) {
+                if ((r = make_link(path, strrchr(pair->crt_path, '/') + 1, e)) < 0)
+                        return r;
+        }
         pki_report(run, !pair->linked, path);
         return 0;
 }

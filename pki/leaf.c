@@ -61,8 +61,9 @@ static bool is_rotated(const struct pki_params *p, const struct pki_row *row, ch
         ssize_t n;
 
         if (row->dir != PKI_KUBELETS_DIR ||
-            snprintf(link, sizeof link, "%s" PKI_KUBELET_SERVER, p->root) >= (int)sizeof link ||
-            (n = readlink(link, target, sizeof target - 1)) <= 0)
+            snprintf(link, sizeof link, "%s" PKI_KUBELET_SERVER, p->root) >= (int)sizeof link)
+                return false;
+        if ((n = readlink(link, target, sizeof target - 1)) <= 0)
                 return false;
         target[n] = '\0';
         base = strrchr(target, '/') ? strrchr(target, '/') + 1 : target;
@@ -93,8 +94,11 @@ static time_t earliest_end(const struct pki_params *p, const char *ca_path, time
         const char *pem;
         time_t end;
 
-        if (authority_read(ca_path, &text, NULL) < 0 || !text || !(pem = authority_next_block(text)) ||
-            pki_cert_from_pem(pem, strlen(pem), &other) < 0 || !authority_is_in_ring(ca_path, other) ||
+        if (authority_read(ca_path, &text, NULL) < 0 || !text)
+                return first;
+        if (!(pem = authority_next_block(text)))
+                return first;
+        if (pki_cert_from_pem(pem, strlen(pem), &other) < 0 || !authority_is_in_keyring(ca_path, other) ||
             !pki_cert_time(X509_get0_notAfter(other), &end))
                 return first;
         return end < first && end > p->now ? end : first;
@@ -118,7 +122,10 @@ int pki_leaf_at(const struct pki_params *p, size_t i, struct pki_leaf *ret, stru
                 return pki_fail(e, -ENAMETOOLONG, p->etcd_crt, NULL, "the path is too long");
         rotated = is_rotated(p, row, path);
         snprintf(ret->path, sizeof ret->path, "%s", path + strlen(p->root));
-        r = row->dir == PKI_KUBE_DIR ? load_conf(p, row, path, ret, &crt, e) : pki_load_cert(path, &crt, e);
+        if (row->dir == PKI_KUBE_DIR)
+                r = load_conf(p, row, path, ret, &crt, e);
+        else
+                r = pki_load_cert(path, &crt, e);
         ret->external = foreign || rotated || pki_has_foreign_issuer(p, row, crt);
         ret->optional = r == -ENOENT && row->flags & PKI_OPTIONAL;
         if (r < 0)

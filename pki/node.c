@@ -16,7 +16,9 @@ int pki_node_key(char **ret_key_pem) {
         EVP_PKEY **keys[] = { &key };
         int r = pki_keys_generate(PKI_ECDSA_P256, keys, 1);
 
-        return r < 0 ? r : pki_key_to_pem(key, ret_key_pem);
+        if (r < 0)
+                return r;
+        return pki_key_to_pem(key, ret_key_pem);
 }
 
 static int request_to_pem(X509_REQ *request, char **ret) {
@@ -91,7 +93,9 @@ static int load_received(const struct pki_run *run, struct pki_item *item, const
                 return pki_fail(e, -EINVAL, pair->crt_path, NULL,
                                 "failed to parse the certificate or its key");
         r = pki_item_check(run, item, pair, e);
-        return r < 0 ? r : pki_check_key_fits(pair->crt, pair->key, pair->crt_path, "this node's key", e);
+        if (r < 0)
+                return r;
+        return pki_check_key_fits(pair->crt, pair->key, pair->crt_path, "this node's key", e);
 }
 
 /* Keeps an existing pair, or else writes the one from the master. */
@@ -99,9 +103,12 @@ static int put_pair(const struct pki_run *run, struct pki_item *item, struct pki
         CLEANUP(pki_pair_done) struct pki_pair own = { 0 };
         int r = pki_kubelet_load(run->p, &own, e);
 
-        if (r < 0 || (own.crt && (r = pki_item_check(run, item, &own, e)) < 0))
+        if (r < 0)
                 return r;
-        if (!own.crt)
+        if (own.crt) {
+                if ((r = pki_item_check(run, item, &own, e)) < 0)
+                        return r;
+        } else
                 pki_kubelet_take(&own, &item->pair);
         return pki_kubelet_write(run, &own, e);
 }
@@ -111,8 +118,8 @@ static int put_conf(const struct pki_run *run, struct pki_item *item, struct pki
         CLEANUP(freep) char *text = NULL, *old = NULL, *accepted = NULL;
         int r;
 
-        if (pki_trust_read(item->ca->crt_path, &accepted) ==
-            0) /* during a rotation, either CA may issue next */
+        /* During a rotation, either CA may issue next. */
+        if (pki_trust_read(item->ca->crt_path, &accepted) == 0)
                 item->ca_pem = accepted;
         item->by_file = true;
         if ((r = pki_conf_server(run, item, e)) < 0 || (r = pki_conf_render(run, item, &text, e)) < 0)
@@ -124,8 +131,10 @@ static int put_conf(const struct pki_run *run, struct pki_item *item, struct pki
                 return pki_fail(e, -EINVAL, item->path, "remove the file so that triarch can recreate it",
                                 "the file already exists and differs from the kubeconfig for this node in "
                                 "this cluster");
-        if (r < 0 && (r = pki_put(item->path, 0600, (gid_t)-1, text, false, e)) < 0)
-                return r;
+        if (r == -ENOENT) {
+                if ((r = pki_put(item->path, 0600, (gid_t)-1, text, false, e)) < 0)
+                        return r;
+        }
         pki_report(run, !old, item->path);
         return 0;
 }

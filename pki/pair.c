@@ -18,6 +18,12 @@ void pki_pair_done(struct pki_pair *pair) {
         pair->crt = NULL;
 }
 
+int pki_pair_public_to_pem(const struct pki_pair *pair, char **ret) {
+        if (pair->crt)
+                return pki_cert_to_pem(pair->crt, ret);
+        return pki_key_public_to_pem(pair->key, ret);
+}
+
 static int read_text(const char *path, char **ret, size_t *ret_size, struct pki_error *e) {
         int r = file_read(path, PKI_MAX_FILE, ret, ret_size);
 
@@ -39,7 +45,9 @@ int pki_load_key(const char *path, mode_t mode, EVP_PKEY **ret, struct pki_error
         size_t n;
         int r = read_text(path, &text, &n, e);
 
-        if (r < 0 || (r = pki_check_private(path, mode, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = pki_check_private(path, mode, e)) < 0)
                 return r;
         r = pki_key_from_pem(text, n, ret);
         if (r == -EINVAL)
@@ -151,7 +159,7 @@ static int put_key(const struct pki_pair *pair, struct pki_error *e) {
 static int put_crt(const struct pki_pair *pair, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
 
-        if ((pair->crt ? pki_cert_to_pem(pair->crt, &pem) : pki_key_public_to_pem(pair->key, &pem)) < 0)
+        if (pki_pair_public_to_pem(pair, &pem) < 0)
                 return pki_fail_crypto(e, pair->crt_path, "encode a certificate");
         return pki_put(pair->crt_path, pair->crt ? 0644 : 0600, (gid_t)-1, pem, pair->lost_key || pair->ended,
                        e);
@@ -169,20 +177,33 @@ static int show_crt(const struct pki_run *run, const struct pki_pair *pair, stru
 }
 
 int pki_pair_write_key(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e) {
-        int r = pair->new_key && !run->p->dry_run ? put_key(pair, e) : 0;
+        int r;
 
-        if (r == 0 && pair->key) /* an external CA has no local key */
-                pki_report(run, pair->new_key, pair->key_path);
-        return r;
+        if (!pair->key) /* an external CA */
+                return 0;
+        if (pair->new_key && !run->p->dry_run) {
+                if ((r = put_key(pair, e)) < 0)
+                        return r;
+        }
+        pki_report(run, pair->new_key, pair->key_path);
+        return 0;
 }
 
 int pki_pair_write(const struct pki_run *run, const struct pki_pair *pair, struct pki_error *e) {
-        int r = pki_pair_write_key(run, pair, e);
+        int r;
 
-        if (r < 0 || (pair->new_crt && !run->p->dry_run && (r = put_crt(pair, e)) < 0))
+        /* The key comes first. After a power loss it gets a new certificate, but a lost key cannot be
+         * recreated. */
+        if ((r = pki_pair_write_key(run, pair, e)) < 0)
                 return r;
+        if (pair->new_crt && !run->p->dry_run) {
+                if ((r = put_crt(pair, e)) < 0)
+                        return r;
+        }
         pki_report(run, pair->new_crt, pair->crt_path);
-        return pair->new_crt && pair->crt && run->p->dry_run ? show_crt(run, pair, e) : 0;
+        if (pair->new_crt && pair->crt && run->p->dry_run)
+                return show_crt(run, pair, e);
+        return 0;
 }
 
 int pki_cert_algorithm(const char *crt_path, enum pki_alg *ret) {

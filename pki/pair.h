@@ -30,6 +30,8 @@ struct pki_pair {
 };
 
 void pki_pair_done(struct pki_pair *pair);
+/* Encodes the certificate, or the public key of a pair that has none. */
+int pki_pair_public_to_pem(const struct pki_pair *pair, char **ret);
 
 /* Loads the files that exist. Returns -EINVAL if a file cannot be parsed, the key does not match the
  * certificate, or other users can access the key file. */

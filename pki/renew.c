@@ -9,18 +9,19 @@
 #include "pki/san.h"
 #include "pki/signer.h"
 #include "pki/trust.h"
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 
 enum { TRIES = 3 };
 
-void renewal_done(struct renewal *r) {
-        pki_item_done(&r->want);
-        pki_item_done(&r->ca);
-        pki_pair_done(&r->pair);
-        pki_credential_done(&r->conf);
-        secret_free(r->text);
+void renewal_done(struct renewal *renewal) {
+        pki_item_done(&renewal->want);
+        pki_item_done(&renewal->ca);
+        pki_pair_done(&renewal->pair);
+        pki_credential_done(&renewal->conf);
+        secret_free(renewal->text);
 }
 
 /* ---- the new certificate ---- */
@@ -44,152 +45,169 @@ static GENERAL_NAMES *sans_of(const X509 *crt) {
         return crt ? X509_get_ext_d2i(crt, NID_subject_alt_name, NULL, NULL) : NULL;
 }
 
-int renewal_specify(struct renewal *r, struct pki_spec *ret, struct pki_error *e) {
+int renewal_specify(struct renewal *renewal, struct pki_spec *ret, struct pki_error *e) {
         CLEANUP(GENERAL_NAMES_freep)
-        GENERAL_NAMES *sans = sans_of(r->pair.crt);
+        GENERAL_NAMES *sans = sans_of(renewal->pair.crt);
 
-        if (drop_names(sans, r->dropped) < 0 || pki_san_merge(r->want.sans, sans) < 0)
-                return pki_fail_crypto(e, r->path, "build the list of SANs");
-        *ret = r->want.spec;
+        if (drop_names(sans, renewal->dropped) < 0 || pki_san_merge(renewal->want.sans, sans) < 0)
+                return pki_fail_crypto(e, renewal->path, "build the list of SANs");
+        *ret = renewal->want.spec;
         ret->as_old_as_ca = true;
-        if (r->pair.crt && !pki_signed_by_kubelet(r->pair.crt))
-                ret->subject = X509_get_subject_name(r->pair.crt);
+        if (renewal->pair.crt && !pki_signed_by_kubelet(renewal->pair.crt))
+                ret->subject = X509_get_subject_name(renewal->pair.crt);
         return 0;
 }
 
-static bool missing_names(const struct renewal *r) {
-        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *sans = sans_of(r->pair.crt);
+static bool missing_names(const struct renewal *renewal) {
+        CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *sans = sans_of(renewal->pair.crt);
 
-        return !pki_san_has_all(sans, r->want.sans);
+        return !pki_san_has_all(sans, renewal->want.sans);
 }
 
 /* Returns true if the old certificate must be replaced regardless of its remaining validity: for example,
  * no client can use it now, or its CA is being replaced. */
-static bool is_obsolete(const struct renewal *r) {
-        return r->unfit || r->dropped ||
-               ASN1_TIME_cmp_time_t(X509_get0_notBefore(r->pair.crt), r->run.p->now) > 0 ||
-               (!pki_signed_by(r->pair.crt, r->ca.pair.crt) && !pki_signed_by_kubelet(r->pair.crt));
+static bool is_obsolete(const struct renewal *renewal) {
+        return renewal->unfit || renewal->dropped ||
+               ASN1_TIME_cmp_time_t(X509_get0_notBefore(renewal->pair.crt), renewal->run.p->now) > 0 ||
+               (!pki_signed_by(renewal->pair.crt, renewal->ca.pair.crt) &&
+                !pki_signed_by_kubelet(renewal->pair.crt));
 }
 
-static time_t remaining_s(const struct renewal *r) {
+static time_t remaining_s(const struct renewal *renewal) {
         struct tm tm;
 
-        return ASN1_TIME_to_tm(X509_get0_notAfter(r->pair.crt), &tm) == 1 ? timegm(&tm) - r->run.p->now : 0;
+        return ASN1_TIME_to_tm(X509_get0_notAfter(renewal->pair.crt), &tm) == 1
+                       ? timegm(&tm) - renewal->run.p->now
+                       : 0;
 }
 
-int renewal_sign(struct renewal *r, EVP_PKEY *key, X509 **ret, struct pki_error *e) {
+int renewal_sign(struct renewal *renewal, EVP_PKEY *key, X509 **ret, struct pki_error *e) {
         struct pki_spec spec = { 0 };
-        int k = renewal_specify(r, &spec, e);
+        int r = renewal_specify(renewal, &spec, e);
 
-        if (k < 0)
-                return k;
-        if (!is_obsolete(r) && remaining_s(r) >= (time_t)(spec.valid_s ? spec.valid_s : PKI_LEAF_S)) {
-                if (!missing_names(r))
+        if (r < 0)
+                return r;
+        assert(renewal->ca.pair.crt);
+        if (!is_obsolete(renewal) &&
+            remaining_s(renewal) >= (time_t)(spec.valid_s ? spec.valid_s : PKI_LEAF_S)) {
+                if (!missing_names(renewal))
                         return PKI_RENEW_KEPT;
                 /* Adding a SAN does not shorten a validity that the operator has extended. */
-                spec.valid_s = remaining_s(r) < UINT_MAX ? (unsigned)remaining_s(r) : UINT_MAX;
+                spec.valid_s = remaining_s(renewal) < UINT_MAX ? (unsigned)remaining_s(renewal) : UINT_MAX;
         }
-        if (pki_cert_issue(&spec, key, r->ca.pair.crt, r->ca.pair.key, r->run.p->now, ret) < 0)
-                return pki_fail_crypto(e, r->path, "issue a certificate");
+        if (pki_cert_issue(&spec, key, renewal->ca.pair.crt, renewal->ca.pair.key, renewal->run.p->now, ret) <
+            0)
+                return pki_fail_crypto(e, renewal->path, "issue a certificate");
         return PKI_RENEW_DONE;
 }
 
-int renewal_make_key(const struct renewal *r, EVP_PKEY **ret, struct pki_error *e) {
+int renewal_make_key(const struct renewal *renewal, EVP_PKEY **ret, struct pki_error *e) {
         EVP_PKEY **keys[] = { ret };
 
-        return pki_keys_generate(r->run.p->alg, keys, 1) < 0 ? pki_fail_crypto(e, r->path, "generate a key")
-                                                             : 0;
+        return pki_keys_generate(renewal->run.p->alg, keys, 1) < 0
+                       ? pki_fail_crypto(e, renewal->path, "generate a key")
+                       : 0;
 }
 
 /* ---- certificate and key in separate files ---- */
 
 /* Returns -EAGAIN if another process has replaced the key, as `kubeadm certs renew` does. The retry then
  * issues a certificate for the new key. */
-static int check_key(const struct renewal *r, struct pki_error *e) {
+static int check_key(const struct renewal *renewal, struct pki_error *e) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
-        int k = pki_load_key(r->pair.key_path, r->pair.key_mode, &key, e);
+        int r = pki_load_key(renewal->pair.key_path, renewal->pair.key_mode, &key, e);
 
-        if (k == 0 && EVP_PKEY_eq(key, r->pair.key) != 1)
-                k = pki_fail(e, -EAGAIN, r->pair.key_path, "run the command again",
+        if (r == 0 && EVP_PKEY_eq(key, renewal->pair.key) != 1)
+                r = pki_fail(e, -EAGAIN, renewal->pair.key_path, "run the command again",
                              "another process changed the file during the renewal");
-        return k;
+        return r;
 }
 
-static int put_key(const struct renewal *r, struct pki_error *e) {
+static int put_key(const struct renewal *renewal, struct pki_error *e) {
         CLEANUP(secret_freep) char *pem = NULL;
 
-        if (pki_key_to_pem(r->pair.key, &pem) < 0)
-                return pki_fail_crypto(e, r->pair.key_path, "encode a key");
-        return pki_put(r->pair.key_path, 0600, (gid_t)-1, pem, true, e);
+        if (pki_key_to_pem(renewal->pair.key, &pem) < 0)
+                return pki_fail_crypto(e, renewal->pair.key_path, "encode a key");
+        return pki_put(renewal->pair.key_path, 0600, (gid_t)-1, pem, true, e);
 }
 
-static int notify_watcher(const struct renewal *r, const X509 *crt, struct pki_error *e) {
+static int notify_watcher(const struct renewal *renewal, const X509 *crt, struct pki_error *e) {
         unsigned char hash[32];
 
-        if (!r->watch)
+        if (!renewal->watch)
                 return 0;
         if (X509_digest(crt, EVP_sha256(), hash, NULL) != 1)
-                return pki_fail_crypto(e, r->path, "hash a certificate");
-        return r->watch->on_signed(r->watch->userdata, hash, e);
+                return pki_fail_crypto(e, renewal->path, "hash a certificate");
+        return renewal->watch->on_signed(renewal->watch->userdata, hash, e);
 }
 
-static int renew_pair(struct renewal *r, struct pki_error *e) {
+static int renew_pair(struct renewal *renewal, struct pki_error *e) {
         CLEANUP(X509_freep) X509 *crt = NULL;
-        int k = renewal_sign(r, r->pair.key, &crt, e);
+        int r = renewal_sign(renewal, renewal->pair.key, &crt, e);
 
-        if (k != PKI_RENEW_DONE || (k = notify_watcher(r, crt, e)) < 0)
-                return k;
-        if ((r->pair.new_key && (k = put_key(r, e)) < 0) || (k = renewal_replace_crt(r, crt, e)) < 0)
-                return k;
-        return (k = check_key(r, e)) < 0 ? k : PKI_RENEW_DONE;
+        if (r != PKI_RENEW_DONE)
+                return r;
+        /* Before any write, so that the caller has a record of each certificate that may be on disk. */
+        if ((r = notify_watcher(renewal, crt, e)) < 0)
+                return r;
+        if (renewal->pair.new_key) {
+                if ((r = put_key(renewal, e)) < 0)
+                        return r;
+        }
+        if ((r = renewal_replace_crt(renewal, crt, e)) < 0)
+                return r;
+        if ((r = check_key(renewal, e)) < 0)
+                return r;
+        return PKI_RENEW_DONE;
 }
 
-static bool is_rotated(const struct renewal *r) {
+static bool is_rotated(const struct renewal *renewal) {
         char link[PATH_MAX];
 
-        return r->row->dir == PKI_KUBELETS_DIR &&
-               snprintf(link, sizeof link, "%s%s", r->run.p->root, PKI_KUBELET_SERVER) < (int)sizeof link &&
+        return renewal->row->dir == PKI_KUBELETS_DIR &&
+               snprintf(link, sizeof link, "%s%s", renewal->run.p->root, PKI_KUBELET_SERVER) <
+                       (int)sizeof link &&
                faccessat(AT_FDCWD, link, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /* Loads the key, or generates a new one if it is missing or empty, because no server starts without its
  * key. A killed `kubeadm certs renew` can leave an empty key. The agent's key is not generated, because it
  * needs a group that is unknown here. */
-static int load_key(struct renewal *r, struct pki_error *e) {
-        struct pki_pair *pair = &r->pair;
+static int load_key(struct renewal *renewal, struct pki_error *e) {
+        struct pki_pair *pair = &renewal->pair;
         struct stat st;
         bool none = stat(pair->key_path, &st) < 0 ? errno == ENOENT : st.st_size == 0;
 
         if (!none)
                 return pki_load_key(pair->key_path, pair->key_mode, &pair->key, e);
-        if (r->row->flags & PKI_FOR_AGENT)
+        if (renewal->row->flags & PKI_FOR_AGENT)
                 return pki_fail(e, -EINVAL, pair->key_path,
                                 "remove the key and its certificate, then run `triarch init phase certs "
                                 "triarch` to recreate both",
                                 "the key file is missing or empty");
         pair->new_key = true;
-        return renewal_make_key(r, &pair->key, e);
+        return renewal_make_key(renewal, &pair->key, e);
 }
 
 /* Loads the certificate and its key. They may not match if kubeadm was killed between writing the two. */
-static int load_pair(struct renewal *r, struct pki_error *e) {
-        struct pki_pair *pair = &r->pair;
-        int k;
+static int load_pair(struct renewal *renewal, struct pki_error *e) {
+        struct pki_pair *pair = &renewal->pair;
+        int r;
 
-        if (is_rotated(r))
-                return pki_fail(e, -EREMOTE, r->path,
+        if (is_rotated(renewal))
+                return pki_fail(e, -EREMOTE, renewal->path,
                                 "approve the kubelet's CSRs, which `kubectl get csr` lists",
                                 "the file is not in use, because the cluster signs the kubelet's serving "
                                 "certificate (serverTLSBootstrap)");
-        r->holds_crt = true;
-        *pair = r->want.pair; /* copies the paths and modes */
-        if ((k = renewal_read(r, e)) < 0 || (k = load_key(r, e)) < 0)
-                return k;
-        if (pki_cert_from_pem(r->text, r->size, &pair->crt) < 0)
-                return pki_fail(e, -EINVAL, r->path,
+        renewal->holds_crt = true;
+        *pair = renewal->want.pair; /* copies the paths and modes */
+        if ((r = renewal_read(renewal, e)) < 0 || (r = load_key(renewal, e)) < 0)
+                return r;
+        if (pki_cert_from_pem(renewal->text, renewal->size, &pair->crt) < 0)
+                return pki_fail(e, -EINVAL, renewal->path,
                                 "remove the file, then run `triarch init phase certs` to recreate it",
                                 "the file contains no certificate in PEM format");
-        r->unfit = EVP_PKEY_eq(X509_get0_pubkey(pair->crt), pair->key) != 1;
+        renewal->unfit = EVP_PKEY_eq(X509_get0_pubkey(pair->crt), pair->key) != 1;
         return 0;
 }
 
@@ -206,71 +224,79 @@ const struct pki_row *renewal_row(const char *name) {
         return NULL;
 }
 
-int renewal_load(struct renewal *r, const char *name, struct pki_error *e) {
-        int k;
+int renewal_load(struct renewal *renewal, const char *name, struct pki_error *e) {
+        int r;
 
-        if (!(r->row = renewal_row(name)))
+        if (!(renewal->row = renewal_row(name)))
                 return pki_fail(e, -ENOENT, NULL, NULL, "\"%s\" is not the name of a renewable certificate",
                                 name);
-        if (r->run.p->witness && r->row->flags & PKI_CONTROL_PLANE)
+        if (renewal->run.p->witness && renewal->row->flags & PKI_CONTROL_PLANE)
                 return pki_fail(e, -EREMOTE, NULL, "renew it on a master",
                                 "this machine is a witness and has no certificate named %s", name);
-        if (!pki_row_needed(r->row, r->run.p))
+        if (!pki_row_needed(renewal->row, renewal->run.p))
                 return pki_fail(e, -EREMOTE, NULL, "renew it with the CA of the external etcd",
                                 "triarch does not manage %s, because etcd is external", name);
-        pki_row_title(r->row, r->title);
-        if ((k = pki_item_init(&r->run, r->row, &r->want, e)) < 0)
-                return k;
-        snprintf(r->path, sizeof r->path, "%s", r->want.path);
-        if ((k = r->row->dir == PKI_KUBE_DIR ? renewal_load_conf(r, e) : load_pair(r, e)) < 0)
-                return k;
-        return pki_ca_load(&r->run, r->row->signer, &r->ca, e);
+        pki_row_title(renewal->row, renewal->title);
+        if ((r = pki_item_init(&renewal->run, renewal->row, &renewal->want, e)) < 0)
+                return r;
+        snprintf(renewal->path, sizeof renewal->path, "%s", renewal->want.path);
+        if (renewal->row->dir == PKI_KUBE_DIR)
+                r = renewal_load_conf(renewal, e);
+        else
+                r = load_pair(renewal, e);
+        if (r < 0)
+                return r;
+        return pki_ca_load(&renewal->run, renewal->row->signer, &renewal->ca, e);
 }
 
-static int check_signer(const struct renewal *r, struct pki_error *e) {
-        if (!r->pair.crt || pki_trust_issued(r->ca.pair.crt_path, r->pair.crt) ||
-            pki_signed_by_kubelet(r->pair.crt))
+static int check_signer(const struct renewal *renewal, struct pki_error *e) {
+        if (!renewal->pair.crt || pki_trust_issued(renewal->ca.pair.crt_path, renewal->pair.crt) ||
+            pki_signed_by_kubelet(renewal->pair.crt))
                 return 0;
-        return pki_fail(e, -EREMOTE, r->path, "renew it with the CA that issued it",
-                        "the certificate was not signed by %s", r->ca.pair.crt_path);
+        return pki_fail(e, -EREMOTE, renewal->path, "renew it with the CA that issued it",
+                        "the certificate was not signed by %s", renewal->ca.pair.crt_path);
 }
 
 int pki_update_sans(const struct pki_params *p, const char *name, const char *const *dropped, bool dry,
                     struct pki_error *e) {
         struct pki_params of_running = *p;
         CLEANUP(renewal_done)
-        struct renewal r = { .run = { .p = &of_running, .agent_gid = (gid_t)-1 }, .dropped = dropped };
+        struct renewal renewal = { .run = { .p = &of_running, .agent_gid = (gid_t)-1 }, .dropped = dropped };
         CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *has = NULL;
         struct pki_spec spec;
-        int k;
+        int r;
 
         of_running.in_use = true;
-        if ((k = renewal_load(&r, name, e)) < 0 || (k = renewal_specify(&r, &spec, e)) < 0)
-                return k;
-        has = sans_of(r.pair.crt);
-        if (pki_san_has_all(has, r.want.sans) && (!r.ca.pair.key || pki_san_has_all(r.want.sans, has)))
+        if ((r = renewal_load(&renewal, name, e)) < 0 || (r = renewal_specify(&renewal, &spec, e)) < 0)
+                return r;
+        has = sans_of(renewal.pair.crt);
+        if (pki_san_has_all(has, renewal.want.sans) &&
+            (!renewal.ca.pair.key || pki_san_has_all(renewal.want.sans, has)))
                 return PKI_RENEW_KEPT;
-        if ((k = check_signer(&r, e)) < 0)
-                return k;
-        if (!r.ca.pair.key)
+        if ((r = check_signer(&renewal, e)) < 0)
+                return r;
+        if (!renewal.ca.pair.key)
                 return pki_fail(
-                        e, -EREMOTE, r.path, "install a certificate with the new SANs first",
+                        e, -EREMOTE, renewal.path, "install a certificate with the new SANs first",
                         "cannot change the certificate's SANs: the key of its CA is not on this machine");
-        return dry ? PKI_RENEW_DONE : renew_pair(&r, e);
+        if (dry)
+                return PKI_RENEW_DONE;
+        return renew_pair(&renewal, e);
 }
 
 bool pki_missing_san(const struct pki_params *p, const char *name, char *out, size_t size) {
         struct pki_params of_running = *p;
-        CLEANUP(renewal_done) struct renewal r = { .run = { .p = &of_running, .agent_gid = (gid_t)-1 } };
+        CLEANUP(renewal_done)
+        struct renewal renewal = { .run = { .p = &of_running, .agent_gid = (gid_t)-1 } };
         CLEANUP(GENERAL_NAMES_freep) GENERAL_NAMES *has = NULL;
         struct pki_error unused = { 0 };
 
         of_running.in_use = true;
-        if (renewal_load(&r, name, &unused) < 0)
+        if (renewal_load(&renewal, name, &unused) < 0)
                 return false;
-        has = sans_of(r.pair.crt);
-        for (int i = 0; i < sk_GENERAL_NAME_num(r.want.sans); i++) {
-                const GENERAL_NAME *wanted = sk_GENERAL_NAME_value(r.want.sans, i);
+        has = sans_of(renewal.pair.crt);
+        for (int i = 0; i < sk_GENERAL_NAME_num(renewal.want.sans); i++) {
+                const GENERAL_NAME *wanted = sk_GENERAL_NAME_value(renewal.want.sans, i);
 
                 if (!pki_san_has(has, wanted)) {
                         pki_san_text(wanted, out, size);
@@ -283,14 +309,18 @@ bool pki_missing_san(const struct pki_params *p, const char *name, char *out, si
 static int renew(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
                  struct pki_error *e) {
         CLEANUP(renewal_done)
-        struct renewal r = { .run = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };
-        int k = renewal_load(&r, name, e);
+        struct renewal renewal = { .run = { .p = p, .agent_gid = (gid_t)-1 }, .watch = watch };
+        int r = renewal_load(&renewal, name, e);
 
-        if (k < 0 || (k = check_signer(&r, e)) < 0)
-                return k;
-        if (r.row->dir == PKI_KUBE_DIR)
-                return renewal_renew_conf(&r, e);
-        return r.ca.pair.key ? renew_pair(&r, e) : renewal_request(&r, e);
+        if (r < 0)
+                return r;
+        if ((r = check_signer(&renewal, e)) < 0)
+                return r;
+        if (renewal.row->dir == PKI_KUBE_DIR)
+                return renewal_renew_conf(&renewal, e);
+        if (renewal.ca.pair.key)
+                return renew_pair(&renewal, e);
+        return renewal_request(&renewal, e);
 }
 
 int pki_renew_watched(const struct pki_params *p, const char *name, const struct pki_renew_watch *watch,
@@ -338,10 +368,9 @@ static int read_backup(const struct pki_params *p, const struct pki_leaf *leaf, 
                 return r;
         if (pki_cert_expired(crt, p->now))
                 return pki_fail(e, -ENOENT, path, NULL, "the previous certificate has expired");
-        return matches_key(p, leaf, crt)
-                       ? 0
-                       : pki_fail(e, -ENOENT, path, NULL,
-                                  "the previous certificate does not match the current key");
+        if (matches_key(p, leaf, crt))
+                return 0;
+        return pki_fail(e, -ENOENT, path, NULL, "the previous certificate does not match the current key");
 }
 
 int pki_renew_undo(const struct pki_params *p, const struct pki_leaf *renewed, struct pki_error *e) {

@@ -8,134 +8,161 @@
 #include <errno.h>
 #include <fcntl.h>
 
-int renewal_load_conf(struct renewal *r, struct pki_error *e) {
-        int k;
+int renewal_load_conf(struct renewal *renewal, struct pki_error *e) {
+        int r;
 
-        if ((k = renewal_read(r, e)) < 0 ||
-            (k = pki_credential_load(r->run.p, r->row, r->text, r->size, &r->conf, e)) < 0)
-                return k;
-        r->unfit = !pki_credential_is_usable(&r->conf);
-        r->pair = r->conf.pair;
-        r->conf.pair = (struct pki_pair){ 0 };
+        if ((r = renewal_read(renewal, e)) < 0 ||
+            (r = pki_credential_load(renewal->run.p, renewal->row, renewal->text, renewal->size,
+                                     &renewal->conf, e)) < 0)
+                return r;
+        renewal->unfit = !pki_credential_is_usable(&renewal->conf);
+        renewal->pair = renewal->conf.pair;
+        renewal->conf.pair = (struct pki_pair){ 0 };
         return 0;
 }
 
-static int edit(const struct renewal *r, const struct pki_kubeconfig_edit *change, struct pki_error *e) {
+static int edit(const struct renewal *renewal, const struct pki_kubeconfig_edit *change,
+                struct pki_error *e) {
         CLEANUP(secret_freep) char *text = NULL;
         char why[200] = "out of memory";
-        int k = pki_kubeconfig_replace(r->text, r->size, change, &text, why);
+        int r = pki_kubeconfig_replace(renewal->text, renewal->size, change, &text, why);
 
-        return k < 0 ? pki_fail(e, k, r->path, NULL, "%s", why) : renewal_replace(r, text, e);
+        if (r < 0)
+                return pki_fail(e, r, renewal->path, NULL, "%s", why);
+        return renewal_replace(renewal, text, e);
 }
 
 /* Updates the modification time of the kubeconfig, which decides whether its component must restart
  * (agent/lifecycle/maintenance/restart.h). */
-static int touch_conf(const struct renewal *r, struct pki_error *e) {
-        return utimensat(AT_FDCWD, r->want.path, NULL, 0) < 0
-                       ? pki_fail_errno(e, -errno, r->want.path, "update the modification time")
-                       : PKI_RENEW_DONE;
+static int touch_conf(const struct renewal *renewal, struct pki_error *e) {
+        if (utimensat(AT_FDCWD, renewal->want.path, NULL, 0) < 0)
+                return pki_fail_errno(e, -errno, renewal->want.path, "update the modification time");
+        return PKI_RENEW_DONE;
 }
 
 /* ---- the CA ---- */
 
-static int put_ca_file(struct renewal *r, const char *pem, struct pki_error *e) {
+static int put_ca_file(struct renewal *renewal, const char *pem, struct pki_error *e) {
         struct stat st;
-        int k;
+        int r;
 
-        renewal_follow(r->run.p, r->conf.ca_path);
-        if (stat(r->conf.ca_path, &st) < 0)
-                return pki_fail_errno(e, -errno, r->conf.ca_path, "read");
-        return (k = renewal_put(r->conf.ca_path, &st, pem, e)) < 0 ? k : touch_conf(r, e);
+        renewal_follow(renewal->run.p, renewal->conf.ca_path);
+        if (stat(renewal->conf.ca_path, &st) < 0)
+                return pki_fail_errno(e, -errno, renewal->conf.ca_path, "read");
+        if ((r = renewal_put(renewal->conf.ca_path, &st, pem, e)) < 0)
+                return r;
+        return touch_conf(renewal, e);
 }
 
-int renewal_put_ca(struct renewal *r, const char *pem, struct pki_error *e) {
-        int k;
+int renewal_put_ca(struct renewal *renewal, const char *pem, struct pki_error *e) {
+        int r;
 
-        if (*r->conf.ca_path)
-                return put_ca_file(r, pem, e);
-        if ((k = edit(r, &(struct pki_kubeconfig_edit){ .context = r->conf.context, .ca_pem = pem }, e)) < 0)
-                return k;
-        r->backed_up = true;
-        return (k = renewal_read(r, e)) < 0 ? k : PKI_RENEW_DONE;
+        if (*renewal->conf.ca_path)
+                return put_ca_file(renewal, pem, e);
+        if ((r = edit(renewal,
+                      &(struct pki_kubeconfig_edit){ .context = renewal->conf.context, .ca_pem = pem }, e)) <
+            0)
+                return r;
+        renewal->backed_up = true;
+        if ((r = renewal_read(renewal, e)) < 0)
+                return r;
+        return PKI_RENEW_DONE;
 }
 
 /* Updates the kubeconfig's copy of the CA certificate. After the operator extends or rotates ca.crt, the
  * client would otherwise continue to trust the old copy, which expires. */
-static int update_ca(struct renewal *r, struct pki_error *e) {
+static int update_ca(struct renewal *renewal, struct pki_error *e) {
         CLEANUP(freep) char *pem = NULL;
-        int k = r->conf.ca_pem ? pki_trust_compare(r->ca.pair.crt_path, r->conf.ca_pem, &pem)
-                               : PKI_TRUST_CURRENT;
+        int r;
 
-        if (k < 0)
-                return pki_fail_errno(e, k, r->ca.pair.crt_path, "read");
-        return k == PKI_TRUST_CURRENT ? PKI_RENEW_KEPT : renewal_put_ca(r, pem, e);
+        if (!renewal->conf.ca_pem)
+                return PKI_RENEW_KEPT;
+        if ((r = pki_trust_compare(renewal->ca.pair.crt_path, renewal->conf.ca_pem, &pem)) < 0)
+                return pki_fail_errno(e, r, renewal->ca.pair.crt_path, "read");
+        if (r == PKI_TRUST_CURRENT)
+                return PKI_RENEW_KEPT;
+        return renewal_put_ca(renewal, pem, e);
 }
 
 /* ---- the client certificate ---- */
 
-static int put_embedded(const struct renewal *r, X509 *crt, const EVP_PKEY *key, struct pki_error *e) {
+static int put_embedded(const struct renewal *renewal, X509 *crt, const EVP_PKEY *key, struct pki_error *e) {
         CLEANUP(secret_freep) char *key_pem = NULL;
         CLEANUP(freep) char *crt_pem = NULL;
 
         if (pki_cert_to_pem(crt, &crt_pem) < 0 || (key && pki_key_to_pem(key, &key_pem) < 0))
-                return pki_fail_crypto(e, r->path, "encode a certificate");
-        return edit(r, &(struct pki_kubeconfig_edit){ r->conf.context, NULL, crt_pem, key_pem }, e);
+                return pki_fail_crypto(e, renewal->path, "encode a certificate");
+        return edit(renewal, &(struct pki_kubeconfig_edit){ renewal->conf.context, NULL, crt_pem, key_pem },
+                    e);
 }
 
-static int put_file(struct renewal *r, X509 *crt, struct pki_error *e) {
-        int k;
+static int put_file(struct renewal *renewal, X509 *crt, struct pki_error *e) {
+        int r;
 
-        memcpy(r->path, r->pair.crt_path, sizeof r->path);
-        r->holds_crt = true;
-        r->backed_up = false;
-        if ((k = renewal_read(r, e)) < 0 || (k = renewal_replace_crt(r, crt, e)) < 0)
-                return k;
-        return touch_conf(r, e);
+        memcpy(renewal->path, renewal->pair.crt_path, sizeof renewal->path);
+        renewal->holds_crt = true;
+        renewal->backed_up = false;
+        if ((r = renewal_read(renewal, e)) < 0 || (r = renewal_replace_crt(renewal, crt, e)) < 0)
+                return r;
+        return touch_conf(renewal, e);
 }
 
 /* Writes the next of the files that the kubelet rotates, and points the symlink at it. */
-static int put_rotated(const struct renewal *r, EVP_PKEY **key, X509 **crt, struct pki_error *e) {
+static int put_rotated(const struct renewal *renewal, EVP_PKEY **key, X509 **crt, struct pki_error *e) {
         CLEANUP(pki_pair_done) struct pki_pair next = { 0 };
-        int k = pki_kubelet_next(r->run.p, &next, e);
+        int r = pki_kubelet_next(renewal->run.p, &next, e);
 
-        if (k < 0)
-                return k;
-        if (!*key && EVP_PKEY_up_ref(r->pair.key) == 1)
-                *key = r->pair.key;
+        if (r < 0)
+                return r;
+        if (!*key && EVP_PKEY_up_ref(renewal->pair.key) == 1)
+                *key = renewal->pair.key;
         next.key = TAKE_PTR(*key);
         next.crt = TAKE_PTR(*crt);
         next.new_crt = true;
-        return (k = pki_kubelet_write(&r->run, &next, e)) < 0 ? k : PKI_RENEW_DONE;
+        if ((r = pki_kubelet_write(&renewal->run, &next, e)) < 0)
+                return r;
+        return PKI_RENEW_DONE;
 }
 
-int renewal_put_conf(struct renewal *r, EVP_PKEY **key, X509 **crt, struct pki_error *e) {
-        if (r->conf.form == PKI_CREDENTIAL_ROTATED)
-                return put_rotated(r, key, crt, e);
-        return r->conf.form == PKI_CREDENTIAL_FILE ? put_file(r, *crt, e) : put_embedded(r, *crt, *key, e);
+int renewal_put_conf(struct renewal *renewal, EVP_PKEY **key, X509 **crt, struct pki_error *e) {
+        if (renewal->conf.form == PKI_CREDENTIAL_ROTATED)
+                return put_rotated(renewal, key, crt, e);
+        if (renewal->conf.form == PKI_CREDENTIAL_FILE)
+                return put_file(renewal, *crt, e);
+        return put_embedded(renewal, *crt, *key, e);
 }
 
 /* Returns true if one atomic write can replace the key together with the certificate. */
-static bool gets_new_key(const struct renewal *r) {
-        return r->conf.form == PKI_CREDENTIAL_ROTATED ||
-               (r->conf.form == PKI_CREDENTIAL_EMBEDDED && r->conf.entry.key_pem);
+static bool gets_new_key(const struct renewal *renewal) {
+        return renewal->conf.form == PKI_CREDENTIAL_ROTATED ||
+               (renewal->conf.form == PKI_CREDENTIAL_EMBEDDED && renewal->conf.entry.key_pem);
 }
 
-static int renew_client(struct renewal *r, struct pki_error *e) {
+static int renew_client(struct renewal *renewal, struct pki_error *e) {
         CLEANUP(EVP_PKEY_freep) EVP_PKEY *key = NULL;
         CLEANUP(X509_freep) X509 *crt = NULL;
-        int k;
+        int r;
 
-        if (!r->ca.pair.key)
-                return r->pair.crt ? renewal_request(r, e)
-                                   : pki_fail_external(e, PKI_KUBELET_CURRENT, &r->ca.pair);
-        if (gets_new_key(r) && (k = renewal_make_key(r, &key, e)) < 0)
-                return k;
-        k = renewal_sign(r, key ? key : r->pair.key, &crt, e);
-        return k == PKI_RENEW_DONE ? renewal_put_conf(r, &key, &crt, e) : k;
+        if (!renewal->ca.pair.key) {
+                if (!renewal->pair.crt)
+                        return pki_fail_external(e, PKI_KUBELET_CURRENT, &renewal->ca.pair);
+                return renewal_request(renewal, e);
+        }
+        if (gets_new_key(renewal)) {
+                if ((r = renewal_make_key(renewal, &key, e)) < 0)
+                        return r;
+        }
+        r = renewal_sign(renewal, key ? key : renewal->pair.key, &crt, e);
+        if (r != PKI_RENEW_DONE)
+                return r;
+        return renewal_put_conf(renewal, &key, &crt, e);
 }
 
-int renewal_renew_conf(struct renewal *r, struct pki_error *e) {
-        int ca = update_ca(r, e), client = ca < 0 ? ca : renew_client(r, e);
+int renewal_renew_conf(struct renewal *renewal, struct pki_error *e) {
+        int ca, client;
 
+        if ((ca = update_ca(renewal, e)) < 0)
+                return ca;
+        client = renew_client(renewal, e);
         return client == PKI_RENEW_KEPT ? ca : client;
 }

@@ -29,7 +29,9 @@ void pki_seal_key_text(const uint8_t key[PKI_X25519_SIZE], bool public, char out
 }
 
 static int digit(char c) {
-        return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+        if (c >= '0' && c <= '9')
+                return c - '0';
+        return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
 int pki_seal_key_parse(const char *text, bool public, uint8_t key[PKI_X25519_SIZE]) {

@@ -48,7 +48,9 @@ static int sans_apiserver(const struct pki_row *row, const struct pki_params *p,
         for (size_t i = 0; i < ARRAY_SIZE(wanted) && r == 0; i++)
                 if (wanted[i].text)
                         r = add_san(names, wanted[i].what, wanted[i].text, e);
-        return r < 0 ? r : add_list(names, "certSANs entry", p->cert_sans, e);
+        if (r < 0)
+                return r;
+        return add_list(names, "certSANs entry", p->cert_sans, e);
 }
 
 static int sans_etcd(const struct pki_params *p, const char *what, const char *const *more,
@@ -57,7 +59,9 @@ static int sans_etcd(const struct pki_params *p, const char *what, const char *c
                                        "127.0.0.1",  "::1",       NULL };
         int r = add_list(names, "node name or node IP", wanted, e);
 
-        return r < 0 ? r : add_list(names, what, more, e);
+        if (r < 0)
+                return r;
+        return add_list(names, what, more, e);
 }
 
 static int sans_etcd_server(const struct pki_row *row, const struct pki_params *p, GENERAL_NAMES *names,
@@ -79,10 +83,15 @@ static int sans_enroll(const struct pki_row *row, const struct pki_params *p, GE
         char ca_path[PATH_MAX], id[PKI_CLUSTER_ID_SIZE], uri[sizeof id + 32];
         int r = pki_row_path(pki_row_find(row->signer), p, "crt", ca_path);
 
-        if (r < 0 || (r = pki_cluster_id(ca_path, id, e)) < 0 ||
-            (r = add_san(names, "node name", p->node_name, e)) < 0 ||
-            (p->advertise_address && (r = add_san(names, "advertiseAddress", p->advertise_address, e)) < 0))
+        if (r < 0)
                 return r;
+        if ((r = pki_cluster_id(ca_path, id, e)) < 0 ||
+            (r = add_san(names, "node name", p->node_name, e)) < 0)
+                return r;
+        if (p->advertise_address) {
+                if ((r = add_san(names, "advertiseAddress", p->advertise_address, e)) < 0)
+                        return r;
+        }
         snprintf(uri, sizeof uri, "triarch://%s/enroll", id);
         return pki_san_add_uri(names, uri) < 0 ? pki_fail_crypto(e, NULL, "build the list of SANs") : 0;
 }
@@ -93,8 +102,11 @@ static int sans_kubelet(const struct pki_row *row, const struct pki_params *p, G
         int r = add_san(names, "node name", p->node_name, e);
 
         (void)row;
-        return r < 0 || !p->advertise_address ? r
-                                              : add_san(names, "advertiseAddress", p->advertise_address, e);
+        if (r < 0)
+                return r;
+        if (!p->advertise_address)
+                return 0;
+        return add_san(names, "advertiseAddress", p->advertise_address, e);
 }
 
 /* clang-format off */

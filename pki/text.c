@@ -66,8 +66,10 @@ static int read_stream(int fd, size_t max, char **ret, size_t *ret_size) {
                 size += n > 0 ? (size_t)n : 0;
                 if (size > max)
                         r = -EFBIG;
-                else if (size + 1 == room && (r = grow(&text, size, 2 * room)) == 0)
+                else if (size + 1 == room) {
                         room *= 2;
+                        r = grow(&text, size, room);
+                }
         }
         if (r < 0) {
                 secret_free_bytes(text, size);
@@ -88,11 +90,15 @@ static int read_given(const char *path, size_t max, char **ret, size_t *ret_size
         if (stat(path, &st) < 0 || !S_ISFIFO(st.st_mode))
                 return file_read(path, max, ret, ret_size);
         fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-        return fd < 0 ? -errno : read_stream(fd, max, ret, ret_size);
+        if (fd < 0)
+                return -errno;
+        return read_stream(fd, max, ret, ret_size);
 }
 
 static int normalize(int r, char **text, size_t *size) {
-        if (r == 0 && (r = pki_text_settle(*text, size)) < 0) {
+        if (r != 0)
+                return r;
+        if ((r = pki_text_settle(*text, size)) < 0) {
                 secret_free_bytes(*text, *size);
                 *text = NULL;
         }

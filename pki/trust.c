@@ -26,8 +26,9 @@ static int bundle_parse(const char *pem, struct bundle *b) {
 
         if (!bio)
                 return -ENOMEM;
-        while (b->n < MAX_CERTIFICATES && (b->v[b->n] = PEM_read_bio_X509(bio, NULL, NULL, NULL)))
-                b->n++;
+        for (; b->n < MAX_CERTIFICATES; b->n++)
+                if (!(b->v[b->n] = PEM_read_bio_X509(bio, NULL, NULL, NULL)))
+                        break;
         ERR_clear_error();
         return b->n == MAX_CERTIFICATES ? -EFBIG : 0;
 }
@@ -36,7 +37,9 @@ static int bundle_load(const char *path, struct bundle *b) {
         CLEANUP(freep) char *text = NULL;
         int r = file_read(path, PKI_MAX_FILE, &text, NULL);
 
-        if (r < 0 || (r = bundle_parse(text, b)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = bundle_parse(text, b)) < 0)
                 return r;
         return b->n > 0 ? 0 : -EINVAL;
 }
@@ -68,7 +71,7 @@ bool pki_trust_issued(const char *ca_path, X509 *crt) {
         (void)bundle_load(ca_path, &ca);
         for (size_t i = 0; i < ca.n; i++)
                 if (pki_signed_by(crt, ca.v[i]) &&
-                    (pki_cert_same_subject(ca.v[i], ca.v[0]) || authority_is_in_ring(ca_path, ca.v[i])))
+                    (pki_cert_same_subject(ca.v[i], ca.v[0]) || authority_is_in_keyring(ca_path, ca.v[i])))
                         return true;
         return false;
 }
@@ -92,14 +95,18 @@ static int merge(const struct bundle *ca, const struct bundle *copy, char **ret)
                 ok = PEM_write_bio_X509(bio, ca->v[i]) == 1;
         for (size_t i = 0; ok && i < copy->n; i++)
                 ok = contains(ca, copy->v[i], supersedes) || PEM_write_bio_X509(bio, copy->v[i]) == 1;
-        return ok ? pki_bio_text(bio, ret) : pki_result(false, -ENOMEM);
+        if (ok)
+                return pki_bio_text(bio, ret);
+        return pki_result(false, -ENOMEM);
 }
 
 int pki_trust_read(const char *ca_path, char **ret_pem) {
         CLEANUP(bundle_done) struct bundle ca = { 0 };
         int r = bundle_load(ca_path, &ca);
 
-        return r < 0 ? r : merge(&ca, &(struct bundle){ 0 }, ret_pem);
+        if (r < 0)
+                return r;
+        return merge(&ca, &(struct bundle){ 0 }, ret_pem);
 }
 
 int pki_trust_replace(const char *copy_pem, const char *wanted_pem, const char *known_pem, char **ret_pem) {
@@ -118,7 +125,9 @@ int pki_trust_replace(const char *copy_pem, const char *wanted_pem, const char *
                         in_place++;
         if (others.n == copy.n || (in_place == wanted.n && in_place + others.n == copy.n))
                 return 0;
-        return (r = merge(&wanted, &others, ret_pem)) < 0 ? r : 1;
+        if ((r = merge(&wanted, &others, ret_pem)) < 0)
+                return r;
+        return 1;
 }
 
 int pki_trust_compare(const char *ca_path, const char *copy_pem, char **ret_pem) {
@@ -129,7 +138,9 @@ int pki_trust_compare(const char *ca_path, const char *copy_pem, char **ret_pem)
         if ((r = bundle_load(ca_path, &ca)) < 0 || (r = bundle_parse(copy_pem, &copy)) < 0)
                 return r == -EFBIG ? PKI_TRUST_CURRENT : r; /* a system's trust store is not a copy */
         state = compare(&ca, &copy);
-        if (state != PKI_TRUST_CURRENT && ret_pem && (r = merge(&ca, &copy, ret_pem)) < 0)
-                return r;
+        if (state != PKI_TRUST_CURRENT && ret_pem) {
+                if ((r = merge(&ca, &copy, ret_pem)) < 0)
+                        return r;
+        }
         return (int)state;
 }

@@ -43,8 +43,10 @@ static int load_trust(const struct pki_params *p, const char *accepted, struct t
                 t->known = NULL;
                 return pki_fail_errno(e, -ENOMEM, conf->path, "read");
         }
-        if ((r = renewal_load_conf(conf, e)) < 0 || !conf->conf.ca_pem)
+        if ((r = renewal_load_conf(conf, e)) < 0)
                 return r;
+        if (!conf->conf.ca_pem)
+                return 0;
         r = pki_trust_replace(conf->conf.ca_pem, accepted, t->known, &t->conf_ca);
         return r < 0 ? pki_fail_errno(e, r, conf->path, "read") : 0;
 }
@@ -65,14 +67,19 @@ int pki_worker_put_trust(const struct pki_params *p, const char *accepted, struc
         struct stat st = { .st_mode = 0644, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1 };
         int r;
 
-        if ((r = load_trust(p, accepted, &t, e)) < 0 ||
-            (t.conf_ca && (r = renewal_put_ca(&t.conf, t.conf_ca, e)) < 0))
+        if ((r = load_trust(p, accepted, &t, e)) < 0)
                 return r;
+        if (t.conf_ca) {
+                if ((r = renewal_put_ca(&t.conf, t.conf_ca, e)) < 0)
+                        return r;
+        }
         if (has_ca_file(&t, accepted))
                 return 0;
         renewal_follow(p, t.files.public);
         (void)stat(t.files.public, &st);
-        return (r = renewal_put(t.files.public, &st, accepted, e)) < 0 ? r : 0;
+        if ((r = renewal_put(t.files.public, &st, accepted, e)) < 0)
+                return r;
+        return 0;
 }
 
 /* ---- the pairs ---- */
@@ -169,9 +176,11 @@ static int open_key(const struct pki_params *p, enum pki_worker_leaf leaf, EVP_P
         EVP_PKEY **keys[] = { ret };
         char path[PATH_MAX];
 
-        if ((pki_load_key(requested_key_path(p, leaf, path), 0600, ret, NULL) < 0 &&
-             pki_keys_generate(PKI_ECDSA_P256, keys, 1) < 0) ||
-            pki_key_to_pem(*ret, &q->key) < 0 || pki_key_public_to_pem(*ret, &public) < 0 ||
+        if (pki_load_key(requested_key_path(p, leaf, path), 0600, ret, NULL) < 0) {
+                if (pki_keys_generate(PKI_ECDSA_P256, keys, 1) < 0)
+                        return pki_fail_crypto(e, NULL, "generate a key");
+        }
+        if (pki_key_to_pem(*ret, &q->key) < 0 || pki_key_public_to_pem(*ret, &public) < 0 ||
             pki_authority_parse(public, NULL, NULL, &named) < 0)
                 return pki_fail_crypto(e, NULL, "generate a key");
         q->id = named.id;
@@ -191,8 +200,11 @@ int pki_worker_request(const struct pki_params *p, enum pki_worker_leaf leaf, st
         CLEANUP(pki_pair_done) struct pki_pair pair = { 0 }; /* the old certificate and the new key */
         int r;
 
-        if ((leaf == PKI_WORKER_CLIENT && (r = check_rotated(p, e)) < 0) ||
-            (r = load_leaf(p, leaf, &pair.crt, e)) < 0 || (r = open_key(p, leaf, &pair.key, ret, e)) < 0)
+        if (leaf == PKI_WORKER_CLIENT) {
+                if ((r = check_rotated(p, e)) < 0)
+                        return r;
+        }
+        if ((r = load_leaf(p, leaf, &pair.crt, e)) < 0 || (r = open_key(p, leaf, &pair.key, ret, e)) < 0)
                 return r;
         if (!request || !bio || X509_REQ_set_version(request, X509_REQ_VERSION_1) != 1 ||
             X509_REQ_set_subject_name(request, X509_get_subject_name(pair.crt)) != 1 ||

@@ -17,7 +17,9 @@ int pki_x25519_public(const uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X2551
 int pki_x25519_generate(uint8_t priv[PKI_X25519_SIZE], uint8_t pub[PKI_X25519_SIZE]) {
         int r = pki_result(RAND_priv_bytes(priv, PKI_X25519_SIZE) == 1, -EIO);
 
-        return r < 0 ? r : pki_x25519_public(priv, pub);
+        if (r < 0)
+                return r;
+        return pki_x25519_public(priv, pub);
 }
 
 int pki_x25519_shared(const uint8_t priv[PKI_X25519_SIZE], const uint8_t peer[PKI_X25519_SIZE],

@@ -147,11 +147,15 @@ static int publish(const struct config *c, const struct etcd_client *client, str
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
         char key[KEY_SIZE];
 
-        return text ? etcd_put_own(client, key_of(c->node_name, key), text, e) : error_memory(e);
+        if (!text)
+                return error_memory(e);
+        return etcd_put_own(client, key_of(c->node_name, key), text, e);
 }
 
 int peer_status_exchange(const struct config *c, const struct etcd_client *client, struct error *e) {
         int r = read_peers(c, client, e);
 
-        return r < 0 ? r : publish(c, client, e);
+        if (r < 0)
+                return r;
+        return publish(c, client, e);
 }

@@ -371,7 +371,9 @@ static int renew_all(struct run *r, struct error *e) {
                                 wanted[0] = i;
                         }
                 }
-        if (n > 0 && (k = clock_may_sign(r->o->root, r->o->config, &back_s, e)) < 0)
+        if (n > 0)
+                k = clock_may_sign(r->o->root, r->o->config, &back_s, e);
+        if (k < 0)
                 n = keep_expiring(r, wanted, n, back_s);
         for (size_t i = 0; i < n; i++)
                 renew_at(r, wanted[i]);

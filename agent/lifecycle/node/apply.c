@@ -13,6 +13,7 @@
 #include "agent/machine/host/parts.h"
 #include "agent/state/render/kubeconfig_server.h"
 #include "agent/state/render/profile.h"
+#include <assert.h>
 #include <errno.h>
 
 /* A worker keeps no bundle, so a hard link holds each old program until the new one is verified. */
@@ -33,10 +34,12 @@ void sync_discard_undo(const struct sync *s) {
 }
 
 static int replace_programs(const char *version, struct error *e) {
-        for (const struct program *program = programs; program < programs + ARRAY_SIZE(programs); program++)
-                if (bundle_owns("", program->component) && link(program->path, program->previous) < 0 &&
-                    errno != ENOENT)
+        for (const struct program *program = programs; program < programs + ARRAY_SIZE(programs); program++) {
+                if (!bundle_owns("", program->component))
+                        continue;
+                if (link(program->path, program->previous) < 0 && errno != ENOENT)
                         return error_errno(e, -errno, program->previous, "failed to create");
+        }
         return bundle_switch("", version, e);
 }
 
@@ -67,7 +70,9 @@ static int put_host(const struct sync *s, bool back, struct error *e) {
 
         sync_config_make(s, &s->journal.applied, &old);
         sync_config_make(s, &u->spec, &new);
-        return back ? host_change_roll_back(&c, e) : host_change_apply(&c, e);
+        if (back)
+                return host_change_roll_back(&c, e);
+        return host_change_apply(&c, e);
 }
 
 void sync_refresh_time(const struct sync *s) {
@@ -91,7 +96,9 @@ int sync_put_file(const struct sync *s, const char *file, const char *text, stru
         char path[PATH_MAX];
 
         sync_path(s, file, path);
-        if (!text || (text_file_read(path, &now, e) == 0 && now && !strcmp(now, text)))
+        if (!text)
+                return 0;
+        if (text_file_read(path, &now, e) == 0 && now && !strcmp(now, text))
                 return 0;
         return text_file_replace(path, 0644, text, e);
 }
@@ -120,8 +127,9 @@ void sync_note_incomplete(struct sync_journal *j, const struct error *e) {
         char why[NODE_WHY];
 
         progress_print("[sync] warning: %s", sync_why(e, why));
-        if (!strcmp(j->failure.spec, j->undo.spec.id) &&
-            snprintf(j->failure.why + n, NODE_WHY - n, ". The rollback is incomplete: %.220s", why) > 0)
+        if (strcmp(j->failure.spec, j->undo.spec.id) != 0)
+                return;
+        if (snprintf(j->failure.why + n, NODE_WHY - n, ". The rollback is incomplete: %.220s", why) > 0)
                 clean_blank(j->failure.why);
 }
 
@@ -131,8 +139,9 @@ static int put_back(const struct sync *s, const char *file, const char *text, bo
         char path[PATH_MAX], copy[PATH_MAX + 16];
         int r;
 
-        if (text && edited && text_file_read(sync_path(s, file, path), &now, e) == 0 && now &&
-            strcmp(now, text) != 0) {
+        if (text && edited)
+                (void)text_file_read(sync_path(s, file, path), &now, e);
+        if (now && strcmp(now, text) != 0) {
                 snprintf(copy, sizeof copy, "%s.edited", path);
                 if ((r = text_file_replace(copy, 0600, now, e)) < 0)
                         return r;
@@ -164,8 +173,11 @@ static int end_rollback(struct sync *s, struct error *e) {
         next.unverified |= next.undo.changes;
         next.undo = (struct sync_undo){ 0 };
         disk_reserve_draw(s->root);
-        if ((r = sync_journal_store(s->root, &next, e)) < 0 && !sync_journal_use_spare(s->root))
-                return r;
+        if ((r = sync_journal_store(s->root, &next, e)) < 0) {
+                /* The spare needs no free space. */
+                if (!sync_journal_use_spare(s->root))
+                        return r;
+        }
         sync_undo_done(&s->journal.undo);
         s->journal = next;
         sync_discard_undo(s);
@@ -179,8 +191,13 @@ static int end_rollback(struct sync *s, struct error *e) {
 int sync_roll_back(struct sync *s, struct error *e) {
         int r;
 
+        assert(s->journal.undo.spec.config);
         progress_print("[sync] restoring the previous files");
-        if ((!is_offline_root(s->root) && (r = restore_programs(e)) < 0) || (r = restore_kubelet(s, e)) < 0)
+        if (!is_offline_root(s->root)) {
+                if ((r = restore_programs(e)) < 0)
+                        return r;
+        }
+        if ((r = restore_kubelet(s, e)) < 0)
                 return r;
         if (put_host(s, true, e) < 0)
                 sync_note_incomplete(&s->journal, e);
@@ -203,9 +220,10 @@ int sync_commit(struct sync *s, const struct sync_plan *p, struct error *e) {
         struct sync_journal *j = &s->journal, next = { .generation = s->desired.generation };
         int r;
 
-        if (s->desired.spec.config->profile == PROFILE_HARDENED &&
-            (r = profile_restrict_kubelet(s->root, e)) < 0)
-                return r;
+        if (s->desired.spec.config->profile == PROFILE_HARDENED) {
+                if ((r = profile_restrict_kubelet(s->root, e)) < 0)
+                        return r;
+        }
         memcpy(next.kept, p->kept, sizeof next.kept);
         disk_reserve_draw(s->root);
         if ((r = copy_spec(&s->desired.spec, &next.applied, e)) < 0 ||
@@ -243,7 +261,9 @@ static int record_undo(struct sync *s, struct sync_plan *p, struct error *e) {
         u->config = p->new_config ? TAKE_PTR(p->old_config) : NULL;
         /* A package stays at its new version, which rejects the old flags. */
         u->flags = p->new_flags && p->owns_kubelet ? TAKE_PTR(p->old_flags) : NULL;
-        if (r < 0 || (r = sync_journal_store(s->root, &s->journal, e)) < 0)
+        if (r >= 0)
+                r = sync_journal_store(s->root, &s->journal, e);
+        if (r < 0)
                 sync_undo_done(u);
         return r;
 }
@@ -263,9 +283,12 @@ static int put_kubelet(const struct sync *s, const struct sync_plan *p, struct e
                                       u->changes & NODE_CHANGE_ENDPOINT ? KUBE_KUBELET_CONF : NULL };
         int r;
 
-        for (size_t i = 0; i < ARRAY_SIZE(files); i++)
-                if (files[i] && (r = checkpoint_add(s->root, CHECKPOINT_KUBELET, files[i], e)) < 0)
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+                if (!files[i])
+                        continue;
+                if ((r = checkpoint_add(s->root, CHECKPOINT_KUBELET, files[i], e)) < 0)
                         return r;
+        }
         if ((r = sync_put_file(s, KUBELET_CONFIG_FILE, p->new_config, e)) < 0 ||
             (r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0 ||
             (r = put_endpoint(s, u->changes, &s->journal.applied, &u->spec, e)) < 0)
@@ -277,24 +300,34 @@ static int put_kubelet(const struct sync *s, const struct sync_plan *p, struct e
 int sync_change(struct sync *s, const struct sync_plan *p, struct error *e) {
         int r;
 
-        if (p->changes & NODE_CHANGE_CA && (r = sync_ca_put(s, e)) < 0)
-                return r;
+        assert(s->journal.undo.spec.config); /* sync_begin() has prepared the rollback */
+        if (p->changes & NODE_CHANGE_CA) {
+                if ((r = sync_ca_put(s, e)) < 0)
+                        return r;
+        }
         if ((r = put_host(s, false, e)) < 0) {
                 s->runtime_failed =
                         p->changes & (NODE_CHANGE_REGISTRIES | NODE_CHANGE_SANDBOX | NODE_CHANGE_RUNTIME);
                 return r;
         }
-        if (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION &&
-            (r = replace_programs(s->desired.spec.config->kubernetes_version, e)) < 0)
-                return r;
+        if (p->owns_kubelet && p->changes & NODE_CHANGE_VERSION) {
+                if ((r = replace_programs(s->desired.spec.config->kubernetes_version, e)) < 0)
+                        return r;
+        }
         return put_kubelet(s, p, e);
 }
 
-static int restart_and_verify(struct sync *s, struct error *e) {
-        const time_t began = time(NULL);
-        int r = sync_restart_kubelet(s, e);
+static int change_and_commit(struct sync *s, const struct sync_plan *p, struct error *e) {
+        time_t restarted;
+        int r;
 
-        return r < 0 ? r : sync_verify(s, began, e);
+        if ((r = sync_change(s, p, e)) < 0)
+                return r;
+        restarted = time(NULL);
+        if ((r = sync_restart_kubelet(s, e)) < 0 || (r = sync_verify(s, restarted, e)) < 0)
+                return r;
+        /* Last, because it discards what a rollback needs. */
+        return sync_commit(s, p, e);
 }
 
 int sync_apply(struct sync *s, struct sync_plan *p, struct error *e) {
@@ -308,7 +341,7 @@ int sync_apply(struct sync *s, struct sync_plan *p, struct error *e) {
                 return r;
         progress_print("[sync] applying generation %lld: %s", (long long)s->desired.generation,
                        node_changes_text(p->changes, text));
-        if (sync_change(s, p, e) == 0 && restart_and_verify(s, e) == 0 && sync_commit(s, p, e) == 0)
+        if (change_and_commit(s, p, e) == 0)
                 return 0;
         progress_print("[sync] the change failed: %s", sync_why(e, why));
         sync_note_failure(&s->journal, s->desired.spec.id, attempt, why);

@@ -42,9 +42,10 @@ static void find_files(const struct sync *s, struct files *f) {
         (void)text_file_read(sync_path(s, KUBELET_FLAGS_FILE, path), &flags, NULL);
         kubelet_tls_of(config, flags, &f->tls);
         *f->cert_dir = '\0';
+        name = strrchr(f->tls.client_ca, '/');
         if (!*f->tls.client_ca)
                 snprintf(f->cert_dir, PATH_MAX, "%s", s->joined ? s->joined->cert_dir : KUBE_PKI_DIR);
-        else if ((name = strrchr(f->tls.client_ca, '/')) && !strcmp(name, "/ca.crt"))
+        else if (name && !strcmp(name, "/ca.crt"))
                 snprintf(f->cert_dir, PATH_MAX, "%.*s", (int)(name - f->tls.client_ca), f->tls.client_ca);
         f->p = (struct pki_params){ .root = s->root,
                                     .cert_dir = f->cert_dir,
@@ -151,10 +152,11 @@ static int await_signature(struct sync *s, const json_t *submitted, char **ret, 
 
         do {
                 CLEANUP(jread_decref) json_t *o = NULL;
-                const char *crt;
+                const char *crt = NULL;
 
-                if (kube_get(s->kube, &ref, &o, e) == 0 &&
-                    (crt = kube_string(o, "status", "certificate", NULL)) && pki_base64_decode(crt, ret) == 0)
+                if (kube_get(s->kube, &ref, &o, e) == 0)
+                        crt = kube_string(o, "status", "certificate", NULL);
+                if (crt && pki_base64_decode(crt, ret) == 0)
                         return 0;
                 if (check_refused(ref.name, o, e) < 0)
                         return -EKEYREJECTED;
@@ -175,13 +177,15 @@ static int request(struct sync *s, const struct files *f, enum pki_worker_leaf l
         progress_print("[sync] requesting a %s certificate from the new CA", leaves[leaf].word);
         if (pki_worker_request(&f->p, leaf, ret, &why) < 0)
                 return error_from_pki(e, EXIT_FAILED, &why);
-        if ((r = submit(s, leaf, ret, &submitted, e)) < 0 && r != -EEXIST)
+        r = submit(s, leaf, ret, &submitted, e);
+        if (r < 0 && r != -EEXIST) /* an earlier run may have submitted it */
                 return r;
-        if ((r = await_signature(s, submitted, &ret->crt, e)) < 0 && r != -EKEYREJECTED)
+        r = await_signature(s, submitted, &ret->crt, e);
+        if (r < 0 && r != -EKEYREJECTED)
                 return r;
         if (r == 0 && pki_worker_check(ret, s->desired.ca.accepted, &why) < 0)
                 r = error_from_pki(e, EXIT_FAILED, &why);
-        if (r < 0)
+        if (r < 0) /* the next run needs a new CSR */
                 pki_worker_forget(&f->p, leaf);
         return r;
 }

@@ -89,7 +89,10 @@ static bool evict(struct kube *k, const json_t *pod, bool no_eviction, struct er
                           ref.namespace, ref.name);
                 return false;
         }
-        r = no_eviction ? kube_delete(k, &ref, &why) : kube_evict(k, &ref, &why);
+        if (no_eviction)
+                r = kube_delete(k, &ref, &why);
+        else
+                r = kube_evict(k, &ref, &why);
         if (r == 0 || r == -ENOENT)
                 return true;
         if ((budget = strstr(why.message, "The disruption budget")))
@@ -164,6 +167,7 @@ int drain_end(struct kube *k, const char *name, struct error *e) {
 
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        return mark_of(node, DRAIN_SINCE) ? write_marks(k, &ref, node, mark_of(node, DRAIN_MARK), NULL, e)
-                                          : 0;
+        if (!mark_of(node, DRAIN_SINCE))
+                return 0;
+        return write_marks(k, &ref, node, mark_of(node, DRAIN_MARK), NULL, e);
 }

@@ -51,9 +51,14 @@ static int configure(const struct host_change *c, enum host_part p, const char *
         ctx.checkpoint = checkpoint;
         if (p == HOST_NAMES)
                 return host_names(&ctx, e);
-        if (p == HOST_TIME)
-                return ctx.config->time_servers.n ? host_time(&ctx, e) : host_time_end(&ctx, e);
-        return (r = runtime_forget_hosts(&ctx, c->other, e)) < 0 ? r : phase_runtime(&ctx, NULL, e);
+        if (p == HOST_TIME) {
+                if (ctx.config->time_servers.n)
+                        return host_time(&ctx, e);
+                return host_time_end(&ctx, e);
+        }
+        if ((r = runtime_forget_hosts(&ctx, c->other, e)) < 0)
+                return r;
+        return phase_runtime(&ctx, NULL, e);
 }
 
 static int restart(const struct host_change *c, enum host_part p, struct error *e) {
@@ -64,11 +69,15 @@ static int restart(const struct host_change *c, enum host_part p, struct error *
 
         if (is_offline_root(ctx.root) || !*parts[p].units || stopped_unit_of(p))
                 return 0;
-        r = unit_bus_open(&b, e);
-        for (const char *const *unit = parts[p].units; *unit && r == 0; unit++)
-                if ((r = unit_state(b, *unit, state, e)) == 0 && strcmp(state, "not-found") != 0)
+        if ((r = unit_bus_open(&b, e)) < 0)
+                return r;
+        for (const char *const *unit = parts[p].units; *unit; unit++) {
+                if ((r = unit_state(b, *unit, state, e)) < 0)
+                        return r;
+                if (strcmp(state, "not-found") != 0)
                         return host_unit_start(&ctx, "host", b, *unit, true, e);
-        return r;
+        }
+        return 0;
 }
 
 /* The programs share the checkpoint of containerd's configuration, because a new release may get another
@@ -79,28 +88,48 @@ static int update_runtime(const struct host_change *c, struct error *e) {
         int r;
 
         ctx.checkpoint = CHECKPOINT_RUNTIME;
-        if ((r = runtime_update_put(&ctx, ctx.config->bundle.id, e)) < 0 ||
-            (runtime_is_containerd(ctx.config) && (r = restart(c, HOST_RUNTIME, e)) < 0) ||
-            (c->parts[HOST_RUNTIME] && (r = configure(c, HOST_RUNTIME, CHECKPOINT_RUNTIME, e)) < 0) ||
-            (r = checkpoint_complete(ctx.root, CHECKPOINT_RUNTIME, e)) < 0)
+        if ((r = runtime_update_put(&ctx, ctx.config->bundle.id, e)) < 0)
                 return r;
-        return is_offline_root(ctx.root) ? 0 : runtime_update_verify(ctx.config, e);
+        if (runtime_is_containerd(ctx.config)) {
+                if ((r = restart(c, HOST_RUNTIME, e)) < 0)
+                        return r;
+        }
+        if (c->parts[HOST_RUNTIME]) {
+                if ((r = configure(c, HOST_RUNTIME, CHECKPOINT_RUNTIME, e)) < 0)
+                        return r;
+        }
+        if ((r = checkpoint_complete(ctx.root, CHECKPOINT_RUNTIME, e)) < 0)
+                return r;
+        if (is_offline_root(ctx.root))
+                return 0;
+        return runtime_update_verify(ctx.config, e);
 }
 
 static bool updates(const struct host_change *c, enum host_part p) {
         return p == HOST_RUNTIME && c->programs && !phase_is_dry(&c->ctx);
 }
 
-int host_change_apply(const struct host_change *c, struct error *e) {
-        int r = 0;
+static int apply(const struct host_change *c, enum host_part p, struct error *e) {
+        int r;
 
-        for (enum host_part p = 0; p < HOST_PARTS && r >= 0; p++)
-                if (updates(c, p))
-                        r = update_runtime(c, e);
-                else if (c->parts[p] && (r = configure(c, p, parts[p].checkpoint, e)) >= 0 &&
-                         !phase_is_dry(&c->ctx))
-                        r = checkpoint_complete(c->ctx.root, parts[p].checkpoint, e);
-        return r < 0 ? r : 0;
+        if (updates(c, p))
+                return update_runtime(c, e);
+        if (!c->parts[p])
+                return 0;
+        if ((r = configure(c, p, parts[p].checkpoint, e)) < 0)
+                return r;
+        if (phase_is_dry(&c->ctx))
+                return 0;
+        return checkpoint_complete(c->ctx.root, parts[p].checkpoint, e);
+}
+
+int host_change_apply(const struct host_change *c, struct error *e) {
+        int r;
+
+        for (enum host_part p = 0; p < HOST_PARTS; p++)
+                if ((r = apply(c, p, e)) < 0)
+                        return r;
+        return 0;
 }
 
 static int roll_back(const struct host_change *c, enum host_part p, struct error *e) {
@@ -110,14 +139,20 @@ static int roll_back(const struct host_change *c, enum host_part p, struct error
                 return r;
         if (r != CHECKPOINT_RESTORED) {
                 disk_reserve_draw(c->ctx.root);
-                if ((c->parts[p] && (r = configure(c, p, NULL, e)) < 0) || !updates(c, p))
-                        return r;
+                if (c->parts[p]) {
+                        if ((r = configure(c, p, NULL, e)) < 0)
+                                return r;
+                }
+                if (!updates(c, p))
+                        return 0;
                 return error_set(e, EXIT_FAILED,
                                  "the previous programs of the container runtime were not restored, because "
                                  "its files were edited during the change. Apply the previous bundle");
         }
         r = checkpoint_restore_journal(c->ctx.root, parts[p].checkpoint, e);
-        return (k = restart(c, p, e)) < 0 ? k : r;
+        if ((k = restart(c, p, e)) < 0)
+                return k;
+        return r;
 }
 
 int host_change_roll_back(const struct host_change *c, struct error *e) {
@@ -126,7 +161,10 @@ int host_change_roll_back(const struct host_change *c, struct error *e) {
         for (enum host_part p = 0; p < HOST_PARTS; p++) {
                 struct error why = { 0 };
 
-                if ((c->parts[p] || updates(c, p)) && (k = roll_back(c, p, &why)) < 0) {
+                if (!c->parts[p] && !updates(c, p))
+                        continue;
+                /* A part that fails must not keep the others from being restored. */
+                if ((k = roll_back(c, p, &why)) < 0) {
                         r = k;
                         *e = why;
                 }

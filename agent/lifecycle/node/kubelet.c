@@ -87,13 +87,17 @@ int kubelet_config_merge(struct kubelet_merge *m, char **ret, struct error *e) {
 
         *ret = NULL;
         *m->kept = '\0';
-        if ((m->old && (r = parse_map(m->old, "the previous kubelet configuration", &old, e)) < 0) ||
-            (r = parse_map(m->new, "the cluster's kubelet configuration", &new, e)) < 0 ||
+        if (m->old) {
+                if ((r = parse_map(m->old, "the previous kubelet configuration", &old, e)) < 0)
+                        return r;
+        }
+        if ((r = parse_map(m->new, "the cluster's kubelet configuration", &new, e)) < 0 ||
             (r = parse_map(m->live, KUBELET_CONFIG_FILE, &live, e)) < 0)
                 return r;
         r = merge_map(m, m->old ? old.items[0] : NULL, new.items[0], live.items[0]);
-        return r < 0 || (r > 0 && ynode_render_as_kubeadm(live.items[0], ret, &size) < 0) ? error_memory(e)
-                                                                                          : 0;
+        if (r > 0) /* a value has changed */
+                r = ynode_render_as_kubeadm(live.items[0], ret, &size);
+        return r < 0 ? error_memory(e) : 0;
 }
 
 /* ---- flags ---- */

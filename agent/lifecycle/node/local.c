@@ -75,8 +75,10 @@ static int read_name(struct sync *s, struct error *e) {
 
         if (r < 0)
                 return r;
-        if (!k.crt_pem && k.crt_file && (r = text_file_read(k.crt_file, &pem, e)) < 0)
-                return r;
+        if (!k.crt_pem && k.crt_file) {
+                if ((r = text_file_read(k.crt_file, &pem, e)) < 0)
+                        return r;
+        }
         if (name_in(k.crt_pem ? k.crt_pem : pem, s->name))
                 return 0;
         return error_file(e, -EBADMSG, sync_path(s, KUBE_KUBELET_CONF, path),

@@ -34,9 +34,11 @@ static int assume_current(struct sync *s, struct error *e) {
         snprintf(version, sizeof version, "v1.%u.0", minor);
         r = node_spec_assume(base, minor == package_minor(base->config->kubernetes_version) ? NULL : version,
                              applied, e);
-        if (r == 0 && previous->kubelet && !(applied->kubelet = strdup(previous->kubelet)))
+        if (r < 0 || !previous->kubelet)
+                return r;
+        if (!(applied->kubelet = strdup(previous->kubelet)))
                 return error_memory(e);
-        return r;
+        return 0;
 }
 
 int sync_assume(struct sync *s, struct error *e) {
@@ -45,7 +47,11 @@ int sync_assume(struct sync *s, struct error *e) {
 
         if (applied->config)
                 return 0;
-        if ((r = s->joined ? node_spec_make(s->joined, applied, e) : assume_current(s, e)) < 0) {
+        if (s->joined)
+                r = node_spec_make(s->joined, applied, e);
+        else
+                r = assume_current(s, e);
+        if (r < 0) {
                 node_spec_done(applied);
                 return r;
         }

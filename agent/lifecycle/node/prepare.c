@@ -40,9 +40,11 @@ static int find_missing(const struct sync *s, const struct sync_plan *p, const s
                 bool sandbox = p->changes & NODE_CHANGE_REGISTRIES && !strcmp(name, node_spec_sandbox(spec));
                 struct cri_image unused;
 
-                if ((sandbox || !names_have(s->journal.applied.images, name)) &&
-                    ((r = cri_image_status(cri, name, &unused, e)) == 0 ||
-                     (r > 0 && images_verify(c, name, false, e) < 0)))
+                if (!sandbox && names_have(s->journal.applied.images, name))
+                        continue;
+                if ((r = cri_image_status(cri, name, &unused, e)) < 0)
+                        return r;
+                if (r == 0 || images_verify(c, name, false, e) < 0)
                         ret->names[ret->list.n++] = (char *)name;
         }
         return r < 0 ? r : 0;
@@ -128,9 +130,12 @@ static int pull_images(const struct config *c, const struct missing *m, struct e
                 .config = c, .policy = c->image_pull_policy, .parallel = 1, .quiet = true
         };
         CLEANUP(freep) struct image_result *results = calloc(m->list.n + 1, sizeof *results);
-        int r = results ? images_pull(&q, &m->list, results, e) : error_memory(e);
+        int r;
 
-        for (size_t i = 0; results && r < 0 && i < m->list.n; i++)
+        if (!results)
+                return error_memory(e);
+        r = images_pull(&q, &m->list, results, e);
+        for (size_t i = 0; r < 0 && i < m->list.n; i++)
                 if (results[i].outcome == IMAGE_FAILED)
                         *e = results[i].error;
         return r;
@@ -143,14 +148,23 @@ static int download(struct sync *s, const struct sync_plan *p, const struct conf
         struct missing m;
         int r = find_missing(s, p, c, &m, e);
 
-        if (r < 0 || (m.list.n == 0 && (has_bundle || !needs_kubelet)) ||
-            (r = sync_report(s, SYNC_PREPARING, NULL, e)) < 0)
+        if (r < 0)
                 return r;
-        if (!has_bundle && (r = fetch_bundle(s, c->kubernetes_version, &b, e)) < 0 && needs_kubelet)
+        if (m.list.n == 0 && (has_bundle || !needs_kubelet))
+                return 0;
+        if ((r = sync_report(s, SYNC_PREPARING, NULL, e)) < 0)
                 return r;
-        if (r == 0 && ((r = load_images(c, &b, &m, e)) < 0 || (r = find_missing(s, p, c, &m, e)) < 0))
+        if (!has_bundle)
+                r = fetch_bundle(s, c->kubernetes_version, &b, e);
+        if (r < 0 && needs_kubelet) /* images can also come from a registry */
                 return r;
-        return m.list.n ? pull_images(c, &m, e) : 0;
+        if (r == 0) {
+                if ((r = load_images(c, &b, &m, e)) < 0 || (r = find_missing(s, p, c, &m, e)) < 0)
+                        return r;
+        }
+        if (!m.list.n)
+                return 0;
+        return pull_images(c, &m, e);
 }
 
 /* The masters publish only the paths of these files, because one of them is a secret. */
@@ -221,21 +235,45 @@ static int check_cgroups(const struct sync *s, const struct sync_plan *p, struct
                          version);
 }
 
+static int check_host(const struct sync *s, const struct sync_plan *p, const struct config *c,
+                      struct error *e) {
+        int r;
+
+        if (p->changes & NODE_CHANGE_VERSION) {
+                if ((r = check_cgroups(s, p, e)) < 0)
+                        return r;
+        }
+        if (p->changes & NODE_CHANGE_REGISTRIES) {
+                if ((r = check_registry_files(s, c, e)) < 0)
+                        return r;
+        }
+        if (p->changes & NODE_CHANGE_TIME)
+                return check_chrony(s, c, e);
+        return 0;
+}
+
 int sync_prepare(struct sync *s, struct sync_plan *p, struct error *e) {
         CLEANUP(sync_config_done) struct sync_config c;
         char installed[KUBELET_VERSION];
         int r;
 
         sync_config_make(s, &s->desired.spec, &c);
-        if ((p->changes & NODE_CHANGE_VERSION && (r = check_cgroups(s, p, e)) < 0) ||
-            (p->changes & NODE_CHANGE_REGISTRIES && (r = check_registry_files(s, &c.c, e)) < 0) ||
-            (p->changes & NODE_CHANGE_TIME && (r = check_chrony(s, &c.c, e)) < 0) ||
-            (!is_offline_root(s->root) && (r = download(s, p, &c.c, e)) < 0) ||
-            (p->changes & NODE_CHANGE_RUNTIME && (r = fetch_runtime(s, p, &c.c, e)) < 0))
+        /* First, so that nothing is downloaded for a change that cannot work here. */
+        if ((r = check_host(s, p, &c.c, e)) < 0)
                 return r;
+        if (!is_offline_root(s->root)) {
+                if ((r = download(s, p, &c.c, e)) < 0)
+                        return r;
+        }
+        if (p->changes & NODE_CHANGE_RUNTIME) {
+                if ((r = fetch_runtime(s, p, &c.c, e)) < 0)
+                        return r;
+        }
         /* A reboot may start the new package before the signal. The old kubelet works without these flags. */
-        if (!p->owns_kubelet && (r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0)
-                return r;
+        if (!p->owns_kubelet) {
+                if ((r = sync_put_file(s, KUBELET_FLAGS_FILE, p->new_flags, e)) < 0)
+                        return r;
+        }
         if (p->changes & NODE_CHANGE_VERSION && !p->owns_kubelet &&
             !package_suffices(package_installed(installed), s->journal.applied.config->kubernetes_version,
                               c.c.kubernetes_version))

@@ -50,8 +50,10 @@ static int copy_field(const struct shared_field *f, const struct ynode *from, st
 
         if (!value)
                 return 0;
-        if (f->parent && !(to = ynode_map_below(to, f->parent)))
-                return -ENOMEM;
+        if (f->parent) {
+                if (!(to = ynode_map_below(to, f->parent)))
+                        return -ENOMEM;
+        }
         return ynode_put(to, f->key, ynode_copy(value));
 }
 
@@ -67,9 +69,12 @@ static int write_document(FILE *f, const struct document *d, const struct ydocs 
         for (size_t i = 0; i < ARRAY_SIZE(shared_fields) && r == 0; i++)
                 if (!strcmp(shared_fields[i].kind, d->kind) && (!assumed || shared_fields[i].assumed))
                         r = copy_field(&shared_fields[i], fields_document(from, d->kind), to);
-        if (r == 0 && (r = ynode_render(to, &text, &size)) == 0)
-                fprintf(f, "---\n%s", text);
-        return r;
+        if (r < 0)
+                return r;
+        if ((r = ynode_render(to, &text, &size)) < 0)
+                return r;
+        fprintf(f, "---\n%s", text);
+        return 0;
 }
 
 static int pick_settings(const struct ydocs *from, bool assumed, char **ret) {
@@ -256,8 +261,10 @@ int node_spec_read(const json_t *o, struct node_spec *ret, struct error *e) {
         if (!rotation_parse(json_text(o, "ca"), &ret->ca))
                 return invalid(-EBADMSG, "ca", e);
         ret->images = json_incref(images);
-        if (*kubelet && !(ret->kubelet = strdup(kubelet)))
-                return error_memory(e);
+        if (*kubelet) {
+                if (!(ret->kubelet = strdup(kubelet)))
+                        return error_memory(e);
+        }
         return set_settings(ret, settings, false, NULL, e);
 }
 
@@ -282,9 +289,11 @@ static int read_ca(const json_t *o, struct node_ca *ret, struct error *e) {
         if (!pki_probe_end(accepted) || (*cross && !pki_probe_end(cross)))
                 return invalid(-EBADMSG, "ca", e);
         ret->signs = json_flag(o, "signs");
-        return (ret->accepted = strdup(accepted)) && (!*cross || (ret->cross = strdup(cross)))
-                       ? 0
-                       : error_memory(e);
+        ret->accepted = strdup(accepted);
+        ret->cross = *cross ? strdup(cross) : NULL;
+        if (!ret->accepted || (*cross && !ret->cross))
+                return error_memory(e);
+        return 0;
 }
 
 int node_desired_parse(const char *text, size_t size, struct node_desired *ret, struct error *e) {
@@ -314,11 +323,15 @@ int node_desired_parse(const char *text, size_t size, struct node_desired *ret, 
                 snprintf(ret->masters[ret->n_masters++], NODE_IP, "%s", address);
         }
         if ((r = node_spec_read(spec, &ret->spec, e)) < 0 ||
-            (r = read_ca(json_object_get(o, "ca"), &ret->ca, e)) < 0 ||
-            (json_object_get(o, "previous") &&
-             (r = node_spec_read(json_object_get(o, "previous"), &ret->previous, e)) < 0))
+            (r = read_ca(json_object_get(o, "ca"), &ret->ca, e)) < 0)
                 return r;
-        return *ret->spec.id && ret->spec.kubelet ? 0 : invalid(-EBADMSG, "spec", e);
+        if (json_object_get(o, "previous")) {
+                if ((r = node_spec_read(json_object_get(o, "previous"), &ret->previous, e)) < 0)
+                        return r;
+        }
+        if (*ret->spec.id && ret->spec.kubelet)
+                return 0;
+        return invalid(-EBADMSG, "spec", e);
 }
 
 /* ---- comparison ---- */

@@ -29,8 +29,9 @@ static bool is_signaled(const struct sync *s) {
 }
 
 static int report_result(struct sync *s, struct error *e) {
-        return sync_has_failed(s) ? sync_report(s, SYNC_FAILED, s->journal.failure.why, e)
-                                  : sync_report(s, SYNC_DONE, s->journal.kept, e);
+        if (sync_has_failed(s))
+                return sync_report(s, SYNC_FAILED, s->journal.failure.why, e);
+        return sync_report(s, SYNC_DONE, s->journal.kept, e);
 }
 
 /* Tells the masters about an error that ends the run, which would otherwise leave "applying" or an old
@@ -39,8 +40,11 @@ static int report_error(struct sync *s, int r, struct error *e) {
         struct sync_journal *j = &s->journal;
         struct error unused;
 
-        if (r == -EAGAIN || sync_connect(s, &unused) < 0 || sync_read_node(s, &unused) < 0 ||
-            s->node.role != NODE_WORKER)
+        if (r == -EAGAIN)
+                return r;
+        if (sync_connect(s, &unused) < 0 || sync_read_node(s, &unused) < 0)
+                return r;
+        if (s->node.role != NODE_WORKER)
                 return r;
         if (!j->undo.spec.config)
                 return report_blocked(s, r, e);
@@ -57,7 +61,11 @@ static int report_error(struct sync *s, int r, struct error *e) {
 static int confirm(struct sync *s, const struct sync_plan *p, struct error *e) {
         int r;
 
-        if ((p->upgraded && (r = sync_verify(s, time(NULL), e)) < 0) || (r = sync_commit(s, p, e)) < 0)
+        if (p->upgraded) {
+                if ((r = sync_verify(s, time(NULL), e)) < 0)
+                        return report_error(s, r, e);
+        }
+        if ((r = sync_commit(s, p, e)) < 0)
                 return report_error(s, r, e);
         return report_result(s, e);
 }
@@ -70,10 +78,11 @@ static int apply(struct sync *s, struct sync_plan *p, struct error *e) {
         if ((r = sync_connect(s, e)) < 0)
                 return r;
         kube_limits(s->kube, 0, REPORT_MS);
-        r = report_result(s, e);
-        return r == 0 && sync_has_failed(s)
-                       ? error_set(e, EXIT_FAILED, "the change was rolled back: %s", s->journal.failure.why)
-                       : r;
+        if ((r = report_result(s, e)) < 0)
+                return r;
+        if (sync_has_failed(s))
+                return error_set(e, EXIT_FAILED, "the change was rolled back: %s", s->journal.failure.why);
+        return FINISHED;
 }
 
 static const char *find_stopped_unit(const struct sync *s, const struct sync_plan *p) {
@@ -94,6 +103,29 @@ static int check_units(const struct sync *s, const struct sync_plan *p, struct e
         return 0;
 }
 
+/* Continues when all that the change needs is on this machine. */
+static int advance_prepared(struct sync *s, struct sync_plan *p, struct error *e) {
+        int r;
+
+        if (!p->changes)
+                return confirm(s, p, e);
+        /* A failure stays on the Node until the masters signal a retry. */
+        if (sync_has_failed(s) && !is_signaled(s)) {
+                r = report_result(s, e);
+                return r < 0 ? r : WAITING;
+        }
+        if ((r = check_units(s, p, e)) < 0)
+                return report_blocked(s, r, e);
+        if (is_signaled(s))
+                return apply(s, p, e);
+        r = sync_report(s, SYNC_PREPARED, NULL, e);
+        return r < 0 ? r : WAITING;
+}
+
+static bool needs_work(const struct sync *s, const struct sync_plan *p) {
+        return p->changes || p->upgraded || !json_equal(s->journal.applied.images, s->desired.spec.images);
+}
+
 /* Handles a spec that this worker does not have yet. */
 static int advance(struct sync *s, enum sync_mode mode, struct error *e) {
         CLEANUP(sync_plan_done) struct sync_plan p = { 0 };
@@ -102,24 +134,14 @@ static int advance(struct sync *s, enum sync_mode mode, struct error *e) {
         if ((r = sync_assume(s, e)) < 0 || (r = sync_plan_make(s, &p, e)) < 0)
                 return report_blocked(s, r, e);
         if (mode == SYNC_REPORT || s->desired.paused)
-                state = p.changes || p.upgraded ||
-                                        !json_equal(s->journal.applied.images, s->desired.spec.images)
-                                ? SYNC_IDLE
-                                : SYNC_PREPARED;
+                state = needs_work(s, &p) ? SYNC_IDLE : SYNC_PREPARED;
         else if ((state = sync_prepare(s, &p, e)) < 0)
                 return report_blocked(s, state, e);
-        if (state == SYNC_PREPARED && !p.changes)
-                return confirm(s, &p, e);
-        /* A failure stays on the Node until the masters signal a retry. */
-        if (state == SYNC_PREPARED && (is_signaled(s) || !sync_has_failed(s))) {
-                if ((r = check_units(s, &p, e)) < 0)
-                        return report_blocked(s, r, e);
-        }
-        if (state == SYNC_PREPARED && is_signaled(s))
-                return apply(s, &p, e);
-        r = state == SYNC_PREPARED && sync_has_failed(s) ? report_result(s, e)
-                                                         : sync_report(s, (enum sync_state)state, NULL, e);
-        return r < 0 ? r : state == SYNC_IDLE ? FINISHED : WAITING;
+        if (state == SYNC_PREPARED)
+                return advance_prepared(s, &p, e);
+        if ((r = sync_report(s, (enum sync_state)state, NULL, e)) < 0)
+                return r;
+        return state == SYNC_IDLE ? FINISHED : WAITING;
 }
 
 static int run_once(struct sync *s, enum sync_mode mode, struct error *e) {
@@ -161,8 +183,8 @@ static void await_signal(struct sync *s) {
         char before[KUBELET_VERSION], now[KUBELET_VERSION];
         struct error unused;
 
-        if (s->node.report.state ==
-            SYNC_PACKAGE) { /* `kubelet --version` is too expensive for every second */
+        if (s->node.report.state == SYNC_PACKAGE) {
+                /* `kubelet --version` is too expensive for every second. */
                 w.pause_ms *= 3;
                 package_installed(before);
                 while (wait_more(&w) && !strcmp(package_installed(now), before))
@@ -178,7 +200,9 @@ static int finish_interrupted(struct sync *s, struct error *e) {
         int r = phase_lock(s->root, &lock, e);
 
         progress_print("[sync] the previous change was interrupted");
-        return r < 0 ? r : sync_roll_back(s, e);
+        if (r < 0)
+                return r;
+        return sync_roll_back(s, e);
 }
 
 int node_sync(const char *root, enum sync_mode mode, struct error *e) {
@@ -186,14 +210,20 @@ int node_sync(const char *root, enum sync_mode mode, struct error *e) {
         CLEANUP(sync_done) struct sync s;
         int r;
 
-        if ((r = sync_open(root, &s, e)) < 0 ||
-            (s.journal.undo.spec.config && (r = finish_interrupted(&s, e)) < 0))
-                return r == -EBUSY || mode == SYNC_REPORT || !*s.name ? r : report_error(&s, r, e);
+        r = sync_open(root, &s, e);
+        /* Before the connection, because the interrupted change may have broken it. */
+        if (r >= 0 && s.journal.undo.spec.config)
+                r = finish_interrupted(&s, e);
+        if (r < 0) {
+                if (r == -EBUSY || mode == SYNC_REPORT || !*s.name)
+                        return r;
+                return report_error(&s, r, e);
+        }
         if ((r = sync_connect(&s, e)) < 0)
                 return r;
+        r = run_once(&s, mode, e);
         /* API servers restart during a rollout, so a run that is waiting outlasts a failed request. */
-        for (r = run_once(&s, mode, e);
-             r == WAITING && mode == SYNC_WAIT && s.desired.poll_s && !wait_is_over(&limit);) {
+        while (r == WAITING && mode == SYNC_WAIT && s.desired.poll_s && !wait_is_over(&limit)) {
                 await_signal(&s);
                 kube_limits(s.kube, 0, REPORT_MS);
                 r = run_once(&s, mode, e);
@@ -218,8 +248,9 @@ static int report_and_enable(struct error *e) {
         bool changed;
         int r = node_sync("", SYNC_REPORT, e);
 
-        if ((r < 0 && r != -EBUSY) || (r = unit_bus_open(&b, e)) < 0 ||
-            (r = unit_enable(b, UNIT_NODE_SYNC_TIMER, &changed, e)) < 0)
+        if (r < 0 && r != -EBUSY)
+                return r;
+        if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_enable(b, UNIT_NODE_SYNC_TIMER, &changed, e)) < 0)
                 return r;
         return unit_start(b, UNIT_NODE_SYNC_TIMER, UNIT_S, e);
 }
@@ -230,7 +261,9 @@ int node_sync_enable(struct error *e) {
         int r = report_and_enable(e);
         struct error unused;
 
-        if (r < 0 && sync_open("", &s, &unused) == 0)
+        if (r >= 0)
+                return r;
+        if (sync_open("", &s, &unused) == 0)
                 (void)withdraw_report(&s, &unused);
         return r;
 }
@@ -244,8 +277,11 @@ int node_sync_disable(struct error *e) {
 
         if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_disable(b, UNIT_NODE_SYNC_TIMER, &changed, e)) < 0 ||
             (r = unit_stop(b, UNIT_NODE_SYNC_TIMER, UNIT_S, e)) < 0 ||
-            (r = unit_stop(b, UNIT_NODE_SYNC, UNIT_S, e)) < 0 || (r = sync_open("", &s, e)) < 0 ||
-            (s.journal.undo.spec.config && (r = finish_interrupted(&s, e)) < 0))
+            (r = unit_stop(b, UNIT_NODE_SYNC, UNIT_S, e)) < 0 || (r = sync_open("", &s, e)) < 0)
                 return r;
+        if (s.journal.undo.spec.config) {
+                if ((r = finish_interrupted(&s, e)) < 0)
+                        return r;
+        }
         return withdraw_report(&s, e);
 }

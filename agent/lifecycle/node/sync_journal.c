@@ -52,8 +52,10 @@ int sync_journal_load(const char *root, struct sync_journal *ret, struct error *
         *ret = (struct sync_journal){ 0 };
         if (root_path(path, root, SYNC_JOURNAL) < 0)
                 return error_set(e, EXIT_INPUT, "--root: the path is too long");
-        if ((r = text_file_read(path, &text, e)) < 0 || !text)
+        if ((r = text_file_read(path, &text, e)) < 0)
                 return r;
+        if (!text)
+                return 0;
         o = jread_parse(text, strlen(text));
         if (read_journal(o, ret))
                 return 0;
@@ -89,8 +91,10 @@ static char *render(const struct sync_journal *j) {
 
 static int store(const char *root, const char *file, const struct sync_journal *j, struct error *e) {
         CLEANUP(freep) char *text = render(j);
-        int r = text ? root_store(root, file, 0600, text) : -EINVAL;
+        int r = -EINVAL;
 
+        if (text)
+                r = root_store(root, file, 0600, text);
         return r < 0 ? error_errno(e, r, file, "failed to write") : 0;
 }
 

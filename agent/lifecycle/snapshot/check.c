@@ -44,8 +44,11 @@ struct snapshot_check {
 int snapshot_check_new(struct snapshot_check **ret) {
         CLEANUP(snapshot_check_freep) struct snapshot_check *c = calloc(1, sizeof *c);
 
-        if (!c || !(c->db.sha256 = EVP_MD_CTX_new()) ||
-            EVP_DigestInit_ex(c->db.sha256, EVP_sha256(), NULL) != 1)
+        if (!c)
+                return -ENOMEM;
+        if (!(c->db.sha256 = EVP_MD_CTX_new()))
+                return -ENOMEM;
+        if (EVP_DigestInit_ex(c->db.sha256, EVP_sha256(), NULL) != 1)
                 return -ENOMEM;
         *ret = TAKE_PTR(c);
         return 0;
@@ -139,7 +142,9 @@ static void add_database(struct database *d, const uint8_t *data, size_t size) {
 int snapshot_check_data(struct snapshot_check *c, const void *data, size_t size) {
         if (c->in_db)
                 add_database(&c->db, data, size);
-        return c->current && size ? add_text(c->current, data, size) : 0;
+        if (c->current && size)
+                return add_text(c->current, data, size);
+        return 0;
 }
 
 int snapshot_check_end(struct snapshot_check *c) {

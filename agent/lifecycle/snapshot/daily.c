@@ -59,7 +59,9 @@ static uint64_t size_of_database(const char *root, const struct config *c) {
  * last good one. */
 static int prune(const struct snapshot_store *s, const struct snapshot_day *day, const char *saved,
                  struct error *e) {
-        return day->verdict.corrupt_alarm ? 0 : snapshot_store_prune(s, s->kept, strrchr(saved, '/') + 1, e);
+        if (day->verdict.corrupt_alarm)
+                return 0;
+        return snapshot_store_prune(s, s->kept, strrchr(saved, '/') + 1, e);
 }
 
 static int save(const char *root, const struct config *c, const struct snapshot_store *s,
@@ -86,12 +88,16 @@ static int save(const char *root, const struct config *c, const struct snapshot_
 static int copy_bytes(const char *from, struct snapshot_out *out, struct error *e) {
         CLEANUP(closep) int fd = open(from, O_RDONLY | O_CLOEXEC);
         char block[1 << 16];
-        ssize_t n = fd < 0 ? -1 : 0;
+        ssize_t n;
 
-        while (fd >= 0 && (n = read(fd, block, sizeof block)) > 0)
+        if (fd < 0)
+                return error_errno(e, -errno, from, "failed to read");
+        while ((n = read(fd, block, sizeof block)) > 0)
                 if (snapshot_out_write(out, block, (size_t)n) < 0)
                         return snapshot_out_error(out, e);
-        return n < 0 ? error_errno(e, -errno, from, "failed to read") : snapshot_out_end(out, e);
+        if (n < 0)
+                return error_errno(e, -errno, from, "failed to read");
+        return snapshot_out_end(out, e);
 }
 
 /* Writes the encrypted copy. Does not create a missing directory, because it probably is a network share
@@ -166,7 +172,11 @@ static int add_to_series(const char *root, const struct config *c, const char *s
                 return lock;
         if ((r = save(root, c, &own, warn, ret, e)) < 0)
                 return r;
-        return c->snapshot_copies && (r = copy(c, &other, ret, e)) < 0 ? r : 1;
+        if (c->snapshot_copies) {
+                if ((r = copy(c, &other, ret, e)) < 0)
+                        return r;
+        }
+        return 1;
 }
 
 int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
@@ -194,5 +204,7 @@ int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn
         if ((r = root_path(dir, root, TRIARCH_SNAPSHOT_DIR)) < 0 ||
             (r = snapshot_store_name(&own, time(NULL), ret->file)) < 0)
                 return error_errno(e, r, TRIARCH_SNAPSHOT_DIR, "failed to take a snapshot");
-        return (lock = open_dir(dir, e)) < 0 ? lock : snapshot_save(&job, &ret->verdict, e);
+        if ((lock = open_dir(dir, e)) < 0)
+                return lock;
+        return snapshot_save(&job, &ret->verdict, e);
 }

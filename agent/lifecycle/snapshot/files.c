@@ -123,11 +123,22 @@ static int keep(struct snapshot_files *f, const char *path) {
         return 0;
 }
 
+static const char *why_omitted(const struct file_search *search, const char *path, const struct stat *st) {
+        if (st->st_size > SNAPSHOT_FILE_MAX)
+                return "is omitted because it is larger than 1 MiB";
+        if (search->to->n == MAX_FILES)
+                return "is omitted because the snapshot has too many files";
+        if (!snapshot_name_valid(path + 1))
+                return "is omitted because its name is not allowed in a snapshot";
+        return NULL;
+}
+
 /* Adds a file. Returns 1 if it is in the list, 0 if it is not a regular file or is omitted, or a negative
  * errno. */
 static int add_file(struct file_search *search, const char *path) {
         char real[PATH_MAX];
         struct stat st;
+        const char *why;
         int r;
 
         if (has(search->to, path))
@@ -136,17 +147,16 @@ static int add_file(struct file_search *search, const char *path) {
                 return 0;
         if (root_path(real, search->root, path) < 0 || stat(real, &st) < 0 || !S_ISREG(st.st_mode))
                 return 0;
-        if (st.st_size > SNAPSHOT_FILE_MAX || search->to->n == MAX_FILES || !snapshot_name_valid(path + 1)) {
-                search->warn(path, st.st_size > SNAPSHOT_FILE_MAX
-                                           ? "is omitted because it is larger than 1 MiB"
-                                   : search->to->n == MAX_FILES
-                                           ? "is omitted because the snapshot has too many files"
-                                           : "is omitted because its name is not allowed in a snapshot");
+        if ((why = why_omitted(search, path, &st))) {
+                search->warn(path, why);
                 return 0;
         }
-        if (search->in_volume &&
-            (++search->files > VOLUME_FILES || (search->bytes += (size_t)st.st_size) > VOLUME_BYTES))
-                return -E2BIG;
+        if (search->in_volume) {
+                search->files++;
+                search->bytes += (size_t)st.st_size;
+                if (search->files > VOLUME_FILES || search->bytes > VOLUME_BYTES)
+                        return -E2BIG;
+        }
         r = keep(search->to, path);
         return r < 0 ? r : 1;
 }
@@ -172,7 +182,9 @@ static int add_entry(struct file_search *search, const char *dir, const char *na
         if (root_path_below(path, "", dir, name) < 0 || is_excluded(path, name) ||
             root_path(real, search->root, path) < 0 || lstat(real, &st) < 0)
                 return 0;
-        return S_ISDIR(st.st_mode) ? add_tree(search, path, depth + 1) : add_file(search, path);
+        if (S_ISDIR(st.st_mode))
+                return add_tree(search, path, depth + 1);
+        return add_file(search, path);
 }
 
 /* Adds a directory tree. Follows a symbolic link to a directory only at the top, because
@@ -182,9 +194,10 @@ static int add_tree(struct file_search *search, const char *path, unsigned depth
         char real[PATH_MAX];
         int n, r = 0;
 
-        if (depth > MAX_DEPTH || root_path(real, search->root, path) < 0 ||
-            (n = scandir(real, &list, not_dots, alphasort)) < 0)
-                return depth <= MAX_DEPTH && errno == ENOMEM ? -ENOMEM : 0;
+        if (depth > MAX_DEPTH || root_path(real, search->root, path) < 0)
+                return 0;
+        if ((n = scandir(real, &list, not_dots, alphasort)) < 0)
+                return errno == ENOMEM ? -ENOMEM : 0;
         for (int i = 0; i < n; i++) {
                 if (r >= 0)
                         r = add_entry(search, path, list[i]->d_name, depth);
@@ -211,7 +224,8 @@ static int add_named(struct file_search *search, const struct named_file *f, str
 
         if (!f->host || f->volume)
                 return 0;
-        if ((r = add_file(search, f->host)) > 0 && named_file_is_encryption(f))
+        r = add_file(search, f->host);
+        if (r > 0 && named_file_is_encryption(f))
                 snprintf(search->to->encryption, sizeof search->to->encryption, "%s", f->host);
         if (r == 0 && named_file_is_encryption(f))
                 return missing_keys(f->host, e);
@@ -269,7 +283,9 @@ static int add_key_ring(struct file_search *search, const struct config *c, stru
         for (size_t i = 0; i < keys.n && r > 0; i++)
                 if (!key_id_is_identity(keys.v[i]) && keyring_key_path(c->cert_dir, keys.v[i], path))
                         r = add_file(search, path);
-        return r == 0 ? missing_keys(path, e) : r;
+        if (r != 0)
+                return r;
+        return missing_keys(path, e);
 }
 
 static int add_configured(struct file_search *search, const struct config *c) {
@@ -281,9 +297,11 @@ static int add_configured(struct file_search *search, const struct config *c) {
         int r = 0;
 
         for (size_t i = 0; i < ARRAY_SIZE(files) && r >= 0; i++)
-                r = files[i] ? add_file(search, files[i]) : 0;
+                if (files[i])
+                        r = add_file(search, files[i]);
         for (size_t i = 0; i < c->vips.n && r >= 0; i++)
-                r = c->vips.items[i].key_file ? add_file(search, c->vips.items[i].key_file) : 0;
+                if (c->vips.items[i].key_file)
+                        r = add_file(search, c->vips.items[i].key_file);
         if (plugins)
                 search->warn(plugins,
                              "is not in the snapshot. Install the kubelet's credential providers on a new "
@@ -382,12 +400,34 @@ static const char *const singles[] = {
         RESOLVER_OWN_FILE,
 };
 
+static int add_all(struct file_search *search, const struct config *c, struct error *e) {
+        const char *trees[] = { TRIARCH_CONFIG_DIR, KUBE_DIR, c->cert_dir, c->patches_dir };
+        char path[PATH_MAX];
+        int r;
+
+        for (size_t i = 0; i < ARRAY_SIZE(trees); i++) {
+                if (!trees[i] || !*trees[i])
+                        continue;
+                snprintf(path, sizeof path, "%s", trees[i]);
+                for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)
+                        path[n - 1] = '\0';
+                if ((r = add_tree(search, path, 0)) < 0)
+                        return r;
+        }
+        for (size_t i = 0; i < ARRAY_SIZE(singles); i++)
+                if ((r = add_file(search, singles[i])) < 0)
+                        return r;
+        if ((r = add_control_plane(search, c, e)) < 0 || (r = add_key_ring(search, c, e)) < 0 ||
+            (r = add_configured(search, c)) < 0)
+                return r;
+        /* Last, so that the limits on volumes never leave out a required file. */
+        return add_volumes(search);
+}
+
 int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_fn warn,
                         struct snapshot_files *ret, struct error *e) {
-        const char *trees[] = { TRIARCH_CONFIG_DIR, KUBE_DIR, c->cert_dir, c->patches_dir };
         struct file_search search = { .root = root, .warn = warn, .to = ret };
-        char path[PATH_MAX];
-        int r = 0;
+        int r;
 
         *ret = (struct snapshot_files){ 0 };
         if (c->witness)
@@ -396,17 +436,7 @@ int snapshot_files_find(const char *root, const struct config *c, snapshot_warn_
                                                : "does not exist on a witness, so this snapshot lacks it and "
                                                  "any encryption keys for "
                                                  "Secrets. A master's snapshot contains both");
-        for (size_t i = 0; i < ARRAY_SIZE(trees) && r >= 0; i++) {
-                snprintf(path, sizeof path, "%s", trees[i] ? trees[i] : "");
-                for (size_t n = strlen(path); n > 1 && path[n - 1] == '/'; n--)
-                        path[n - 1] = '\0';
-                r = *path ? add_tree(&search, path, 0) : 0;
-        }
-        for (size_t i = 0; i < ARRAY_SIZE(singles) && r >= 0; i++)
-                r = add_file(&search, singles[i]);
-        if (r >= 0 && (r = add_control_plane(&search, c, e)) >= 0 && (r = add_key_ring(&search, c, e)) >= 0 &&
-            (r = add_configured(&search, c)) >= 0)
-                r = add_volumes(&search);
+        r = add_all(&search, c, e);
         if (r == -ENOMEM)
                 return error_memory(e);
         return r < 0 ? r : 0;

@@ -45,8 +45,11 @@ static int check_free_space(struct snapshot_out *o) {
 static int put(void *userdata, const void *data, size_t size) {
         struct snapshot_out *o = userdata;
         const char *from = data;
-        int r = exit_signal_pending() ? -EINTR : check_free_space(o);
+        int r;
 
+        if (exit_signal_pending())
+                return -EINTR;
+        r = check_free_space(o);
         while (size > 0 && r == 0) {
                 ssize_t n = write(o->part.fd, from, size);
 
@@ -120,7 +123,9 @@ int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, stru
                 o->failed = -errno;
         if (o->failed == 0 && to->seal_to)
                 o->failed = pki_sealer_new(to->seal_to, put, o, &o->sealer);
-        return o->failed < 0 ? snapshot_out_error(o, e) : 0;
+        if (o->failed < 0)
+                return snapshot_out_error(o, e);
+        return 0;
 }
 
 int snapshot_out_write(struct snapshot_out *o, const void *data, size_t size) {
@@ -136,7 +141,9 @@ int snapshot_out_end(struct snapshot_out *o, struct error *e) {
                 o->failed = -EINTR;
         if (o->failed == 0 && o->part.dir >= 0)
                 o->failed = file_end(&o->part);
-        return o->failed < 0 ? snapshot_out_error(o, e) : 0;
+        if (o->failed < 0)
+                return snapshot_out_error(o, e);
+        return 0;
 }
 
 void snapshot_out_done(struct snapshot_out *o) {

@@ -74,7 +74,9 @@ int snapshot_pack_member(struct snapshot_pack *p, const char *name, uint64_t siz
                          time_t mtime, struct error *e) {
         int r = end_member(p, e);
 
-        if (r < 0 || (r = put_header(p, name, size, mode, mtime, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = put_header(p, name, size, mode, mtime, e)) < 0)
                 return r;
         snprintf(p->name, sizeof p->name, "%s", name);
         p->mode = mode;
@@ -110,7 +112,9 @@ int snapshot_pack_end(struct snapshot_pack *p, struct error *e) {
         size_t size;
         int r = end_member(p, e);
 
-        if (r < 0 || (r = put_index(p, e)) < 0)
+        if (r < 0)
+                return r;
+        if ((r = put_index(p, e)) < 0)
                 return r;
         text = snapshot_sums_text(p->sums);
         size = strlen(text);
@@ -182,7 +186,9 @@ int snapshot_metadata_read(const char *text, size_t size, struct snapshot_metada
         };
         int r = jread_object(o, fields, NULL);
 
-        return r < 0 ? r : read_time(when, &ret->time_s);
+        if (r < 0)
+                return r;
+        return read_time(when, &ret->time_s);
 }
 
 /* ---- the checksums ---- */
@@ -197,10 +203,15 @@ struct snapshot_sums {
 int snapshot_sums_new(struct snapshot_sums **ret) {
         CLEANUP(snapshot_sums_freep) struct snapshot_sums *s = calloc(1, sizeof *s);
 
-        if (!s || !(s->sha256 = EVP_MD_CTX_new()) || !(s->index = EVP_MD_CTX_new()) ||
-            EVP_DigestInit_ex(s->index, EVP_sha256(), NULL) != 1 ||
-            !(s->stream = open_memstream(&s->text, &s->size)) ||
-            EVP_DigestInit_ex(s->sha256, EVP_sha256(), NULL) != 1 || fflush(s->stream) != 0)
+        if (!s)
+                return -ENOMEM;
+        if (!(s->sha256 = EVP_MD_CTX_new()) || !(s->index = EVP_MD_CTX_new()))
+                return -ENOMEM;
+        if (EVP_DigestInit_ex(s->index, EVP_sha256(), NULL) != 1)
+                return -ENOMEM;
+        if (!(s->stream = open_memstream(&s->text, &s->size)))
+                return -ENOMEM;
+        if (EVP_DigestInit_ex(s->sha256, EVP_sha256(), NULL) != 1 || fflush(s->stream) != 0)
                 return -ENOMEM;
         *ret = TAKE_PTR(s);
         return 0;

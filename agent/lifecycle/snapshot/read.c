@@ -3,6 +3,7 @@
 #include "agent/base/common/error.h"
 #include "agent/base/util/file.h"
 #include "pki/seal.h"
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -86,8 +87,10 @@ static int source_open(struct snapshot_source *s, const char *name, const void *
         *s = (struct snapshot_source){ .name = name, .fd = -1, .memory = memory, .size = size };
         if (!(s->block = malloc(BLOCK)))
                 return error_memory(e);
-        if (!memory && (r = open_file(s, e)) < 0)
-                return r;
+        if (!memory) {
+                if ((r = open_file(s, e)) < 0)
+                        return r;
+        }
         while (s->n_head < sizeof s->head) {
                 ssize_t n = read_raw(s, s->head + s->n_head, sizeof s->head - s->n_head);
 
@@ -123,7 +126,9 @@ static int source_unseal(struct snapshot_source *s, const uint8_t *key, struct e
                 return r;
         }
         s->failed = r;
-        return r < 0 ? source_error(s, e) : 0;
+        if (r < 0)
+                return source_error(s, e);
+        return 0;
 }
 
 /* Reads the next block and returns its size, or 0 at the end. *ret is valid until the next call. */
@@ -160,7 +165,7 @@ struct reader {
         char *kept; /* content of the first member, the index or the checksums */
         size_t size;
         uint64_t bytes;
-        bool about, ended; /* the metadata was read; the checksums were read */
+        bool has_metadata, ended; /* the metadata was read; the checksums were read */
 };
 
 static void reader_done(struct reader *reader) {
@@ -182,7 +187,7 @@ static int PRINTF_LIKE(3, 4) bad(const struct reader *reader, struct error *e, c
         vsnprintf(text, sizeof text, fmt, ap);
         va_end(ap);
         return error_file(e, -EBADMSG, reader->source.name, "%s%s", text,
-                          reader->about ? ". Use another copy" : "");
+                          reader->has_metadata ? ". Use another copy" : "");
 }
 
 static int not_a_snapshot(const struct reader *reader, struct error *e) {
@@ -196,7 +201,7 @@ static int read_failed(const struct reader *reader, struct error *e) {
 
         if (reader->lib.archive_errno(reader->a) == ENOMEM)
                 return error_memory(e);
-        if (!reader->about)
+        if (!reader->has_metadata)
                 return not_a_snapshot(reader, e);
         return bad(reader, e, "the snapshot is truncated or damaged%s%s%s", why ? " (" : "", why ? why : "",
                    why ? ")" : "");
@@ -213,16 +218,21 @@ static int begin(struct reader *reader, const char *name, const void *memory, si
                  struct error *e) {
         int r = source_open(&reader->source, name, memory, size, e);
 
-        if (r < 0 || (reader->source.sealed && (r = source_unseal(&reader->source, key, e)) < 0) ||
-            (r = archive_lib_load(&reader->lib, e)) < 0)
+        if (r < 0)
+                return r;
+        if (reader->source.sealed) {
+                if ((r = source_unseal(&reader->source, key, e)) < 0)
+                        return r;
+        }
+        if ((r = archive_lib_load(&reader->lib, e)) < 0)
                 return r;
         if (snapshot_sums_new(&reader->sums) < 0 || !(reader->a = reader->lib.archive_read_new()))
                 return error_memory(e);
         reader->lib.archive_read_support_format_tar(reader->a);
         reader->lib.archive_read_support_filter_zstd(reader->a);
-        return reader->lib.archive_read_open(reader->a, reader, NULL, on_read, NULL) == ARCHIVE_OK
-                       ? 0
-                       : read_failed(reader, e);
+        if (reader->lib.archive_read_open(reader->a, reader, NULL, on_read, NULL) == ARCHIVE_OK)
+                return 0;
+        return read_failed(reader, e);
 }
 
 /* Appends data to reader->kept. Returns -EFBIG as soon as the total would exceed `max`. */
@@ -247,35 +257,43 @@ static int read_data(struct reader *reader, size_t keep_max, const struct snapsh
         int r = 0;
 
         reader->size = 0;
-        while ((n = reader->lib.archive_read_data(reader->a, block, sizeof block)) > 0 && r == 0) {
+        while ((n = reader->lib.archive_read_data(reader->a, block, sizeof block)) > 0) {
                 reader->bytes += (uint64_t)n;
                 if (reader->bytes > max_bytes)
                         return bad(reader, e, "%s in the snapshot is larger than any etcd database",
                                    reader->name);
                 snapshot_sums_feed(reader->sums, block, (size_t)n);
-                if (keep_max && (r = keep(reader, block, (size_t)n, keep_max)) == -EFBIG)
+                if (keep_max)
+                        r = keep(reader, block, (size_t)n, keep_max);
+                if (r == -EFBIG)
                         return bad(reader, e, "%s in the snapshot is too large", reader->name);
                 if (r == 0 && visit)
                         r = visit->data(visit->userdata, block, (size_t)n, e);
+                if (r < 0)
+                        return r == -ENOMEM ? error_memory(e) : r;
         }
-        if (r == -ENOMEM)
-                return error_memory(e);
-        return r < 0 ? r : n < 0 ? read_failed(reader, e) : 0;
+        if (n < 0)
+                return read_failed(reader, e);
+        return 0;
 }
 
 static int read_metadata(struct reader *reader, struct error *e) {
         struct snapshot_metadata unused;
-        int r = strcmp(reader->name, SNAPSHOT_METADATA) != 0 ? not_a_snapshot(reader, e) : 0;
+        int r;
 
-        if (r < 0 || (r = read_data(reader, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
+        if (strcmp(reader->name, SNAPSHOT_METADATA) != 0)
+                return not_a_snapshot(reader, e);
+        if ((r = read_data(reader, SNAPSHOT_FILE_MAX, NULL, e)) < 0)
                 return r;
-        reader->about = true;
+        reader->has_metadata = true;
         r = snapshot_metadata_read(reader->kept ? reader->kept : "", reader->size, &unused);
         if (r == -EPROTO)
                 return error_file(e, r, reader->source.name,
                                   "the snapshot was written by a newer release of triarch. Use that release "
                                   "to read it");
-        return r < 0 ? bad(reader, e, SNAPSHOT_METADATA " in the snapshot is invalid") : 0;
+        if (r < 0)
+                return bad(reader, e, SNAPSHOT_METADATA " in the snapshot is invalid");
+        return 0;
 }
 
 /* Passes the metadata to the visitor like any other member. */
@@ -285,7 +303,9 @@ static int visit_metadata(const struct reader *reader, const struct snapshot_mem
 
         if (r == 0 && reader->size)
                 r = v->data(v->userdata, reader->kept, reader->size, e);
-        return r < 0 ? r : v->end(v->userdata, e);
+        if (r < 0)
+                return r;
+        return v->end(v->userdata, e);
 }
 
 static int verify_checksums(struct reader *reader, struct error *e) {
@@ -297,11 +317,11 @@ static int verify_checksums(struct reader *reader, struct error *e) {
         if ((r = read_data(reader, SNAPSHOT_SUMS_MAX + SNAPSHOT_NAME_MAX, NULL, e)) < 0)
                 return r;
         reader->ended = true;
-        return reader->kept && strlen(ours) == reader->size && !memcmp(ours, reader->kept, reader->size)
-                       ? 0
-                       : bad(reader, e,
-                             "the snapshot is modified or damaged: its content does not "
-                             "match " SNAPSHOT_SUMS);
+        if (reader->kept && strlen(ours) == reader->size && !memcmp(ours, reader->kept, reader->size))
+                return 0;
+        return bad(reader, e,
+                   "the snapshot is modified or damaged: its content does not "
+                   "match " SNAPSHOT_SUMS);
 }
 
 static int verify_index(struct reader *reader, struct error *e) {
@@ -319,21 +339,34 @@ static int verify_index(struct reader *reader, struct error *e) {
                    "match " SNAPSHOT_INDEX);
 }
 
-static int read_member(struct reader *reader, const struct snapshot_member *m, struct error *e) {
+static int read_content(struct reader *reader, const struct snapshot_member *m, struct error *e) {
         const struct snapshot_visit *v = reader->visit;
         int r;
 
-        if (!reader->about)
-                r = (r = read_metadata(reader, e)) < 0 ? r : visit_metadata(reader, m, e);
-        else if (!strcmp(reader->name, SNAPSHOT_SUMS))
+        /* The metadata comes first, so that no visitor sees a file of an unknown format. */
+        if (!reader->has_metadata) {
+                if ((r = read_metadata(reader, e)) < 0)
+                        return r;
+                return visit_metadata(reader, m, e);
+        }
+        if (!strcmp(reader->name, SNAPSHOT_INDEX))
+                return verify_index(reader, e);
+        if ((r = v->begin(v->userdata, m, e)) < 0 || (r = read_data(reader, 0, v, e)) < 0)
+                return r;
+        return v->end(v->userdata, e);
+}
+
+static int read_member(struct reader *reader, const struct snapshot_member *m, struct error *e) {
+        int r;
+
+        assert(!reader->ended); /* next() accepts nothing after the checksums */
+        if (reader->has_metadata && !strcmp(reader->name, SNAPSHOT_SUMS))
                 return verify_checksums(reader, e);
-        else if (!strcmp(reader->name, SNAPSHOT_INDEX))
-                r = verify_index(reader, e);
-        else if ((r = v->begin(v->userdata, m, e)) == 0 && (r = read_data(reader, 0, v, e)) == 0)
-                r = v->end(v->userdata, e);
-        if (r == 0 && snapshot_sums_member(reader->sums, reader->name, m->mode) < 0)
+        if ((r = read_content(reader, m, e)) < 0)
+                return r;
+        if (snapshot_sums_member(reader->sums, reader->name, m->mode) < 0)
                 return bad(reader, e, "the snapshot contains too many files");
-        return r;
+        return 0;
 }
 
 /* Reads the next header. Returns 1 for a member, 0 at the end, or a negative errno. */
@@ -349,11 +382,12 @@ static int next(struct reader *reader, struct snapshot_member *ret, struct error
         name = reader->lib.archive_entry_pathname(entry);
         if (reader->ended || !name || !snapshot_name_valid(name) ||
             reader->lib.archive_entry_hardlink(entry) ||
-            reader->lib.archive_entry_filetype(entry) != AE_IFREG)
-                return reader->about
-                               ? bad(reader, e,
-                                     "the snapshot was modified: it contains an unexpected archive entry")
-                               : not_a_snapshot(reader, e);
+            reader->lib.archive_entry_filetype(entry) != AE_IFREG) {
+                if (reader->has_metadata)
+                        return bad(reader, e,
+                                   "the snapshot was modified: it contains an unexpected archive entry");
+                return not_a_snapshot(reader, e);
+        }
         snprintf(reader->name, sizeof reader->name, "%s", name);
         *ret = (struct snapshot_member){ .name = reader->name,
                                          .mode = reader->lib.archive_entry_perm(entry) & 0777 };
@@ -369,9 +403,11 @@ static int read_all(struct reader *reader, struct error *e) {
                         return r;
         if (r < 0)
                 return r;
-        if (!reader->about)
+        if (!reader->has_metadata)
                 return not_a_snapshot(reader, e);
-        return reader->ended ? 0 : bad(reader, e, "the snapshot is truncated");
+        if (reader->ended)
+                return 0;
+        return bad(reader, e, "the snapshot is truncated");
 }
 
 int snapshot_read_memory(const void *data, size_t size, const char *name, const uint8_t *key,
@@ -379,7 +415,9 @@ int snapshot_read_memory(const void *data, size_t size, const char *name, const 
         CLEANUP(reader_done) struct reader reader = { .visit = visit, .source.fd = -1 };
         int r = begin(&reader, name, data, size, key, e);
 
-        return r < 0 ? r : read_all(&reader, e);
+        if (r < 0)
+                return r;
+        return read_all(&reader, e);
 }
 
 int snapshot_read(const char *path, const uint8_t *key, const struct snapshot_visit *visit, struct error *e) {
@@ -404,5 +442,7 @@ int snapshot_unseal(const char *path, const uint8_t key[PKI_X25519_SIZE], struct
         while ((n = source_next(&s, &data)) > 0)
                 if (snapshot_out_write(out, data, (size_t)n) < 0)
                         return snapshot_out_error(out, e);
-        return n < 0 ? source_error(&s, e) : 0;
+        if (n < 0)
+                return source_error(&s, e);
+        return 0;
 }

@@ -19,7 +19,7 @@ struct save {
         const struct snapshot_job *job;
         struct etcd_files files;
         struct etcd_client client;
-        struct snapshot_metadata about;
+        struct snapshot_metadata metadata;
         struct snapshot_pack *pack;
         struct snapshot_check *check;
         struct timespec keyring; /* keyring_changed() before the files were listed */
@@ -35,18 +35,19 @@ static int member(struct save *s, const char *name, uint64_t size, unsigned mode
 }
 
 static int data(struct save *s, const void *bytes, size_t size, struct error *e) {
-        return snapshot_check_data(s->check, bytes, size) < 0 ? error_memory(e)
-                                                              : snapshot_pack_data(s->pack, bytes, size, e);
+        if (snapshot_check_data(s->check, bytes, size) < 0)
+                return error_memory(e);
+        return snapshot_pack_data(s->pack, bytes, size, e);
 }
 
 static int add_metadata(struct save *s, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = snapshot_metadata_write(&s->about);
+        CLEANUP(jread_decref) json_t *o = snapshot_metadata_write(&s->metadata);
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;
         int r;
 
         if (!text)
                 return error_memory(e);
-        if ((r = member(s, SNAPSHOT_METADATA, strlen(text), 0600, s->about.time_s, e)) < 0 ||
+        if ((r = member(s, SNAPSHOT_METADATA, strlen(text), 0600, s->metadata.time_s, e)) < 0 ||
             (r = data(s, text, strlen(text), e)) < 0)
                 return r;
         return snapshot_check_end(s->check) < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_METADATA " is not valid")
@@ -67,8 +68,10 @@ static int add_file(struct save *s, const char *path, struct error *e) {
                 return 0;
         if (r < 0)
                 return error_errno(e, r, real, "failed to read");
-        if ((r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e)) == 0 &&
-            (r = data(s, text, size, e)) == 0)
+        r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e);
+        if (r == 0)
+                r = data(s, text, size, e);
+        if (r == 0)
                 snapshot_check_end(s->check);
         secret_free_bytes(text, size);
         return r;
@@ -77,7 +80,7 @@ static int add_file(struct save *s, const char *path, struct error *e) {
 static int on_size(void *userdata, uint64_t size) {
         struct save *s = userdata;
 
-        return member(s, SNAPSHOT_ETCD, size, 0600, s->about.time_s, s->e) < 0 ? -EIO : 0;
+        return member(s, SNAPSHOT_ETCD, size, 0600, s->metadata.time_s, s->e) < 0 ? -EIO : 0;
 }
 
 static int on_data(void *userdata, const void *bytes, size_t size) {
@@ -118,12 +121,14 @@ static void read_version(const struct save *s, char *ret, size_t size) {
 }
 
 static int query_etcd(struct save *s, struct error *e) {
-        struct snapshot_metadata *a = &s->about;
+        struct snapshot_metadata *a = &s->metadata;
         struct etcd_version version;
         struct etcd_store store;
         int r = etcd_own_client(s->job->config, s->job->root, TIMEOUT_MS, &s->files, &s->client, e);
 
-        if (r < 0 || (r = etcd_version(&s->client, &version, e)) < 0 ||
+        if (r < 0)
+                return r;
+        if ((r = etcd_version(&s->client, &version, e)) < 0 ||
             (r = etcd_store_now(&s->client, &store, e)) < 0)
                 return r;
         snprintf(a->etcd, sizeof a->etcd, "%s", version.server);
@@ -136,7 +141,7 @@ static int query_etcd(struct save *s, struct error *e) {
 
 static int describe(struct save *s, struct error *e) {
         const struct config *c = s->job->config;
-        struct snapshot_metadata *a = &s->about;
+        struct snapshot_metadata *a = &s->metadata;
         int r;
 
         a->time_s = time(NULL);
@@ -145,7 +150,9 @@ static int describe(struct save *s, struct error *e) {
         snprintf(a->triarch, sizeof a->triarch, "%s", TRIARCH_VERSION);
         snprintf(a->cert_dir, sizeof a->cert_dir, "%s", c->cert_dir);
         read_version(s, a->kubernetes, sizeof a->kubernetes);
-        return (r = cluster_id_of(s->job->root, c, a->cluster, e)) < 0 ? r : query_etcd(s, e);
+        if ((r = cluster_id_of(s->job->root, c, a->cluster, e)) < 0)
+                return r;
+        return query_etcd(s, e);
 }
 
 /* Returns when the key ring last changed, or zeros if there is none. */
@@ -161,7 +168,7 @@ static struct timespec keyring_changed(const struct snapshot_job *job) {
 
 /* A key reaches every master before it encrypts anything. So the data needs no other keys than those in the
  * archive, unless one has arrived since the files were listed. */
-static int check_ring(const struct save *s, struct error *e) {
+static int check_keyring(const struct save *s, struct error *e) {
         const struct timespec now = keyring_changed(s->job);
 
         if (now.tv_sec == s->keyring.tv_sec && now.tv_nsec == s->keyring.tv_nsec)
@@ -171,13 +178,19 @@ static int check_ring(const struct save *s, struct error *e) {
 }
 
 static int write_all(struct save *s, const struct snapshot_files *files, struct error *e) {
-        int r = add_metadata(s, e);
+        int r;
 
-        for (size_t i = 0; i < files->n && r == 0; i++)
-                r = add_file(s, files->v[i], e);
-        if (r == 0 && (r = add_database(s, e)) == 0)
-                r = check_ring(s, e);
-        return r < 0 ? r : snapshot_pack_end(s->pack, e);
+        if ((r = add_metadata(s, e)) < 0)
+                return r;
+        for (size_t i = 0; i < files->n; i++)
+                if ((r = add_file(s, files->v[i], e)) < 0)
+                        return r;
+        if ((r = add_database(s, e)) < 0)
+                return r;
+        /* After the database, which may need a key that is newer than the list of files. */
+        if ((r = check_keyring(s, e)) < 0)
+                return r;
+        return snapshot_pack_end(s->pack, e);
 }
 
 /* Writes the snapshot. The archive writer must be freed before its output is released. */
@@ -185,10 +198,14 @@ static int save(struct save *s, const struct snapshot_files *files, struct error
         CLEANUP(snapshot_out_done) struct snapshot_out out = { 0 };
         int r = snapshot_out_open(&out, &s->job->to, e);
 
-        if (r == 0 && (r = snapshot_pack_new(&out, &s->pack, e)) == 0)
+        if (r < 0)
+                return r;
+        if ((r = snapshot_pack_new(&out, &s->pack, e)) == 0)
                 r = write_all(s, files, e);
         snapshot_pack_free(s->pack);
-        return r < 0 ? r : snapshot_out_end(&out, e);
+        if (r < 0)
+                return r;
+        return snapshot_out_end(&out, e);
 }
 
 static void note_alarm(const struct save *s, struct snapshot_verdict *v) {
@@ -216,7 +233,7 @@ int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, 
         s.keyring = keyring_changed(job);
         if ((r = snapshot_files_find(job->root, job->config, job->warn, &files, e)) < 0)
                 return r;
-        snprintf(s.about.encryption, sizeof s.about.encryption, "%s", files.encryption);
+        snprintf(s.metadata.encryption, sizeof s.metadata.encryption, "%s", files.encryption);
         if (snapshot_check_new(&check) < 0)
                 return error_memory(e);
         s.check = check;

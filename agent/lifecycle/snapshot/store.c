@@ -48,7 +48,8 @@ static bool parse_name(const struct snapshot_store *s, const char *name, int64_t
             (s->prefix && (n != prefix + 1 + TIME_LEN + end || strncmp(name, s->prefix, prefix) != 0)))
                 return false;
         snprintf(when, sizeof when, "%s", name + n - end - TIME_LEN);
-        if (!(rest = strptime(when, time_format, &tm)) || *rest)
+        rest = strptime(when, time_format, &tm);
+        if (!rest || *rest)
                 return false;
         *ret_time = timegm(&tm);
         return true;
@@ -94,9 +95,10 @@ int snapshot_store_list(const struct snapshot_store *s, struct snapshot_list *re
 
 static int remove_one(const struct snapshot_store *s, const struct snapshot_entry *one, struct error *e) {
         char path[PATH_MAX];
-        int r = snprintf(path, sizeof path, "%s/%s", s->dir, one->name) < PATH_MAX ? file_remove(path)
-                                                                                   : -ENAMETOOLONG;
+        int r = -ENAMETOOLONG;
 
+        if (snprintf(path, sizeof path, "%s/%s", s->dir, one->name) < PATH_MAX)
+                r = file_remove(path);
         return r < 0 ? error_errno(e, r, path, "failed to remove this old snapshot") : 0;
 }
 

@@ -40,7 +40,7 @@ PLANTS = {
         step("upgrade", kind="kill", variant="all", target=WORKER, cue="reports the new kubelet"),
         {"if (is_unverified(s, NODE_CHANGE_VERSION))": "if (false)",
          "!strcmp(tmpl_version_upstream(package_installed(installed), running), to)": "true",
-         "p->upgraded && (r = sync_verify(": "false && (r = sync_verify("}),
+         "(r = sync_verify(s, time(NULL), e))": "(r = 0)"}),
     # The maintenance lock ignores the disruption budget.
     "no-budget": Plant(
         "quorum_kept", "stopped host1 .* while host3", MASTERS, step("maintenance", kind="partition", variant="both", target="host3", cue=BEFORE, seconds=240),

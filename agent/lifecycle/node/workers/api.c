@@ -127,9 +127,11 @@ int workers_api_publish(struct workers_api *a, const struct node_desired *d, str
         CLEANUP(jread_decref) json_t *objects = NULL;
         int r = 0;
 
-        if (text && a->published && !strcmp(text, a->published))
+        if (!text)
+                return error_memory(e);
+        if (a->published && !strcmp(text, a->published))
                 return 0;
-        if (!text || !(objects = objects_of(text)))
+        if (!(objects = objects_of(text)))
                 return error_memory(e);
         if (!a->published)
                 r = image_list_allow(a->kube, e);
@@ -146,10 +148,11 @@ int workers_api_publish(struct workers_api *a, const struct node_desired *d, str
 
 static int set_signal(struct kube *k, const char *name, const char *spec, int64_t attempt, struct error *e) {
         CLEANUP(jread_decref) json_t *patch = node_signal_patch(spec, attempt);
-        int r = patch ? kube_patch(k, &(struct kube_ref){ "v1", "Node", NULL, name }, KUBE_PATCH_MERGE, patch,
-                                   NULL, e)
-                      : error_memory(e);
+        int r;
 
+        if (!patch)
+                return error_memory(e);
+        r = kube_patch(k, &(struct kube_ref){ "v1", "Node", NULL, name }, KUBE_PATCH_MERGE, patch, NULL, e);
         return r == -ENOENT ? 0 : r;
 }
 

@@ -62,7 +62,11 @@ enum workers_status workers_status_of(const struct workers_record *r, const stru
 
         if (m && m->step != WORKERS_DEFERRED)
                 return WORKER_IN_BATCH;
-        return status == WORKER_UPDATED ? status : !n->ready ? WORKER_OFF : m ? WORKER_DEFERRED : status;
+        if (status == WORKER_UPDATED)
+                return status;
+        if (!n->ready)
+                return WORKER_OFF;
+        return m ? WORKER_DEFERRED : status;
 }
 
 /* ---- the goal ---- */

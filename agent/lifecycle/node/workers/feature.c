@@ -195,12 +195,16 @@ static void skip(struct workers_options *o, const struct record *rec, const json
 
 static int store_request(const struct session *s, struct workers_options *o, const json_t *route,
                          const struct workers_request *q, struct error *e) {
-        int r = q->max_unavailable ? workers_parse_max_unavailable(q->max_unavailable, o, e) : 0;
+        int r;
 
+        if (q->max_unavailable) {
+                if ((r = workers_parse_max_unavailable(q->max_unavailable, o, e)) < 0)
+                        return r;
+        }
         if (q->skip)
                 skip(o, &s->record, route);
         o->no_eviction |= q->no_eviction;
-        return r < 0 ? r : workers_options_store(&s->etcd.client, o, e);
+        return workers_options_store(&s->etcd.client, o, e);
 }
 
 int workers_begin(const struct session *s, const json_t *route, const struct workers_request *q, bool any,

@@ -26,5 +26,7 @@ int workers_spec_of(const json_t *generation, const struct config *own, struct n
         int r = generation_config(generation, own, &c, e);
 
         *ret = (struct node_spec){ 0 };
-        return r < 0 ? r : node_spec_make(c, ret, e);
+        if (r < 0)
+                return r;
+        return node_spec_make(c, ret, e);
 }

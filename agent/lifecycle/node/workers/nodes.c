@@ -128,5 +128,7 @@ int node_remove(const struct config *own, const struct node_removal *q, struct e
                 progress_print("[drain] %s is not Ready, so it is not drained", q->name);
         else if ((r = drain(k, own, q, e)) < 0)
                 return r;
-        return (r = addresses_reset(k, q->name, NULL, e)) < 0 ? r : kube_delete(k, &ref, e);
+        if ((r = addresses_reset(k, q->name, NULL, e)) < 0)
+                return r;
+        return kube_delete(k, &ref, e);
 }

@@ -129,16 +129,20 @@ int workers_options_load(const struct etcd_client *c, struct workers_options *re
                 return r;
         ret->revision = v.revision;
         o = jread_parse(v.data, v.size);
-        return jread_object(o, t.v, NULL) < 0 ? unknown_format(WORKERS_OPTIONS_KEY, e) : 0;
+        if (jread_object(o, t.v, NULL) < 0)
+                return unknown_format(WORKERS_OPTIONS_KEY, e);
+        return 0;
 }
 
 int workers_options_store(const struct etcd_client *c, const struct workers_options *o, struct error *e) {
         const struct table t = options_table((struct workers_options *)o);
         CLEANUP(jread_decref) json_t *object = table_json(&t);
         CLEANUP(freep) char *text = object ? json_dumps(object, JSON_COMPACT) : NULL;
-        int r = text ? etcd_put_if(c, WORKERS_OPTIONS_KEY, o->revision, text, strlen(text), e)
-                     : error_memory(e);
+        int r;
 
+        if (!text)
+                return error_memory(e);
+        r = etcd_put_if(c, WORKERS_OPTIONS_KEY, o->revision, text, strlen(text), e);
         if (r == 0)
                 return error_file(e, -EAGAIN, NULL,
                                   "another command changed the workers' rollout at the same time. Try again");
@@ -196,8 +200,10 @@ int workers_record_parse(const char *text, size_t size, struct workers_record *r
         int r;
 
         *ret = (struct workers_record){ .members = ret->members };
-        if (!ret->members && !(ret->members = calloc(WORKERS_MEMBERS_MAX, sizeof *ret->members)))
-                return -ENOMEM;
+        if (!ret->members) {
+                if (!(ret->members = calloc(WORKERS_MEMBERS_MAX, sizeof *ret->members)))
+                        return -ENOMEM;
+        }
         if (!text)
                 return 0;
         if ((r = jread_object(o, t.v, NULL)) < 0 ||

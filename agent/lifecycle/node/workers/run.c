@@ -71,10 +71,16 @@ static int load(struct coordinator *c, struct error *e) {
 static int check_drift(struct coordinator *c, const struct config *generation, struct error *e) {
         CLEANUP(config_freep) struct config *live = NULL;
         CLEANUP(node_spec_done) struct node_spec spec = { 0 };
-        int r = record_desired(&c->s->record) ? 0 : live_config_by(generation, "", c->api.kube, &live, e);
+        int r;
 
-        if (r < 0 || (live && (r = node_spec_make(live, &spec, e)) < 0))
-                return r;
+        if (!record_desired(&c->s->record)) {
+                if ((r = live_config_by(generation, "", c->api.kube, &live, e)) < 0)
+                        return r;
+        }
+        if (live) {
+                if ((r = node_spec_make(live, &spec, e)) < 0)
+                        return r;
+        }
         c->drifts = live && node_spec_changes(&c->desired.spec, &spec);
         return 0;
 }
@@ -108,10 +114,13 @@ static int make_desired(struct coordinator *c, struct error *e) {
         c->desired = (struct node_desired){ 0 };
         if ((r = generation_config(c->goal.generation, c->s->own, &config, e)) < 0 ||
             (r = node_spec_make(config, &c->desired.spec, e)) < 0 ||
-            (r = read_ca(c->s->own, &c->desired.spec.ca, &c->desired.ca, e)) < 0 ||
-            (c->goal.soon &&
-             (r = workers_spec_of(rec->current_gen, c->s->own, &c->desired.previous, e)) < 0) ||
-            (r = check_drift(c, config, e)) < 0)
+            (r = read_ca(c->s->own, &c->desired.spec.ca, &c->desired.ca, e)) < 0)
+                return r;
+        if (c->goal.soon) {
+                if ((r = workers_spec_of(rec->current_gen, c->s->own, &c->desired.previous, e)) < 0)
+                        return r;
+        }
+        if ((r = check_drift(c, config, e)) < 0)
                 return r;
         c->desired.timeout_s = MAX(config->timeouts.kubelet_us / 1000000, 1);
         c->desired.generation = c->goal.number;
@@ -208,10 +217,14 @@ static int coordinate(struct coordinator *c, struct error *e) {
         CLEANUP(freep) char *before = workers_record_render(&c->record);
         int r;
 
-        if ((!c->api.watch && (r = workers_api_open(&c->api, c->s->own, e)) < 0) ||
-            ((c->desired.generation != c->goal.number || c->was_soon != c->goal.soon) &&
-             (r = make_desired(c, e)) < 0))
-                return r;
+        if (!c->api.watch) {
+                if ((r = workers_api_open(&c->api, c->s->own, e)) < 0)
+                        return r;
+        }
+        if (c->desired.generation != c->goal.number || c->was_soon != c->goal.soon) {
+                if ((r = make_desired(c, e)) < 0)
+                        return r;
+        }
         /* --disable-eviction does not apply to workers that catch up after the rollout has ended. */
         if (is_mine(c) && workers_goal_is_seen(&c->goal, &c->record))
                 workers_api_act(&c->api, &c->record, c->goal.options.no_eviction && !c->record.ended,
@@ -219,7 +232,9 @@ static int coordinate(struct coordinator *c, struct error *e) {
         if ((r = workers_api_wait(&c->api, 0, e)) < 0)
                 return r;
         decide(c);
-        return (r = publish(c, e)) < 0 ? r : store(c, before, e);
+        if ((r = publish(c, e)) < 0)
+                return r;
+        return store(c, before, e);
 }
 
 /* Returns 1 if another round must follow. */
@@ -242,7 +257,9 @@ static int run_round(struct coordinator *c, struct error *e) {
         say(c, workers_phase_word(c->record.phase), c->record.text);
         if (!c->record.active && r == 0) /* after a change, the goal is read once more */
                 return 0;
-        return (r = workers_api_wait(&c->api, r ? BUSY_MS : REST_MS, e)) < 0 ? r : 1;
+        if ((r = workers_api_wait(&c->api, r ? BUSY_MS : REST_MS, e)) < 0)
+                return r;
+        return 1;
 }
 
 int workers_run(struct session *s, struct error *e) {

@@ -1,7 +1,7 @@
 #include "agent/cli/certs/rotation_status.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/time_text.h"
-#include "agent/cli/change/follow.h"
+#include "agent/cli/change/summary.h"
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/common/table.h"
 #include "agent/lifecycle/certs/leaves.h"
@@ -195,8 +195,6 @@ static const char *closing_note(const struct report *r) {
 }
 
 static void print_text(const struct session *s, const struct report *r) {
-        CLEANUP(jread_decref) json_t *status = NULL;
-        struct rollout_status now;
 
         print_table(r);
         putchar('\n');
@@ -210,9 +208,7 @@ static void print_text(const struct session *s, const struct report *r) {
                 printf("note: %s\n", closing_note(r));
                 return;
         }
-        rollout_status_read(s, &now);
-        status = rollout_status_json(s, &now);
-        change_status_text(stdout, "", status);
+        change_summary_show(s, "");
 }
 
 int rotation_status(const struct session *s, bool json, struct error *e) {

@@ -6,45 +6,6 @@
 
 enum { PAUSE_MS = 500, RESTART_S = 90 };
 
-static void print_workers(FILE *f, const char *label, const json_t *workers) {
-        const json_t *failure = json_object_get(workers, "failure");
-
-        if (json_is_object(failure)) {
-                clean_line(f, "%sthe rollout failed on worker %s: %s", label, json_text(failure, "node"),
-                           json_text(failure, "why"));
-                clean_line(f, "%sfix the cause, then run `triarch rollout retry`", label);
-        }
-        if (json_int(workers, "updated") < json_int(workers, "total"))
-                clean_line(f, "%sworkers (%s): %s. Run `triarch node list` for details", label,
-                           json_text(workers, "phase"), json_text(workers, "text"));
-}
-
-void change_status_text(FILE *f, const char *label, const json_t *status) {
-        const json_t *failure = json_object_get(status, "refuted"),
-                     *progress = json_object_get(status, "progress");
-
-        if (!json_is_object(status))
-                return;
-        if (json_int(status, "wanted"))
-                fprintf(f, "%sgeneration %lld is current, generation %lld is %s%s\n", label,
-                        json_int(status, "proven"), json_int(status, "wanted"),
-                        json_flag(status, "back") ? "being rolled back" : "being rolled out",
-                        json_flag(status, "passed") ? "; etcd can no longer be rolled back" : "");
-        else
-                fprintf(f, "%sgeneration %lld is current\n", label, json_int(status, "proven"));
-        if (json_is_object(failure))
-                clean_line(f, "%s%s failed on %s: %s", label,
-                           json_int(status, "wanted") ? "the rollout" : "the last change",
-                           json_text(failure, "node"), json_text(failure, "why"));
-        if (json_is_object(progress))
-                clean_line(f, "%s%s", label, json_text(progress, "text"));
-        else if (!strcmp(json_text(status, "stage"), record_stage_word(RECORD_HALTED)))
-                clean_line(f, "%s%s", label, rollout_halt_advice(json_flag(status, "passed")));
-        print_workers(f, label, json_object_get(status, "workerRollout"));
-}
-
-/* ---- following a rollout ---- */
-
 /* The milestones that the operator already knows. */
 struct known {
         int64_t current_gen;

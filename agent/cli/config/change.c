@@ -1,6 +1,6 @@
 /* `triarch config show | diff | apply | undo | accept`. */
 #include "agent/cli/change/bundle_preview.h"
-#include "agent/cli/change/follow.h"
+#include "agent/cli/change/summary.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/print_json.h"
@@ -80,21 +80,20 @@ static bool bundle_is_in_progress(const struct record *rec, const struct bundle_
 }
 
 static int show(struct session *s, const struct input *in, struct error *e) {
-        CLEANUP(jread_decref) json_t *status = NULL;
         const struct record *rec = &s->record;
         const json_t *patches = generation_patches(rec->current_gen);
         struct rollout_status now;
         char dir[PATH_MAX];
 
-        rollout_status_read(s, &now);
-        status = rollout_status_json(s, &now);
-        if (in->flags.json)
-                return print_json(json_pack("{s:O, s:O?, s:O}", "proven", rec->current_gen, "wanted",
-                                            record_desired(rec), "status", status),
+        if (in->flags.json) {
+                rollout_status_read(s, &now);
+                return print_json(json_pack("{s:O, s:O?, s:o}", "proven", rec->current_gen, "wanted",
+                                            record_desired(rec), "status", rollout_status_json(s, &now)),
                                   e);
+        }
         printf(PROPOSAL_GENERATION "%lld\n", (long long)generation_number(rec->current_gen));
         if (record_desired(rec))
-                change_status_text(stdout, "# ", status);
+                change_summary_show(s, "# ");
         if (generation_patches_dir(patches, dir))
                 printf("# The patches are in %s. To use different patches, set patches.directory in the "
                        "InitConfiguration.\n",

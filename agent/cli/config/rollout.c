@@ -1,6 +1,7 @@
 /* `triarch rollout status | retry | undo`, which act on the current rollout whichever command started it. */
 #include "agent/cli/config/rollout.h"
 #include "agent/cli/change/follow.h"
+#include "agent/cli/change/summary.h"
 #include "agent/cli/change/workers_follow.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
@@ -27,19 +28,18 @@ static const char *subject(const struct record *rec) {
 }
 
 static int status(struct session *s, const struct change_flags *f, struct error *e) {
-        CLEANUP(jread_decref) json_t *o = NULL;
         struct rollout_status now;
 
-        rollout_status_read(s, &now);
-        o = rollout_status_json(s, &now);
-        if (f->json)
-                return print_json(TAKE_PTR(o), e);
+        if (f->json) {
+                rollout_status_read(s, &now);
+                return print_json(rollout_status_json(s, &now), e);
+        }
         if (record_desired(&s->record))
                 printf("the current rollout is %s\n", subject(&s->record));
         else
                 printf("no rollout is in progress%s\n",
                        change_has_workers_left(s, f) ? " on the masters" : "");
-        change_status_text(stdout, "", o);
+        change_summary_show(s, "");
         return 0;
 }
 

@@ -1,5 +1,5 @@
 /* `triarch secrets-encrypt enable | rotate | disable | status`. */
-#include "agent/cli/change/follow.h"
+#include "agent/cli/change/summary.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/print_json.h"
@@ -75,15 +75,10 @@ static json_t *report_to_json(const struct report *r) {
 
 static void print_advice(const struct session *s, const struct report *r) {
         const struct census_row *last = &r->census.v[0];
-        struct rollout_status now;
         bool rotates = false;
 
         if (r->changing) {
-                CLEANUP(jread_decref) json_t *status = NULL;
-
-                rollout_status_read(s, &now);
-                status = rollout_status_json(s, &now);
-                change_status_text(stdout, "", status);
+                change_summary_show(s, "");
         } else if (!strcmp(r->state, "custom")) {
                 puts("The API server has your own --" KEY_FLAG ", which triarch does not change.");
         } else if (!strcmp(r->state, "disabled")) {

@@ -3,7 +3,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
-#include "agent/cli/change/follow.h"
+#include "agent/cli/change/summary.h"
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/status/text.h"
 #include "agent/lifecycle/certs/peer_status.h"
@@ -112,7 +112,8 @@ static int masters_json(const struct config *c, const struct etcd_client *client
         return r;
 }
 
-static int status_json(const struct config *c, json_t **ret, struct error *e) {
+static int status_json(const struct config *c, struct change_summary *ret_rollout, json_t **ret,
+                       struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value paused = { 0 };
         CLEANUP(jread_decref) json_t *masters = json_array();
         struct lock_record record;
@@ -129,7 +130,8 @@ static int status_json(const struct config *c, json_t **ret, struct error *e) {
                                  LOCK_KEY);
         *ret = json_pack("{s:b, s:o, s:o, s:O, s:o, s:o}", "paused", paused.revision > 0, "turn",
                          lock_json(&record), "refuted", failures_json(&record), "masters", masters,
-                         "etcdFull", nospace_alarm_json(c), "configuration", rollout_status_of(c));
+                         "etcdFull", nospace_alarm_json(c), "configuration",
+                         change_summary_load(c, ret_rollout));
         return *ret ? 0 : error_memory(e);
 }
 
@@ -222,9 +224,8 @@ static void print_master(FILE *f, const json_t *m) {
                            renewed, renewed == 1 ? "" : "s");
 }
 
-static void print_text(FILE *f, const json_t *status) {
-        const json_t *lock = json_object_get(status, "turn"),
-                     *rollout = json_object_get(status, "configuration"), *o;
+static void print_text(FILE *f, const json_t *status, const struct change_summary *rollout) {
+        const json_t *lock = json_object_get(status, "turn"), *o;
         const json_t *alarm = json_object_get(status, "etcdFull");
         size_t i;
 
@@ -243,8 +244,8 @@ static void print_text(FILE *f, const json_t *status) {
                                 : "");
         else
                 fputs("lock: no node holds the maintenance lock\n", f);
-        if (json_is_integer(json_object_get(rollout, "wanted")))
-                change_status_text(f, "rollout: ", rollout);
+        if (rollout->running)
+                change_summary_print(f, "rollout: ", rollout);
         json_array_foreach(json_object_get(status, "refuted"), i, o) {
                 clean_line(f, "blocked: %s failed on %s", json_text(o, "change"), json_text(o, "node"));
         }
@@ -254,14 +255,15 @@ static void print_text(FILE *f, const json_t *status) {
 }
 
 int maintenance_status_print(const struct config *c, bool json, struct error *e) {
+        CLEANUP(change_summary_done) struct change_summary rollout = { 0 };
         json_t *o = NULL;
         int r;
 
-        if ((r = status_json(c, &o, e)) < 0)
+        if ((r = status_json(c, &rollout, &o, e)) < 0)
                 return r;
         if (json)
                 return print_json(o, e);
-        print_text(stdout, o);
+        print_text(stdout, o, &rollout);
         json_decref(o);
         return 0;
 }

@@ -3,7 +3,6 @@
 #include "agent/cli/status/priv.h"
 #include "agent/failover/health/summary.h"
 #include "agent/lifecycle/maintenance/facts.h"
-#include "agent/lifecycle/rollout/control/rollout_status.h"
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/lifecycle/snapshot/store.h"
 
@@ -36,18 +35,9 @@ bool status_snapshot_is_overdue(const struct status_snapshot *snapshot) {
         return snapshot->age_s > SUMMARY_SNAPSHOT_LATE_S;
 }
 
-static struct status_rollout read_rollout(const struct config *c) {
-        json_t *o = rollout_status_of(c);
-        const json_t *workers = json_object_get(o, "workerRollout");
-
-        return (struct status_rollout){
-                .status = o,
-                .running = json_is_integer(json_object_get(o, "wanted")),
-                .halted = !strcmp(json_text(o, "stage"), record_stage_word(RECORD_HALTED)),
-                .failed = json_is_object(json_object_get(o, "refuted")),
-                .workers_behind = json_int(workers, "updated") != json_int(workers, "total"),
-                .kubernetes_version = json_is_object(o) ? c->kubernetes_version : NULL,
-        };
+static void read_rollout(const struct config *c, struct status_rollout *ret) {
+        ret->json = change_summary_load(c, &ret->summary);
+        ret->kubernetes_version = ret->summary.known ? c->kubernetes_version : NULL;
 }
 
 /* `status` must stay fast in an outage, so it sends no request that is likely to time out. */
@@ -104,7 +94,7 @@ void status_collect(struct status *s, struct config *c) {
         found->certs = read_certs(c);
         read_snapshot(c, &found->snapshot);
         if (etcd_responds)
-                found->rollout = read_rollout(c);
+                read_rollout(c, &found->rollout);
         ask_api_server(s, c);
         if (etcd_responds && !status_quorum_lost(s->report))
                 read_shutdown(c, &found->shutdown);
@@ -112,5 +102,6 @@ void status_collect(struct status *s, struct config *c) {
 
 void status_done(struct status *s) {
         free(s->found.certs.v);
-        json_decref(s->found.rollout.status);
+        json_decref(s->found.rollout.json);
+        change_summary_done(&s->found.rollout.summary);
 }

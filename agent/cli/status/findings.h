@@ -4,6 +4,7 @@
 #define AGENT_CLI_STATUS_FINDINGS_H
 
 #include "agent/base/clients/etcd.h"
+#include "agent/cli/change/summary.h"
 #include "agent/cli/status/certs.h"
 #include "agent/cli/status/report.h"
 #include "agent/failover/health/verdict.h"
@@ -49,8 +50,8 @@ struct status_snapshot {
 };
 
 struct status_rollout {
-        json_t *status; /* owned; from rollout_status_of(), whose text other commands print too */
-        bool running, halted, failed, workers_behind;
+        struct change_summary summary;
+        json_t *json;                   /* owned; the same status for -o json */
         const char *kubernetes_version; /* of the current configuration, or NULL */
 };
 

@@ -79,7 +79,7 @@ static json_t *snapshot_json(const struct status_snapshot *s) {
 }
 
 static void add_rollout(json_t *o, const struct status_rollout *rollout) {
-        json_object_set(o, "configuration", rollout->status ?: json_null());
+        json_object_set(o, "configuration", rollout->json ?: json_null());
         /* The agent reads the version only at startup, and an upgrade does not restart the agent. */
         if (rollout->kubernetes_version)
                 json_object_set_new(json_object_get(o, "cluster"), "kubernetesVersion",

@@ -194,8 +194,8 @@ static void read_report(const struct status_report *r, struct status_cluster *c)
 static void read_findings(const struct status_findings *found, struct status_cluster *c) {
         c->unprivileged = !c->external_etcd && found->etcd.listing == STATUS_MEMBERS_NO_ACCESS;
         c->nospace = found->etcd.nospace;
-        c->rollout_halted = found->rollout.halted;
-        c->rollout_running = found->rollout.running;
+        c->rollout_halted = found->rollout.summary.halted;
+        c->rollout_running = found->rollout.summary.running;
         for (size_t i = 0; i < found->certs.n; i++) {
                 const bool expired = found->certs.v[i].days_left < 0;
 

@@ -1,4 +1,4 @@
-#include "agent/cli/change/follow.h"
+#include "agent/cli/change/summary.h"
 #include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/common/table.h"
 #include "agent/cli/status/priv.h"
@@ -160,9 +160,11 @@ static void print_shutdown(FILE *f, const struct status_shutdown *shutdown) {
                 fputs("Cluster is shutting down, and applications may still be running. " TO_RESUME, f);
 }
 
-static void print_rollout(FILE *f, const struct status_rollout *rollout, bool verbose) {
-        if (verbose || rollout->running || rollout->failed || rollout->workers_behind)
-                change_status_text(f, "config   ", rollout->status);
+static void print_rollout(FILE *f, const struct change_summary *rollout, bool verbose) {
+        const bool workers_behind = rollout->workers.updated != rollout->workers.total;
+
+        if (verbose || rollout->running || rollout->failed || workers_behind)
+                change_summary_print(f, "config   ", rollout);
 }
 
 /* ---- the whole text ---- */
@@ -208,7 +210,7 @@ static void print_details(FILE *f, const struct status *s, bool healthy) {
                 print_capacity(f, &found->capacity, verbose);
         status_certs_text(f, &found->certs);
         status_snapshot_text(f, &found->snapshot);
-        print_rollout(f, &found->rollout, verbose);
+        print_rollout(f, &found->rollout.summary, verbose);
         print_balance(f, r, verbose);
         status_services_text(f, &r->services, verbose);
         if (verbose)

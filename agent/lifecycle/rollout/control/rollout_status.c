@@ -61,25 +61,22 @@ json_t *rollout_status_json(const struct session *s, const struct rollout_status
         return o;
 }
 
-static json_t *read_json(struct session *s) {
-        struct rollout_status status;
+bool rollout_status_load(struct session *s, struct rollout_status *ret) {
         struct error e;
 
-        if (!s->own->cluster ||
-            etcd_own_client(s->own, "", STATUS_MS, &s->etcd.files, &s->etcd.client, &e) < 0 ||
-            record_load(&s->etcd.client, &s->record, &e) < 0 || !s->record.current_gen ||
-            (record_desired(&s->record) && session_list(s, &e) < 0))
-                return json_null();
-        rollout_status_read(s, &status);
-        return rollout_status_json(s, &status);
-}
-
-json_t *rollout_status_of(const struct config *own) {
-        CLEANUP(session_done) struct session s = { .own = (struct config *)own };
-        json_t *status = read_json(&s);
-
-        s.own = NULL; /* it was only borrowed */
-        return status;
+        if (!s->own->cluster)
+                return false;
+        if (etcd_own_client(s->own, "", STATUS_MS, &s->etcd.files, &s->etcd.client, &e) < 0 ||
+            record_load(&s->etcd.client, &s->record, &e) < 0)
+                return false;
+        if (!s->record.current_gen)
+                return false;
+        if (record_desired(&s->record)) {
+                if (session_list(s, &e) < 0)
+                        return false;
+        }
+        rollout_status_read(s, ret);
+        return true;
 }
 
 /* ---- the end ---- */

@@ -22,8 +22,9 @@ struct rollout_status {
 void rollout_status_read(const struct session *s, struct rollout_status *ret);
 /* Returns the object that docs/reference/json.md describes under "Rollout status". */
 json_t *rollout_status_json(const struct session *s, const struct rollout_status *status);
-/* Returns that object for a master's configuration, or JSON null if the record is missing or unreadable. */
-json_t *rollout_status_of(const struct config *own);
+/* Loads the record into a session that has only s->own, and reads its status. Returns false if the record is
+ * missing or unreadable. */
+bool rollout_status_load(struct session *s, struct rollout_status *ret);
 /* Returns the remaining steps of s->record as a list of step_list_add(). */
 json_t *rollout_steps_left(const struct session *s);
 

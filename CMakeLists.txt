@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18...3.25)
-project(triarch VERSION 0.2.0 LANGUAGES C
+project(triarch VERSION 0.3.0 LANGUAGES C
         DESCRIPTION "Highly available Kubernetes control plane from three Linux machines")
 
 option(TRIARCH_SANITIZE "build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)

@@ -99,7 +99,7 @@ expect "and writes no member list" on host1 test ! -e /etc/triarch/members.json
 
 on host3 mkdir /var/lib/triarch/adopt-vrrp.yaml # host3 fails after the others have switched
 run host3 vip standby off
-expect "standby off warns on a master that is switching" exited 0 'second owner'
+expect "standby off warns on a master that is switching" exited 0 'second holder'
 shown=12 run host2 adopt --finish
 expect "a failure on one master rolls all of them back" exited 1 'host3 aborted the switch: .*adopt-vrrp.yaml' 'rolled back'
 expect "the configurations are unchanged" [ "$(configurations)" = "$before" ]

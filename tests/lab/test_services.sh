@@ -133,7 +133,7 @@ check "Helm installs a chart, and waits for its address: $seconds s" exited 0
 expose web-outside
 check "both Services answer, and the Local one sees the client" wait_until 30 both_answer
 check "triarch services shows them" wait_until 10 lists host2 "^$cluster_ip +default/web-outside +Cluster +host" \
-        "^$local_ip +default/front +Local +host. +the owner has a ready pod"
+        "^$local_ip +default/front +Local +host. +the holder has a ready pod"
 sed 's/^/    /' "$log"
 expect "the allocator is unprivileged" on host3 pgrep -u triarch-services -f 'services allocate'
 expect "the API server is not reachable on a Service address" [ -z "$(livez $cluster_ip 2>/dev/null && echo reachable)" ]

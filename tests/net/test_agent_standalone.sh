@@ -70,10 +70,10 @@ if [ $1 = tells ]; then
 	cat "$dir"/a?/log | grep -q "ERROR:" && bad log "$(grep -h ERROR: "$dir"/a?/log)"
 
 	# --- what it tells
-	ctl $owner status -v >"$dir/text" && grep -q "^health   healthy" "$dir/text" && grep -q "active for" "$dir/text" && ok "status" "$(grep '^owner' "$dir/text")" ||
+	ctl $owner status -v >"$dir/text" && grep -q "^health   healthy" "$dir/text" && grep -q "active for" "$dir/text" && ok "status" "$(grep '^holder' "$dir/text")" ||
 		bad status "$(cat "$dir/text")"
 	elsewhere=$((owner % 3 + 1))
-	ctl $elsewhere vip status | grep -q "^owner    n$owner (10.77.0.$owner)" && ok "vip status on another node names the owner" || bad "vip status" "$(ctl $elsewhere vip status)"
+	ctl $elsewhere vip status | grep -q "^holder   n$owner (10.77.0.$owner)" && ok "vip status on another node names the owner" || bad "vip status" "$(ctl $elsewhere vip status)"
 	"$triarch" status --socket "$dir/none.sock" 2>"$dir/text"
 	[ $? = 1 ] && grep -q "cannot reach the agent at" "$dir/text" && ok "status without an agent: exit 1" "$(cut -c -80 "$dir/text")" || bad "status without an agent" "$(cat "$dir/text")"
 	expect_http() { # WHAT CODE CURL-ARGUMENTS

@@ -139,4 +139,4 @@ see master-down '#verdict' 'host3 is unreachable' h1 'degraded and cannot tolera
 	'#events' 'started, version .* stopped by SIGTERM .* active → backup'
 power_off 2
 see quorum-lost '#verdict' 'Quorum is lost \(1 of 3 masters reachable, 2 needed\)' '#verdict' 'on them first.*triarch recover --help' \
-	'#vips' 'no known owner Reason no majority: 1 of 3 members reachable'
+	'#vips' 'no known holder Reason no majority: 1 of 3 members reachable'

@@ -279,7 +279,7 @@ int config_check_kubeadm(struct config_reader *r) {
                                     "snapshot new-key` to create a key");
         if (c->api_load_balancing && !c->vips.n)
                 return config_blame(r, BLAME(&c->api_load_balancing),
-                                    "apiServerLoadBalancing: requires a VIP, because the VIP owner "
+                                    "apiServerLoadBalancing: requires a VIP, because the VIP holder "
                                     "distributes the connections");
         if (c->api_load_balancing && config_vip(c) && config_vip(c)->transport == VIP_TRANSPORT_IP)
                 return config_blame(r, BLAME(&c->api_load_balancing),

@@ -21,7 +21,7 @@ static const char *missing_requirement(const struct config *c) {
         if (!v)
                 return "a VIP, because the addresses use its interface and its member list. Set vip.address";
         if (v->election != VIP_ELECTION_MAJORITY)
-                return "vip.election: majority, so that an address never has two owners. In an adopted "
+                return "vip.election: majority, so that an address never has two holders. In an adopted "
                        "cluster, run `triarch adopt --finish` first";
         if (c->proxy_disabled)
                 return "kube-proxy, which forwards the traffic. Remove proxy.disabled, or use MetalLB";

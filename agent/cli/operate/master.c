@@ -50,7 +50,7 @@ static void print_table(const struct membership *all) {
                 const char *api = m->serves ? "ready" : "down", *vip = m->unreachable ? "unreachable" : "";
 
                 TABLE_CELLS(&t, m->who.name, m->who.address, role_word(m), etcd_cell(all, m),
-                            m->who.witness ? "" : api, m->owner ? "owner" : vip);
+                            m->who.witness ? "" : api, m->owner ? "holder" : vip);
                 table_cell(&t, "%" PRIx64, m->who.id);
         }
         table_flush(&t, stdout);

@@ -237,7 +237,7 @@ static int standby(const struct vip *v, const char *word, struct error *e) {
                 clean_line(stderr, "triarch: warning: this master is switching from VRRP to the lease. If "
                                    "another master "
                                    "can still run VRRP, run `triarch vip standby on --force` now to prevent "
-                                   "a second owner of the VIP");
+                                   "a second holder of the VIP");
         body = request_body(v);
         json_object_set_new(body, "on", json_boolean(on));
         if ((r = post(v, "/v1/vip/standby", body, NULL, e)) == 0)

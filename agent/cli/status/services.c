@@ -17,7 +17,7 @@ static void print_rows(FILE *f, const struct status_services *services, const ch
         struct table t = { .columns = 5, .indent = (int)strlen(indent) };
 
         if (!*indent)
-                TABLE_CELLS(&t, "ADDRESS", "SERVICE", "POLICY", "OWNER", "REASON");
+                TABLE_CELLS(&t, "ADDRESS", "SERVICE", "POLICY", "HOLDER", "REASON");
         for (size_t i = 0; i < services->addresses.n; i++) {
                 const struct status_service_address *a = &services->addresses.v[i];
 

@@ -66,7 +66,7 @@ static void print_router(FILE *f, const struct status_router *vip, size_t reacha
         fprintf(f, "%s for %s, priority %lld of %lld%s%s\n", vip->state, span(vip->state_ms, age),
                 vip->priority, vip->priority_configured, vip->standby ? ", in standby" : "",
                 vip->link_down ? ", link down" : "");
-        fputs("owner    ", f);
+        fputs("holder   ", f);
         print_node(f, vip->owner_name, vip->owner);
         fputc('\n', f);
         print_lease(f, vip, reachable);

@@ -196,7 +196,8 @@ const struct command tree_operate[] = {
           .usage = "on|off [OPTIONS]",
           .description =
                   "With `on`, this node releases its VIPs and acquires none until you run `triarch vip "
-                  "standby off`. Without `--force`, the command refuses to leave a VIP without a holder.",
+                  "standby off`, or its agent restarts. Without `--force`, the command refuses to leave a "
+                  "VIP without a holder.",
           .examples = "# Keep the VIP away from this node\ntriarch vip standby on\n# Allow this node to hold "
                       "the VIP again\ntriarch vip standby off",
           .options = OPTIONS(VALUE("group", "N", "virtualRouterID of the group; default: all groups"),

@@ -29,7 +29,7 @@ static const char *why_ineligible(const struct agent_group *g, const struct vrrp
                 return "is in standby";
         if (class == VRRP_FAILED)
                 return "has the health status \"failed\"";
-        return class > a->health.published ? "is less healthy than the current owner" : "";
+        return class > a->health.published ? "is less healthy than the current holder" : "";
 }
 
 bool agent_other_is_fit(const struct agent_group *g) {
@@ -139,7 +139,7 @@ static void ask_owner(struct agent_group *g, const struct agent_request *req,
 
         if (a->n_moves == AGENT_WAITING || !(nonce = health_node_move(&a->node, g->vip->vrid, id, req->force,
                                                                       agent_health_now(), &unused))) {
-                control_refuse(ret, 503, "cannot forward the request to the VIP owner right now");
+                control_refuse(ret, 503, "cannot forward the request to the VIP holder right now");
                 return;
         }
         *m = (struct agent_move){
@@ -161,10 +161,11 @@ static void fill_answer(const struct agent_move *m, enum exchange_moved result, 
                 agent_answer(page,
                              json_pack("{s:s, s:s, s:s}", "address", address, "from", m->from, "to", m->to));
         else if (result == EXCHANGE_MOVED_UNFIT)
-                control_refuse(page, 409,
-                               "%s refused to hand over VIP %s: %s is unreachable from the owner, in standby "
-                               "or less healthy. Use --force to move the VIP anyway",
-                               m->from, address, *m->to ? m->to : "every other member");
+                control_refuse(
+                        page, 409,
+                        "%s refused to hand over VIP %s: %s is unreachable from the holder, in standby "
+                        "or less healthy. Use --force to move the VIP anyway",
+                        m->from, address, *m->to ? m->to : "every other member");
         else
                 control_refuse(page, 409, "%s holds VIP %s but did not respond", m->from, address);
 }

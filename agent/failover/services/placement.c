@@ -165,9 +165,9 @@ static const struct {
 } reasons[] = {
         [PLACED_NOWHERE] = { "no-owner", "no reachable master holds the address" },
         [PLACED_WITHOUT_POD] = { "no-pod", "no master has a ready pod, so traffic is dropped" },
-        [PLACED_ON_DEGRADED] = { "degraded", "the owner is degraded, but no master is healthier" },
-        [PLACED_WITH_POD] = { "local-pod", "the owner has a ready pod" },
-        [PLACED_ON_PREFERRED] = { "preferred", "the owner is the preferred master" },
+        [PLACED_ON_DEGRADED] = { "degraded", "the holder is degraded, but no master is healthier" },
+        [PLACED_WITH_POD] = { "local-pod", "the holder has a ready pod" },
+        [PLACED_ON_PREFERRED] = { "preferred", "the holder is the preferred master" },
         [PLACED_ON_FALLBACK] = { "fallback", "the preferred master is or was unavailable" },
 };
 

@@ -53,7 +53,7 @@ static void no_owner(FILE *f, const struct html_view *v, const struct report_gro
         for (size_t i = 0; i < c->n; i++)
                 reachable += c->masters[i].health != STATUS_UNREACHABLE;
         html(f, "<div><dt>Held by</dt><dd>");
-        html_badge(f, HTML_BAD, "no known owner");
+        html_badge(f, HTML_BAD, "no known holder");
         html(f, "</dd></div><div class=\"wide\"><dt>Reason</dt><dd>");
         if (!g->routing)
                 html(f, "%s", g->problem);

@@ -143,7 +143,8 @@ static void address(FILE *f, const struct report_services *s, const struct repor
                 if (vrrp_ip_equal(&s->table->shared[i].ip, &a->ip))
                         html(f, "<br><b>%s</b>", s->table->shared[i].service);
         html(f, "</span><span>%s</span><span class=\"reason %s\">%s</span></li>\n",
-             *a->owner ? a->owner : "no owner", html_tone(address_tone(a)), placement_reason_text(a->reason));
+             *a->owner ? a->owner : "no holder", html_tone(address_tone(a)),
+             placement_reason_text(a->reason));
 }
 
 static void refusals(FILE *f, const struct service_table *t) {

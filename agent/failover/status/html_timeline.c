@@ -115,7 +115,7 @@ static void picture(FILE *f, const struct chart *x) {
                 html(f, "<li>%s</li>", status_master_name(&cluster->masters[i]));
         html(f,
              "</ul><svg width=\"100%%\" height=\"%d\" role=\"img\" aria-label=\"Health of each node and "
-             "owner of the VIP over time\">\n",
+             "holder of the VIP over time\">\n",
              height);
         for (int y = (LANE - BAND) / 2; y < height; y += LANE)
                 html(f, "<rect class=\"unknown\" width=\"100%%\" y=\"%d\" height=\"%d\"/>", y, BAND);

@@ -47,13 +47,13 @@ static void check_group(const json_t *vip, struct faults *f) {
 
         f->lasting |= plain_vrrp;
         if (plain_vrrp)
-                fault(f, "with transport ip, the next VIP owner cannot be chosen because the highest "
+                fault(f, "with transport ip, the next VIP holder cannot be chosen because the highest "
                          "priority wins");
         if (*json_text(vip, "problem"))
                 fault(f, "VIP %s is not running on this node: %s", json_text(vip, "address"),
                       json_text(vip, "problem"));
         else if (!*json_text(vip, "ownerName"))
-                fault(f, "VIP %s has no known owner", json_text(vip, "address"));
+                fault(f, "VIP %s has no known holder", json_text(vip, "address"));
 }
 
 static void check_member(const json_t *m, struct faults *f) {

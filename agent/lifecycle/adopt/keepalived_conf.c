@@ -159,7 +159,7 @@ static int read_sync_group(struct keepalived_parsing *p, const struct kstatement
                 n += keepalived_in_sync_group(s, ktree_at(p->conf->tree, i));
         keepalived_add_note(
                 p, s, n > 1 ? "vrrp_sync_group" : NULL,
-                "vrrp_sync_group: with transport ip, triarch elects the owner of each virtual router "
+                "vrrp_sync_group: with transport ip, triarch elects the holder of each virtual router "
                 "independently");
         return 0;
 }

@@ -122,7 +122,7 @@ static void check_ttl(struct keepalived_parsing *p, const struct kstatement *ins
         keepalived_add_note(
                 p, ttl ?: instance, "unicast_ttl",
                 "keepalived sends advertisements with a TTL or hop limit of %u. triarch drops them, and "
-                "would become a second VIP owner. Set \"unicast_ttl 255\" on all routers first",
+                "would become a second VIP holder. Set \"unicast_ttl 255\" on all routers first",
                 (unsigned)hops);
 }
 

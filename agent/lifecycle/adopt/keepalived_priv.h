@@ -11,7 +11,7 @@ enum { KEEPALIVED_OWNER = 255 };
 #define KEEPALIVED_OWN_ANNOUNCEMENTS "triarch announces the VIP on its own schedule"
 #define KEEPALIVED_SAFE_CHANGE                                                                               \
         "Routers that differ in this setting each take the VIP, so stop keepalived on all backups, edit "    \
-        "the file on all routers, reload keepalived on the VIP owner, and then start the backups"
+        "the file on all routers, reload keepalived on the VIP holder, and then start the backups"
 
 struct keepalived_group { /* a multicast group; all zero if it is not given */
         const struct kstatement *statement;

@@ -219,7 +219,7 @@ static int rotate_key(struct removal *r, const struct master_ref *old, struct er
 
         if (!config_by_majority(r->x.config)) {
                 if (config_vip(r->x.config))
-                        say("warning: the VIP owner is not elected by a majority, so %s can still claim the "
+                        say("warning: the VIP holder is not elected by a majority, so %s can still claim the "
                             "VIP. Keep that machine powered off",
                             old->name);
                 return 0;

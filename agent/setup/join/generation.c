@@ -70,7 +70,7 @@ int join_check_election(struct join *join, struct error *e) {
         return error_file(e, -ESTALE, NULL,
                           "this machine enrolled with plain VRRP, but the cluster has switched to the lease "
                           "(etcd has the key " VIP_ETCD_MEMBERS
-                          "), so the VIP would have two owners. Run `triarch join --undo` here, then join "
+                          "), so the VIP would have two holders. Run `triarch join --undo` here, then join "
                           "with a new token");
 }
 

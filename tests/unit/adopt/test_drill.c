@@ -150,7 +150,7 @@ static void test_group_not_ready(void **state) {
 
         (void)state;
         json_object_set_new(at(r, "vips", 0), "ownerName", json_string(""));
-        assert_refused(r, NULL, "10.0.0.9 has no known owner");
+        assert_refused(r, NULL, "10.0.0.9 has no known holder");
         json_object_set_new(at(r = report(), "vips", 0), "problem", json_string("no interface"));
         assert_refused(r, NULL, "no interface");
         json_object_set_new(at(r = report(), "vips", 0), "transport", json_string("ip"));

@@ -234,7 +234,7 @@ static bool election_is_refused(struct transition t) {
         if (plan_make(&t, &plan, &e) < 0)
                 fail_msg("%s", e.message);
         text = json_dumps(findings, 0);
-        return strstr(text, "two owners") != NULL;
+        return strstr(text, "two holders") != NULL;
 }
 
 static void test_no_rollout_returns_to_vrrp(void **state) {

@@ -27,7 +27,7 @@ static void test_text(void **state) {
         static const char *const want[] = {
                 NODE,
                 "vip      10.0.0.9 on eth0, router 9: backup for 6.0 s, priority 115 of 230",
-                "owner    n1 (10.0.0.1)",
+                "holder   n1 (10.0.0.1)",
                 "  n1  10.0.0.1  priority 125  degraded  40 ms ago",
                 "  apiServer  healthy   answers 200",
                 CLOCK,
@@ -44,7 +44,7 @@ static void test_text(void **state) {
 
 static void test_members_text(void **state) {
         static const char *const want[] = {
-                "owner    n2 (10.0.0.2)",
+                "holder   n2 (10.0.0.2)",
                 "lease    a majority is 2 of 3 members, list generation 5, 239 ms left",
                 "members",
                 "  n1  10.0.0.1  backup   priority 250  degraded  30 ms ago, in standby, clock "

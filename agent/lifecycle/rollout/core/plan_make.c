@@ -223,7 +223,7 @@ static void check_election(const struct making *m) {
         if (now && next && (now->election != next->election || now->transport != next->transport))
                 finding_add(m->transition->findings, FINDING_ERROR,
                             "the change would replace this master's vip.election or vip.transport, so the "
-                            "VIP could have two owners. Make the change again, starting from the current "
+                            "VIP could have two holders. Make the change again, starting from the current "
                             "configuration");
 }
 

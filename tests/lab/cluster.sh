@@ -86,6 +86,13 @@ timed() {
 }
 timed_runs=0
 
+# The command succeeds, and no line of its output matches. `! COMMAND | grep` would also be true if the command failed.
+omits() { # REGEX COMMAND...
+        local output
+
+        output=$("${@:2}") && ! grep -E -- "$1" <<<"$output"
+}
+
 # interrupt PATTERN COMMAND MACHINE WORD...: when `triarch WORD...` there has printed such a line, COMMAND MACHINE WORD... ends it.
 # Sets `reached`, its last line, and fails when there was no such line.
 interrupt() {
@@ -215,10 +222,6 @@ for h in r["history"]:
     if h["what"] == "state" and h["from"] == "active" and at(r) - at(h) < int(sys.argv[2]) / 1000:
         print(sys.argv[1], f"gave up {at(r) - at(h):.0f} s ago, {health}:", h["reason"])' "$name" "$1" || true
         done
-}
-
-agent_class() {
-        metrics "$1" | sed -n 's/^triarch_class{class="\(.*\)"} 1$/\1/p'
 }
 
 # All series of a machine's agent.

@@ -75,7 +75,7 @@ done
 sleep 1 # adopt has watched for 3 s after keepalived's exit, and a backup would take over after 3.6 s
 measure
 expect "nobody resigned, nobody took over" [ "$priority0 $takeovers" = "0 0" ]
-expect "no stray address of keepalived's is left" on host1 sh -c "! ip -o addr show | grep -q '$vip/$prefix'"
+expect "no stray address of keepalived's is left" omits "$vip/$prefix" on host1 ip -o addr show
 expect "the drop-in is gone" on host1 test ! -e /run/systemd/system/triarch-agent.service.d
 adopt host1
 expect "a second run changes nothing" grep -q 'already adopted' "$log"

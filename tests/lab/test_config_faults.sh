@@ -127,7 +127,7 @@ edit host1 "agent['vip']['address'] = '$new/$prefix'; cluster['apiServer']['cert
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "who still uses the old one is named" said "warning: .*$client_address is still connected to $vip"
 expect "it is gone, and the new one answers" eval '[ $status = 0 ] && holder_is "" && livez $new'
-expect "no certificate has it" eval '! on host2 openssl x509 -in /etc/kubernetes/pki/apiserver.crt -noout -ext subjectAltName | grep $vip'
+expect "no certificate has it" omits "$vip" openssl x509 -in "$lab_state/host2/root/etc/kubernetes/pki/apiserver.crt" -noout -ext subjectAltName
 
 machine_kill host3
 edit host1 "argument('apiServer', 'v', '1')"

@@ -70,7 +70,7 @@ part_images() {
         archive_give host1 "$image" /root/late.tar
         head -c 5000 "$lab_state/host1/root/root/late.tar" >"$lab_state/host1/root/root/cut.tar"
         run host1 images add /root/cut.tar
-        expect "a truncated archive is refused" eval '[ "$status" != 0 ] && ! on host1 triarch images list | grep -q late'
+        expect "a truncated archive is refused" eval '[ "$status" != 0 ] && omits late on host1 triarch images list'
         on "$worker" sh -c "until mkdir -p $store && mount -t tmpfs -o size=1m full $store; do :; done
                 mkdir $store/ballast && head -c 900000 /dev/zero >$store/ballast/file"
         shown=4 run host1 images add /root/late.tar

@@ -38,7 +38,7 @@ moved() {
 }
 
 lacks_libraries() {
-        ! on host1 ldconfig -p | grep -E 'libssl.so.3|libcurl|libmicrohttpd|libnghttp2'
+        omits 'libssl.so.3|libcurl|libmicrohttpd|libnghttp2' on host1 ldconfig -p
 }
 
 switch_to_tarball() { # MACHINE

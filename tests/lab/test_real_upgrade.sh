@@ -58,7 +58,7 @@ expect "the image that workers need was named, and kube-proxy has it" eval 'said
 expect "masters and witness have the new kubelet" kubelets_are "$next" "${machines[@]}"
 expect "the worker is named, and not touched" eval 'said "host4 \($old" && kubelets_are $old host4'
 expect "all members have etcd $next_etcd, and the data" eval 'wait_until 60 etcd_is $next_etcd && k get configmap before >/dev/null'
-expect "the pod was evicted, and no node is cordoned" eval '! k get $pod 2>/dev/null && ! k get nodes | grep SchedulingDisabled'
+expect "the pod was evicted, and no node is cordoned" eval 'omits . k get --ignore-not-found $pod && omits SchedulingDisabled k get nodes'
 timed on host1 kubeadm upgrade plan "$next" "$kubeadm_overlooks"
 grep -E 'Cluster version|^(kube-|etcd|kubelet )|rror|ERROR' "$log" | sed 's/^/    kubeadm: /' || true
 expect "kubeadm upgrade plan agrees" eval '[ $status = 0 ] && said "Cluster version: v?${next#v}"'

@@ -15,7 +15,8 @@ has_retired() {
 }
 
 nothing_runs() {
-        on "${1:-host1}" sh -c '! systemctl -q is-active kubelet && ! systemctl -q is-enabled kubelet && ! ss -Hltn | grep -E ":(2380|6443|7644|1025[79]) "'
+        on "${1:-host1}" sh -c '! systemctl -q is-active kubelet && ! systemctl -q is-enabled kubelet' &&
+                omits ':(2380|6443|7644|1025[79]) ' on "${1:-host1}" ss -Hltn
 }
 
 no_node() {

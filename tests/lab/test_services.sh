@@ -68,7 +68,7 @@ expose() { # NAME
 }
 
 no_objects() {
-        ! k get validatingadmissionpolicies,clusterroles -o name | grep triarch-services
+        omits triarch-services k get validatingadmissionpolicies,clusterroles -o name
 }
 
 diagnose() {

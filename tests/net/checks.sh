@@ -63,6 +63,7 @@ exited() { [ "$status" = "$1" ] && grep -Eq -- "${2:-}" <<<"$out"; } # STATUS [R
 says() { run "${@:2}"; [[ $out =~ $1 ]]; }                           # REGEX COMMAND...: matches the whole output
 prints_line() { run "${@:2}"; grep -Eq -- "$1" <<<"$out"; }          # REGEX COMMAND...
 prints() { out=$("${@:2}"); [ "$out" = "$1" ]; }                     # TEXT COMMAND...
+omits() { run "${@:2}" && ! grep -Eq -- "$1" <<<"$out"; }            # REGEX COMMAND...: it succeeds, and no line matches
 
 # ---- checks
 

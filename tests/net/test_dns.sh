@@ -207,7 +207,7 @@ eventually "it cannot vote itself" grep -q "cannot vote" "$dir/member2.log"
 unblock 2
 power_on 2
 eventually "its API server returns" prints "10.77.0.1 10.77.0.2" api_servers
-eventually "it has withdrawn no other node" eval "! recorded | grep -q 'n[^2]' && ! grep -q 'is down' '$dir/member2.log'"
+eventually "it has withdrawn no other node" eval "omits 'n[^2]' recorded && ! grep -q 'is down' '$dir/member2.log'"
 
 for i in 1 2 3; do await_rounds 6 $i 2; done
 must api PATCH api/v1/nodes/n2/status '{"status": {"conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}]}}'

@@ -83,7 +83,6 @@ hang_everywhere() { # HOW [PORT...]
 	for i in $hosts; do wait_for 20 grep -qs ready "$dir/hang$i" || bad "$1" "$(cat "$dir/hang$i")"; done
 }
 release() { { kill "${hung[@]}" && wait "${hung[@]}"; } 2>/dev/null; hung=(); }
-is_last() { field_is $owner "{c['name']: c['last'] for c in s['checks']}['$1']" $2; }
 
 part_checks() {
 	local i how check

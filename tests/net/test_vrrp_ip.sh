@@ -104,7 +104,7 @@ ip -n h1 addr del 10.88.0.40/32 dev eth0
 ip -n h2 addr add 10.77.0.40/24 dev eth0
 wait_for 5 said 1 "restored the VIP 10.88.0.40, which was missing from eth0" || fail "not put back"
 wait_for 5 said 2 "added to eth0 outside of triarch with prefix length /24" || fail "a copy on a backup is not removed"
-await 5 ones && ! ip -n h2 -o addr show dev eth0 | grep -q 10.77.0.40/ || fail "not as before"
+await 5 ones && omits 10.77.0.40/ ip -n h2 -o addr show dev eth0 || fail "not as before"
 ok "$case" "put back, and the copy removed"
 
 case="a foreign gratuitous ARP"

@@ -192,7 +192,7 @@ case_repair() {
 }
 
 # Somebody puts it there with duplicate address detection, which fails as another host has it.
-usable() { ! ip -n h$owner -6 addr show dev eth0 | grep -A1 ${vips[1]} | grep -Eq 'tentative|dadfailed'; }
+usable() { omits 'tentative|dadfailed' ip -n h$owner -6 addr show dev eth0 to ${vips[1]}; }
 repairs() { in_ns $owner curl -s http://127.0.0.1:7645/metrics | awk '/^triarch_vrrp_address_repaired_total/ { print $NF }'; }
 repaired() { [ "$(repairs)" -gt $1 ]; } # THAN
 duplicated() {

@@ -47,6 +47,20 @@ class Manual(unittest.TestCase):
             for page in pages() for number, text, is_code in lines(page) if not is_code
             for link in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`]*`", "", text)) if not re.match(r"[a-z]+:", link)])
 
+    def test_source_reference_names_existing_files(self):
+        page = TOP / "docs/reference/source.md"
+        self.assert_no_problems([
+            (page, number, path, None if (TOP / path).exists() else "no such file")
+            for number, text, _ in lines(page) for path in re.findall(r"`((?:agent|pki|vrrp|templates|tests|packaging|docs)/[\w./-]+)", text)])
+
+    def test_each_new_release_has_its_own_number(self):
+        numbers = re.findall(r"^[0-9a-f]{40} +([0-9.]+)", (TOP / "packaging/releases").read_text(), re.M)
+        for index, number in enumerate(numbers[5:], 5):  # the first five share two numbers
+            self.assertNotIn(number, numbers[:index])
+        current = re.search(r"project\(triarch VERSION (\S+)", (TOP / "CMakeLists.txt").read_text())[1]
+        self.assertNotIn(current, numbers[:-1])
+        self.assertEqual(re.search(r"^## ([0-9.]+)", (TOP / "CHANGELOG.md").read_text(), re.M)[1], current)
+
     def test_translations_have_the_same_commands(self):
         """A Chinese page adds a mirror and an image repository. A page of the manual may end before the English one."""
         translations = [page for page in pages() if page.name.endswith(".zh-CN.md")]

@@ -216,15 +216,14 @@ static void test_etcd_reaches_the_summary(void **state) {
 
 static void test_findings_reach_the_summary(void **state) {
         struct status_cert expired = { .leaf.path = "/a.crt", .days_left = -3 };
-        json_t *halted = json_pack("{s:i, s:s}", "wanted", 2, "stage", "halted");
         struct status_findings found = WITH(has_capacity, true);
 
         (void)state;
         expect_summary("{}", WITH(certs, true, &expired, 1), "has expired", "expired 2 days ago");
         expect_summary("{}", WITH(snapshot, true, true, .age_s = 999999), "is overdue. See below",
                        "\nsnapshot ");
-        expect_summary("{}", WITH(rollout, halted, .running = true, .halted = true), "a rollout is halted",
-                       "rollout undo");
+        expect_summary("{}", WITH(rollout.summary, .known = true, .running = true, .halted = true),
+                       "a rollout is halted", "rollout undo");
         found.capacity = (struct capacity){ .nodes = 4, .max_nodes = 5, .pod_network_low = true };
         expect_summary("{}", found, "running out of node ranges", "only 1 more node can");
         found.capacity = (struct capacity){ 300, UINT_MAX, .defaults = { "a", "b" }, .n_defaults = 2 };
@@ -240,7 +239,6 @@ static void test_findings_reach_the_summary(void **state) {
         expect_summary("{}",
                        WITH(addons, .v[0] = { .health.name = "flannel", .ignored_policies = 2 }, .n = 1),
                        "NetworkPolicies are not enforced", "2 NetworkPolicies have no effect");
-        json_decref(halted);
 }
 
 static void test_problems_reach_the_summary(void **state) {

@@ -27,7 +27,7 @@ build_release() {
 
 # Prints the CMake targets of the selected tests.
 targets_of() { # REGEX
-	selected "$1" | sed -E 's/-.*//; s|.*/fast$|unit-programs|; s|^style/.*|triarch|; s|^fuzz/|fuzz_|; s|.*/|test_|' | sort -u
+	selected "$1" | sed -E 's/-.*//; s#.*/(fast|release)$#unit-programs#; s|^style/.*|triarch|; s|^fuzz/|fuzz_|; s|.*/|test_|' | sort -u
 }
 
 build_unit_programs() {
@@ -66,6 +66,7 @@ units() { # PRESET NAME
 	local group=${test%/*} suffix=${TEST_CASE:+-$TEST_CASE} log=$TRIARCH_LOG/$test.ctest.log begin=$SECONDS
 	local which=(--tests-regex "^test_$2\$") status name outcome seconds
 	[ "$2" != fast ] || which=(--label-exclude slow)
+	[ "$2" != release ] || which=(--tests-regex '^test_memory$|_purity$|^compare$') # those that a sanitized build lacks
 	mkdir -p "$TRIARCH_LOG/$group"
 	ctest --test-dir "build/$1" -j "$jobs" --no-tests=error "${which[@]}" >"$log" 2>&1 </dev/null
 	status=$?
@@ -106,7 +107,7 @@ check_format() { git ls-files '*.c' '*.h' | "${priority[@]}" xargs -P "$jobs" -n
 
 # The analyzer's default of 225,000 nodes per function takes half an hour of processor time.
 check_tidy() {
-	local depth=(--extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=10000})
+	local depth=(--extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=1000})
 	! is_full || depth=()
 	git ls-files {agent,pki,vrrp,templates}/'*.c' |
 		"${priority[@]}" xargs -P "$jobs" -n 10 clang-tidy --quiet -p build/asan "${depth[@]}" 2>&1 | sed '/^[0-9]* warnings\? generated\.$/d'

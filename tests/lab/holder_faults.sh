@@ -234,13 +234,13 @@ cluster_with_pool() {
         poll 60 addresses_are_spread || die "the Service addresses do not spread over the masters"
 }
 
-# TOOLS=triarch leaves out the comparison.
+# TOOLS="triarch kubeadm" adds the comparison, which checks nothing.
 run_holder() {
         if [[ ${TOOLS:-triarch} == *triarch* ]]; then
                 [ -n "${LAB_HAS_CLUSTER:-}" ] || cluster_with_pool
                 holder_rounds triarch triarch
         fi
-        if [[ ${TOOLS:-kubeadm} == *kubeadm* ]]; then
+        if [[ ${TOOLS:-} == *kubeadm* ]]; then
                 machines_fresh "${machines[@]}" "$worker"
                 use_haproxy
                 kubeadm_cluster host2 host3

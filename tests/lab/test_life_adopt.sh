@@ -1,8 +1,9 @@
 #!/bin/bash
 # triarch adopts a cluster that the real kubeadm and keepalived run with a VRRP password, while clients keep working. Then a new
 # master joins it, and `adopt --finish` switches all masters to the lease.
-# Level: ci, untimed
+# Level: long, untimed
 # Case faults: long, untimed
+# Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"

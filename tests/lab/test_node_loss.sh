@@ -1,8 +1,7 @@
 #!/bin/bash
 # The worker loses power. triarch withdraws its endpoints and reports it, and `node out-of-service` frees a stateful pod. Everything
-# returns with the node. The case "holder" then does the same to the VIP's holder, and requires that no new connection fails.
+# returns with the node. The VIP's holder then loses power too. No new connection may fail.
 # Step of lab/site
-# Case holder: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/outage.sh
@@ -112,7 +111,7 @@ expect_served() {
         expect "the open connections to the dead pod get an error" wait_until 60 open_connections_are_released
         expect "those to other pods stay" [ "$open_others" = 0 ]
         outage_report
-        [ "$TEST_CASE" != holder ] || expect "no new connection has failed" [ "${outage_totals[failed]}" = 0 ]
+        expect "no new connection has failed" [ "${outage_totals[failed]}" = 0 ]
         outage_end >/dev/null
 }
 
@@ -159,15 +158,13 @@ k delete statefulset database --wait=false >/dev/null
 machine_boot "$worker"
 shop_settle
 
-if [ "$TEST_CASE" = holder ]; then
-        active=$(vip_holders)
-        survivor=$(other_masters "$active" | sed -n 1p)
-        lose "$active" 'default/kubernetes .*default/shop'
-        expect_served
-        machine_boot "$active"
-        cluster_settle
-        shop_settle
-fi
+active=$(vip_holders)
+survivor=$(other_masters "$active" | sed -n 1p)
+lose "$active" 'default/kubernetes .*default/shop'
+expect_served
+machine_boot "$active"
+cluster_settle
+shop_settle
 expect "triarch removes the taint and its other marks" poll 120 is_unmarked "${machines[@]}" "$worker"
 expect "no pod stays marked" poll 120 all_pods_are_ready
 expect "the status names no failed node" poll 90 status_is_clear

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Compares the verdict of `triarch status` with reality. Each round breaks one backup (quiet_faults.sh), records the verdict of each
 # master, and cuts the power of the VIP's holder. If any master said "can tolerate", a client must write through the VIP again.
-# The case "holder" breaks the holder instead (holder_faults.sh), and compares what a client gets with kubeadm, keepalived and HAProxy.
+# The case "holder" breaks the holder instead (holder_faults.sh), and checks what a client gets.
 # The case "variants" repeats some of those faults with load balancing, with an older release, and with a witness in the hardened profile.
 #   FAULTS="NAME..."  only these faults
 #   CUT=promised      cut the power only if a master said "can tolerate". This checks the same, but leaves gaps in the table

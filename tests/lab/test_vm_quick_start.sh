@@ -1,8 +1,7 @@
 #!/bin/bash
 # The README's offline quick start, typed without pauses on an untouched machine with its own kernel. A pod with a memory limit
-# runs. In the case "power_cut", it runs again after one.
-# Level: ci, timed
-# Case power_cut: long, timed
+# runs, also after a power cut.
+# Level: long, timed
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/vm.sh
@@ -28,13 +27,11 @@ require host1 "a pod reaches its Service by name" pod_works host1
 expect "it has its memory limit" [ "$(k exec daemonset/on-host1 -- cat /sys/fs/cgroup/memory.max)" = $((64 << 20)) ]
 expect "and more than 1,024 open files" [ "$(k exec daemonset/on-host1 -- sh -c 'ulimit -n')" -gt 1024 ]
 
-if [ "$TEST_CASE" = power_cut ]; then
-        say "power cut"
-        on host1 sh -c 'echo data >/root/unsynced'
-        power_cycle host1
-        expect "data that was not synced is lost" on host1 test ! -s /root/unsynced
-        require host1 "the pod runs again" pod_works host1
-fi
+say "power cut"
+on host1 sh -c 'echo data >/root/unsynced'
+power_cycle host1
+expect "data that was not synced is lost" on host1 test ! -s /root/unsynced
+require host1 "the pod runs again" pod_works host1
 require host1 "the control plane is healthy" is_healthy host1
 expect "a process that exceeds the memory limit fails" eval '! k exec daemonset/on-host1 -- dd if=/dev/zero of=/dev/null bs=100M count=1'
 require host1 "because the kernel killed it" was_killed_for_memory

@@ -59,7 +59,8 @@ steps() { sed -n 's|.*/steps" ||p' tests/lab/test_*.sh | xargs printf 'lab/%s\n'
 is "every test file is in a shard, or is a step of a scenario" "" "$(files | sed -E 's|^tests/||; s#/(test|fuzz)_#/#; s/(_sim)?\.(c|sh)$//' |
 	grep -vxFf <(steps | cut -d- -f1 - "$dir/shards"))"
 is "the unit tests that \"fast\" leaves out are listed by name" \
-	"$(ctest --test-dir "$BUILD" -N -L slow | sed -n 's|.*: test_|asan/|p' | sort)" "$(grep -E '^asan/\w+$' "$dir/all" | grep -v /fast | sort)"
+	"$(ctest --test-dir "$BUILD" -N -L slow | sed -n 's|.*: test_|asan/|p' | sort)" "$(sed -n 's|^\(asan/.*\)-full$|\1|p' "$dir/all" | grep -v /fast | sort)"
+is "each test of CI is a long test too, or its full case is" unit/release "$(tests/run --ci --list | grep -vxFf <(sed 's/-full$//' "$dir/all"))"
 is "only timed tests repeat a measurement" "" "$(grep -lE '^[^#]*(\bjudged [a-z]| within [0-9]+ [a-z_]+$)' tests/{net,lab}/test_*.sh |
 	xargs grep -LE '^# Level: .* (timed|exclusive)$')"
 is "the table has no deleted test" "" "$(grep -Eo '^[^#* ]+ ' tests/durations | tr -d ' ' | grep -Ev '^(setup|build)/' | grep -vxFf "$dir/all")"

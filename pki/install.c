@@ -245,7 +245,7 @@ static int put_all(struct install *install, struct pki_error *e) {
         return put_leaves(install, e);
 }
 
-/* Returns -ENOENT without filling *e if there is no key ring. */
+/* Returns -ENOENT without filling *e if the key ring is missing. */
 static int lock_keyring(const struct pki_params *p, int *ret, struct pki_error *e) {
         char dir[PATH_MAX];
 

@@ -18,9 +18,9 @@
  *   INFO     Facts for the status page. agent/failover/status/info_wire.h encodes and decodes it.
  *   TAKEOVER The results of the takeover checks. takeover_wire.h encodes and decodes it.
  *
- * Additions by newer releases (docs/hacking.md) are ignored. An unknown health status counts as failed, an
- * unknown outcome or chronyd state as unknown, and an unknown MOVED result as EXCHANGE_MOVED_UNFIT. A message
- * with a different version is dropped.
+ * Additions by newer releases (docs/reference/source.md) are ignored. An unknown health status counts as
+ * failed, an unknown outcome or chronyd state as unknown, and an unknown MOVED result as
+ * EXCHANGE_MOVED_UNFIT. A message with a different version is dropped.
  *
  * Numbers are big-endian. Timestamps are nanoseconds since 1970-01-01 UTC in two's complement, below 2^62.
  * Every message starts with these fields (size in bytes, content):

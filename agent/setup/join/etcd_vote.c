@@ -13,7 +13,7 @@ enum { SERVE_TIMEOUT_MS = 1500, PROBE_INTERVAL_US = 3000000 };
 /* The result of the last probe of this machine's learner. */
 struct probe_state {
         int64_t at_us;
-        uint64_t data_bytes, behind; /* best values so far */
+        uint64_t data_progress, behind; /* best values so far */
         char cause[LEARNER_CAUSE_SIZE];
         bool starting, caught_up;
 };
@@ -33,8 +33,9 @@ static int probe(struct join_etcd *etcd, struct probe_state *s) {
         s->starting = f.listens && !f.answers;
         if (!s->starting || was_starting || !*s->cause) /* a crash loop also looks like starting */
                 learner_cause(&f, s->cause);
-        if (f.called && (f.behind == LEARNER_SILENT ? f.data_bytes > s->data_bytes : f.behind < s->behind)) {
-                s->data_bytes = f.data_bytes;
+        if (f.called &&
+            (f.behind == LEARNER_SILENT ? f.data_progress > s->data_progress : f.behind < s->behind)) {
+                s->data_progress = f.data_progress;
                 s->behind = f.behind < s->behind ? f.behind : s->behind;
                 progressed = true;
                 join_etcd_moved(etcd);

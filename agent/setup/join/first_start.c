@@ -101,15 +101,15 @@ static bool has_data(const struct first *f) {
 
 /* Returns true if the data is still growing, because a large snapshot takes time. The progress is also
  * published for any machine that waits for the learner slot. */
-static bool data_grows(struct join_etcd *etcd, uint64_t *bytes) {
+static bool data_grows(struct join_etcd *etcd, uint64_t *progress) {
         struct learner_facts facts;
         struct error unused;
 
         learner_probe(etcd->join->root, etcd->join->config, &etcd->client, &etcd->members, etcd->own, &facts);
-        if (!facts.called || facts.data_bytes == *bytes)
+        if (!facts.called || facts.data_progress == *progress)
                 return false;
-        *bytes = facts.data_bytes;
-        progress_print("[etcd] received %llu MiB so far", (unsigned long long)(*bytes >> 20));
+        *progress = facts.data_progress;
+        progress_print("[etcd] received %llu MiB so far", (unsigned long long)(facts.data_bytes >> 20));
         return learner_describe(&etcd->client, etcd->own, "etcd is receiving the cluster's data", true,
                                 &unused) != -ECANCELED;
 }
@@ -117,7 +117,7 @@ static bool data_grows(struct join_etcd *etcd, uint64_t *bytes) {
 static int fetch(struct first *f, struct error *why) {
         struct waiting whole = wait_begin(f->etcd.join->config->timeouts.control_plane_us, PAUSE_MS);
         struct progress progress = { .phase = "etcd" };
-        uint64_t bytes = 0;
+        uint64_t data_progress = 0;
 
         progress_print("[etcd] fetching the cluster's data");
         do {
@@ -130,7 +130,7 @@ static int fetch(struct first *f, struct error *why) {
                                 return error_set(why, EXIT_FAILED, "etcd has exited");
                         progress_update(&progress, &whole, "for the cluster's data", NULL);
                 }
-        } while (!wait_is_over(&whole) && data_grows(&f->etcd, &bytes));
+        } while (!wait_is_over(&whole) && data_grows(&f->etcd, &data_progress));
         return error_set(why, EXIT_FAILED, "the data transfer has stalled or timed out");
 }
 

@@ -46,8 +46,12 @@ static void probe_disk(const char *root, struct learner_facts *f) {
         if (root_path_below(path, root, f->data_dir, "member/snap") < 0 || !(d = opendir(path)))
                 return;
         while ((entry = readdir(d)))
-                if (fstatat(dirfd(d), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode))
+                if (fstatat(dirfd(d), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode)) {
                         f->data_bytes += (uint64_t)st.st_size;
+                        /* etcd extends its database by 16 MiB at a time, which a slow link takes minutes to
+                         * fill. Some file systems count blocks late, so the size counts too. */
+                        f->data_progress += (uint64_t)st.st_size + (uint64_t)st.st_blocks;
+                }
 }
 
 static int try_connect(const char *url) {

@@ -9,13 +9,14 @@
 
 struct learner_facts {
         const char *data_dir;
-        uint64_t free_bytes;   /* in data_dir */
-        uint64_t data_bytes;   /* size of the database and of an incoming snapshot */
-        char unreached[320];   /* an unreachable peer URL of a voter, and the error */
-        char refused[400];     /* a TLS error on a peer port, including ours */
-        bool listens, answers; /* our peer port */
-        bool called;           /* another member is connected to it */
-        char kubelet[32];      /* state of its unit; "" if unknown */
+        uint64_t free_bytes;    /* in data_dir */
+        uint64_t data_bytes;    /* size of the database and of an incoming snapshot */
+        uint64_t data_progress; /* grows whenever data is added to those files */
+        char unreached[320];    /* an unreachable peer URL of a voter, and the error */
+        char refused[400];      /* a TLS error on a peer port, including ours */
+        bool listens, answers;  /* our peer port */
+        bool called;            /* another member is connected to it */
+        char kubelet[32];       /* state of its unit; "" if unknown */
         char kubelet_said[LOG_TAIL_SIZE], etcd_said[LOG_TAIL_SIZE];
         uint64_t behind; /* as learner_behind() */
 };

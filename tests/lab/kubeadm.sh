@@ -11,24 +11,11 @@ use_haproxy() {
         api_port=8443
 }
 
-keepalived_tuned=no
-
-# Gives keepalived triarch's advertisement interval, which needs VRRP version 3, and lets its script fail after 3 s instead of 30 s.
-use_tuned_keepalived() {
-        keepalived_tuned=yes
-}
-
-# The machines lack the package, so they get the host's program and its libraries.
+# The machines lack the program, so the host's runs in their network namespaces. It ends with the lab.
 haproxy_start() { # MACHINE
-        local name dir=$lab_state/$1/root/opt/haproxy
+        local name
 
-        mkdir -p "$dir"
-        ldd /usr/sbin/haproxy | awk '$3 ~ /^\// && $1 !~ /^lib[cm]\.so/ { print $3 }' | xargs cp -t "$dir" /usr/sbin/haproxy
-        printf '%s\n' '[Service]' 'Environment=LD_LIBRARY_PATH=/opt/haproxy' 'ExecStart=/opt/haproxy/haproxy -f /opt/haproxy/haproxy.cfg' \
-                '[Install]' 'WantedBy=multi-user.target' >"$dir/haproxy.service"
-        cat >"$dir/haproxy.cfg" <<END
-global
-        maxconn 4000
+        cat >"$lab_state/haproxy.cfg" <<END
 defaults
         mode tcp
         option redispatch
@@ -45,7 +32,7 @@ listen apiserver
         http-check expect status 200
 $(for name in "${machines[@]}"; do echo "        server $name ${machine_address[$name]}:6443 check check-ssl verify none"; done)
 END
-        on "$1" systemctl enable --now --quiet /opt/haproxy/haproxy.service
+        nsenter -t "$(machine_pid "$1")" -n haproxy -D -q -f "$lab_state/haproxy.cfg"
 }
 
 # The guide's script requests /healthz through the local HAProxy, with curl.
@@ -92,8 +79,6 @@ vrrp_instance VI_1 {
         }
 }
 END
-        [ $keepalived_tuned = no ] || on "$1" sed -i /etc/keepalived/keepalived.conf \
-                -e 's/advert_int 1/version 3\nadvert_int 0.1/; /authentication {/,/}/d; s/interval 3/interval 1/; s/fall 10/fall 3/'
         on "$1" chmod +x /etc/keepalived/check_apiserver
         on "$1" systemctl enable --now --quiet keepalived.service
 }

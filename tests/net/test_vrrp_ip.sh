@@ -279,7 +279,8 @@ start 1
 wait_for 10 on 1 || fail "n1 has not all"
 start 2 3
 wait_for 10 all_backup 2 && wait_for 10 all_backup 3 || fail "n2 and n3 are no backups"
-pause 1
+ip -n h1 addr add 10.55.0.1/24 dev eth0 # every group examines the interface again, which must not delay the advertisements
+pause 2
 on 1 || fail "some moved"
 end_agent 1
 wait_for 10 on 2 3 || fail "not all were taken over"

@@ -27,7 +27,7 @@ bool vrrp_router_wants_link_local(const struct vrrp_router *r) {
 static int fitness(const struct vrrp_router *r, const struct vrrp_found *f) {
         const struct vrrp_ip *vip = &r->p.vips[0];
 
-        if (f->unusable || is_any_vip(r, &f->address))
+        if (f->unusable)
                 return 0;
         if (!vrrp_ip_none(&r->p.self) && (!vrrp_router_wants_link_local(r) || vrrp_ip_link_local(&r->p.self)))
                 return vrrp_ip_equal(&f->address, &r->p.self) ? 3 : 0;
@@ -47,7 +47,9 @@ struct vrrp_ip vrrp_router_self(const struct vrrp_router *r, const struct vrrp_i
         for (size_t k = 0; k < i->n_addresses; k++) {
                 int fits = fitness(r, &i->addresses[k]);
 
-                if (fits > found) {
+                /* Every router runs this after each scan. Searching all VIPs for every address would take
+                 * cubic time, and delay the advertisements of a host with many groups. */
+                if (fits > found && !is_any_vip(r, &i->addresses[k].address)) {
                         found = fits;
                         best = i->addresses[k].address;
                 }

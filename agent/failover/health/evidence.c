@@ -3,11 +3,16 @@
 
 const struct evidence_params evidence_params_default = {
         .hold_us = 3000000,
+        .busy_us = 5000000,
         .again_us = 1000000,
         .gather_us = 50000,
 };
 
-enum { SLOW_FACTOR = 2 }; /* after a timeout, a successor must respond within half of it */
+enum {
+        SLOW_FACTOR = 2,     /* after a timeout, a successor must respond within half of it */
+        DELAYED_FACTOR = 10, /* an idle API server needs far less than a tenth of the timeout */
+        BUSY_ANSWERS = 3,    /* a single delayed answer may include a TLS handshake */
+};
 
 void evidence_init(struct evidence *e, const struct evidence_params *p) {
         *e = (struct evidence){ .params = *p, .fit_us = VRRP_NEVER, .deadline_us = VRRP_NEVER };
@@ -94,10 +99,28 @@ static enum evidence_do ask(struct evidence *e, const struct health *h, uint64_t
         return EVIDENCE_ASK;
 }
 
+void evidence_answered(struct evidence *e, uint32_t took_us) {
+        const bool delayed = (uint64_t)took_us * DELAYED_FACTOR >= e->params.timeout_us[HEALTH_API_SERVER];
+
+        e->delayed = e->delayed << 1 | delayed;
+}
+
+/* Returns when the pending faults justify a request. A busy API server gets more time: the others are
+ * faster only because they have no clients, and a failover would bring them the same load. */
+static uint64_t request_due_us(const struct evidence *e, const struct health *h) {
+        const struct health_pending *p = &h->pending;
+
+        if (p->checks != p->timeouts)
+                return p->since_us + e->params.hold_us;
+        if (p->checks == 1U << HEALTH_API_SERVER && __builtin_popcountll(e->delayed) >= BUSY_ANSWERS)
+                return h->item[HEALTH_API_SERVER].bad_since_us + e->params.busy_us;
+        return p->since_us;
+}
+
 enum evidence_do evidence_step(struct evidence *e, const struct health *h, const struct exchange *x,
                                uint64_t now_us, uint64_t *ret_succ) {
         const struct health_pending *p = &h->pending;
-        uint64_t due_us = p->since_us + (p->checks == p->timeouts ? 0 : e->params.hold_us);
+        uint64_t due_us = request_due_us(e, h);
         const struct exchange_peer *s;
 
         if (p->class == VRRP_HEALTHY || p->checks == 0) {

@@ -11,6 +11,7 @@
 
 struct evidence_params {
         uint64_t hold_us;  /* minimum duration of a pending fault; not applied if all faults are timeouts */
+        uint64_t busy_us;  /* how long a busy API server may time out without interruption */
         uint64_t again_us; /* interval between requests */
         uint64_t
                 gather_us; /* wait for better replies after the first eligible one, unless all have replied */
@@ -22,6 +23,7 @@ struct evidence {
         struct evidence_params params;
         uint64_t nonce, asked_us; /* of the outstanding request; nonce 0: none */
         unsigned asked, timeouts;
+        uint64_t delayed;     /* one bit for each recent successful probe of the API server */
         uint64_t fit_us;      /* when an eligible successor was found, or VRRP_NEVER */
         uint64_t deadline_us; /* when to call evidence_step() again, or VRRP_NEVER */
 };
@@ -32,6 +34,8 @@ enum evidence_do {
 };
 
 void evidence_init(struct evidence *e, const struct evidence_params *p);
+/* Records the duration of a successful probe of the local API server. */
+void evidence_answered(struct evidence *e, uint32_t took_us);
 /* Returns the next action. Call it after every result, after every peer report and at deadline_us, and
  * repeat until it returns EVIDENCE_NOTHING. */
 enum evidence_do evidence_step(struct evidence *e, const struct health *h, const struct exchange *x,

@@ -235,6 +235,8 @@ void health_node_result(struct health_node *n, enum health_check c, const struct
                 o = judge_clock(n, r, when.us, text);
                 detail = text;
         }
+        if (c == HEALTH_API_SERVER && o == HEALTH_OK && n->joined)
+                evidence_answered(&n->evidence, r->took_us);
         if (shows_trouble(n, c, r))
                 n->trouble_us = when.us;
         if (c == HEALTH_API_SERVER && *n->unusable && o != HEALTH_REFUSED && o != HEALTH_DOWN) {

@@ -48,6 +48,38 @@ static void test_slow_alone(void **state) {
                                      "[60260] address n1 -> n2: measured better\n");
 }
 
+static void answer_for(struct world *w, uint32_t latency_us, uint64_t duration_us) {
+        w->m[0].latency_us = latency_us;
+        world_run(w, w->now_us + duration_us);
+}
+
+static void test_busy_server_keeps_the_vip_until_it_hangs(void **state) {
+        struct world w;
+
+        (void)state;
+        world_init(&w, true, false);
+        for (int i = 0; i < 10; i++) {
+                answer_for(&w, MS(80), SEC(1));
+                answer_for(&w, MS(700), SEC(4));
+        }
+        answer_for(&w, MS(80), SEC(1));
+        answer_for(&w, SEC(100), SEC(5));
+        assert_string_equal(w.trace, "");
+        answer_for(&w, SEC(100), SEC(1));
+        assert_non_null(strstr(w.trace, "address n1 -> n2"));
+}
+
+static void test_past_load_does_not_delay_a_failover(void **state) {
+        struct world w;
+
+        (void)state;
+        world_init(&w, true, false);
+        answer_for(&w, MS(80), SEC(10));
+        answer_for(&w, MS(20), SEC(17));
+        answer_for(&w, SEC(100), MS(1100));
+        assert_non_null(strstr(w.trace, "address n1 -> n2"));
+}
+
 static void test_errors(void **state) {
         struct world w;
 
@@ -493,6 +525,8 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_hanging_server),
                 cmocka_unit_test(test_all_hang),
+                cmocka_unit_test(test_busy_server_keeps_the_vip_until_it_hangs),
+                cmocka_unit_test(test_past_load_does_not_delay_a_failover),
                 cmocka_unit_test(test_slow_alone),
                 cmocka_unit_test(test_errors),
                 cmocka_unit_test(test_all_answer_errors),

@@ -3,9 +3,8 @@
 
 enum {
         HOLDER_US = 2 * TAKEOVER_ROUND_US,
-        ROUTINE_US =
-                4 * TAKEOVER_ROUND_US, /* for each member, so that the cost does not grow with the list */
-        JITTER_US = 30000,             /* of the rounds */
+        ROUTINE_US = 10 * TAKEOVER_ROUND_US, /* an unusable backup must be failed within 20 s */
+        JITTER_US = 30000,                   /* of the rounds */
         RECENT_US = 2 * TAKEOVER_ROUND_US,
 };
 
@@ -69,7 +68,7 @@ static bool watches_holder(const struct usability_probes *p, const struct takeov
 
 static uint64_t calm_interval_us(const struct usability_probes *p, const struct takeover *t, size_t self,
                                  size_t target) {
-        return watches_holder(p, t, self, target) ? HOLDER_US : t->list.n * ROUTINE_US;
+        return watches_holder(p, t, self, target) ? HOLDER_US : ROUTINE_US;
 }
 
 static bool is_due(const struct usability_probe *probe, uint64_t interval_us, uint64_t now_us) {

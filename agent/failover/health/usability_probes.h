@@ -2,7 +2,7 @@
  * Pure: the caller makes the requests (probe_takeover.h).
  *
  * A probe costs about 3 ms of processor time. So normally the VIP is probed every 2 s, and each node IP every
- * 12 s with three members. While any member reports a failure or waits for the VIP, all probe everything
+ * 10 s. While any member reports a failure or waits for the VIP, all probe everything
  * every second. */
 #ifndef AGENT_HEALTH_USABILITY_PROBES_H
 #define AGENT_HEALTH_USABILITY_PROBES_H

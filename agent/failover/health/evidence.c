@@ -4,6 +4,7 @@
 const struct evidence_params evidence_params_default = {
         .hold_us = 3000000,
         .busy_us = 5000000,
+        .overload_us = 30000000,
         .again_us = 1000000,
         .gather_us = 50000,
 };
@@ -109,11 +110,13 @@ void evidence_answered(struct evidence *e, uint32_t took_us) {
  * faster only because they have no clients, and a failover would bring them the same load. */
 static uint64_t request_due_us(const struct evidence *e, const struct health *h) {
         const struct health_pending *p = &h->pending;
+        const uint64_t hung_us = h->item[HEALTH_API_SERVER].bad_since_us + e->params.busy_us;
+        const uint64_t limit_us = p->since_us + e->params.overload_us;
 
         if (p->checks != p->timeouts)
                 return p->since_us + e->params.hold_us;
         if (p->checks == 1U << HEALTH_API_SERVER && __builtin_popcountll(e->delayed) >= BUSY_ANSWERS)
-                return h->item[HEALTH_API_SERVER].bad_since_us + e->params.busy_us;
+                return hung_us < limit_us ? hung_us : limit_us;
         return p->since_us;
 }
 

@@ -10,9 +10,10 @@
 #include "agent/failover/health/exchange.h"
 
 struct evidence_params {
-        uint64_t hold_us;  /* minimum duration of a pending fault; not applied if all faults are timeouts */
-        uint64_t busy_us;  /* how long a busy API server may time out without interruption */
-        uint64_t again_us; /* interval between requests */
+        uint64_t hold_us; /* minimum duration of a pending fault; not applied if all faults are timeouts */
+        uint64_t busy_us; /* how long a busy API server may time out without interruption */
+        uint64_t overload_us; /* the same, if it answers in between but does not recover */
+        uint64_t again_us;    /* interval between requests */
         uint64_t
                 gather_us; /* wait for better replies after the first eligible one, unless all have replied */
         uint32_t timeout_us[HEALTH_CHECKS]; /* timeouts of the local probes */

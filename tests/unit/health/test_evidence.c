@@ -53,15 +53,30 @@ static void answer_for(struct world *w, uint32_t latency_us, uint64_t duration_u
         world_run(w, w->now_us + duration_us);
 }
 
+static void stall_repeatedly(struct world *w, int times) {
+        for (int i = 0; i < times; i++) {
+                answer_for(w, MS(80), SEC(1));
+                answer_for(w, MS(700), SEC(4));
+        }
+}
+
+static void test_busy_server_that_never_recovers_loses_the_vip(void **state) {
+        struct world w;
+
+        (void)state;
+        world_init(&w, true, false);
+        stall_repeatedly(&w, 6);
+        assert_string_equal(w.trace, "");
+        stall_repeatedly(&w, 1);
+        assert_non_null(strstr(w.trace, "address n1 -> n2"));
+}
+
 static void test_busy_server_keeps_the_vip_until_it_hangs(void **state) {
         struct world w;
 
         (void)state;
         world_init(&w, true, false);
-        for (int i = 0; i < 10; i++) {
-                answer_for(&w, MS(80), SEC(1));
-                answer_for(&w, MS(700), SEC(4));
-        }
+        stall_repeatedly(&w, 3);
         answer_for(&w, MS(80), SEC(1));
         answer_for(&w, SEC(100), SEC(5));
         assert_string_equal(w.trace, "");
@@ -526,6 +541,7 @@ int main(void) {
                 cmocka_unit_test(test_hanging_server),
                 cmocka_unit_test(test_all_hang),
                 cmocka_unit_test(test_busy_server_keeps_the_vip_until_it_hangs),
+                cmocka_unit_test(test_busy_server_that_never_recovers_loses_the_vip),
                 cmocka_unit_test(test_past_load_does_not_delay_a_failover),
                 cmocka_unit_test(test_slow_alone),
                 cmocka_unit_test(test_errors),

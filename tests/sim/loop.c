@@ -289,6 +289,11 @@ static void gap(struct sim *w, unsigned i) {
                 sim_session_receive(w, i, &w->packet[item.packet], true);
                 sim_packet_free(w, item.packet);
         }
+        /* The router also scans the interface. That restores an address which expired before the lease has
+         * seen the result of adding it. */
+        if (h->running && h->lease.state == VRRP_LEASE_ACTIVE && h->lease.adding && !h->address &&
+            h->expires_us > h->kernel_us && h->expires_us <= w->now_us)
+                sim_kernel_ask(w, i, SIM_REFRESH);
         if (h->running)
                 sim_loop_now(w, i, (struct vrrp_lease_event){ .type = VRRP_LEASE_EV_GAP, .on = h->address });
         on_time_again(w, i);

@@ -106,6 +106,14 @@ void evidence_answered(struct evidence *e, uint32_t took_us) {
         e->delayed = e->delayed << 1 | delayed;
 }
 
+static bool is_busy(const struct evidence *e) {
+        unsigned n = 0;
+
+        for (uint64_t rest = e->delayed; rest; rest >>= 1)
+                n += rest & 1;
+        return n >= BUSY_ANSWERS;
+}
+
 /* Returns when the pending faults justify a request. A busy API server gets more time: the others are
  * faster only because they have no clients, and a failover would bring them the same load. */
 static uint64_t request_due_us(const struct evidence *e, const struct health *h) {
@@ -115,7 +123,7 @@ static uint64_t request_due_us(const struct evidence *e, const struct health *h)
 
         if (p->checks != p->timeouts)
                 return p->since_us + e->params.hold_us;
-        if (p->checks == 1U << HEALTH_API_SERVER && __builtin_popcountll(e->delayed) >= BUSY_ANSWERS)
+        if (p->checks == 1U << HEALTH_API_SERVER && is_busy(e))
                 return hung_us < limit_us ? hung_us : limit_us;
         return p->since_us;
 }

@@ -11,11 +11,24 @@ use_haproxy() {
         api_port=8443
 }
 
-# The machines lack the program, so the host's runs in their network namespaces. It ends with the lab.
-haproxy_start() { # MACHINE
-        local name
+keepalived_tuned=no
 
-        cat >"$lab_state/haproxy.cfg" <<END
+# Gives keepalived triarch's advertisement interval, which needs VRRP version 3, and lets its script fail after 3 s instead of 30 s.
+use_tuned_keepalived() {
+        keepalived_tuned=yes
+}
+
+# The machines lack HAProxy and curl, so they get the host's programs and their libraries.
+haproxy_start() { # MACHINE
+        local name dir=$lab_state/$1/root/opt/haproxy programs=(/usr/sbin/haproxy /usr/bin/curl)
+
+        mkdir -p "$dir"
+        ldd "${programs[@]}" | awk '$3 ~ /^\// && $1 !~ /^lib[cm]\.so/ { print $3 }' | sort -u | xargs cp -t "$dir" "${programs[@]}"
+        printf '%s\n' '[Service]' 'Environment=LD_LIBRARY_PATH=/opt/haproxy' 'ExecStart=/opt/haproxy/haproxy -f /opt/haproxy/haproxy.cfg' \
+                '[Install]' 'WantedBy=multi-user.target' >"$dir/haproxy.service"
+        cat >"$dir/haproxy.cfg" <<END
+global
+        maxconn 4000
 defaults
         mode tcp
         option redispatch
@@ -32,7 +45,7 @@ listen apiserver
         http-check expect status 200
 $(for name in "${machines[@]}"; do echo "        server $name ${machine_address[$name]}:6443 check check-ssl verify none"; done)
 END
-        nsenter -t "$(machine_pid "$1")" -n haproxy -D -q -f "$lab_state/haproxy.cfg"
+        on "$1" systemctl enable --now --quiet /opt/haproxy/haproxy.service
 }
 
 # The guide's script requests /healthz through the local HAProxy, with curl.
@@ -41,8 +54,7 @@ check_script() {
                 printf '%s\n' '#!/bin/bash' 'exec 3<>/dev/tcp/127.0.0.1/6443'
                 return
         fi
-        printf '%s\n' '#!/usr/bin/python3' 'import ssl, urllib.request' \
-                "urllib.request.urlopen('https://localhost:$api_port/healthz', timeout=2, context=ssl._create_unverified_context())"
+        printf '%s\n' '#!/bin/sh' "LD_LIBRARY_PATH=/opt/haproxy exec /opt/haproxy/curl -sfk --max-time 2 -o /dev/null https://localhost:$api_port/healthz"
 }
 
 # As in kubeadm's guide to load balancing: an advertisement each second, a password, and a script that checks the API server.
@@ -79,6 +91,8 @@ vrrp_instance VI_1 {
         }
 }
 END
+        [ $keepalived_tuned = no ] || on "$1" sed -i /etc/keepalived/keepalived.conf \
+                -e 's/advert_int 1/version 3\nadvert_int 0.1/; /authentication {/,/}/d; s/interval 3/interval 1/; s/fall 10/fall 3/'
         on "$1" chmod +x /etc/keepalived/check_apiserver
         on "$1" systemctl enable --now --quiet keepalived.service
 }

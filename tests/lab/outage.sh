@@ -10,10 +10,6 @@ address_rate=50 # of the client of shop_address
 declare -A client_titles=([address]="Service address" [nodeport]=NodePort [application]=ClusterIP [kubernetes]="Kubernetes API"
                           [dns]="DNS lookups")
 
-other_masters() { # NODE
-        printf '%s\n' "${machines[@]}" | grep -vx "$1"
-}
-
 shop_address_holder() {
         local name
 

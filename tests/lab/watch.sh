@@ -28,7 +28,7 @@ probe_start() {
         probe_log=$lab_state/$test_name.probe
         rm -f "$probe_log"
         cp "$cluster_ca" "$lab_state/ca.crt"
-        nsenter --net=/run/netns/client -- chrt --rr 1 "$lab_programs/probe" "$vip" 6443 "$lab_state/ca.crt" "$probe_log" "${1:-10}" \
+        nsenter --net=/run/netns/client -- chrt --rr 1 "$lab_programs/probe" "$vip" "${api_port:-6443}" "$lab_state/ca.crt" "$probe_log" "${1:-10}" \
                 >"$lab_out/$test_name.probe.sum" 2>&1 &
         probe_pid=$!
         BUILD=$lab_build stalls_begin "$lab_state/$test_name.stalls" || die "no watcher of stalls"

@@ -118,6 +118,23 @@ vip_to_dns_master() {
         sleep 5 # until the clients have reconnected after any move, and the holder has listed them (docs/dns.md)
 }
 
+other_masters() { # NODE
+        printf '%s\n' "${machines[@]}" | grep -vx "$1"
+}
+
+leads_etcd() { # MASTER
+        [ "$(etcd "$1" endpoint status | awk -F', ' '{ print $5 }')" = true ]
+}
+
+move_etcd_leader() { # MASTER
+        local name
+
+        for name in $(other_masters "$1"); do
+                ! leads_etcd "$name" || etcd "$name" move-leader "$(etcd "$1" endpoint status | awk -F', ' '{ print $2 }')"
+        done
+        leads_etcd "$1"
+}
+
 # The Node is not ready. Kubernetes alone needs about 50 s for that.
 node_is_lost() { # NODE
         k --request-timeout 5s get node "$1" --no-headers | grep -q NotReady

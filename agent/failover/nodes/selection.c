@@ -195,12 +195,12 @@ int selection_make(const struct cache *c, const struct cached_node *node, const 
 }
 
 const struct selected *selection_find(const struct selection *s, const char *namespace, const char *pod) {
+        const struct pod_name name = { namespace, pod };
         struct selected *const *found;
 
         if (!s->by_pod)
                 return NULL;
-        found = bsearch(&(struct pod_name){ namespace, pod }, s->by_pod, s->n, sizeof(struct selected *),
-                        compare_pod);
+        found = bsearch(&name, s->by_pod, s->n, sizeof(struct selected *), compare_pod);
         return found ? *found : NULL;
 }
 

@@ -94,7 +94,7 @@ static struct bytes decompress(const char *path) {
         struct bytes packed = read_file(path), b = { malloc(1 << 16), 1 << 16 };
 
         b.size = run(b.data, b.size, packed.data, packed.size);
-        assert_in_range(b.size, 1, 1 << 16);
+        assert_uint_in_range(b.size, 1, 1 << 16);
         free(packed.data);
         dlclose(zstd);
         return b;

@@ -60,7 +60,7 @@ static void test_a_busy_local_client_is_slowed_down_but_served(void **state) {
                         assert_true(sd_event_run(loop, 100000) >= 0);
         }
         assert_int_equal(pages, PAGES);
-        assert_in_range(monotonic_us() - begun_us, 800000, LIMIT_US);
+        assert_uint_in_range(monotonic_us() - begun_us, 800000, LIMIT_US);
         control_free(server);
         sd_event_unref(loop);
 }

@@ -1,7 +1,6 @@
 #!/bin/bash
 # `config apply` and `upgrade apply` with real kubelets, containerd and no registry: two masters, a witness and a worker. See real.sh.
 # Level: long, timed
-# Frugal
 source "$(dirname "$0")/real.sh"
 lab_enter "$@"
 

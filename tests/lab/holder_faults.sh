@@ -166,6 +166,7 @@ prepare_triarch() {
         state 240 healthy || give_up "the masters become healthy"
         poll 60 no_takeover_problems || give_up "the takeover problems clear"
         move_vip "$broken"
+        sleep 5 # otherwise the next fault counts as a repetition, and the wait for recovery doubles (usability.h, rule 5)
         addresses=$(service_addresses)
 }
 

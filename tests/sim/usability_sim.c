@@ -111,6 +111,20 @@ static bool blocked_vip(struct history *h) {
         return all_are_healthy(h);
 }
 
+/* Only `preempt: always` returns the VIP to the repaired master. */
+static bool blocked_vip_after_repair(struct history *h) {
+        if (h->w.preempt != VRRP_PREEMPT_ALWAYS)
+                return true;
+        break_master(h, h->holder, pick_failure(h));
+        us_run(&h->w, US_SEC(30));
+        break_master(h, h->holder, TAKEOVER_ANSWER_NONE);
+        break_vip(h, h->holder, pick_failure(h));
+        us_run(&h->w, US_SEC(30));
+        break_vip(h, h->holder, TAKEOVER_ANSWER_NONE);
+        us_run(&h->w, US_SEC(60));
+        return all_are_healthy(h);
+}
+
 static bool broken_backup(struct history *h) {
         const size_t broken = pick_backup(h);
 
@@ -194,6 +208,7 @@ static const struct claim {
         { broken_holder, "the VIP leaves an unusable holder once and within 8 s, and the master recovers" },
         { broken_holder_and_old_backup, "the successor is usable, also beside an older release" },
         { blocked_vip, "the VIP leaves a holder that blocks only the VIP, and does not return at once" },
+        { blocked_vip_after_repair, "an earlier fault of another kind does not double that wait" },
         { broken_backup, "an unusable backup is not elected while a usable one exists" },
         { shared_fault, "a shared fault moves nothing, and every member reports the outage" },
         { shared_vip_fault, "if all masters block only the VIP, it tries each at most once" },

@@ -111,9 +111,11 @@ void usability_step(struct usability *u, const struct takeover *t, struct health
         track(&u->works_since_us, votes.works, when.us);
         track_others(u, t, self, when.us);
 
-        /* The node IP shows the fault too, so it will also show the recovery. */
-        if (!holds && votes.unusable)
+        /* The node IP shows the fault too, so it will also show the recovery. Rule 5 does not apply. */
+        if (!holds && votes.unusable && u->lost_vip) {
                 u->lost_vip = false;
+                u->vip_losses--;
+        }
         if (holds && has_lasted(u->works_since_us, RECOVERY_US, when.us)) {
                 u->lost_vip = false;
                 u->vip_losses = 0;

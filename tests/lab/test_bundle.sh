@@ -163,7 +163,7 @@ reset_is_complete() { # MACHINE
         programs_of "$1" >"$lab_out/after"
         expect "reset removes the programs and their units from $1" cmp "$lab_out/before" "$lab_out/after"
         diff "$lab_out/before" "$lab_out/after" || true
-        expect "and leaves no container running" wait_until 10 eval "! on $1 pgrep 'containerd|kube|python3'"
+        expect "and leaves no container running" wait_until 10 omits 'containerd|kube|python3' on "$1" ps -eo comm
 }
 
 install_unusable_runc() { # MACHINE

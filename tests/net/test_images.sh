@@ -19,7 +19,7 @@ counts() { [ "$(grep -Ec -- "$2" <<<"$out")" = "$1" ]; } # N PATTERN
 start_runtime() { start_containerd "$1" 'sandbox_image = "registry.k8s.io/pause:3.10.2"'; } # NAME
 has_images() { [ "$(in_containerd "$1" images ls -q | grep -vc sha256:)" = "$2" ]; } # NAME N
 complete() { # NAME: all blobs of all images are there
-	! in_containerd "$1" images check | grep -v ^REF | grep -vq ' complete '
+	out=$(in_containerd "$1" images check) && mentions ' complete ' && ! grep -Evq '^REF| complete ' <<<"$out"
 }
 unpacked() { [ "$(in_containerd "$1" images check | grep -v '^[^ ]*sha256:' | grep -c ' true *$')" = "$2" ]; } # NAME N
 snapshots() { in_containerd "$1" snapshots ls | sort; }

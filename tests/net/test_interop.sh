@@ -186,6 +186,7 @@ ok "$case" "ours takes over"
 
 # Whoever is stricter than the other would complain.
 case="nobody complains"
-! grep -E 'dropped:|advertises' "$dir/1" || fail "ours does"
-! grep -hv 'lower priority' "$dir/2" "$dir/3" | grep -iE 'invalid|bogus|mismatch|checksum|unexpected|incorrect|discard' || fail "another does"
+omits 'dropped:|advertises' cat "$dir/1" || fail "ours does: $out"
+must grep -hv 'lower priority' "$dir/2" "$dir/3"
+! grep -iE 'invalid|bogus|mismatch|checksum|unexpected|incorrect|discard' <<<"$out" || fail "another does"
 ok "$case"

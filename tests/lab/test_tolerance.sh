@@ -1,10 +1,10 @@
 #!/bin/bash
-# Compares the verdict of `triarch status` with reality. Each round breaks one backup (quiet_faults.sh), records the verdict of each
-# master, and cuts the power of the VIP's holder. If any master said "can tolerate", a client must write through the VIP again.
+# Compares the verdict of `triarch status` with reality. Each round breaks one backup (quiet_faults.sh), and checks the verdict of each
+# master. If any master said "can tolerate", the VIP's holder loses power, and a client must write through the VIP again.
 # The case "holder" breaks the holder instead (holder_faults.sh), and checks what a client gets.
 # The case "variants" repeats some of those faults with load balancing, with an older release, and with a witness in the hardened profile.
 #   FAULTS="NAME..."  only these faults
-#   CUT=promised      cut the power only if a master said "can tolerate". This checks the same, but leaves gaps in the table
+#   CUT=always        also cut the power after a warning, to see in the table whether the warning was necessary
 # Level: long, timed
 # Case holder: long, timed
 # Case variants: long, timed
@@ -137,7 +137,7 @@ run_round() { # FAULT
                 say "    $name, after $((SECONDS - began)) s: ${line[$name]}"
         done
         ! grep -e 'recover --lost' -e 'triarch reset' "$lab_out"/verdict.* || fail "no master advises discarding data"
-        if is_promised || [ "${CUT:-}" != promised ]; then
+        if is_promised || [ "${CUT:-}" = always ]; then
                 cut_power
         fi
         add_row "$1" "${verdict[$holder]}" "${verdict[$broken]}" "${verdict[$other]}" "$outcome"

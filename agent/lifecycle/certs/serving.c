@@ -7,7 +7,7 @@
 #include "pki/renew.h"
 #include <assert.h>
 
-enum { PAUSE_MS = 500 };
+enum { PAUSE_MS = 500, BEFORE_RENEWAL_TIMEOUT_MS = 5000 };
 
 static void ask(struct serving_cert *cert) {
         served_fetch(&cert->port, 1, SERVED_TIMEOUT_MS, &cert->served);
@@ -81,7 +81,9 @@ int serving_renew(struct serving *s, const char *name, struct pki_error *e) {
                 b.cert->verification.refusals += b.cert->verification.refusals == 0;
                 read_again(s, b.cert);
         }
-        ask(b.cert);
+        /* Without an answer the renewal is not verified, so a busy server gets more time than in the
+         * repeated probes. */
+        served_fetch(&b.cert->port, 1, BEFORE_RENEWAL_TIMEOUT_MS, &b.cert->served);
         r = pki_renew_watched(s->p, name, &(struct pki_renew_watch){ on_signed, &b }, e);
         read_again(s, b.cert);
         b.cert->awaited = verify_state(&b.cert->verification, &b.cert->leaf) == VERIFY_OPEN;

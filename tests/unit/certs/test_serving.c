@@ -162,6 +162,22 @@ static void test_port_serves_another_file(void **state) {
         stop_server(&m);
 }
 
+static void test_renewal_is_verified_if_the_server_stalls_before_it(void **state) {
+        struct master m;
+        pid_t waker;
+
+        start(&m, *state, BREAKS, 100 * DAY_S);
+        kill(m.server, SIGSTOP);
+        if ((waker = fork()) == 0) {
+                sleep(2);
+                _exit(kill(m.server, SIGCONT));
+        }
+        assert_non_null(strstr(run(&m), "The previous certificate was restored"));
+        assert_true(has_old(&m) && others_wait(&m));
+        assert_int_equal(waitpid(waker, NULL, 0), waker);
+        stop_server(&m);
+}
+
 static void test_what_another_wrote_meanwhile_stays(void **state) {
         struct pki_error e;
         struct master m;
@@ -242,6 +258,7 @@ int main(void) {
                 tmp_test(test_broken_until_the_last_day),
                 tmp_test(test_nobody_listens),
                 tmp_test(test_port_serves_another_file),
+                tmp_test(test_renewal_is_verified_if_the_server_stalls_before_it),
                 tmp_test(test_what_another_wrote_meanwhile_stays),
                 tmp_test(test_renewed_again_in_the_middle_of_a_trial),
                 tmp_test(test_killed_at_each_write),

@@ -1,7 +1,7 @@
 #!/bin/bash
 # When the holder of the VIP loses power, its successor resets the idle connections to the API server's port. This must
 # work for IPv4 and IPv6, for a list of several pages, for a client on a master, and through firewalls that drop
-# packets which conntrack calls invalid.
+# packets which conntrack calls invalid. It must also work when all agents restart together.
 # Level: ci, timed
 . "$(dirname "$0")/agents.sh"
 needs openssl python3 nft
@@ -33,25 +33,46 @@ for i in $hosts; do
 done
 for i in $hosts; do wait_for 60 grep -qs listening "$dir/server$i" || bad "server $i" "it does not listen"; done
 wait_for 30 one_owner || { bad start "$(cat "$dir"/a?/log)"; exit 1; }
-read -r owner _ <<<"$(owners)"
 
-clients=$(tr ' ' '\n' <<<"$hosts 4" | grep -vx "$owner")
-for i in $clients; do
-	ip netns exec "h$i" python3 "$here/idle_clients.py" connect 6443 50 10.77.0.100 fd77::100 >"$dir/client$i" 2>&1 &
-done
-for i in $clients; do wait_for 60 grep -qs connected "$dir/client$i" || bad "client $i" "$(cat "$dir/client$i")"; done
+connect_clients() {
+	read -r owner _ <<<"$(owners)"
+	clients=$(tr ' ' '\n' <<<"$hosts 4" | grep -vx "$owner")
+	rm -f "$dir"/client?
+	for i in $clients; do
+		ip netns exec "h$i" python3 "$here/idle_clients.py" connect 6443 50 10.77.0.100 fd77::100 >"$dir/client$i" 2>&1 &
+	done
+	for i in $clients; do wait_for 60 grep -qs connected "$dir/client$i" || bad "client $i" "$(cat "$dir/client$i")"; done
+}
+
+has_list() { in_ns "$1" nft list table inet pages | grep -Eq 'counter packets ([2-9]|[1-9][0-9])'; }
 
 # Counts the last of the six pages (three for each family) as it arrives at the backups. Its index, the number of pages
 # and its number of clients are at bytes 10, 11 and 31 of the body, which follows 8 bytes of UDP and 64 of the header.
-backups=$(grep -vx 4 <<<"$clients")
-for i in $backups; do
-	in_ns "$i" nft add rule inet firewall input udp dport 7644 @th,584,8 8 @th,656,16 0x0506 @th,824,8 30 counter
-done
-has_list() { in_ns "$1" nft list table inet firewall | grep -Eq 'counter packets ([2-9]|[1-9][0-9])'; }
-for i in $backups; do wait_for 30 has_list "$i" || bad "list on n$i" "$(in_ns "$i" nft list table inet firewall)"; done
-if grep -q reset "$dir"/client?; then bad "before the failure" "$(cat "$dir"/client?)"; else ok "the connections stay while the holder lives"; fi
+wait_for_list() {
+	backups=$(grep -vx 4 <<<"$clients")
+	for i in $backups; do
+		in_ns "$i" nft 'add table inet pages; add chain inet pages input { type filter hook input priority 0; }; flush table inet pages'
+		in_ns "$i" nft add rule inet pages input udp dport 7644 @th,584,8 8 @th,656,16 0x0506 @th,824,8 30 counter
+	done
+	for i in $backups; do wait_for 30 has_list "$i" || bad "list on n$i" "$(in_ns "$i" nft list table inet pages)"; done
+	if grep -q reset "$dir"/client?; then bad "before the failure" "$(cat "$dir"/client?)"; else ok "the connections stay while the holder lives"; fi
+}
 
+expect_resets() { # EVENT
+	for i in $clients; do
+		check_within 20 "$1: all 100 idle connections of host $i are reset" prints_line '^reset 100$' cat "$dir/client$i"
+	done
+}
+
+connect_clients
+wait_for_list
+for i in $backups $owner; do stop_agent "$i"; done
+for i in $hosts; do check "n$i has kept the list" test -s "$dir/a$i/agent.sock.clients"; done
+for i in $hosts; do start_agent "$i"; done
+expect_resets "all agents restart"
+
+wait_for 30 one_owner || { bad restart "$(cat "$dir"/a?/log)"; exit 1; }
+connect_clients
+wait_for_list
 ip -n h0 link set "port$owner" down
-for i in $clients; do
-	check_within 20 "all 100 idle connections of host $i are reset" prints_line '^reset 100$' cat "$dir/client$i"
-done
+expect_resets "power loss"

@@ -3,9 +3,11 @@
  * Otherwise kube-proxy and the kubelets would miss all changes until their HTTP/2 ping after 30 s.
  *
  * The worker thread asks the kernel. The loop handles one page per tick, so advertisements are never late. */
+#include "agent/base/util/file.h"
 #include "agent/failover/daemon/clients_wire.h"
 #include "agent/failover/daemon/priv.h"
 #include <errno.h>
+#include <limits.h>
 
 enum {
         TICK_US = 5000,
@@ -25,7 +27,7 @@ struct pages {
 struct agent_clients {
         struct agent *agent;
         sd_event_source *timer;
-        struct pages theirs, own; /* of the other holder, and of this one */
+        struct pages theirs, own; /* of the previous holder, and of this one */
         size_t next;              /* page of `theirs` to tickle; once they are gone, page of `own` to send */
         unsigned round;           /* of tickling */
         bool listing;             /* the worker has a job */
@@ -222,9 +224,56 @@ void agent_clients_role_changed(struct agent_group *g) {
 
         if (!c || g->vip != config_vip(g->agent->config))
                 return;
-        resize(&c->own, 0);
+        /* This master may be its own successor, and the clients do not learn that their sockets are gone. */
+        if (c->own.n) {
+                resize(&c->theirs, 0);
+                c->theirs = c->own;
+                c->own = (struct pages){ 0 };
+        }
         c->next = c->round = 0;
         arm(c, TICK_US); /* after the gratuitous ARP, which directs the clients' answers here */
+}
+
+/* ---- across a restart ---- */
+
+/* If all agents restart together, as after a library update, no running agent has the list. So it is kept
+ * in a file beside the control socket, as messages that are padded to CLIENTS_MESSAGE_MAX. An outdated list
+ * is harmless, because a live connection ignores a tickle. */
+
+static void list_path(const struct agent *a, char path[PATH_MAX]) {
+        snprintf(path, PATH_MAX, "%s.clients", a->config->socket_path);
+}
+
+static void save_list(const struct agent_clients *c) {
+        CLEANUP(freep) uint8_t *messages = calloc(c->theirs.n + 1, CLIENTS_MESSAGE_MAX);
+        char path[PATH_MAX];
+        size_t size = 0;
+
+        for (size_t i = 0; messages && i < c->theirs.n; i++) {
+                struct clients_page page = c->theirs.v[i];
+
+                if (page.n == 0)
+                        continue;
+                page.index = (uint8_t)i;
+                page.pages = (uint8_t)c->theirs.n;
+                clients_encode(&page, messages + size);
+                size += CLIENTS_MESSAGE_MAX;
+        }
+        list_path(c->agent, path);
+        if (size == 0 || file_write(path, 0600, (gid_t)-1, messages, size, 0) < 0)
+                (void)file_remove(path);
+}
+
+static void load_list(struct agent *a) {
+        CLEANUP(freep) char *messages = NULL;
+        char path[PATH_MAX];
+        size_t size;
+
+        list_path(a, path);
+        if (file_read(path, (size_t)CLIENTS_PAGES * CLIENTS_MESSAGE_MAX, &messages, &size) < 0)
+                return;
+        for (size_t at = 0; at + CLIENTS_MESSAGE_MAX <= size; at += CLIENTS_MESSAGE_MAX)
+                agent_clients_receive(a, (const uint8_t *)messages + at, CLIENTS_MESSAGE_MAX);
 }
 
 int agent_clients_init(struct agent *a) {
@@ -233,6 +282,7 @@ int agent_clients_init(struct agent *a) {
         if (!(a->clients = calloc(1, sizeof *a->clients)))
                 return -ENOMEM;
         a->clients->agent = a;
+        load_list(a);
         return sd_event_add_time(a->loop, &a->clients->timer, CLOCK_MONOTONIC, UINT64_MAX, TICK_US / 5,
                                  on_tick, a->clients);
 }
@@ -242,6 +292,7 @@ void agent_clients_done(struct agent *a) {
 
         if (!c)
                 return;
+        save_list(c);
         sd_event_source_disable_unref(c->timer);
         free(c->theirs.v);
         free(c->own.v);

@@ -1,7 +1,7 @@
 #!/bin/bash
 # When the holder of the VIP loses power, its successor resets the idle connections to the API server's port. This must
 # work for IPv4 and IPv6, for a list of several pages, for a client on a master, and through firewalls that drop
-# packets which conntrack calls invalid. It must also work when all agents restart together.
+# packets which conntrack calls invalid. It must also work when all agents restart together, and with a single master.
 # Level: ci, timed
 . "$(dirname "$0")/agents.sh"
 needs openssl python3 nft
@@ -22,12 +22,15 @@ for i in $hosts 4; do
 		}
 	END
 done
-for i in $hosts; do
-	configure_default "$i" <<-END
+configure_master() { # I
+	configure_default "$1" <<-END
 		health: { apiServer: { enabled: false }, etcd: { enabled: false }, kubelet: { enabled: false }, clock: { enabled: false } }
-		stateDir: $dir/a$i
+		stateDir: $dir/a$1
 	END
-	{ echo ---; kubeadm_config "n$i" "10.77.0.$i" 'kubernetesVersion: v1.34.3'; } >>"$dir/a$i/config.yaml"
+	{ echo ---; kubeadm_config "n$1" "10.77.0.$1" 'kubernetesVersion: v1.34.3'; } >>"$dir/a$1/config.yaml"
+}
+for i in $hosts; do
+	configure_master "$i"
 	ip netns exec "h$i" python3 "$here/idle_clients.py" serve 6443 >"$dir/server$i" &
 	start_agent "$i"
 done
@@ -64,6 +67,13 @@ expect_resets() { # EVENT
 	done
 }
 
+# A single master sends its list to nobody, so there is no event to wait for. It has a new list within 3 s of taking the VIP.
+connect_and_stop() {
+	connect_clients
+	sleep 5
+	stop_agent 1
+}
+
 connect_clients
 wait_for_list
 for i in $backups $owner; do stop_agent "$i"; done
@@ -76,3 +86,25 @@ connect_clients
 wait_for_list
 ip -n h0 link set "port$owner" down
 expect_resets "power loss"
+
+for i in $hosts; do stop_agent "$i"; done
+ip -n h0 link set "port$owner" up
+hosts=1
+members_json 1 n 10.77.0. 1 >/etc/triarch/members.json
+rm -r "$dir/a1"
+configure_master 1
+start_agent 1
+wait_for 30 one_owner || { bad "single master" "$(cat "$dir/a1/log")"; exit 1; }
+connect_and_stop
+start_agent 1
+expect_resets "a single master restarts"
+
+stop_agent 1
+head -c 5000 /dev/zero | tr '\0' '\377' >"$dir/a1/agent.sock.clients"
+start_agent 1
+check_within 30 "a damaged list does not keep the VIP away" one_owner
+
+rm "$dir/a1/agent.sock.clients"
+mkdir "$dir/a1/agent.sock.clients"
+connect_and_stop
+check "a list that cannot be saved is logged" grep -q 'failed to save the list of the connections' "$dir/a1/log"

@@ -244,12 +244,16 @@ static void list_path(const struct agent *a, char path[PATH_MAX]) {
         snprintf(path, PATH_MAX, "%s.clients", a->config->socket_path);
 }
 
-static void save_list(const struct agent_clients *c) {
+static int save_list(const struct agent_clients *c) {
         CLEANUP(freep) uint8_t *messages = calloc(c->theirs.n + 1, CLIENTS_MESSAGE_MAX);
         char path[PATH_MAX];
         size_t size = 0;
 
-        for (size_t i = 0; messages && i < c->theirs.n; i++) {
+        list_path(c->agent, path);
+        (void)file_remove(path);
+        if (!messages)
+                return -ENOMEM;
+        for (size_t i = 0; i < c->theirs.n; i++) {
                 struct clients_page page = c->theirs.v[i];
 
                 if (page.n == 0)
@@ -259,9 +263,7 @@ static void save_list(const struct agent_clients *c) {
                 clients_encode(&page, messages + size);
                 size += CLIENTS_MESSAGE_MAX;
         }
-        list_path(c->agent, path);
-        if (size == 0 || file_write(path, 0600, (gid_t)-1, messages, size, 0) < 0)
-                (void)file_remove(path);
+        return size ? file_write(path, 0600, (gid_t)-1, messages, size, 0) : 0;
 }
 
 static void load_list(struct agent *a) {
@@ -292,7 +294,7 @@ void agent_clients_done(struct agent *a) {
 
         if (!c)
                 return;
-        save_list(c);
+        report(c, save_list(c), "save the list of");
         sd_event_source_disable_unref(c->timer);
         free(c->theirs.v);
         free(c->own.v);

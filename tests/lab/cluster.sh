@@ -164,6 +164,11 @@ holder_is() {
         [ "$(vip_holders)" = "$1" ]
 }
 
+# Reads the holders only once: the old holder alone, and then both, must not count as a move.
+vip_has_left() { # MASTER
+        [[ $(vip_holders) =~ ^host[0-9]$ && ${BASH_REMATCH[0]} != "$1" ]]
+}
+
 # GET /livez at an address from the client, verified against the cluster's CA.
 livez() {
         on_client python3 - "${1:-$vip}" "$cluster_ca" <<'PYTHON'

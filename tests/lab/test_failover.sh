@@ -7,16 +7,12 @@
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
-moved() {
-        one_holder && ! holder_is "$active"
-}
-
 # Runs `FAULT HOLDER ARGUMENT...`, and measures until only another master has the VIP.
 fail_over() { # SECONDS FAULT [ARGUMENT...]
         active=$(vip_holders)
         mark
         "$2" "$active" "${@:3}"
-        wait_until "$1" moved || fail "${*:2}: the VIP did not leave $active"
+        wait_until "$1" vip_has_left "$active" || fail "${*:2}: the VIP did not leave $active"
         sleep 0.5
         measure
         say "  ${*:2}: $active -> $(vip_holders), gap $gap_ms ms ($calm_ms ms without a fault), two holders for $overlap_ms ms"
@@ -95,7 +91,7 @@ one_clock_drifts() {
         # The agent compares with the other masters' clocks, so its offset differs from chronyd's by a few ms.
         wait_until 120 clock_beyond "$active" 120 || fail "chronyd of $active does not follow"
         beyond_ms=$(date +%s%3N)
-        wait_until 120 moved || give_up "the VIP leaves a master whose clock drifts"
+        wait_until 120 vip_has_left "$active" || give_up "the VIP leaves a master whose clock drifts"
         expect "the history has that move, with the reason" grep "^$active .*: clock" <(moves 120000)
         expect "the clock check is degraded" [ "$(clock_check "$active" 'c["class"]')" = degraded ]
         delay_ms=$(clock_check "$active" "now_ms - c['classMs'] - $beyond_ms")

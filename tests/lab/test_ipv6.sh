@@ -10,10 +10,6 @@ vip=$vip6 loopback='[::1]'
 init_options+=(--vip "$vip6/$prefix6" --apiserver-advertise-address "${machine_address6[host1]}"
         --pod-network-cidr fd01::/48 --service-cidr fd02::/112)
 
-moved() {
-        one_holder && ! holder_is "$active"
-}
-
 # The IPv6 form of machine_pod_network in lib.sh.
 pod_network() { # MACHINE
         local other
@@ -49,7 +45,7 @@ sleep 1
 active=$(vip_holders)
 mark
 machine_kill "$active"
-wait_until 60 moved || fail "no other machine took the address"
+wait_until 60 vip_has_left "$active" || fail "no other machine took the address"
 sleep 1
 measure
 say "  power loss: $active -> $(vip_holders), gap $gap_ms ms, two MACs $overlap_ms ms, with nothing happening up to $calm_ms ms"

@@ -33,10 +33,6 @@ fi
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
 
-moved() {
-        one_holder && ! holder_is "$active"
-}
-
 lacks_libraries() {
         omits 'libssl.so.3|libcurl|libmicrohttpd|libnghttp2' on host1 ldconfig -p
 }
@@ -95,6 +91,6 @@ expect "systemd accepts all units, and none has failed${problems:+: $problems}" 
 
 active=$(vip_holders)
 machine_kill "$active"
-expect "the VIP moves when $active loses power" wait_until 60 moved
+expect "the VIP moves when $active loses power" wait_until 60 vip_has_left "$active"
 expect "the API answers at the VIP" poll 60 livez
 finish

@@ -7,10 +7,6 @@ source "$(dirname "$0")/changes.sh"
 source "$lab_dir/monitoring.sh"
 lab_enter "$@"
 
-moved() {
-        one_holder && ! holder_is "$active"
-}
-
 # The other one that runs.
 third() {
         printf '%s\n' "${machines[@]}" | grep -v "$active\|$next"
@@ -22,7 +18,7 @@ power_loss() {
         vip_to_dns_master
         mark
         machine_kill "$active"
-        wait_until 60 moved || fail "no other machine took the address"
+        wait_until 60 vip_has_left "$active" || fail "no other machine took the address"
         next=$(vip_holders)
         sleep 0.5
         measure

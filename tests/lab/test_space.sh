@@ -108,7 +108,7 @@ expect "host3 points to host1" poll 60 told '"host1 is next to free space" in s[
 expect "the alarm stays" alarm NOSPACE
 expect "only host1 has tried, once" [ "$(defragmented)" = "host1( host1)" ]
 expect "and not as the leader" eval 'leads host2 || leads host3'
-expect "nor with the address" eval 'one_holder && ! holder_is host1'
+expect "nor with the address" vip_has_left host1
 show host1
 
 began=$SECONDS

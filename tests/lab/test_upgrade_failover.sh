@@ -72,12 +72,8 @@ begin_with_holder() { # MASTER EVENT
         mark
 }
 
-has_successor() {
-        one_holder && ! holder_is "$broken"
-}
-
 expect_failover() {
-        wait_until 30 has_successor || give_up "the VIP leaves $broken"
+        wait_until 30 vip_has_left "$broken" || give_up "the VIP leaves $broken"
         say "  its successor has $(version_of "$(vip_holders)")"
         expect_service
 }

@@ -72,9 +72,11 @@ def first_problem(lab, timers):
 
 def advice(lab):
     """Returns the first master whose status names a command that changes something, and the words of that command."""
+    # Every machine is on, and the VIP must move without help.
+    ignored = {"status", "list", "logs", "diff", "check-expiration", "out-of-service", "move"}
     for master in lab.masters:
         with contextlib.suppress(Unavailable):
             for command in re.findall("`triarch ([^`]+)`", master.ask("status")):
-                if not {"status", "list", "logs", "diff", "out-of-service"} & set(command.split()):  # every machine is on
+                if not ignored & set(command.split()):
                     return master, command.split()
     return None

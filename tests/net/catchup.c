@@ -1,9 +1,10 @@
 /* catchup FILE   updates the objects of a real API server as `recover --from FILE` does after the restore */
 #include "agent/base/clients/kube.h"
+#include "agent/lifecycle/readdress/job.h"
 #include "agent/lifecycle/recover/priv.h"
 
 int main(int argc, char **argv) {
-        CLEANUP(recover_done) struct recover x = { .root = "" };
+        CLEANUP(recover_done) struct recover x = { .root = "", .map_text = readdress_map_text };
         struct error e = { .status = EXIT_INPUT, .message = "usage: catchup FILE" };
         CLEANUP(kube_freep) struct kube *k = NULL;
 

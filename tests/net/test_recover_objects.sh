@@ -27,8 +27,28 @@ must "$triarch" snapshot save "$dir/first"
 catch_up first
 expect "current objects are left alone" '!.'
 
-set_version v1.33.4 $config
+set_version v1.33.4
+install -D /dev/stdin /var/lib/triarch/upkeep/turn.json <<-EOF
+	{"phase": "proving", "step": "new-apiserver", "change": "generation 2", "can_take_back": true, "by_command": false, "again": false,
+	"reboots": false, "last_week": false, "id": "0000000000000001", "boot": "", "outcome": "open", "tries": 0, "standby": false, "seen": 0}
+EOF
+catch_up first
+objects
+expect "a version that may still be rolled back is not published" kube-proxy:v1.32.3 '!v1.33.4'
+rm /var/lib/triarch/upkeep/turn.json
+set_version v1.32.3
+
 sed -i 's/^controlPlaneEndpoint: .*/controlPlaneEndpoint: 10.9.0.2:6443/' $config
+install -D /dev/stdin /var/lib/triarch/readdress/journal.json <<-EOF
+	{"id": "1", "previous": "", "stage": "done", "mapping": "10.9.0.1 10.9.0.2", "node": "", "witness": false, "masters": [],
+	"members": 1, "lost": 0, "failure": ""}
+EOF
+edit_map kubelet-config 's/^    kind: KubeletConfiguration/&\n    maxPods: 76/'
+catch_up first
+objects
+expect "a move keeps the operator's edit of a ConfigMap" 'maxPods: 76'
+
+set_version v1.33.4 $config
 printf '%s\n' --- '{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, maxPods: 77}' \
 	--- '{apiVersion: kubeproxy.config.k8s.io/v1alpha1, kind: KubeProxyConfiguration, mode: nftables}' >>$config
 catch_up first

@@ -231,7 +231,10 @@ static int refuse_options(const struct recover *x, const struct common *common, 
 
 int cmd_recover(int argc, char **argv) {
         struct common common = { 0 };
-        CLEANUP(recover_done) struct recover x = { .root = common.root, .map_addresses = map_addresses };
+        CLEANUP(recover_done)
+        struct recover x = { .root = common.root,
+                             .map_addresses = map_addresses,
+                             .map_text = readdress_map_text };
         const char *key_file = NULL;
         bool only_check = false;
         const struct binding table[] = {

@@ -405,3 +405,12 @@ int readdress_cancel(struct error *e) {
                 (void)hand_over(&unused);
         return r;
 }
+
+char *readdress_map_text(const char *text) {
+        CLEANUP(readdress_journal_done) struct readdress_journal j = { 0 };
+        struct error unused;
+
+        if (readdress_journal_load(&j, &unused) < 0)
+                return NULL;
+        return j.stage == READDRESS_DONE ? mapping_apply(&j.mapping, text) : NULL;
+}

@@ -27,6 +27,8 @@ int readdress_abandon(struct error *e);
 int readdress_refuse_recovery(struct error *e);
 /* Maps the objects after a recovery, if its data is older than this master's last move. */
 int readdress_restored(struct error *e);
+/* Applies this master's last move to a text. Returns a malloc'ed text, or NULL without a completed move. */
+char *readdress_map_text(const char *text);
 /* Fails with advice for the operator if this machine has lost its node IP, or if its move is incomplete. */
 int readdress_diagnose(const char *config_file, struct error *e);
 

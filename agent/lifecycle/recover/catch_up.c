@@ -2,8 +2,10 @@
  * files, so its ConfigMaps and add-ons get the changes again that the rollouts once made. */
 #include "agent/base/common/text_file.h"
 #include "agent/base/config/automation.h"
+#include "agent/lifecycle/maintenance/state.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/rollout/apply/addons.h"
+#include "agent/lifecycle/rollout/apply/step.h"
 #include "agent/setup/init/phase.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/manifests/inventory.h"
@@ -63,10 +65,11 @@ static int use_patches(const json_t *patches, const struct config *own, struct c
 }
 
 /* Leaves *ret NULL if the generation is unknown. It is not resolved, because its VIP may belong to another
- * network. */
-static int load_generation(const struct config *own, struct config **ret, struct error *e) {
+ * network. `map` may be NULL; see recover.map_text. */
+static int load_generation(const struct config *own, char *(*map)(const char *), struct config **ret,
+                           struct error *e) {
         CLEANUP(jread_decref) json_t *generation = NULL;
-        CLEANUP(freep) char *text = NULL;
+        CLEANUP(freep) char *text = NULL, *mapped = NULL;
         int r = text_file_read(GENERATION_FILE, &text, e);
 
         if (r < 0 || !text)
@@ -74,6 +77,11 @@ static int load_generation(const struct config *own, struct config **ret, struct
         generation = jread_parse(text, strlen(text));
         if (!generation_is_valid(generation))
                 return 0;
+        mapped = map ? map(generation_text(generation)) : NULL;
+        if (mapped) {
+                if (json_object_set_new(generation, "config", json_string(mapped)) < 0)
+                        return error_memory(e);
+        }
         if ((r = generation_config(generation, own, ret, e)) < 0)
                 return r;
         return use_patches(generation_patches(generation), own, *ret, e);
@@ -163,19 +171,44 @@ static void warn_of_drift(const struct catch_up *u) {
                             "are outdated, " UPDATE_ADVICE);
 }
 
-static int update_objects(const struct config *own, struct kube *k, struct error *e) {
+/* A move also changes the configuration, but it keeps the operator's edits in the ConfigMaps. */
+static bool was_reconfigured(const struct recover *x, const struct config *earlier) {
+        CLEANUP(config_freep) struct config *moved = NULL;
+        struct error unused;
+
+        if (!earlier || live_config_same_maps(earlier, x->config))
+                return false;
+        if (load_generation(x->config, x->map_text, &moved, &unused) < 0)
+                return true; /* the mapping does not fit, so the data is from after the move */
+        return !moved || !live_config_same_maps(moved, x->config);
+}
+
+/* Reads the static pods' versions as live_config_by() does, unless a rollout may still roll them back.
+ * Nothing would then revert the add-ons, and kube-proxy must not be newer than the API server. */
+static int load_running(const struct config *own, struct config **ret, struct error *e) {
+        struct lock_journal j;
+        int r = state_journal_load(step_types, &j, e);
+
+        if (r < 0)
+                return r;
+        if (j.due.step == LOCK_STEP_ROLLOUT && lock_busy(&j))
+                return 0;
+        return live_config_by(own, "", NULL, ret, e);
+}
+
+static int update_objects(const struct recover *x, struct kube *k, struct error *e) {
+        const struct config *own = x->config;
         CLEANUP(config_freep) struct config *earlier = NULL, *running = NULL;
         char version[TMPL_VERSION_SIZE];
         struct catch_up u;
         int r;
 
-        if ((r = load_generation(own, &earlier, e)) < 0 ||
-            (r = live_config_by(own, "", NULL, &running, e)) < 0)
+        if ((r = load_generation(own, NULL, &earlier, e)) < 0 || (r = load_running(own, &running, e)) < 0)
                 return r;
         u = (struct catch_up){ .kube = k,
                                .from = earlier ? *earlier : *own,
                                .to = running ? running : own,
-                               .reconfigured = earlier && !live_config_same_maps(earlier, own) };
+                               .reconfigured = was_reconfigured(x, earlier) };
         snprintf(version, sizeof version, "%s", u.from.kubernetes_version);
         if ((r = read_version(k, version, e)) < 0)
                 return r;
@@ -213,7 +246,7 @@ void recover_catch_up(const struct recover *x, struct kube *k) {
                             "configuration change, join a master. There, " UPDATE_ADVICE);
                 return;
         }
-        if (update_objects(x->config, k, &e) < 0)
+        if (update_objects(x, k, &e) < 0)
                 recover_log("warning: %s. If the data predates an upgrade or a configuration "
                             "change, " UPDATE_ADVICE,
                             e.message);

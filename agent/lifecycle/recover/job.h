@@ -22,6 +22,8 @@ struct recover {
         bool go_back;             /* restore even if this single-member cluster has a quorum */
         /* Maps restored objects that predate a move of the cluster. May be NULL. */
         void (*map_addresses)(void);
+        /* Returns a malloc'ed text with the addresses after the last move, or NULL. May be NULL. */
+        char *(*map_text)(const char *text);
 
         /* The results of planning; zero-initialize them. */
         struct config *config;

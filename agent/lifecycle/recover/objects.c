@@ -42,6 +42,14 @@ void recover_leave_to_operator(const struct error *e, const char *command, const
         recover_log("warning: %s. Run this command later: %s %s", e->message, command, what);
 }
 
+/* No rollout is left that would end its drain. */
+static void uncordon(const struct recover *x, struct kube *k) {
+        struct error e;
+
+        if (drain_end(k, x->config->node_name, &e) < 0)
+                recover_leave_to_operator(&e, "kubectl uncordon", x->config->node_name);
+}
+
 static int forget_lost(const struct recover *x, struct kube *k, struct error *e) {
         const struct vrrp_list *l = &x->journal.masters;
         int r = 0;
@@ -71,6 +79,8 @@ int recover_objects(struct recover *x, struct error *e) {
         /* First, because a move that swapped two addresses would swap the updated objects back. */
         if (x->map_addresses)
                 x->map_addresses();
+        if (k)
+                uncordon(x, k); /* the update waits for new CoreDNS pods, which need a node */
         recover_catch_up(x, k);
         if (!k)
                 return 0;
@@ -85,8 +95,6 @@ int recover_objects(struct recover *x, struct error *e) {
                 recover_leave_to_operator(e, "triarch init phase", "upload-config kubeadm");
         if (mark(&ctx, k, e) < 0)
                 recover_leave_to_operator(e, "triarch init phase", "mark-control-plane");
-        if (drain_end(k, x->config->node_name, e) < 0) /* no rollout is left that would uncordon it */
-                recover_leave_to_operator(e, "kubectl uncordon", x->config->node_name);
         if (phase_kubelet_access(&ctx, "recover", e) < 0)
                 recover_leave_to_operator(e, "triarch init phase", "bootstrap-token");
         if (rotation_put_objects(x->config, e) < 0) { /* older data has a CA that was dropped since */

@@ -1,8 +1,8 @@
 #!/bin/bash
 # The agent and the services of an idle master add no line to the logs of a real etcd and API server. The probes of /readyz
 # fill an Ethernet frame in both directions, and their padding reaches the audit log only if the server's handshake is small.
-# Level: long, untimed
-# Case ecdsa: long, untimed
+# Level: long, timed
+# Case ecdsa: long, timed
 . "$(dirname "$0")/master.sh"
 needs nft
 isolate "$@"

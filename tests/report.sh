@@ -68,7 +68,7 @@ count() { grep -c "^$1" "$results"; }
 # Prints the first failed checks in a test's log, each with the lines before it. A test continues after a failed check, so the end
 # of its log may show none. Without a failed check, the test has aborted, and the end of its log has the cause.
 failed_checks() { # NAME
-	{ grep -a -m 2 -B 5 --no-group-separator -E '^ *FAILED' "$TRIARCH_LOG/$1.log" || tail -n 6 "$TRIARCH_LOG/$1.log"; } | cut -c1-300 | sed 's/^/    | /'
+	{ grep -a -m 2 -B 5 --no-group-separator -E '^\[? *FAILED' "$TRIARCH_LOG/$1.log" || tail -n 6 "$TRIARCH_LOG/$1.log"; } | cut -c1-300 | sed 's/^/    | /'
 }
 
 # Prints how often `judged` (tests/stall.sh) has repeated a measurement in each test.

@@ -23,6 +23,8 @@ holds "the failed test's log is shown" grep -q "cannot access 'missing'" output
 holds "and its end again after the list" grep -q "^    | .*cannot access 'missing'" output
 is "a check that failed early" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'one a sh -c "echo cause; echo FAILED: check; seq 100; exit 1"')"
 is "is shown at the end, with its cause" "    | cause,    | FAILED: check" "$(tail -n 3 output | head -n 2 | paste -sd,)"
+outcome 'one a sh -c "echo \"[  FAILED  ] test_a\"; seq 100; exit 1"' >/dev/null
+holds "so is a failed case of cmocka" grep -qxF '    | [  FAILED  ] test_a' output
 is "a test that hangs" "0 passed, 1 failed, 0 skipped: 1" "$(outcome 'limit_s=1 one a sleep 100')"
 is "skipped" "0 passed, 0 failed, 1 skipped: 0" "$(outcome 'one a sh -c "exit 77"')"
 is "skipped in CI" "0 passed, 0 failed, 1 skipped: 1" "$(strict=1 outcome 'one a sh -c "exit 77"')"

@@ -1,10 +1,11 @@
 #!/bin/bash
 # One master gets each fault of sick_faults.sh, and its clients must recover within the targets.
 # The case "harmless" shows that triarch takes no role from a master that needs no help, and that Kubernetes' own behavior
-# returns when triarch stops.
+# returns when triarch stops. The case "maintenance" shows that a slow disk does not block maintenance on another master.
 #   FAULTS="NAME..."  only these faults
 # Level: long, timed
 # Case harmless: long, timed
+# Case maintenance: long, timed
 # Frugal
 # shellcheck source=tests/lab/changes.sh
 source "$(dirname "$0")/changes.sh"
@@ -104,6 +105,21 @@ run_harmless() {
         expect "a master with a blocked port leaves the Service" poll 90 api_endpoints_are 2
         on_all script 'systemctl stop triarch-dns'
         expect "and returns when triarch's services stop" poll 20 stays_in_service
+}
+
+# A disk may stay slow for months. Its own master cannot acquire the lock reliably: see docs/operations/maintenance.md.
+run_maintenance() {
+        local holder
+
+        choose_sick_master follower
+        start_clients
+        slow_disk 300ms
+        expect "status names the disk of $broken" poll 60 names_only_the_slow_disk
+        holder=$(vip_holders)
+        expect "maintenance runs on $holder" on "$holder" timeout 120 triarch maintenance run -- true
+        expect "the VIP has moved to the healthy master" holder_is "$(other_masters "$holder" | grep -vx "$broken")"
+        expect "automatic maintenance can be paused" on "$holder" triarch maintenance pause
+        heal
 }
 
 cluster_ensure

@@ -9,7 +9,7 @@ static const struct {
         [LOCK_WHY_UNRECOGNIZED] = { "the maintenance state (%s) was written by a newer triarch release and "
                                     "is not recognized",
                                     "Update triarch on this master" },
-        [LOCK_WHY_ETCD] = { "etcd is not responding or has no quorum",
+        [LOCK_WHY_ETCD] = { "etcd is not responding to this master in time, or has no quorum",
                             "If this persists, repair the member that `triarch status` reports" },
         [LOCK_WHY_LOCKED] = { "%s holds the maintenance lock", NULL },
         [LOCK_WHY_DEAD] = { "%s is unreachable and holds the maintenance lock for a step that may stop the "

@@ -34,16 +34,31 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
         return type == FTW_DP ? (rmdir(path) < 0 ? errno : 0) : -file_remove(path);
 }
 
-static int remove_all(const struct recover *x, const char *path, struct error *e) {
+/* Spares RECOVER_DIR itself and the journal. */
+static int remove_unless_journal(const char *path, const struct stat *st, int type, struct FTW *at) {
+        const bool is_journal = at->level == 1 && !strcmp(path + at->base, strrchr(RECOVER_JOURNAL, '/') + 1);
+
+        if (at->level == 0 || is_journal)
+                return 0;
+        return remove_one(path, st, type, at);
+}
+
+typedef int remove_fn(const char *path, const struct stat *st, int type, struct FTW *at);
+
+static int remove_each(const struct recover *x, const char *path, remove_fn *fn, struct error *e) {
         char real[PATH_MAX];
         int r;
 
         if (!root_has(x->root, path) || root_path(real, x->root, path) < 0)
                 return 0;
-        r = nftw(real, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+        r = nftw(real, fn, 8, FTW_DEPTH | FTW_PHYS);
         if (r == 0)
                 return 0;
         return error_errno(e, r < 0 ? -errno : -r, real, "failed to remove");
+}
+
+static int remove_all(const struct recover *x, const char *path, struct error *e) {
+        return remove_each(x, path, remove_one, e);
 }
 
 /* ---- the maintenance state: the new etcd has no record of the maintenance lock ---- */
@@ -249,7 +264,7 @@ static int clean_up(const struct recover *x, struct error *e) {
 
         if ((r = remove_all(x, RECOVER_BARE, e)) < 0)
                 return r;
-        if ((r = remove_all(x, RECOVER_DIR "/etc", e)) < 0)
+        if ((r = remove_each(x, RECOVER_DIR, remove_unless_journal, e)) < 0)
                 return r;
         return remove_all(x, RECOVER_DIR, e);
 }

@@ -131,6 +131,9 @@ static void fail_everywhere(bool full, long stride) {
 
         while (fail_at(point, full))
                 point += test_is_full() ? 1 : stride;
+        /* The order of the final cleanup matters, and a stride could skip it. */
+        for (long last = point - stride - 4; !full && last < point; last++)
+                (void)fail_at(last, full);
         print_message("%ld points\n", point);
         assert_true(point > 50);
 }

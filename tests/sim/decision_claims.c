@@ -1,5 +1,5 @@
 #include "tests/sim/decision_claims.h"
-#include "agent/failover/health/tolerance.h"
+#include "agent/failover/status/tolerance.h"
 #include <sys/param.h>
 
 enum { STEP_US = 50000 };

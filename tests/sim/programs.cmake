@@ -70,6 +70,8 @@ foreach(name usability decision roles)
   target_link_libraries(${name}_sim PRIVATE triarch-agent-health)
 endforeach()
 
+target_link_libraries(decision_sim PRIVATE triarch-agent-status) # its claims use the failure tolerance
+
 # The simulations check the state machines' assertions even in a release build, so they compile their own copies.
 target_sources(lease_sim PRIVATE ${lease_sources})
 target_sources(turn_sim PRIVATE ${turn_sources})

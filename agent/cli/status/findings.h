@@ -7,7 +7,7 @@
 #include "agent/cli/change/summary.h"
 #include "agent/cli/status/certs.h"
 #include "agent/cli/status/report.h"
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 #include "agent/lifecycle/maintenance/capacity.h"
 #include "agent/lifecycle/maintenance/probe.h"
 #include "agent/lifecycle/shutdown/record.h"

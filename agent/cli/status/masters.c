@@ -2,9 +2,9 @@
 #include "agent/base/util/text.h"
 #include "agent/cli/common/table.h"
 #include "agent/cli/status/priv.h"
-#include "agent/failover/health/tolerance.h"
-#include "agent/failover/health/verdict_components.h"
 #include "agent/failover/status/report_nodes.h"
+#include "agent/failover/status/tolerance.h"
+#include "agent/failover/status/verdict_components.h"
 #include "agent/state/members/vip_record.h"
 
 /* ---- masters ---- */

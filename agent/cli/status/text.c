@@ -3,10 +3,10 @@
 #include "agent/cli/common/table.h"
 #include "agent/cli/status/priv.h"
 #include "agent/failover/health/checks.h"
-#include "agent/failover/health/verdict_components.h"
-#include "agent/failover/health/verdict_takeover.h"
 #include "agent/failover/status/html.h"
 #include "agent/failover/status/report_nodes.h"
+#include "agent/failover/status/verdict_components.h"
+#include "agent/failover/status/verdict_takeover.h"
 #include "agent/lifecycle/shutdown/resume.h"
 
 #define MANUAL    "/usr/share/doc/triarch/docs/operations/"

@@ -1,6 +1,6 @@
 /* The status page's sections on the VIPs and the masters. */
-#include "agent/failover/health/verdict_components.h"
 #include "agent/failover/status/html_page.h"
+#include "agent/failover/status/verdict_components.h"
 #include <sys/param.h>
 
 enum html_tone html_health_tone(enum status_health health) {

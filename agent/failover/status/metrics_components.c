@@ -1,6 +1,6 @@
 /* The metrics of kube-controller-manager, kube-scheduler and this master's Node. */
-#include "agent/failover/health/verdict_components.h"
 #include "agent/failover/status/report_cluster.h"
+#include "agent/failover/status/verdict_components.h"
 
 static void state_metric(FILE *f, const struct components *own) {
         report_metric_head(f, "component_state", "gauge",

@@ -1,10 +1,10 @@
 /* The whole control plane as the agent's report shows it, in the form that the verdict needs
- * (agent/failover/health/verdict.h). `triarch status` knows more, because it also asks etcd. Pure. */
+ * (agent/failover/status/verdict.h). `triarch status` knows more, because it also asks etcd. Pure. */
 #ifndef AGENT_STATUS_REPORT_CLUSTER_H
 #define AGENT_STATUS_REPORT_CLUSTER_H
 
-#include "agent/failover/health/verdict.h"
 #include "agent/failover/status/report.h"
+#include "agent/failover/status/verdict.h"
 
 struct report_cluster { /* borrows from the report, and must not be moved */
         struct status_cluster status;

@@ -1,5 +1,5 @@
 /* Tests when the answers to probes begin and end an address conflict. net/conflict has real hosts. */
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* The takeover checks, from the members' reports to the verdict. */
 #include "agent/base/util/macros.h"
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

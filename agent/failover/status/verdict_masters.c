@@ -1,8 +1,8 @@
 /* The rules of the verdict for faults of single masters. */
-#include "agent/failover/health/tolerance.h"
-#include "agent/failover/health/verdict_components.h"
-#include "agent/failover/health/verdict_priv.h"
-#include "agent/failover/health/verdict_takeover.h"
+#include "agent/failover/status/tolerance.h"
+#include "agent/failover/status/verdict_components.h"
+#include "agent/failover/status/verdict_priv.h"
+#include "agent/failover/status/verdict_takeover.h"
 
 static bool is_degraded(const struct status_master *m) {
         return m->health == STATUS_DEGRADED;

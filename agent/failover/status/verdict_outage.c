@@ -1,7 +1,7 @@
 /* The rules of the verdict for faults that keep clients from the control plane or from an address. */
-#include "agent/failover/health/tolerance.h"
-#include "agent/failover/health/verdict_priv.h"
-#include "agent/failover/health/verdict_takeover.h"
+#include "agent/failover/status/tolerance.h"
+#include "agent/failover/status/verdict_priv.h"
+#include "agent/failover/status/verdict_takeover.h"
 
 static bool is_other(const struct status_master *m) {
         return !m->self;

@@ -1,6 +1,6 @@
 /* The wording of the failure tolerance, and the rules of the verdict for masters without a known fault. */
-#include "agent/failover/health/tolerance.h"
-#include "agent/failover/health/verdict_priv.h"
+#include "agent/failover/status/tolerance.h"
+#include "agent/failover/status/verdict_priv.h"
 
 static bool is_unknown(const struct status_master *m) {
         return m->health == STATUS_UNKNOWN && m->etcd != STATUS_ETCD_LEARNER;

@@ -1,5 +1,5 @@
-#include "agent/failover/health/tolerance.h"
-#include "agent/failover/health/verdict_components.h"
+#include "agent/failover/status/tolerance.h"
+#include "agent/failover/status/verdict_components.h"
 #include <string.h>
 #include <sys/param.h>
 

@@ -2,7 +2,7 @@
 #ifndef AGENT_HEALTH_TOLERANCE_H
 #define AGENT_HEALTH_TOLERANCE_H
 
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 
 /* Returns how many more masters can fail, whichever they are, before etcd loses its quorum, the VIP election
  * loses its majority, the VIP may end up without a working API server, or no scheduler or controller manager

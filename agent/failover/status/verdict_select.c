@@ -1,5 +1,5 @@
 /* The helpers with which the rules of the verdict select masters and write about them. */
-#include "agent/failover/health/verdict_priv.h"
+#include "agent/failover/status/verdict_priv.h"
 #include <stdarg.h>
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* The verdict and the failure tolerance with faults of the scheduler and of the masters' Nodes. */
 #include "agent/base/util/macros.h"
-#include "agent/failover/health/verdict_components.h"
+#include "agent/failover/status/verdict_components.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>

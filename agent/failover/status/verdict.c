@@ -1,6 +1,6 @@
-#include "agent/failover/health/verdict.h"
-#include "agent/failover/health/tolerance.h"
-#include "agent/failover/health/verdict_priv.h"
+#include "agent/failover/status/verdict.h"
+#include "agent/failover/status/tolerance.h"
+#include "agent/failover/status/verdict_priv.h"
 #include <sys/param.h>
 
 const char *status_health_name(enum status_health h) {

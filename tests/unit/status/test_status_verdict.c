@@ -1,6 +1,6 @@
 /* The first line of `triarch status`, for each state that a cluster can be in. */
 #include "agent/base/util/macros.h"
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>

@@ -3,7 +3,7 @@
 #ifndef AGENT_HEALTH_VERDICT_TAKEOVER_H
 #define AGENT_HEALTH_VERDICT_TAKEOVER_H
 
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 
 struct takeover_finding {
         const struct takeover_problem *first;

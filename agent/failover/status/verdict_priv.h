@@ -3,7 +3,7 @@
 #define AGENT_HEALTH_VERDICT_PRIV_H
 
 #include "agent/base/util/macros.h"
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 #include <string.h>
 
 #define FOLLOW "Use `triarch maintenance status` to follow the progress."

@@ -1,4 +1,4 @@
-#include "agent/failover/health/verdict_components.h"
+#include "agent/failover/status/verdict_components.h"
 #include "agent/base/util/text.h"
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #ifndef AGENT_HEALTH_VERDICT_COMPONENTS_H
 #define AGENT_HEALTH_VERDICT_COMPONENTS_H
 
-#include "agent/failover/health/verdict.h"
+#include "agent/failover/status/verdict.h"
 
 /* Tells whether the component is faulty on this master, and no planned restart explains that. */
 bool status_component_fails(const struct status_cluster *c, const struct status_master *m,

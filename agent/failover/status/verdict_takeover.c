@@ -1,4 +1,4 @@
-#include "agent/failover/health/verdict_takeover.h"
+#include "agent/failover/status/verdict_takeover.h"
 #include <stdio.h>
 #include <string.h>
 

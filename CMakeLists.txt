@@ -117,6 +117,7 @@ triarch_library(agent/machine/images)
 
 # failover: which master holds which address, and which has failed
 triarch_library(agent/failover/health)
+triarch_library(agent/failover/decision)
 triarch_library(agent/failover/services Threads::Threads ${CMAKE_DL_LIBS})
 triarch_library(agent/failover/dns)
 triarch_library(agent/failover/nodes)

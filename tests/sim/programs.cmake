@@ -61,13 +61,13 @@ add_executable(loss_sim sim/loss_sim.c sim/loss_world.c ../agent/failover/nodes/
 target_compile_definitions(loss_sim PRIVATE LOSS_SWITCHES)
 target_link_libraries(loss_sim PRIVATE triarch-agent-nodes)
 
-# Where the VIP is (agent/failover/health/decision.h), with the lease: stories about the clients' view, and all pairs of faults.
+# Where the VIP is (agent/failover/decision/vip.h), with the lease: stories about the clients' view, and all pairs of faults.
 add_executable(usability_sim sim/usability_sim.c)
 add_executable(decision_sim sim/decision_sim.c sim/decision_claims.c)
 add_executable(roles_sim sim/roles_sim.c) # a sick master's other roles, in the same world
 foreach(name usability decision roles)
   target_sources(${name}_sim PRIVATE sim/usability_world.c sim/usability_servers.c sim/usability_roles.c)
-  target_link_libraries(${name}_sim PRIVATE triarch-agent-health)
+  target_link_libraries(${name}_sim PRIVATE triarch-agent-decision)
 endforeach()
 
 target_link_libraries(decision_sim PRIVATE triarch-agent-status) # its claims use the failure tolerance

@@ -1,6 +1,6 @@
-/* Stories about a sick master's other roles (agent/failover/health/roles.h). Each runs for three masters, for
- * two with a witness, and for five members, with the sick master on the VIP and off it. decision_sim.c adds
- * all pairs of faults.
+/* Stories about a sick master's other roles (agent/failover/decision/roles.h). Each runs for three masters,
+ * for two with a witness, and for five members, with the sick master on the VIP and off it. decision_sim.c
+ * adds all pairs of faults.
  *
  *      roles_sim SEED HISTORIES            exit status 0 if the claims hold
  *      roles_sim SEED HISTORIES NUMBER     prints one history */

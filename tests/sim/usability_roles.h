@@ -1,5 +1,5 @@
 /* The model of etcd's disks and leadership, of the `kubernetes` Service, and of the service that carries out
- * the orders of agent/failover/health/roles.h. */
+ * the orders of agent/failover/decision/roles.h. */
 #ifndef TESTS_SIM_USABILITY_ROLES_H
 #define TESTS_SIM_USABILITY_ROLES_H
 

@@ -4,7 +4,7 @@
 #ifndef TESTS_SIM_USABILITY_WORLD_H
 #define TESTS_SIM_USABILITY_WORLD_H
 
-#include "agent/failover/health/roles.h"
+#include "agent/failover/decision/roles.h"
 #include "agent/failover/health/usability_probes.h"
 #include "tests/sim/usability_roles.h"
 #include "tests/sim/usability_servers.h"

@@ -7,7 +7,7 @@
 #define TESTS_HEALTH_WORLD_H
 
 #include "agent/base/util/macros.h"
-#include "agent/failover/health/node.h"
+#include "agent/failover/decision/node.h"
 #include <inttypes.h>
 #include <math.h>
 #include <setjmp.h>

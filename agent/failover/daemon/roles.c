@@ -1,4 +1,4 @@
-/* The agent's part in taking roles from a sick master (health/roles.h): it gives the orders to
+/* The agent's part in taking roles from a sick master (decision/roles.h): it gives the orders to
  * triarch-dns.service, aborts connections, and logs and counts each action. */
 #include "agent/base/common/jread.h"
 #include "agent/failover/daemon/takeover_priv.h"

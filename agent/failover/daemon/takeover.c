@@ -1,6 +1,6 @@
 /* The rounds of the takeover checks (health/takeover.h). Each one collects the probes of the previous round,
  * reports them to the other members, and starts new ones. The requests to the API servers decide where the
- * VIP goes (health/decision.h), so their results are reported at once. */
+ * VIP goes (decision/vip.h), so their results are reported at once. */
 #include "agent/base/common/ports.h"
 #include "agent/failover/daemon/takeover_priv.h"
 #include <errno.h>

@@ -3,8 +3,8 @@
 #define AGENT_DAEMON_TAKEOVER_PRIV_H
 
 #include "agent/failover/daemon/priv.h"
+#include "agent/failover/decision/roles.h"
 #include "agent/failover/health/probe_kms.h"
-#include "agent/failover/health/roles.h"
 #include "agent/failover/health/usability_probes.h"
 
 struct agent_takeover {

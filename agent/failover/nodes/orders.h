@@ -1,6 +1,6 @@
 /* The exchange in which triarch-dns.service asks the local agent what to do about sick masters
- * (health/roles.h), and reports what it has done. The agent decides, logs and counts, but has no credentials
- * for etcd or the API. */
+ * (decision/roles.h), and reports what it has done. The agent decides, logs and counts, but has no
+ * credentials for etcd or the API. */
 #ifndef AGENT_NODES_ORDERS_H
 #define AGENT_NODES_ORDERS_H
 

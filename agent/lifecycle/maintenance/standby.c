@@ -2,7 +2,7 @@
 #include "agent/base/clients/agent.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
-#include "agent/failover/health/roles.h"
+#include "agent/failover/decision/roles.h"
 #include "agent/failover/health/takeover.h"
 #include "vrrp/protocol/list.h"
 #include <errno.h>

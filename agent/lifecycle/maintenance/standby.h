@@ -17,7 +17,7 @@ void standby_read(const struct config *c, struct standby_state *ret);
 
 /* Returns the agent's entry in "members" for a master (`name` NULL: this one), or NULL. Borrowed. */
 const json_t *standby_member(const struct standby_state *a, const char *name);
-/* Tells whether a master has a slow disk, and would give etcd's leadership away again (health/roles.h). */
+/* Tells whether a master has a slow disk, and would give etcd's leadership away again (decision/roles.h). */
 bool standby_has_slow_disk(const struct standby_state *a, const char *name);
 /* Tells the agent whether a step is in progress here, so that it informs the other masters. Repeats this
  * if the agent has lost the value. If the step `stops_machine`, the Service addresses move away. */

@@ -1,7 +1,7 @@
 /* Verification of a step or of its rollback (rules 3 and 7 of agent/lifecycle/maintenance/lock_rules.h). */
 #include "agent/base/clients/agent.h"
 #include "agent/base/clients/unit.h"
-#include "agent/failover/health/roles.h"
+#include "agent/failover/decision/roles.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/rollout/apply/readiness.h"
 #include "agent/lifecycle/rollout/apply/step_priv.h"

@@ -1,4 +1,4 @@
-#include "agent/failover/health/decision.h"
+#include "agent/failover/decision/vip.h"
 #include <sys/param.h>
 
 #define MS(n) ((uint64_t)(n)*1000)

@@ -1,5 +1,5 @@
-#include "agent/failover/health/roles.h"
-#include "agent/failover/health/since.h"
+#include "agent/failover/decision/roles.h"
+#include "agent/failover/decision/since.h"
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 /* The successor's conditions, one at a time. tests/sim/decision_sim.c has the histories. */
 #include "agent/base/util/macros.h"
-#include "agent/failover/health/standing.h"
+#include "agent/failover/decision/standing.h"
 #include <setjmp.h>
 #include <stdarg.h>
 

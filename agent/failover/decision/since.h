@@ -1,7 +1,7 @@
 /* The times of conditions and events, for the pure rules. A time is 0 while its condition does not hold, or
  * before its event. */
-#ifndef AGENT_HEALTH_SINCE_H
-#define AGENT_HEALTH_SINCE_H
+#ifndef AGENT_DECISION_SINCE_H
+#define AGENT_DECISION_SINCE_H
 
 #include <stdbool.h>
 #include <stdint.h>

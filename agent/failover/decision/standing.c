@@ -1,5 +1,5 @@
-#include "agent/failover/health/standing.h"
-#include "agent/failover/health/since.h"
+#include "agent/failover/decision/standing.h"
+#include "agent/failover/decision/since.h"
 #include <sys/param.h>
 
 #define SEC(n)     ((uint64_t)(n)*1000000)

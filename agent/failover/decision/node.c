@@ -1,4 +1,4 @@
-#include "agent/failover/health/node.h"
+#include "agent/failover/decision/node.h"
 #include "agent/base/util/macros.h"
 #include "agent/failover/health/evidence_clock.h"
 #include <math.h>

@@ -6,11 +6,11 @@
  *
  * An endpoint goes in three steps, which the TAKEOVER message connects: the master states its fault; another
  * master withdraws the endpoint, and confirms that; the first one aborts its connections. */
-#ifndef AGENT_HEALTH_ROLES_H
-#define AGENT_HEALTH_ROLES_H
+#ifndef AGENT_DECISION_ROLES_H
+#define AGENT_DECISION_ROLES_H
 
+#include "agent/failover/decision/node.h"
 #include "agent/failover/health/etcd_disk.h"
-#include "agent/failover/health/node.h"
 
 #define ROLES_SLOW_DISK "slow disk" /* begins the reason of an etcd check that has no other fault */
 

@@ -5,14 +5,14 @@
  * yields by handing the VIP over, and a backup by publishing that clients cannot use it.
  *
  * standing.h collects the facts. A time `since` is 0 while its condition does not hold. */
-#ifndef AGENT_HEALTH_DECISION_H
-#define AGENT_HEALTH_DECISION_H
+#ifndef AGENT_DECISION_VIP_H
+#define AGENT_DECISION_VIP_H
 
 #include "agent/failover/health/rank.h"
 #include "vrrp/protocol/fsm.h"
 #include "vrrp/protocol/list.h"
 
-enum cause { /* see the table in decision.c */
+enum cause { /* see the table in vip.c */
              CAUSE_CRASH,
              CAUSE_HANG,
              CAUSE_BUSY_HANG,

@@ -1,14 +1,14 @@
 /* The health of this node relative to the other masters. This module combines checks.h, exchange.h and
- * decision.h. The daemon provides probes, sockets and routers through the ops. Pure: it uses no clock,
+ * vip.h. The daemon provides probes, sockets and routers through the ops. Pure: it uses no clock,
  * socket, log or malloc.
  *
  * Before health_node_join(), and always with the `ip` transport, nothing is exchanged, and checks.h alone
  * decides. Afterwards, the node reports to its peers and compares its clock with theirs. It also carries out
  * the decision. */
-#ifndef AGENT_HEALTH_NODE_H
-#define AGENT_HEALTH_NODE_H
+#ifndef AGENT_DECISION_NODE_H
+#define AGENT_DECISION_NODE_H
 
-#include "agent/failover/health/standing.h"
+#include "agent/failover/decision/standing.h"
 
 struct health_when {
         uint64_t us;       /* monotonic */

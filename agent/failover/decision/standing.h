@@ -1,13 +1,13 @@
-/* The facts for the decision (decision.h): this master's rank and its causes, and the other members' ranks.
+/* The facts for the decision (vip.h): this master's rank and its causes, and the other members' ranks.
  * They come from the local checks, the members' reports and the clients' view. Pure.
  *
  * Some faults show only while a master holds the VIP, such as a firewall rule for the VIP, or too much load.
  * A master therefore remembers how it has lost the VIP. That penalty keeps the VIP from returning without
  * need, and from circling among masters that all have the fault. */
-#ifndef AGENT_HEALTH_STANDING_H
-#define AGENT_HEALTH_STANDING_H
+#ifndef AGENT_DECISION_STANDING_H
+#define AGENT_DECISION_STANDING_H
 
-#include "agent/failover/health/decision.h"
+#include "agent/failover/decision/vip.h"
 #include "agent/failover/health/exchange.h"
 #include "agent/failover/health/takeover.h"
 

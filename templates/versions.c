@@ -48,14 +48,6 @@ static const struct tmpl_version versions[] = {
 
 enum { N_VERSIONS = sizeof versions / sizeof *versions };
 
-/* The newest known patch levels, from Kubernetes' release schedule and the changelog of 1.37. */
-static const struct {
-        unsigned minor, patch;
-} newest[] = {
-        { 29, 14 }, { 30, 14 }, { 31, 14 }, { 32, 13 }, { 33, 13 },
-        { 34, 12 }, { 35, 9 },  { 36, 5 },  { 37, 3 },
-};
-
 /* The intermediate versions from etcd's upgrade guides. kubeadm uses neither of them. */
 static const struct {
         unsigned minor;
@@ -160,13 +152,6 @@ unsigned tmpl_minor_first(void) {
 
 unsigned tmpl_minor_last(void) {
         return versions[N_VERSIONS - 1].minor;
-}
-
-unsigned tmpl_patch_newest(unsigned minor) {
-        for (size_t i = 0; i < sizeof newest / sizeof *newest; i++)
-                if (newest[i].minor == minor)
-                        return newest[i].patch;
-        return 0;
 }
 
 const char *tmpl_etcd_intermediate(unsigned minor) {

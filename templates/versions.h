@@ -51,8 +51,6 @@ const char *tmpl_version_from_tag(const char *tag, char out[TMPL_VERSION_SIZE]);
 bool tmpl_version_untested(const char *version, char *out, size_t size);
 /* Return the oldest and the newest minor version in the table, such as 29 for v1.29. */
 unsigned tmpl_minor_first(void), tmpl_minor_last(void);
-/* Returns the highest known patch level of a minor version. */
-unsigned tmpl_patch_newest(unsigned minor);
 
 /* Returns the tag of the intermediate etcd version that every member must run before any member is
  * upgraded from 3.`minor` to the next minor version. Returns NULL if none is required. */

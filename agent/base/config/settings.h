@@ -294,8 +294,6 @@ struct config {
         bool bundle_keys_given;      /* if true, an empty list removes the keys; never written */
 };
 
-#define CONFIG_DEFAULT_VERSION "v1.36.4" /* of Kubernetes */
-
 enum { CONFIG_TOKEN_TTL_MAX_S = 7 * 24 * 3600 }; /* applies to every token */
 
 /* The values of command line flags, borrowed. NULL or 0 means not set. Errors name the flag instead of a

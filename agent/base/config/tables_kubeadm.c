@@ -4,6 +4,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/config/table.h"
+#include "templates/releases.h"
 
 static const struct field arg_fields[] = {
         { "name", &op_string, IN(name_value, name), .check = syntax_arg_name, .required = true },
@@ -89,7 +90,7 @@ static const struct choice image_pulls[] = { { "IfNotPresent", IMAGE_PULL_IF_NOT
 
 #define CLUSTER_GENERAL                                                                                      \
         { "clusterName", &op_string, AT(cluster_name), .def = "kubernetes", .check = syntax_not_empty },     \
-                { "kubernetesVersion", &op_version, AT(kubernetes_version), .def = CONFIG_DEFAULT_VERSION }, \
+                { "kubernetesVersion", &op_version, AT(kubernetes_version), .def = TMPL_DEFAULT_VERSION },   \
                 { "controlPlaneEndpoint", &op_endpoint, AT(endpoint_host) },                                 \
                 { "imageRepository", &op_string, AT(image_repository), .def = "registry.k8s.io",             \
                   .check = syntax_repository },                                                              \

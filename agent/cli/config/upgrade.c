@@ -6,6 +6,7 @@
 #include "agent/lifecycle/features/content/delivery.h"
 #include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/render/live_config.h"
+#include "templates/releases.h"
 
 enum { SKEW = 3 };
 

@@ -13,6 +13,7 @@
 #include "agent/state/render/live_config.h"
 #include "pki/ossl.h"
 #include "pki/pair.h"
+#include "templates/releases.h"
 #include <errno.h>
 
 void init_input_done(struct init_input *in) {
@@ -37,7 +38,7 @@ static const char *replace_default_version(const struct init_input *in, char out
 
         if (!own || (kubelet && !strcmp(kubelet, own->kubernetes_version)))
                 return kubelet;
-        if (live_config_compare(own->kubernetes_version, CONFIG_DEFAULT_VERSION) >= 0)
+        if (live_config_compare(own->kubernetes_version, TMPL_DEFAULT_VERSION) >= 0)
                 return NULL;
         return own->kubernetes_version;
 }

@@ -6,6 +6,7 @@
 #include "agent/machine/host/software.h"
 #include "agent/setup/preflight/checks.h"
 #include "templates/manifest.h"
+#include "templates/releases.h"
 #include "templates/versions.h"
 #include <linux/magic.h>
 #include <sys/vfs.h>
@@ -49,7 +50,7 @@ const char *preflight_kubelet_fallback(char out[TMPL_VERSION_SIZE]) {
         char output[256];
         unsigned minor;
 
-        if (!query_version(output, &minor) || !preflight_kubelet_skew(minor, CONFIG_DEFAULT_VERSION))
+        if (!query_version(output, &minor) || !preflight_kubelet_skew(minor, TMPL_DEFAULT_VERSION))
                 return NULL;
         /* The default registry has no images with the suffix of a vendor's kubelet. */
         return tmpl_version_find(tmpl_version_upstream(strchr(output, 'v'), out)) ? out : NULL;
@@ -60,7 +61,7 @@ void preflight_kubelet_print_fallback(const struct config *c) {
                 fprintf(stderr,
                         "triarch: using Kubernetes %s, the version of the installed kubelet, which is not "
                         "compatible with "
-                        "the default " CONFIG_DEFAULT_VERSION
+                        "the default " TMPL_DEFAULT_VERSION
                         ". Use --kubernetes-version to choose another version\n",
                         c->kubernetes_version);
 }

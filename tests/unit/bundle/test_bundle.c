@@ -16,6 +16,7 @@
 #include "agent/machine/bundle/wire.h"
 #include "pki/key.h"
 #include "pki/kubelet.h"
+#include "templates/releases.h"
 #include "tests/unit/program.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -450,8 +451,8 @@ static void test_digests(void **state) {
         assert_true(digests_known(BUNDLE_CONTAINERD, BUNDLE_CONTAINERD_VERSION, digest) &&
                     digests_known(BUNDLE_RUNC, BUNDLE_RUNC_VERSION, digest) &&
                     digests_known(BUNDLE_CNI, BUNDLE_CNI_VERSION, digest) &&
-                    digests_known(BUNDLE_KUBELET, &CONFIG_DEFAULT_VERSION[1], digest) &&
-                    digests_known(BUNDLE_KUBECTL, &CONFIG_DEFAULT_VERSION[1], digest));
+                    digests_known(BUNDLE_KUBELET, &TMPL_DEFAULT_VERSION[1], digest) &&
+                    digests_known(BUNDLE_KUBECTL, &TMPL_DEFAULT_VERSION[1], digest));
 }
 
 static void test_digest_line_forms(void **state) {

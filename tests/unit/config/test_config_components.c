@@ -1,4 +1,5 @@
 /* Settings that would stop a component are refused as new input, and valid variations are accepted. */
+#include "templates/releases.h"
 #include "tests/unit/config_wrong.h"
 
 #define BASE                                                                                                 \
@@ -164,7 +165,7 @@ static void test_version(void **state) {
                 { CLUSTER, "v1.30.3", "v1.30.3" },
                 { CLUSTER "kubernetesVersion: v1.31.0\n", "v1.30.3", "v1.31.0" },
                 { INIT "nodeRegistration: {ignorePreflightErrors: [KubeletVersion]}\n", "v1.30.3",
-                  CONFIG_DEFAULT_VERSION },
+                  TMPL_DEFAULT_VERSION },
         };
 
         (void)state;

@@ -3,6 +3,7 @@
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/live_config.h"
+#include "templates/releases.h"
 #include <errno.h>
 
 int route_add(const struct record *rec, json_t *route, const struct config *c, json_t *patches,

@@ -212,7 +212,7 @@ static int tolerance_on(const struct us_world *w, const struct us_member *m) {
                                                        .witness = m->takeover.list.v[i].witness,
                                                        .standby = r->standby };
                 if (m->takeover.members[i].reachable)
-                        status_master_health(&c.masters[i], health_class_name(r->class), r->reason);
+                        status_master_health(&c.masters[i], health_class_name(r->class), r->fault, r->reason);
         }
         status_verdict(&c, &verdict);
         return verdict.tolerance;

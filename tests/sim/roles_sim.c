@@ -85,7 +85,7 @@ static void slow_leader(struct scene *s, unsigned ms) {
         CLAIM(totals(s).attempts == 1 && s->w.leader < s->w.n - s->w.witness);
         CLAIM(s->w.holder != s->sick);
         for (size_t i = 0; i < s->w.n; i++)
-                CLAIM(i == s->sick ? strstr(s->w.m[i].health.reason, ROLES_SLOW_DISK) != NULL
+                CLAIM(i == s->sick ? strstr(s->w.m[i].health.reason, "slow disk") != NULL
                                    : s->w.m[i].health.published == VRRP_HEALTHY);
         set_disks(s, 2, 2);
         expect_return(s);

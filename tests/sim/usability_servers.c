@@ -81,7 +81,9 @@ static struct health_result result(enum health_outcome outcome, uint64_t took_us
 static struct health_result amend(struct health_result r, bool fails, enum health_impact impact) {
         if (r.outcome != HEALTH_OK || !fails)
                 return r;
-        return (struct health_result){ HEALTH_ERROR, "impaired", 0, r.took_us, impact, 200 };
+        return (struct health_result){
+                HEALTH_ERROR, "impaired", 0, r.took_us, impact, 200, HEALTH_FAULT_NONE
+        };
 }
 
 static struct health_result check_api_server(const struct us_world *w, size_t i) {

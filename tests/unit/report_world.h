@@ -46,10 +46,12 @@ static inline void snapshot(struct world *w) {
         w->config = (struct config){ .node_name = n2, .time_max_offset_s = 0.1, .vips = { &w->vip, 1 } };
         p.enabled[HEALTH_API_SERVER] = p.enabled[HEALTH_CLOCK] = true;
         health_init(&w->health, &p, 0);
-        health_report(&w->health, HEALTH_API_SERVER, HEALTH_OK, "answers 200", SEC(1));
-        health_report(&w->health, HEALTH_CLOCK, HEALTH_OFFSET, "clock is 250.000 ms slow", SEC(1));
-        health_report(&w->health, HEALTH_CLOCK, HEALTH_OFFSET, "clock is \"251.000 ms\\\" slow", SEC(2));
-        health_report(&w->health, HEALTH_API_SERVER, HEALTH_OK, "answers 200", SEC(2));
+        health_report(&w->health, HEALTH_API_SERVER, HEALTH_OK, HEALTH_FAULT_NONE, "answers 200", SEC(1));
+        health_report(&w->health, HEALTH_CLOCK, HEALTH_OFFSET, HEALTH_FAULT_NONE, "clock is 250.000 ms slow",
+                      SEC(1));
+        health_report(&w->health, HEALTH_CLOCK, HEALTH_OFFSET, HEALTH_FAULT_NONE,
+                      "clock is \"251.000 ms\\\" slow", SEC(2));
+        health_report(&w->health, HEALTH_API_SERVER, HEALTH_OK, HEALTH_FAULT_NONE, "answers 200", SEC(2));
         w->clock = (struct clock_state){ .verdict = CLOCK_OFFSET, .correction = 0.251, .error_bound = 0.26 };
         w->etcd = (struct etcd_facts){ ETCD_FLAG_YES, ETCD_FLAG_NO, ETCD_FLAG_UNKNOWN };
         history_add(&w->history, (struct timespec){ 1795408722, 5000000 }, "state", "backup", "active",
@@ -134,6 +136,7 @@ static inline void snapshot_sealed(struct world *w) {
                                                           .known = true,
                                                           .class = VRRP_DEGRADED,
                                                           .reason = "etcd: no leader",
+                                                          .fault = HEALTH_FAULT_ETCD,
                                                           .space = { 1800 << 20, 100 << 20, 2000 << 20 },
                                                           .compared = true,
                                                           .offset_s = -0.25,

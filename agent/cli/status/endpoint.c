@@ -18,10 +18,13 @@ static struct status_probed_master judge_master(const struct master_probe *p, bo
         struct status_probed_master m = { .probe = *p, .health = health_of(p, etcd_fails) };
 
         /* etcd comes first, because an API server is not ready without its member. */
-        if (etcd_fails)
+        if (etcd_fails) {
+                m.fault = HEALTH_FAULT_ETCD;
                 snprintf(m.reason, sizeof m.reason, "etcd: %s", p->etcd_why);
-        else if (m.health != STATUS_HEALTHY)
+        } else if (m.health != STATUS_HEALTHY) {
+                m.fault = HEALTH_FAULT_API_SERVER;
                 snprintf(m.reason, sizeof m.reason, "apiServer: %s", p->api_why);
+        }
         clean_blank(m.reason);
         return m;
 }

@@ -78,6 +78,7 @@ struct status_shutdown {
 struct status_probed_master {
         struct master_probe probe;
         enum status_health health;
+        enum health_fault fault;
         char reason[PROBE_REASON_SIZE + 16]; /* "CHECK: ...", like an agent's */
 };
 struct status_endpoint {

@@ -38,7 +38,7 @@ static bool missing_check(const struct status_node_health *h, const char *name) 
 }
 
 static void read_health(const struct status_node_health *h, struct status_master *m) {
-        status_master_health(m, h->class, h->reason);
+        status_master_health(m, h->class, h->fault, h->reason);
         m->api_unchecked = missing_check(h, "apiServer");
         m->etcd_unchecked = missing_check(h, "etcd");
 }
@@ -121,6 +121,7 @@ static void read_probed_master(const struct status_probed_master *p, struct stat
         if (!m->self || (status_master_works(m) && p->health != STATUS_HEALTHY)) {
                 m->health = p->health;
                 m->reason = p->reason;
+                m->fault = p->fault;
                 m->minor_fault = false;
         }
         m->maintenance = m->health != STATUS_UNREACHABLE && c->lock_holder && matches(m, c->lock_holder, "");

@@ -89,6 +89,7 @@ static struct status_node_health read_health(struct status_report *r, const json
         struct status_node_health x = {
                 .class = json_text(o, "class"),
                 .reason = json_text(o, "reason"),
+                .fault = health_fault_read(json_text(o, "fault"), json_text(o, "reason")),
         };
 
         READ_LIST(r, x.checks, json_object_get(o, "checks"), read_check(item));
@@ -183,6 +184,8 @@ static void read_takeover(const json_t *list, struct takeover_problems *ret) {
                 snprintf(p->node, sizeof p->node, "%s", json_text(o, "node"));
                 snprintf(p->seen_by, sizeof p->seen_by, "%s", json_text(o, "seenBy"));
                 snprintf(p->message, sizeof p->message, "%s", json_text(o, "message"));
+                p->untrusted = json_object_get(o, "untrusted") ? json_flag(o, "untrusted")
+                                                               : takeover_released_is_untrusted(p->message);
         }
 }
 

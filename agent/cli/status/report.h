@@ -6,6 +6,7 @@
 
 #include "agent/base/clients/etcd_space.h"
 #include "agent/failover/health/conflict.h"
+#include "agent/failover/health/fault.h"
 #include "agent/failover/health/takeover.h"
 #include "agent/failover/nodes/state.h"
 
@@ -23,6 +24,7 @@ struct status_health_check {
 };
 struct status_node_health {
         const char *class, *reason;
+        enum health_fault fault;
         STATUS_LIST(struct status_health_check) checks; /* older agents list none for a member */
 };
 

@@ -15,7 +15,7 @@
 /* ---- from the report ---- */
 
 static bool is_in_table(const struct status_node_health *h, const struct status_health_check *c) {
-        return !strncmp(h->reason, c->name, strlen(c->name)) && h->reason[strlen(c->name)] == ':';
+        return h->fault && !strcmp(health_check_name(health_fault_check(h->fault)), c->name);
 }
 
 /* Prints the checks of this node: all of them, or only the faults that the table of the masters lacks. */

@@ -115,6 +115,7 @@ uint8_t endpoint_routes(const struct config *c, const struct vrrp_ip *node_ip) {
 static void amend_api_server(const struct agent_takeover *t, struct health_result *r) {
         if (t->own_balancer_state == PORT_NO_CONNECTION) {
                 r->outcome = HEALTH_ERROR;
+                r->fault = HEALTH_FAULT_BALANCER;
                 r->detail = "the load balancer on this master accepts no connections. Check `ss -ltn`";
         } else if (t->kms.fails) {
                 r->outcome = HEALTH_ERROR;
@@ -133,8 +134,9 @@ static void amend_link(const struct agent *a, struct health_result *r) {
         if (!(lacks_v4 || lacks_v6) || a->node.self.witness)
                 return;
         r->outcome = HEALTH_ERROR;
-        r->detail = lacks_v4 ? "no " TAKEOVER_LACKS_ROUTE ". Check `ip route`"
-                             : "no IPv6 " TAKEOVER_LACKS_ROUTE ". Check `ip -6 route`";
+        r->fault = HEALTH_FAULT_DEFAULT_ROUTE;
+        r->detail = lacks_v4 ? "no default route, unlike most members. Check `ip route`"
+                             : "no IPv6 default route, unlike most members. Check `ip -6 route`";
 }
 
 void agent_takeover_amend(const struct agent *a, enum health_check c, struct health_result *r) {

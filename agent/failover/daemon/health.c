@@ -71,6 +71,7 @@ static void identity_amend(const struct agent *a, enum health_check c, struct he
 
         if (c == carrier && identity_is_fault(a->identity.state)) {
                 r->outcome = HEALTH_DOWN;
+                r->fault = health_fault_of(c);
                 r->detail = a->identity.reason;
         } else if (c == HEALTH_API_SERVER && r->outcome == HEALTH_OK &&
                    a->identity.state == IDENTITY_UNVERIFIED) {

@@ -1,6 +1,7 @@
 /* The HTTP endpoints on the agent's control socket and TCP port. */
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/daemon/services.h"
+#include "agent/failover/daemon/takeover_priv.h"
 #include "agent/failover/status/html_page.h"
 #include "agent/failover/status/report_cluster.h"
 #include "vrrp/link/clock.h"
@@ -65,6 +66,7 @@ static void fill_self(const struct agent *a, const struct agent_transport *t, st
                 m->accepts[m->n_accepts++] = t->keys->keys.v[i].id;
         m->class = a->health.published;
         m->reason = a->health.reason;
+        m->fault = a->health.fault;
         m->maintenance = a->maintenance;
         report_own_checks(&a->health, m);
         for (size_t i = 0; i < a->n_groups; i++)
@@ -91,6 +93,7 @@ static void fill_from_report(const struct exchange_peer *x, struct report_member
         m->known = true;
         m->class = r->class;
         m->reason = r->reason;
+        m->fault = r->fault;
         m->priority = r->priority;
         m->standby = r->standby;
         m->maintenance = x->maintenance_us && now_us - x->maintenance_us < EXCHANGE_FRESH_US;
@@ -136,6 +139,15 @@ static void fill_other(const struct agent *a, const struct agent_transport *t,
         m->info = m->session ? agent_overview_peer(a, m->id) : NULL;
 }
 
+static void fill_from_takeover(const struct takeover *t, struct report_member *m) {
+        const size_t i = takeover_index(t, m->id);
+
+        if (i == t->list.n)
+                return;
+        m->fsync_ms = t->members[i].report.roles.fsync_ms;
+        m->loses_packets = t->members[i].lossy;
+}
+
 static void fill_members(const struct snapshot *s, const struct agent *a, const struct agent_transport *t,
                          struct report_transport *ret) {
         struct vrrp_sealed_peer peers[VRRP_LIST_MEMBERS];
@@ -148,6 +160,8 @@ static void fill_members(const struct snapshot *s, const struct agent *a, const 
                 *m = (struct report_member){
                         .id = l->id, .name = l->name, .address = l->address, .witness = l->witness
                 };
+                if (a->takeover)
+                        fill_from_takeover(&a->takeover->state, m);
                 if (l->id == t->self)
                         fill_self(a, t, m);
                 else

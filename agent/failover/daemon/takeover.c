@@ -171,6 +171,7 @@ static void update(struct agent *a) {
         if (self == t->state.list.n)
                 return;
         t->state.holder = find_holder(a);
+        t->state.shuts_down = t->ready[self].shuts_down;
         send_if_changed(a, self, now.us);
         if (t->probing) {
                 health_node_view(&a->node, &t->state, now);

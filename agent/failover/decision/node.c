@@ -47,6 +47,7 @@ static struct exchange_report report_of(const struct health_node *n, uint64_t no
                                      .witness = n->self.witness,
                                      .maintenance = n->self.maintenance,
                                      .space = n->self.space,
+                                     .fault = n->health->fault,
                                      .gen = n->self.gen,
                                      .sends = n->self.sends,
                                      .n_accepts = n->self.n_accepts,
@@ -130,19 +131,19 @@ static uint64_t decide(struct health_node *n, uint64_t now_us) {
         n->deadline_us = d.deadline_us;
         request_checks(n, d.reason == STAY_MEASURING, now_us);
         explain(n, &d, now_us);
-        if (d.successor && n->health->gated)
+        if (d.successor && n->health->holds)
                 standing_lost(s, n->health, now_us);
         if (d.successor)
                 health_concede(n->health, now_us);
         if (n->health->published != before)
                 standing_update(s, n->health, &n->exchange, n->nonce, now_us);
-        return n->health->gated ? d.successor : 0;
+        return n->health->holds ? d.successor : 0;
 }
 
 static void update_election(struct health_node *n) {
         const enum vrrp_class before = n->election;
 
-        n->election = decision_election_class(n->standing.facts.rank, n->health->published, n->health->gated);
+        n->election = decision_election_class(n->standing.facts.rank, n->health->published, n->health->holds);
         if (n->election != before && n->ops.election_changed)
                 n->ops.election_changed(n->userdata);
 }
@@ -270,7 +271,7 @@ void health_node_result(struct health_node *n, enum health_check c, const struct
         standing_result(&n->standing, n->health, c, &judged, when.us);
         n->serial[c]++;
         n->took_us[c] = r->took_us;
-        health_report(n->health, c, judged.outcome, judged.detail, when.us);
+        health_report(n->health, c, judged.outcome, judged.fault, judged.detail, when.us);
         after_event(n, from, when);
         if (n->joined) {
                 struct exchange_report own = report_of(n, when.us);

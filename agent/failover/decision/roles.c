@@ -1,7 +1,6 @@
 #include "agent/failover/decision/roles.h"
 #include "agent/failover/decision/since.h"
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #define MS(n) ((uint64_t)(n)*1000)
@@ -117,9 +116,10 @@ void roles_amend(const struct roles *r, struct health_result *result, char text[
 
         if (!r->slow_disk || (!answers && result->outcome != HEALTH_TIMEOUT))
                 return;
-        snprintf(text, HEALTH_REASON, "%s" ROLES_SLOW_DISK ": fsync takes %u ms, but %u ms on most members",
+        snprintf(text, HEALTH_REASON, "%sslow disk: fsync takes %u ms, but %u ms on most members",
                  answers ? "" : "no response, and a ", r->fsync_ms, r->usual_fsync_ms);
         result->detail = text;
+        result->fault = answers ? HEALTH_FAULT_SLOW_DISK : HEALTH_FAULT_DISK_TIMEOUT;
         if (answers) {
                 result->outcome = HEALTH_ERROR;
                 result->impact = HEALTH_MINOR;
@@ -280,7 +280,7 @@ static void follow_start(struct roles *r, const struct view *v) {
 /* Such a server has left the Service by itself, and finishes its requests. One that has crashed has no
  * connections. */
 static bool shuts_down(const struct roles *r, const struct view *v) {
-        return r->refused || !strcmp(v->takeover->members[v->self].report.not_ready, "/readyz: shutdown");
+        return r->refused || v->takeover->shuts_down;
 }
 
 static void judge_endpoint(struct roles *r, const struct view *v) {

@@ -12,8 +12,6 @@
 #include "agent/failover/decision/node.h"
 #include "agent/failover/health/etcd_disk.h"
 
-#define ROLES_SLOW_DISK "slow disk" /* begins the reason of an etcd check that has no other fault */
-
 struct roles { /* starts zeroed */
         /* The results of roles_step(): */
         uint64_t successor;             /* transfer etcd's leadership to this member; 0: keep it */

@@ -175,7 +175,7 @@ static void add_view(struct standing *s, const struct health *h, uint64_t now_us
                 return;
         if (answer <= TAKEOVER_ANSWER_NOT_READY && s->view.fails_itself)
                 cause = CAUSE_NOT_READY;
-        if (h->gated)
+        if (h->holds)
                 add_cause(&s->facts, cause, s->unusable_since_us);
         else if (!h->unusable && standing_is_unexplained(s, h))
                 add_cause(&s->facts, CAUSE_UNUSABLE_BACKUP, s->unusable_since_us);
@@ -184,7 +184,7 @@ static void add_view(struct standing *s, const struct health *h, uint64_t now_us
 static void update_causes(struct standing *s, const struct health *h, uint64_t now_us) {
         struct decision_facts *f = &s->facts;
         /* If the holder serves, and has published its fault, vip.preempt and vip.preemptDelay apply. */
-        const bool decides = h->gated && f->rank < RANK_BARRED && (h->withheld || f->rank > RANK_IMPAIRED);
+        const bool decides = h->holds && f->rank < RANK_BARRED && (h->withheld || f->rank > RANK_IMPAIRED);
 
         for (enum cause cause = 0; cause < CAUSE_LASTING; cause++)
                 f->since_us[cause] = 0;

@@ -97,6 +97,11 @@ static bool rule_holds(struct health *h, const struct rule *r, uint64_t now_us) 
         return now_us >= due_us;
 }
 
+static void adopt_detail(struct health_item *i) {
+        memcpy(i->reason, i->detail, sizeof i->reason);
+        i->reason_code = i->detail_code;
+}
+
 static void item_set(struct health_item *i, enum vrrp_class class, bool hard, uint64_t now_us) {
         if (i->class != class)
                 i->changed_us = now_us;
@@ -105,7 +110,7 @@ static void item_set(struct health_item *i, enum vrrp_class class, bool hard, ui
         i->fault = i->last;
         i->known = true;
         i->better_since_us = VRRP_NEVER;
-        memcpy(i->reason, i->detail, sizeof i->reason);
+        adopt_detail(i);
 }
 
 /* Improves the item's status, but only after the better status has persisted for the hold time. */
@@ -137,7 +142,7 @@ static void item_judge(struct health *h, enum health_check c, uint64_t now_us) {
         } else if (o == HEALTH_OK && (i->class != VRRP_HEALTHY || !i->known)) {
                 item_improve(h, c, VRRP_HEALTHY, false, now_us);
         } else if (o == HEALTH_OK) {
-                memcpy(i->reason, i->detail, sizeof i->reason);
+                adopt_detail(i);
         } else if (o == HEALTH_MARGINAL) {
                 i->better_since_us = VRRP_NEVER;
         } else if ((r = find_rule(c, o)) && rule_holds(h, r, now_us)) {
@@ -148,7 +153,7 @@ static void item_judge(struct health *h, enum health_check c, uint64_t now_us) {
         } else {
                 i->better_since_us = VRRP_NEVER;
                 if (!i->known)
-                        memcpy(i->reason, i->detail, sizeof i->reason);
+                        adopt_detail(i);
         }
 }
 
@@ -166,6 +171,14 @@ enum health_outcome health_check_outcome(const struct health *h, enum health_che
 
 const char *health_check_reason(const struct health *h, enum health_check c) {
         return shows_clients(h, c) ? h->clients : h->item[c].reason;
+}
+
+enum health_fault health_check_fault(const struct health *h, enum health_check c) {
+        if (shows_clients(h, c))
+                return HEALTH_FAULT_UNUSABLE;
+        if (h->item[c].class == VRRP_HEALTHY)
+                return HEALTH_FAULT_NONE;
+        return h->item[c].reason_code ?: health_fault_of(c);
 }
 
 int health_plain_length(const char *detail) {
@@ -196,8 +209,10 @@ static void set_reason(struct health *h, enum health_check w) {
 
         if (h->class == VRRP_HEALTHY && !hides_clients) {
                 memcpy(h->reason, "all checks pass", sizeof "all checks pass");
+                h->fault = HEALTH_FAULT_NONE;
                 return;
         }
+        h->fault = hides_clients ? HEALTH_FAULT_UNUSABLE : health_check_fault(h, w);
         text = hides_clients ? h->clients : health_check_reason(h, w);
         snprintf(h->reason, sizeof h->reason, "%s: %.*s%s%s%s",
                  health_check_name(hides_clients ? HEALTH_API_SERVER : w),
@@ -216,8 +231,8 @@ static bool publish(struct health *h, uint64_t now_us) {
                 need_tick(h, h->rest_until_us);
                 return false;
         }
-        h->withheld = h->gated && (may_be_shared || (*h->clients && h->class != VRRP_FAILED));
-        if (!may_be_shared || !h->gated)
+        h->withheld = h->holds && (may_be_shared || (*h->clients && h->class != VRRP_FAILED));
+        if (!may_be_shared || !h->holds)
                 h->published = h->class;
         set_reason(h, w);
         return h->published != before;
@@ -256,8 +271,8 @@ static void copy_printable(char out[HEALTH_REASON], const char *in) {
         out[n] = '\0';
 }
 
-bool health_report(struct health *h, enum health_check c, enum health_outcome o, const char *detail,
-                   uint64_t now_us) {
+bool health_report(struct health *h, enum health_check c, enum health_outcome o, enum health_fault code,
+                   const char *detail, uint64_t now_us) {
         struct health_item *i = &h->item[c];
 
         i->same_n = i->last == o && i->last_us != VRRP_NEVER ? i->same_n + 1 : 1;
@@ -268,6 +283,7 @@ bool health_report(struct health *h, enum health_check c, enum health_outcome o,
                 i->bad_since_us = now_us;
         i->last = o;
         i->last_us = now_us;
+        i->detail_code = code;
         copy_printable(i->detail, detail);
         return judge_all(h, now_us);
 }
@@ -278,7 +294,7 @@ bool health_tick(struct health *h, uint64_t now_us) {
 
 void health_gate(struct health *h, bool on, uint64_t now_us) {
         h->exchanges = true;
-        h->gated = on;
+        h->holds = on;
         publish(h, now_us);
 }
 

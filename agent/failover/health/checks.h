@@ -10,22 +10,15 @@
  *   flapping.
  * - A better status is published after its hold time, even during the cooldown, because a recovered node
  *   must be available to take over after a hard fault.
- * - If the masters exchange measurements, decision.h applies the cooldown instead. The VIP's holder is then
- *   gated: it withholds a fault that other masters may share until health_concede().
- * An unknown status, as at startup, counts as degraded. */
+ * - If the masters exchange measurements, decision/vip.h applies the cooldown instead. The VIP's holder is
+ * then gated: it withholds a fault that other masters may share until health_concede(). An unknown status, as
+ * at startup, counts as degraded. */
 #ifndef AGENT_HEALTH_CHECKS_H
 #define AGENT_HEALTH_CHECKS_H
 
+#include "agent/failover/health/fault.h"
 #include "vrrp/protocol/fsm.h"
 
-enum health_check {
-        HEALTH_API_SERVER,
-        HEALTH_ETCD,
-        HEALTH_CLOCK,
-        HEALTH_KUBELET,
-        HEALTH_LINK,
-        HEALTH_CHECKS,
-};
 enum health_outcome {
         HEALTH_UNKNOWN, /* not probed yet, or a certificate file does not exist yet */
         HEALTH_OK,
@@ -52,6 +45,7 @@ struct health_result { /* the result of one probe */
         enum health_impact impact;
         unsigned status; /* of an HTTP probe; 0 without a response, or if the probe's own certificate has
                             expired */
+        enum health_fault fault; /* HEALTH_FAULT_NONE: the check's general code */
 };
 
 struct health_params {
@@ -73,9 +67,10 @@ struct health_item {
         enum health_outcome last, fault; /* outcome of the last result, and of the one that set `class` */
         unsigned same_n, bad_n, ok_n;    /* consecutive results: same outcome, faulty, good */
         uint64_t bad_since_us, better_since_us, changed_us, last_us; /* VRRP_NEVER: not set */
-        enum vrrp_class better;     /* status measured since better_since_us */
-        char detail[HEALTH_REASON]; /* of the last result */
-        char reason[HEALTH_REASON]; /* reason for `class` */
+        enum vrrp_class better;                     /* status measured since better_since_us */
+        char detail[HEALTH_REASON];                 /* of the last result */
+        char reason[HEALTH_REASON];                 /* reason for `class` */
+        enum health_fault detail_code, reason_code; /* as in struct health_result */
 };
 struct health {
         struct health_params params;
@@ -83,10 +78,11 @@ struct health {
         enum vrrp_class class;               /* status of the worst check */
         enum vrrp_class published;           /* status that other nodes see */
         char reason[HEALTH_REASON];          /* for `published`, such as "apiServer: connection refused" */
+        enum health_fault fault;             /* the code of `reason` */
         uint64_t deadline_us;                /* when to call health_tick(), or VRRP_NEVER */
         uint64_t rest_until_us, moves_us[2]; /* the last health-triggered move, and the one before; 0: none */
         bool repeated;                       /* the last one was at least the third in the window */
-        bool exchanges, gated, withheld;
+        bool exchanges, holds, withheld;
         const char *stay;            /* why a fault is withheld; static */
         char clients[HEALTH_REASON]; /* why clients cannot use the API server, or "" */
         bool unusable;               /* that fault is published */
@@ -95,8 +91,8 @@ struct health {
 void health_init(struct health *h, const struct health_params *p, uint64_t now_us);
 /* Records one result. Returns true if the published status changed. `detail` is copied, truncated to fit,
  * and with everything but printable ASCII replaced. */
-bool health_report(struct health *h, enum health_check c, enum health_outcome o, const char *detail,
-                   uint64_t now_us);
+bool health_report(struct health *h, enum health_check c, enum health_outcome o, enum health_fault code,
+                   const char *detail, uint64_t now_us);
 /* Reevaluates the checks; call it at deadline_us. Returns true if the published status changed. */
 bool health_tick(struct health *h, uint64_t now_us);
 /* Turns the gate on or off. Turning it off publishes withheld faults immediately. */
@@ -108,11 +104,12 @@ void health_explain(struct health *h, const char *clients, const char *stay, uin
 /* Starts the cooldown after the VIP has moved to or from this node for health reasons. */
 void health_moved(struct health *h, uint64_t now_us);
 
-/* Return the status, the outcome and the reason of a check as others see them: unusable for clients fails
- * `apiServer`. */
+/* Return the status, the outcome, the reason and the code of a check as others see them: unusable for clients
+ * fails `apiServer`. */
 enum vrrp_class health_check_class(const struct health *h, enum health_check c);
 enum health_outcome health_check_outcome(const struct health *h, enum health_check c);
 const char *health_check_reason(const struct health *h, enum health_check c);
+enum health_fault health_check_fault(const struct health *h, enum health_check c);
 /* Returns the length of a detail without its technical end, " (URL)" or " (URL: ERROR)". */
 int health_plain_length(const char *detail);
 

@@ -11,8 +11,14 @@ static void send_message(struct exchange *x, uint64_t dst, const struct exchange
                 x->ops.send(x->userdata, dst, body, n);
 }
 
-/* The rank is a separate message, because the oldest release drops a report with further bytes. */
+/* The rank and the code are separate messages, because the oldest release drops a report with further bytes.
+ */
 static void send_report(struct exchange *x, uint64_t dst, const struct exchange_message *m) {
+        const struct exchange_message fault = { .type = EXCHANGE_FAULT,
+                                                .fault = { m->report.clock_ns, m->report.fault } };
+
+        if (m->report.fault)
+                send_message(x, dst, &fault);
         if (m->report.rank != RANK_GOOD && m->report.rank != exchange_implied_rank(&m->report))
                 send_message(x, dst,
                              &(struct exchange_message){ .type = EXCHANGE_RANK, .rank = m->report.rank });
@@ -91,6 +97,12 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_SPACE, .space = own->space });
 }
 
+static enum health_fault fault_of(const struct exchange_peer *p, const struct exchange_report *r) {
+        if (p->next_fault.code && p->next_fault.clock_ns == r->clock_ns)
+                return p->next_fault.code;
+        return health_fault_read("", r->reason);
+}
+
 static void on_report(struct exchange *x, struct exchange_peer *p, const struct exchange_message *m,
                       struct exchange_now now) {
         x->owes |= !p->told;
@@ -99,6 +111,8 @@ static void on_report(struct exchange *x, struct exchange_peer *p, const struct 
         p->report = m->report;
         p->report.rank = p->next_rank != RANK_GOOD ? p->next_rank : exchange_implied_rank(&m->report);
         p->next_rank = RANK_GOOD;
+        p->report.fault = fault_of(p, &m->report);
+        p->next_fault.code = HEALTH_FAULT_NONE;
         for (size_t i = 0; i < sizeof m->report.owns; i++)
                 if (m->report.owns[i] != 0)
                         p->owned_us = now.us;
@@ -214,6 +228,9 @@ void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, siz
         case EXCHANGE_RANK:
                 p->next_rank = m.rank;
                 break;
+        case EXCHANGE_FAULT:
+                p->next_fault = m.fault;
+                break;
         case EXCHANGE_SPACE:
                 p->space = m.space;
                 p->space_us = now.us;
@@ -221,6 +238,7 @@ void exchange_receive(struct exchange *x, uint64_t src, const uint8_t *body, siz
         case EXCHANGE_CLIENTS: /* not decoded here */
         case EXCHANGE_INFO:
         case EXCHANGE_TAKEOVER:
+        case EXCHANGE_DECISION:
                 break;
         case EXCHANGE_MAINTENANCE:
                 p->maintenance_us = now.us;

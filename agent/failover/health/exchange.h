@@ -27,6 +27,7 @@ struct exchange_peer { /* another master */
         uint64_t maintenance_us;    /* when it last reported a running maintenance step; 0: never */
         uint64_t last_us, owned_us; /* time of `report`, and of the last report with a VIP; 0: none */
         struct exchange_report report;
+        struct exchange_fault next_fault;
         enum rank next_rank;     /* stated for its next report; RANK_GOOD: none */
         struct etcd_space space; /* database size of its etcd member */
         uint64_t space_us;       /* when `space` was received */

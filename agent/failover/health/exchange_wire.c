@@ -93,6 +93,10 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
         case EXCHANGE_RANK:
                 vrrp_write_uint(&w, m->rank, 1);
                 break;
+        case EXCHANGE_FAULT:
+                vrrp_write_uint(&w, (uint64_t)m->fault.clock_ns, 8);
+                vrrp_write_uint(&w, m->fault.code, 1);
+                break;
         case EXCHANGE_SPACE:
                 vrrp_write_uint(&w, m->space.size, 8);
                 vrrp_write_uint(&w, m->space.in_use, 8);
@@ -104,6 +108,7 @@ size_t exchange_encode(const struct exchange_message *m, uint8_t *buf, size_t si
         case EXCHANGE_CLIENTS:
         case EXCHANGE_INFO:
         case EXCHANGE_TAKEOVER:
+        case EXCHANGE_DECISION:
                 return 0;
         }
         return w.bad ? 0 : size - w.left;
@@ -203,7 +208,8 @@ static void take_report(struct vrrp_reader *r, struct exchange_report *report) {
 /* Checks the nonce. Requests and replies must have one, other messages must not, and a report may. */
 static bool nonce_fits(const struct exchange_message *m) {
         bool alone = m->type == EXCHANGE_ECHO || m->type == EXCHANGE_MAINTENANCE ||
-                     m->type == EXCHANGE_IDLE || m->type == EXCHANGE_SPACE || m->type == EXCHANGE_RANK;
+                     m->type == EXCHANGE_IDLE || m->type == EXCHANGE_SPACE || m->type == EXCHANGE_RANK ||
+                     m->type == EXCHANGE_FAULT;
 
         return m->type == EXCHANGE_REPORT || alone == (m->nonce == 0);
 }
@@ -243,6 +249,10 @@ bool exchange_decode(const uint8_t *body, size_t size, struct exchange_message *
                 break;
         case EXCHANGE_RANK:
                 ret->rank = (enum rank)take_known(&r, RANKS, RANK_BARRED);
+                break;
+        case EXCHANGE_FAULT:
+                ret->fault.clock_ns = take_ns(&r);
+                ret->fault.code = (enum health_fault)take_known(&r, HEALTH_FAULTS, HEALTH_FAULT_NONE);
                 break;
         case EXCHANGE_SPACE:
                 ret->space.size = take_size(&r);

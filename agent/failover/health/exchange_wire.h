@@ -18,6 +18,8 @@
  *   INFO     Facts for the status page. agent/failover/status/info_wire.h encodes and decodes it.
  *   TAKEOVER The results of the takeover checks. takeover_wire.h encodes and decodes it.
  *   RANK     Precedes a report whose rank (rank.h) differs from exchange_implied_rank().
+ *   FAULT    Precedes a report whose reason names a fault, and has its code (fault.h).
+ *   DECISION Why the VIP is where it is. agent/failover/decision encodes and decodes it.
  *
  * Additions by newer releases (docs/reference/source.md) are ignored. An unknown health status counts as
  * failed, an unknown outcome or chronyd state as unknown, and an unknown MOVED result as
@@ -64,6 +66,7 @@
  *   MOVE     group (4 bytes), member ID (8 bytes; 0: the best one), flags (1 byte; 1: forced)
  *   MOVED    1 byte: enum exchange_moved
  *   RANK     1 byte: enum rank
+ *   FAULT    the time of sending in its report (8 bytes), enum health_fault (1 byte)
  *   UPKEEP   nothing
  *   IDLE     nothing
  *   SPACE    8 bytes each: size, size in use, and quota (0: none), in bytes, at most 2^50
@@ -99,6 +102,8 @@ enum exchange_type {
         EXCHANGE_IDLE,
         EXCHANGE_TAKEOVER,
         EXCHANGE_RANK,
+        EXCHANGE_FAULT,
+        EXCHANGE_DECISION,
 };
 enum exchange_moved {
         EXCHANGE_MOVED_DONE,       /* the owner has released the VIP and named the successor */
@@ -134,6 +139,11 @@ struct exchange_report {        /* see REPORT above */
         char reason[EXCHANGE_REASON];
         struct etcd_space space; /* sent as SPACE */
         enum rank rank;          /* sent as RANK */
+        enum health_fault fault; /* sent as FAULT */
+};
+struct exchange_fault {
+        int64_t clock_ns;       /* identifies the report, which may be lost */
+        enum health_fault code; /* HEALTH_FAULT_NONE: from a newer release */
 };
 struct exchange_message {
         enum exchange_type type;
@@ -152,6 +162,7 @@ struct exchange_message {
                 } move;
                 enum exchange_moved moved;
                 enum rank rank;
+                struct exchange_fault fault;
                 struct etcd_space space;
         };
 };

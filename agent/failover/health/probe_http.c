@@ -184,10 +184,12 @@ static void on_answer(void *userdata, const struct http_result *r) {
         if (p->hold && !p->held && r->failure == HTTP_ANSWERED)
                 (void)http_hold(p->env.http, &p->request, on_closed, p, &p->held); /* retried later */
         arm(p, next_us(p, r, t));
-        if (result.status == 401 && describe_expired(p, detail))
+        if (result.status == 401 && describe_expired(p, detail)) {
                 result.status = 0;
-        else
+                result.fault = HEALTH_FAULT_CLIENT_CERT;
+        } else {
                 describe(p, r, detail);
+        }
         p->env.report(p->env.userdata, p->check, &result);
 }
 

@@ -116,24 +116,31 @@ static bool is_up_but_not_ready(enum takeover_answer a) {
 static void forget_fault(struct ready_probe *p) {
         *p->fault = '\0';
         p->failures = 0;
+        p->shuts_down = false;
 }
 
-static void on_ready_result(void *userdata, const struct http_result *r) {
+enum takeover_answer ready_probe_record(struct ready_probe *p, const struct http_result *r) {
         const enum takeover_answer answer = answer_of(r);
-        struct ready_probe *p = userdata;
 
-        p->call = NULL;
         if (r->failure == HTTP_ANSWERED)
                 p->large_handshake = r->first_flight >= ETHERNET_MSS;
         if (r->failure == HTTP_ANSWERED && (r->status == 401 || r->status == 403))
                 p->needs_certificate = !p->needs_certificate; /* ours may have expired */
         if (r->failure == HTTP_ANSWERED && (r->status == 200 || r->status == 500))
                 p->has_kms = strstr(r->body, "]kms-provider");
+        p->shuts_down = r->failure == HTTP_ANSWERED && strstr(r->body, "[-]shutdown");
         if (!is_up_but_not_ready(answer))
                 forget_fault(p);
         else if (++p->failures >= READY_FAILURES)
                 describe_fault(r, p->fault);
-        p->done(p, answer);
+        return answer;
+}
+
+static void on_ready_result(void *userdata, const struct http_result *r) {
+        struct ready_probe *p = userdata;
+
+        p->call = NULL;
+        p->done(p, ready_probe_record(p, r));
 }
 
 bool ready_probe_is_enabled(const struct config *c) {

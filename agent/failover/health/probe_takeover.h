@@ -38,6 +38,7 @@ struct ready_probe {
         struct http_call *call;
         bool needs_certificate; /* the server rejects anonymous requests */
         bool has_kms;           /* by the last list of its checks */
+        bool shuts_down;        /* by the last response */
         bool large_handshake;   /* that of the last response filled a frame */
         unsigned failures;
         char fault[TAKEOVER_REASON]; /* why the server is up, but repeatedly not ready; otherwise "" */
@@ -54,6 +55,8 @@ bool ready_probe_is_enabled(const struct config *c);
 /* Starts a request. Returns 0 or -ENOMEM. */
 int ready_probe_start(struct ready_probe *p, struct http *http, const struct http_check *check,
                       const struct ready_target *target);
+/* Updates the probe from the result of a request, and returns the answer for `done`. Pure. */
+enum takeover_answer ready_probe_record(struct ready_probe *p, const struct http_result *r);
 void ready_probe_reset(struct ready_probe *p); /* cancels the request, and forgets the fault */
 
 #endif

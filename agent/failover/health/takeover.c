@@ -151,6 +151,15 @@ struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum
         return v;
 }
 
+bool takeover_loses_packets(const struct takeover *t, size_t node) {
+        const struct takeover_votes votes = takeover_votes(t, node, TAKEOVER_BY_NODE_IP);
+
+        if (!votes.unusable || votes.cause != TAKEOVER_ANSWER_TIMEOUT)
+                return false;
+        return takeover_answer(t, node, node, TAKEOVER_BY_NODE_IP) == TAKEOVER_ANSWER_QUICK &&
+               !is_blocked(&t->members[votes.observer].report, t->list.v[node].id, TAKEOVER_API);
+}
+
 void takeover_view(const struct takeover *t, size_t self, struct takeover_view *ret) {
         const size_t holder = takeover_index(t, t->holder);
         struct takeover_votes vip = { 0 };
@@ -213,10 +222,25 @@ static bool sees_fault(const struct takeover *t, size_t observer, size_t node, e
         return is_blocked(&from->report, t->list.v[node].id, kind);
 }
 
+bool takeover_released_is_untrusted(const char *message) {
+        return strstr(message, "certificate") != NULL;
+}
+
+static bool is_untrusted(const struct takeover *t, size_t observer, size_t node, enum takeover_kind kind) {
+        const struct takeover_report *report = &t->members[node].report;
+
+        if (kind == TAKEOVER_VIP_UNUSABLE)
+                return takeover_answer(t, observer, node, TAKEOVER_BY_VIP) == TAKEOVER_ANSWER_UNTRUSTED;
+        if (kind == TAKEOVER_NOT_READY && !report->answers.present)
+                return takeover_released_is_untrusted(report->not_ready);
+        return (kind == TAKEOVER_NOT_READY || kind == TAKEOVER_UNUSABLE) &&
+               takeover_answer(t, observer, node, TAKEOVER_BY_NODE_IP) == TAKEOVER_ANSWER_UNTRUSTED;
+}
+
 static void add_problem(struct takeover *t, size_t observer, size_t node, enum takeover_kind kind) {
         const char *from = t->list.v[observer].name, *to = t->list.v[node].name;
         const struct takeover_report *report = &t->members[node].report;
-        struct takeover_problem p = { .kind = kind };
+        struct takeover_problem p = { .kind = kind, .untrusted = is_untrusted(t, observer, node, kind) };
 
         snprintf(p.seen_by, sizeof p.seen_by, "%s", from);
         snprintf(p.node, sizeof p.node, "%s", to);

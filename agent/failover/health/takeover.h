@@ -1,7 +1,7 @@
 /* The takeover checks: faults that no health check sees, because they only show from another machine.
  * Each member reports its observations to all others, so that every member also knows the paths between the
  * other two. The problems change the verdict. The members' votes on each API server also decide, through
- * decision.h, whether its master may hold the VIP. Pure.
+ * decision/vip.h, whether its master may hold the VIP. Pure.
  *
  * Only members that this node can reach are judged, and only ports that their own machine can connect to. A
  * machine or a server that is down is left to the health checks. */
@@ -32,6 +32,7 @@ struct takeover_problem {
         enum takeover_kind kind; /* TAKEOVER_KINDS: from a newer release */
         char node[VRRP_LIST_NAME], seen_by[VRRP_LIST_NAME];
         char message[2 * VRRP_LIST_NAME + TAKEOVER_REASON];
+        bool untrusted; /* the cause is the API server's certificate */
 };
 struct takeover_problems { /* a full list may be incomplete */
         struct takeover_problem v[TAKEOVER_PROBLEMS_MAX];
@@ -41,6 +42,7 @@ struct takeover_problems { /* a full list may be incomplete */
 struct takeover_member {
         bool reachable; /* set by the caller; true for this node */
         bool ailing;    /* set by the caller: its own check of the API server or etcd fails */
+        bool lossy;     /* it has lost packets, and no other member has had a response from it since */
         struct takeover_report report;
         uint8_t routes;        /* of its last report, however old */
         unsigned fresh_rounds; /* 0: `report` is empty */
@@ -51,6 +53,7 @@ struct takeover { /* set the first three fields, and zero the rest */
         struct vrrp_list list;
         uint16_t election_port;
         uint64_t holder; /* the member that holds the control plane's VIP now; 0: unknown */
+        bool shuts_down; /* set by the caller: this node's API server is in its graceful shutdown */
         uint8_t vip_rounds;
         struct takeover_member members[VRRP_LIST_MEMBERS]; /* in the order of the list */
         struct takeover_problems problems;
@@ -63,7 +66,6 @@ void takeover_judge(struct takeover *t);
 
 /* Returns the default routes that most members have, but not the member `self`. */
 unsigned takeover_missing_routes(const struct takeover *t, size_t self);
-#define TAKEOVER_LACKS_ROUTE "default route, unlike most members" /* in the reason of such a member */
 
 /* Returns a member's position in the list, or t->list.n for an unknown ID. */
 size_t takeover_index(const struct takeover *t, uint64_t id);
@@ -85,6 +87,9 @@ struct takeover_votes {
         size_t observer;            /* a member with that failure */
 };
 struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum takeover_route route);
+/* Tells whether the network loses a member's large packets: its API server works locally and accepts the
+ * others' connections, but their requests time out. */
+bool takeover_loses_packets(const struct takeover *t, size_t node);
 /* The clients' view for one master. Zeroed: the members do not probe. */
 struct takeover_view {
         uint64_t holder;
@@ -103,6 +108,8 @@ struct takeover_votes takeover_view_of(const struct takeover_view *view, uint64_
 bool takeover_cannot_forward(const struct takeover *t, size_t self, size_t node);
 const char *takeover_failure_text(enum takeover_answer failure); /* "the connection is refused" */
 
+/* Derives `untrusted` from the message of a release that does not state it. */
+bool takeover_released_is_untrusted(const char *message);
 const char *takeover_kind_name(enum takeover_kind kind);  /* as in the JSON report */
 enum takeover_kind takeover_kind_parse(const char *name); /* TAKEOVER_KINDS: unknown */
 

@@ -44,11 +44,14 @@ struct report_member { /* an entry in the member list of an interface's sealed g
         uint16_t sends, accepts[VRRP_KEYS]; /* key IDs that it reports; sends 0: not reported */
         size_t n_accepts;
         uint8_t priority;
-        bool known; /* it has reported the next two fields */
+        bool known; /* it has reported the next three fields */
         enum vrrp_class class;
+        enum health_fault fault;
         const char *reason;
         bool compared; /* the next two fields are valid: its clock minus ours, and the error bound */
         double offset_s, error_s;
+        uint16_t fsync_ms; /* of its etcd; 0: unknown */
+        bool loses_packets;
         struct etcd_space space;                     /* from a peer's recent report */
         struct exchange_check checks[HEALTH_CHECKS]; /* none is enabled until it has reported them */
         const struct member_info *info;              /* NULL: unknown, or an older release */

@@ -42,6 +42,7 @@ static void complete_self(const struct report *r, struct report_member *m) {
         m->known = m->session = true;
         m->class = r->health->published;
         m->reason = r->health->reason;
+        m->fault = r->health->fault;
         m->space = r->space;
         m->info = r->info;
         report_own_checks(r->health, m);
@@ -59,7 +60,7 @@ static void read_master(const struct report *r, const struct report_member *m, b
                 ret->health = STATUS_UNREACHABLE;
         if (!m->session || !m->known)
                 return;
-        status_master_health(ret, health_class_name(m->class), m->reason);
+        status_master_health(ret, health_class_name(m->class), m->fault, m->reason);
         ret->standby = m->standby;
         ret->maintenance = m->maintenance;
         ret->api_unchecked = reported && !m->checks[HEALTH_API_SERVER].enabled;

@@ -24,6 +24,7 @@ static json_t *check_json(const struct report *r, enum health_check c) {
                           health_outcome_name(health_check_outcome(r->health, c)), "reason",
                           health_check_reason(r->health, c), "classMs", (json_int_t)age_ms(r, i->changed_us));
 
+        json_object_set_new(o, "fault", json_string(health_fault_name(health_check_fault(r->health, c))));
         if (strcmp(i->detail, i->reason) != 0)
                 json_object_set_new(o, "lastDetail", json_string(i->detail));
         if (i->last_us != VRRP_NEVER)
@@ -100,9 +101,10 @@ static json_t *takeover_json(const struct report *r) {
         for (size_t i = 0; r->takeover && i < r->takeover->n; i++) {
                 const struct takeover_problem *p = &r->takeover->v[i];
 
-                json_array_append_new(a, json_pack("{s:s, s:s, s:s, s:s}", "kind",
+                json_array_append_new(a, json_pack("{s:s, s:s, s:s, s:s, s:b}", "kind",
                                                    takeover_kind_name(p->kind), "node", p->node, "seenBy",
-                                                   p->seen_by, "message", p->message));
+                                                   p->seen_by, "message", p->message, "untrusted",
+                                                   p->untrusted));
         }
         return a;
 }
@@ -149,6 +151,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "addressConflicts", report_conflicts_json(&r->conflicts)) == 0 &&
             add(root, "members", report_members_json(r)) == 0 &&
             add(root, "transports", report_transports_json(r)) == 0 &&
+            add(root, "fault", json_string(health_fault_name(r->health->fault))) == 0 &&
             add(root, "withheld", json_boolean(r->health->withheld)) == 0 &&
             add(root, "cluster", cluster_json(r)) == 0 && add(root, "checks", checks_json(r)) == 0 &&
             add(root, "clock", clock_json(r)) == 0 && add(root, "etcd", etcd_json(r)) == 0 &&

@@ -205,8 +205,9 @@ static void add_checks(json_t *o, const struct report_member *m) {
 
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
                 if (m->checks[c].enabled)
-                        json_array_append_new(a, json_pack("{s:s, s:s}", "name", health_check_name(c),
-                                                           "class", health_class_name(m->checks[c].class)));
+                        json_array_append_new(a, json_pack("{s:s, s:s, s:s}", "name", health_check_name(c),
+                                                           "class", health_class_name(m->checks[c].class),
+                                                           "last", health_outcome_name(m->checks[c].last)));
         set(o, "checks", a);
 }
 
@@ -228,6 +229,9 @@ static json_t *member_json(const struct report *r, const struct report_transport
         if (m->known) {
                 set(o, "class", json_string(health_class_name(m->class)));
                 set(o, "reason", json_string(m->reason));
+                set(o, "fault", json_string(health_fault_name(m->fault)));
+                set(o, "fsyncMs", json_integer(m->fsync_ms));
+                set(o, "losesPackets", json_boolean(m->loses_packets));
                 add_checks(o, m);
         }
         if (info && r->config->cluster) {

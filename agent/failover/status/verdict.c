@@ -9,21 +9,22 @@ const char *status_health_name(enum status_health h) {
         return names[h];
 }
 
-/* The reason names the first of the worst checks, and the checks of the API server and etcd come before the
- * others. A VIP owner that withholds a fault still reports "healthy", but its reason names the failing check.
+/* The code names the first of the worst checks, and the checks of the API server and etcd come before the
+ * others. A VIP owner that withholds a fault still reports "healthy", but its code names the failing check.
  */
-void status_master_health(struct status_master *m, const char *class, const char *reason) {
-        bool minor = names_check(reason, "clock") || names_check(reason, "kubelet");
-        bool major = names_check(reason, "apiServer") || names_check(reason, "etcd") ||
-                     names_check(reason, "link");
+void status_master_health(struct status_master *m, const char *class, enum health_fault fault,
+                          const char *reason) {
+        const enum health_check check = health_fault_check(fault);
+        bool minor = check == HEALTH_CLOCK || check == HEALTH_KUBELET;
         bool healthy = !strcmp(class, "healthy");
 
         if (!strcmp(class, "failed"))
                 m->health = STATUS_FAILED;
-        else if (!strcmp(class, "degraded") || (healthy && (minor || major)))
+        else if (!strcmp(class, "degraded") || (healthy && fault))
                 m->health = STATUS_DEGRADED;
         else if (healthy)
                 m->health = STATUS_HEALTHY;
+        m->fault = fault;
         m->minor_fault = m->health == STATUS_DEGRADED && minor;
         m->reason = m->health == STATUS_HEALTHY ? "" : reason;
 }

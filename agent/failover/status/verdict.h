@@ -6,6 +6,7 @@
 
 #include "agent/failover/health/components.h"
 #include "agent/failover/health/conflict.h"
+#include "agent/failover/health/fault.h"
 #include "agent/failover/health/takeover.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,6 +27,7 @@ struct status_master {
         const char *name, *reason; /* never NULL; the name is "" if only the node IP is known */
         char address[STATUS_ADDRESS_SIZE];
         enum status_health health;
+        enum health_fault fault; /* the code of `reason` */
         enum status_etcd_role etcd;
         bool minor_fault; /* degraded only by its clock or kubelet: etcd and the API server work */
         bool vip_member;  /* in the VIP's member list */
@@ -75,9 +77,10 @@ struct status_verdict {
 };
 
 const char *status_health_name(enum status_health h); /* "unreachable" */
-/* Sets the master's health from the status ("healthy", "degraded" or "failed") and the reason that its agent
- * publishes. Borrows the reason. */
-void status_master_health(struct status_master *m, const char *class, const char *reason);
+/* Sets the master's health from the status ("healthy", "degraded" or "failed"), the code and the reason that
+ * its agent publishes. Borrows the reason. */
+void status_master_health(struct status_master *m, const char *class, enum health_fault fault,
+                          const char *reason);
 
 /* Computes the verdict. If there are several problems, it names the most urgent one. Cannot fail. */
 void status_verdict(const struct status_cluster *c, struct status_verdict *ret);

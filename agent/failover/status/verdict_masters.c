@@ -11,7 +11,7 @@ static bool is_degraded(const struct status_master *m) {
 /* A rollout releases the lock before the health checks' hold time has passed. It never affects the clock. */
 static bool rollout_explains(const struct status_cluster *c, master_filter *filter) {
         for (const struct status_master *m = c->masters; m < c->masters + c->n; m++)
-                if (filter(m) && names_check(m->reason, "clock"))
+                if (filter(m) && fails_check(m, HEALTH_CLOCK))
                         return false;
         return c->rollout_running && !c->rollout_halted && !c->lock_halted;
 }
@@ -35,26 +35,26 @@ static const struct condition {
 /* Names the command that shows more about the fault of the first such master. */
 static void suggest_command(const struct status_cluster *c, master_filter *filter,
                             char line[STATUS_LINE_SIZE]) {
-        static const struct {
-                const char *check, *component;
-        } logs[] = { { "apiServer", "kube-apiserver" },
-                     { "etcd", "etcd" },
-                     { "clock", "chrony" },
-                     { "kubelet", "kubelet" } };
+        /* The reasons of the other faults have their own advice. */
+        static const char *const logs[HEALTH_FAULTS] = {
+                [HEALTH_FAULT_API_SERVER] = "kube-apiserver",
+                [HEALTH_FAULT_ETCD] = "etcd",
+                [HEALTH_FAULT_SLOW_DISK] = "etcd",
+                [HEALTH_FAULT_DISK_TIMEOUT] = "etcd",
+                [HEALTH_FAULT_CLOCK] = "chrony",
+                [HEALTH_FAULT_KUBELET] = "kubelet",
+        };
         const struct status_master *m = c->masters;
 
         while (!filter(m))
                 m++;
-        if (!c->kubernetes || strchr(m->reason, '`'))
+        if (!c->kubernetes)
                 return;
-        if (strstr(m->reason, "clients cannot use")) {
+        if (m->fault == HEALTH_FAULT_UNUSABLE)
                 verdict_append(line, " Run `triarch status -v` for the details.");
-                return;
-        }
-        for (size_t i = 0; i < ARRAY_SIZE(logs); i++)
-                if (names_check(m->reason, logs[i].check))
-                        verdict_append(line, " Run `triarch logs --node %s %s`.", status_master_name(m),
-                                       logs[i].component);
+        else if (logs[m->fault])
+                verdict_append(line, " Run `triarch logs --node %s %s`.", status_master_name(m),
+                               logs[m->fault]);
 }
 
 static void advise(const struct status_cluster *c, const struct condition *k, const char *who,

@@ -20,7 +20,7 @@ static void unavailable(const struct status_cluster *c, struct status_verdict *v
 
 /* The etcd check fails, rather than degrades, only if the data is missing or of another cluster. */
 static bool lost_own_link_or_data(const struct status_master *m) {
-        return m->self && is_failed(m) && (names_check(m->reason, "link") || names_check(m->reason, "etcd"));
+        return m->self && is_failed(m) && (fails_check(m, HEALTH_LINK) || fails_check(m, HEALTH_ETCD));
 }
 
 /* A master cannot tell whether the others are down or whether it is cut off from them. A recovery would then

@@ -50,9 +50,8 @@ static inline const char *noun(const struct status_cluster *c) {
         return c->kubernetes ? "master" : "node";
 }
 
-/* A master's status names its failing check only in the reason, as "CHECK: ...". */
-static inline bool names_check(const char *reason, const char *check) {
-        return !strncmp(reason, check, strlen(check)) && reason[strlen(check)] == ':';
+static inline bool fails_check(const struct status_master *m, enum health_check check) {
+        return health_fault_check(m->fault) == check;
 }
 
 static inline bool is_unreachable(const struct status_master *m) {

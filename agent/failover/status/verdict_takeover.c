@@ -78,7 +78,7 @@ static void advise_on_server(struct takeover_finding *f) {
         const struct takeover_problem *p = f->first;
         const bool answers_locally = strcmp(p->node, p->seen_by) != 0;
 
-        if (strstr(p->message, "certificate"))
+        if (p->untrusted)
                 snprintf(f->advice, sizeof f->advice, "Run `triarch certs check-expiration` on %s.", p->node);
         else if (answers_locally)
                 snprintf(f->advice, sizeof f->advice,

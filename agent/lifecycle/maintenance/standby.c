@@ -2,8 +2,7 @@
 #include "agent/base/clients/agent.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
-#include "agent/failover/decision/roles.h"
-#include "agent/failover/health/takeover.h"
+#include "agent/failover/health/fault.h"
 #include "vrrp/protocol/list.h"
 #include <errno.h>
 
@@ -74,8 +73,14 @@ const json_t *standby_member(const struct standby_state *a, const char *name) {
         return NULL;
 }
 
+static enum health_fault fault_of(const json_t *member) {
+        return health_fault_read(json_text(member, "fault"), json_text(member, "reason"));
+}
+
 bool standby_has_slow_disk(const struct standby_state *a, const char *name) {
-        return strstr(json_text(standby_member(a, name), "reason"), ROLES_SLOW_DISK) != NULL;
+        const enum health_fault fault = fault_of(standby_member(a, name));
+
+        return fault == HEALTH_FAULT_SLOW_DISK || fault == HEALTH_FAULT_DISK_TIMEOUT;
 }
 
 void standby_set_busy(const struct config *c, const struct standby_state *now, bool busy,
@@ -88,20 +93,12 @@ void standby_set_busy(const struct config *c, const struct standby_state *now, b
                 agent_post(c->socket_path, "/v1/upkeep", busy ? on : "{\"on\": false}", NULL, NULL);
 }
 
-/* A master with a slow disk or without a default route serves, and may stay that way for months, so
- * maintenance must not wait for it. */
-static bool has_lasting_fault(const json_t *member) {
-        const char *reason = json_text(member, "reason");
-
-        return strstr(reason, "etcd: " ROLES_SLOW_DISK) || strstr(reason, TAKEOVER_LACKS_ROUTE);
-}
-
 static bool accepts_degraded(const struct standby_state *a, bool shared) {
         const json_t *m;
         size_t i;
 
         json_array_foreach(json_object_get(a->report, "members"), i, m) {
-                const bool serves = !json_flag(m, "self") && has_lasting_fault(m);
+                const bool serves = !json_flag(m, "self") && health_fault_is_lasting(fault_of(m));
 
                 if (!shared && !serves)
                         continue;

@@ -23,9 +23,9 @@ static void setup(struct holder *h, enum health_outcome fault, size_t n) {
 
         *h = (struct holder){ .exchange = { .self = 1, .n = n } };
         health_init(&h->health, &p, 1);
-        health_report(&h->health, HEALTH_API_SERVER, HEALTH_OK, "", 1);
+        health_report(&h->health, HEALTH_API_SERVER, HEALTH_OK, HEALTH_FAULT_NONE, "", 1);
         health_gate(&h->health, true, 1);
-        health_report(&h->health, HEALTH_API_SERVER, fault, "", NOW);
+        health_report(&h->health, HEALTH_API_SERVER, fault, HEALTH_FAULT_NONE, "", NOW);
         for (size_t i = 0; i < n; i++)
                 h->exchange.peer[i] = (struct exchange_peer){
                         .id = 2 + i, .seen = true, .last_us = NOW, .answers = NONCE, .answer.check = { good }

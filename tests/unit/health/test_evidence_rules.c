@@ -71,8 +71,8 @@ static void test_clock_rules(void **state) {
                 }
                 got = evidence_clock(
                         &v[i].own,
-                        &(struct health_result){ v[i].own_outcome, "own reason", 0, 0, HEALTH_MAJOR, 0 },
-                        peers, v[i].n, 0.1, detail);
+                        &(struct health_result){ .outcome = v[i].own_outcome, .detail = "own reason" }, peers,
+                        v[i].n, 0.1, detail);
                 if (got != v[i].want)
                         fail_msg("row %zu: %s, wanted %s (%s)", i, health_outcome_name(got),
                                  health_outcome_name(v[i].want), detail);

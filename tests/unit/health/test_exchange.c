@@ -34,7 +34,7 @@ static struct exchange_report full_report(void) {
         return r;
 }
 
-static size_t full_messages(struct exchange_message out[9]) {
+static size_t full_messages(struct exchange_message out[10]) {
         out[0] = (struct exchange_message){ .type = EXCHANGE_REPORT, .report = full_report() };
         out[1] = (struct exchange_message){ .type = EXCHANGE_REPORT, .nonce = 9, .report = full_report() };
         out[2] = (struct exchange_message){ .type = EXCHANGE_ECHO,
@@ -47,11 +47,13 @@ static size_t full_messages(struct exchange_message out[9]) {
         out[6] = (struct exchange_message){ .type = EXCHANGE_MAINTENANCE };
         out[7] = (struct exchange_message){ .type = EXCHANGE_SPACE, .space = { 5, 3, ETCD_SPACE_MAX } };
         out[8] = (struct exchange_message){ .type = EXCHANGE_IDLE };
-        return 9;
+        out[9] = (struct exchange_message){ .type = EXCHANGE_FAULT,
+                                            .fault = { EPOCH_NS, HEALTH_FAULT_SLOW_DISK } };
+        return 10;
 }
 
 static void test_every_field_survives(void **state) {
-        struct exchange_message m[9];
+        struct exchange_message m[10];
         size_t n = full_messages(m);
 
         (void)state;
@@ -106,7 +108,7 @@ static void test_vectors(void **state) {
         static const uint8_t move[] = {
                 1, 4, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 51, 0, 0, 0, 0, 0, 0, 0, 88, 1
         };
-        struct exchange_message m[9];
+        struct exchange_message m[10];
         uint8_t a[EXCHANGE_MAX];
 
         (void)state;
@@ -118,7 +120,7 @@ static void test_vectors(void **state) {
 }
 
 static void test_every_cut_is_refused_and_what_follows_passed_over(void **state) {
-        struct exchange_message m[9], got;
+        struct exchange_message m[10], got;
         size_t n = full_messages(m);
 
         (void)state;
@@ -148,7 +150,7 @@ static void test_values_out_of_range_are_refused(void **state) {
                 { 2, 9, 1 },                    /* an echo with one */
                 { 7, 10, 1 },                   /* a size that no disk has */
         };
-        struct exchange_message m[9], got;
+        struct exchange_message m[10], got;
 
         (void)state;
         full_messages(m);

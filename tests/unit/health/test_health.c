@@ -37,7 +37,7 @@ static void run(struct sim *s, uint64_t at_us) {
 
 static void at(struct sim *s, uint64_t at_us, enum health_check c, enum health_outcome o) {
         run(s, at_us);
-        note(s, health_report(&s->h, c, o, health_outcome_name(o), s->now_us));
+        note(s, health_report(&s->h, c, o, HEALTH_FAULT_NONE, health_outcome_name(o), s->now_us));
 }
 
 /* The same result every `step_us`, from `from_us` to `to_us` inclusive. */

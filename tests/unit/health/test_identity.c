@@ -74,10 +74,10 @@ static void test_a_fault_is_never_withheld_or_hidden(void **state) {
         health_init(&h, &params, 0);
         health_gate(&h, true, 1);
         health_moved(&h, 2);
-        health_report(&h, HEALTH_ETCD, HEALTH_DOWN, "no data", 3);
+        health_report(&h, HEALTH_ETCD, HEALTH_DOWN, HEALTH_FAULT_NONE, "no data", 3);
         assert_int_equal(h.published, VRRP_FAILED);
-        health_report(&h, HEALTH_API_SERVER, HEALTH_REFUSED, "refused", 4);
-        health_report(&h, HEALTH_API_SERVER, HEALTH_REFUSED, "refused", 5);
+        health_report(&h, HEALTH_API_SERVER, HEALTH_REFUSED, HEALTH_FAULT_NONE, "refused", 4);
+        health_report(&h, HEALTH_API_SERVER, HEALTH_REFUSED, HEALTH_FAULT_NONE, "refused", 5);
         assert_string_equal(h.reason, "etcd: no data");
 }
 

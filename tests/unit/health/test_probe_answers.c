@@ -1,5 +1,6 @@
 /* What answers mean to the probes, and what is told of them: of an API server, etcd and chronyd. */
 #include "agent/failover/health/kubelet_probe.h"
+#include "agent/failover/health/probe_takeover.h"
 #include "pki/cert.h"
 #include "pki/key.h"
 #include "tests/unit/probe_server.h"
@@ -54,6 +55,26 @@ static void test_etcd_health(void **state) {
                 assert_int_equal(etcd_health_judge(v[i].status, v[i].body, strlen(v[i].body), detail),
                                  v[i].want);
                 assert_string_equal(detail, v[i].detail);
+        }
+}
+
+static void test_graceful_shutdown(void **state) {
+        static const struct {
+                const char *body;
+                bool shuts_down;
+        } v[] = {
+                { "[+]etcd ok\n[-]shutdown failed: reason withheld\n", true },
+                { "[-]etcd failed: reason withheld\n[-]shutdown failed: reason withheld\n", true },
+                { "[-]etcd failed: reason withheld\n[+]shutdown ok\n", false },
+        };
+        struct ready_probe p = { 0 };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(v); i++) {
+                const struct http_result r = { .failure = HTTP_ANSWERED, .status = 500, .body = v[i].body };
+
+                assert_int_equal(ready_probe_record(&p, &r), TAKEOVER_ANSWER_NOT_READY);
+                assert_int_equal(p.shuts_down, v[i].shuts_down);
         }
 }
 
@@ -324,6 +345,7 @@ int main(void) {
                 cmocka_unit_test(test_idle_timeout),
                 cmocka_unit_test(test_etcd_metrics),
                 cmocka_unit_test(test_etcd_health),
+                cmocka_unit_test(test_graceful_shutdown),
                 cmocka_unit_test(test_clock_outcome),
                 cmocka_unit_test(test_urls),
                 cmocka_unit_test(test_an_answer_without_end_is_cut),

@@ -102,6 +102,43 @@ static void test_spare_masters_do_not_make_up_for_a_bad_successor(void **state) 
         assert_int_equal(tolerance_after(&w, TAKEOVER_HOLD_ROUNDS), 0);
 }
 
+/* Sets what n0 and the others get from the API server of n0. */
+static void set_answers(struct world *w, enum takeover_answer own, enum takeover_answer others) {
+        for (size_t i = 0; i < w->cluster.n; i++)
+                w->reports[i].answers = (struct takeover_answers){ .present = true,
+                                                                   .nodes = { { 1, i ? others : own } },
+                                                                   .n_nodes = 1 };
+        tolerance_after(w, TAKEOVER_HOLD_ROUNDS);
+}
+
+static void test_lost_packets_differ_from_a_hang_and_a_firewall(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 3);
+        set_answers(&w, TAKEOVER_ANSWER_QUICK, TAKEOVER_ANSWER_TIMEOUT);
+        assert_true(takeover_loses_packets(&w.takeover, 0));
+        set_answers(&w, TAKEOVER_ANSWER_TIMEOUT, TAKEOVER_ANSWER_TIMEOUT);
+        assert_false(takeover_loses_packets(&w.takeover, 0));
+        block(&w, 1, 0, TAKEOVER_API);
+        block(&w, 2, 0, TAKEOVER_API);
+        set_answers(&w, TAKEOVER_ANSWER_QUICK, TAKEOVER_ANSWER_TIMEOUT);
+        assert_false(takeover_loses_packets(&w.takeover, 0));
+}
+
+static void test_advice_follows_the_answer_and_not_the_text(void **state) {
+        struct world w;
+
+        (void)state;
+        setup(&w, 3);
+        snprintf(w.reports[0].not_ready, TAKEOVER_REASON, "/readyz: certificate-controller failed");
+        set_answers(&w, TAKEOVER_ANSWER_NOT_READY, TAKEOVER_ANSWER_NOT_READY);
+        assert_non_null(strstr(w.verdict.line, "triarch logs"));
+        snprintf(w.reports[0].not_ready, TAKEOVER_REASON, "any text");
+        set_answers(&w, TAKEOVER_ANSWER_UNTRUSTED, TAKEOVER_ANSWER_UNTRUSTED);
+        assert_non_null(strstr(w.verdict.line, "triarch certs"));
+}
+
 static void test_vips_may_differ_only_in_a_rollout(void **state) {
         struct world w;
 
@@ -317,6 +354,8 @@ int main(void) {
                 cmocka_unit_test(test_outdated_failures_do_not_end_the_load_balancing),
                 cmocka_unit_test(test_default_route_is_missing_only_if_most_have_one),
                 cmocka_unit_test(test_no_false_alarm),
+                cmocka_unit_test(test_lost_packets_differ_from_a_hang_and_a_firewall),
+                cmocka_unit_test(test_advice_follows_the_answer_and_not_the_text),
                 cmocka_unit_test(test_spare_masters_do_not_make_up_for_a_bad_successor),
                 cmocka_unit_test(test_vips_may_differ_only_in_a_rollout),
                 cmocka_unit_test(test_tolerance_holds_for_any_blocked_paths),

@@ -306,6 +306,7 @@ static void judge(const struct example *x, struct status_verdict *ret) {
                 c.masters[c.n] = kinds[(unsigned char)x->masters[c.n]];
                 c.masters[c.n].name = names[c.n];
                 c.masters[c.n].reason = c.masters[c.n].minor_fault ? "clock: wrong" : "";
+                c.masters[c.n].fault = c.masters[c.n].minor_fault ? HEALTH_FAULT_CLOCK : HEALTH_FAULT_NONE;
                 c.masters[c.n].self = c.n == 0;
         }
         status_verdict(&c, ret);
@@ -325,16 +326,17 @@ static void test_examples(void **state) {
 }
 
 static void test_failed_master_mentions_recovery_only_with_its_data(void **state) {
-        static const char *const reasons[] = { "apiServer: refused", "etcd: another cluster", "link: down" };
+        static const enum health_fault faults[] = { HEALTH_FAULT_API_SERVER, HEALTH_FAULT_ETCD,
+                                                    HEALTH_FAULT_LINK };
         struct status_cluster c = { STACKED, .quorum_lost = true, .n = 2,
                                     .masters = { kinds['F'], kinds['U'] } };
         struct status_verdict v;
 
         (void)state;
         c.masters[0].self = true;
-        c.masters[0].name = c.masters[1].name = c.masters[1].reason = "";
-        for (size_t i = 0; i < ARRAY_SIZE(reasons); i++) {
-                c.masters[0].reason = reasons[i];
+        c.masters[0].name = c.masters[1].name = c.masters[0].reason = c.masters[1].reason = "";
+        for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
+                c.masters[0].fault = faults[i];
                 status_verdict(&c, &v);
                 assert_int_equal(strstr(v.note, "recover") != NULL, i == 0);
         }

@@ -1,7 +1,7 @@
 /* Verification of a step or of its rollback (rules 3 and 7 of agent/lifecycle/maintenance/lock_rules.h). */
 #include "agent/base/clients/agent.h"
 #include "agent/base/clients/unit.h"
-#include "agent/failover/decision/roles.h"
+#include "agent/failover/health/checks.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/rollout/apply/readiness.h"
 #include "agent/lifecycle/rollout/apply/step_priv.h"
@@ -238,13 +238,11 @@ static enum lock_check verify_kubelet(struct verifying *x) {
         return check;
 }
 
-/* No rollout causes or repairs a slow disk, or a missing default route, which alone degrades the link check.
- */
 static bool is_unrelated_fault(const json_t *check) {
-        if (strcmp(json_text(check, "class"), "degraded") != 0)
-                return false;
-        return !strcmp(json_text(check, "name"), "link") ||
-               !strncmp(json_text(check, "reason"), ROLES_SLOW_DISK, strlen(ROLES_SLOW_DISK));
+        char reason[HEALTH_REASON];
+
+        snprintf(reason, sizeof reason, "%s: %s", json_text(check, "name"), json_text(check, "reason"));
+        return health_fault_is_lasting(health_fault_read(json_text(check, "fault"), reason));
 }
 
 static bool agent_is_healthy(const json_t *report) {

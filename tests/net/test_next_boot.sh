@@ -7,9 +7,10 @@ needs containerd
 isolate "$@"
 
 init() { invoke init "$@" --vip 192.0.2.100/24 --ignore-preflight-errors all; }
-kubelet_flags() { # HOST_NAME
+kubelet_flags() { # HOST_NAME [PROFILE]
 	# shellcheck disable=SC2016 # for the inner shell
-	run unshare --uts sh -c 'hostname "$1" && exec "$2" init phase kubelet-start --dry-run --vip 192.0.2.100/24' sh "$1" "$triarch"
+	run unshare --uts sh -c 'hostname "$1" && exec "$2" init phase kubelet-start --dry-run --vip 192.0.2.100/24 --profile "$3"' \
+		sh "$1" "$triarch" "${2:-hardened}"
 }
 
 overlay_etc
@@ -18,8 +19,10 @@ rm -rf /etc/cloud /etc/hostname
 add_interface eth0 192.0.2.11/24
 
 printf '# a comment\nN1\n' >/etc/hostname
+kubelet_flags n1 default
+expect "a new node keeps its name" hostname-override=n1
 kubelet_flags n1
-expect "a host name that lasts needs no flag" KUBELET_KUBEADM_ARGS= '!hostname-override'
+expect "in the hardened profile, a host name that lasts needs no flag" KUBELET_KUBEADM_ARGS= '!hostname-override'
 kubelet_flags n2
 expect "any other is pinned" hostname-override=n2
 

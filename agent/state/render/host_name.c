@@ -43,12 +43,22 @@ static bool cloud_init_may_rename(const char *root, const char *name) {
         return strcasecmp(read_name(root, "/var/lib/cloud/data/previous-hostname", previous), name) != 0;
 }
 
-bool host_name_needs_pin(const char *root, const char *name) {
+bool host_name_needs_pin(const char *root, const char *name, bool hardened) {
         char configured[HOST_NAME_SIZE];
 
         if (root_has(root, KUBELET_FLAGS))
                 return root_grep(root, KUBELET_FLAGS, "--hostname-override=") > 0;
+        if (!hardened)
+                return true;
         /* Without /etc/hostname, the name comes from DHCP or DNS. */
         return strcasecmp(read_name(root, "/etc/hostname", configured), name) != 0 ||
                cloud_init_may_rename(root, name);
+}
+
+bool host_name_differs(const char *root, const char *node, char out[HOST_NAME_SIZE]) {
+        if (*read_name(root, "/etc/hostname", out) && strcasecmp(out, node) != 0 &&
+            strncmp(out, "localhost", strlen("localhost")) != 0) /* DHCP replaces that one */
+                return true;
+        host_name_find(root, out);
+        return strcasecmp(out, node) != 0;
 }

@@ -9,10 +9,13 @@ enum { HOST_NAME_SIZE = 256 };
 /* Finds the host name in lower case. With a root, that is the name which the tree will have after its boot.
  */
 void host_name_find(const char *root, char out[HOST_NAME_SIZE]);
-/* Tests whether the kubelet needs --hostname-override although its node has this host name, because the next
- * boot may give the machine another one. Existing flags keep their choice, so that they never count as drift.
- */
-bool host_name_needs_pin(const char *root, const char *name);
+/* Tests whether the kubelet gets --hostname-override although its node has this host name. A new node does,
+ * so that it survives a renaming. The CIS benchmark advises against the flag (4.2.7), so a hardened node gets
+ * it only if the next boot may rename it. Existing flags keep their choice, so that they never count as
+ * drift. */
+bool host_name_needs_pin(const char *root, const char *name, bool hardened);
+/* Finds a host name other than `node` that the machine has now, or will have after the next boot. */
+bool host_name_differs(const char *root, const char *node, char out[HOST_NAME_SIZE]);
 
 /* Tests whether cloud-init runs at boot. */
 bool cloud_init_is_enabled(const char *root);

@@ -128,7 +128,8 @@ static void find_ca_dirs(const struct phase_ctx *ctx, struct render_values *v) {
 
 static void find_host_name(const struct phase_ctx *ctx, struct render_values *v) {
         host_name_find(ctx->root, v->host_name);
-        v->v.pin_node_name = host_name_needs_pin(ctx->root, v->host_name);
+        v->v.pin_node_name =
+                host_name_needs_pin(ctx->root, v->host_name, ctx->config->profile == PROFILE_HARDENED);
         v->v.host_name = v->host_name;
 }
 

@@ -121,14 +121,15 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
-        const bool only_file = !in->bundle.file;
+        const bool only_file = in->file && !in->bundle.file;
         int r = in->file ? proposal_file_read(in->file, &file, e) : 0;
 
         if (r < 0)
                 return r;
         if (only_file && proposal_cancels_undo(s, &file))
                 return change_roll_back(s, &in->flags, e);
-        if (only_file ? proposal_is_in_progress(s, &file) : bundle_is_in_progress(&s->record, &in->bundle))
+        if (only_file ? proposal_is_in_progress(s, &file)
+                      : in->bundle.file && bundle_is_in_progress(&s->record, &in->bundle))
                 return change_rejoin(s, &in->flags, e);
         if (only_file && !in->flags.overwrite && change_has_workers_left(s, &in->flags) &&
             proposal_is_last_change(s, &file))
@@ -212,7 +213,7 @@ static int run(const struct verb *v, const struct common *common, struct input *
         if (r < 0)
                 return r;
         if (common->n_args > 0 || ((in->file || in->bundle.file) && !v->takes_file) ||
-            (!in->file && !in->bundle.file && v->run == apply))
+            (!in->file && !in->bundle.file && !f->overwrite && v->run == apply))
                 return error_set(e, EXIT_INPUT, "config %s %s", v->name,
                                  v->takes_file ? "expects its file as -f FILE, and takes no other arguments"
                                                : "takes no file or other arguments");

@@ -49,7 +49,7 @@ const struct command tree_config[] = {
           .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, PREVIEW_OVERWRITE, OUTPUT) },
         { .path = "config apply",
           .summary = "roll out a configuration file to the masters, then the workers",
-          .usage = "-f FILE [OPTIONS]\n--bundle FILE [OPTIONS]",
+          .usage = "-f FILE [OPTIONS]\n--bundle FILE [OPTIONS]\n--overwrite [OPTIONS]",
           .description =
                   "Shows the diff, the steps and their expected duration, asks for confirmation, and rolls "
                   "out the change to one master at a time. "
@@ -57,6 +57,7 @@ const struct command tree_config[] = {
                   "(exit status 1). The rollout continues if the command is interrupted.\n"
                   "The workers then get the kubelet's configuration, the endpoint, the registries and the "
                   "time servers: first one alone, then in batches.\n"
+                  "With only `--overwrite`, it applies the current configuration again, and discards drift.\n"
                   "With `--bundle`, all nodes first get the bundle's images. The rollout updates containerd, "
                   "runc and the CNI plugins where triarch installed them. The manifests are applied after "
                   "the masters have the change; if an object fails, the exit status is 1.\n"

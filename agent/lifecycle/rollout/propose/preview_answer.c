@@ -1,4 +1,5 @@
 /* This master's answer to the question of a preview. */
+#include "agent/lifecycle/rollout/core/behind.h"
 #include "agent/lifecycle/rollout/core/change_files.h"
 #include "agent/lifecycle/rollout/core/change_images.h"
 #include "agent/lifecycle/rollout/core/credentials.h"
@@ -50,6 +51,12 @@ static void run_checks(const struct transition *t, const struct preview_request 
         CLEANUP(plan_freep) struct plan *plan = NULL;
         struct error e;
 
+        /* The plan would take the old values for the operator's, keep them, and advise `config accept`. */
+        if (behind_refuse(t->own, t->from, t->overwrite, &e) < 0) {
+                finding_add(t->findings, json_array_size(q->route) ? FINDING_ERROR : FINDING_WARNING, "%s",
+                            e.message);
+                return;
+        }
         FEATURE_CALL(check_machine, t);
         if (q->kind == RECORD_UPGRADE)
                 preview_check_upgrade(t);

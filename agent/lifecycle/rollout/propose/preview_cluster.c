@@ -1,6 +1,7 @@
 /* The cluster-wide checks of a preview: addresses, webhooks, add-ons, ConfigMaps and an external etcd. */
 #include "agent/base/config/node_ip.h"
 #include "agent/lifecycle/rollout/apply/addons.h"
+#include "agent/lifecycle/rollout/core/behind.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/fields.h"
@@ -88,6 +89,8 @@ static void check_drift(const struct session *s, const struct preview_request *q
         struct error e;
         size_t size;
 
+        if (behind_refuse(s->own, q->from, false, &e) < 0) /* its own answer says so */
+                return;
         if (generation_config(q->from, s->own, &c, &e) < 0 || live_config_by(c, "", k, &now, &e) < 0) {
                 finding_add_error(findings, &e);
                 return;

@@ -1,4 +1,5 @@
 /* `config accept`: turns the changes made by kubeadm or the operator into a generation. */
+#include "agent/lifecycle/rollout/core/behind.h"
 #include "agent/lifecycle/rollout/core/plan.h"
 #include "agent/lifecycle/rollout/propose/proposal.h"
 #include "agent/state/generation/merge.h"
@@ -186,7 +187,8 @@ int proposal_config_from_live(const struct record *rec, const struct config *own
         if (own->witness)
                 return error_set(e, EXIT_FAILED,
                                  "a witness has no control plane to adopt. Run this command on a master");
-        if ((r = gather(current_gen, own, &ret->config, e)) < 0 ||
+        if ((r = behind_refuse(own, current_gen, false, e)) < 0 ||
+            (r = gather(current_gen, own, &ret->config, e)) < 0 ||
             (r = keep_content(current_gen, own, ret->config, e)) < 0)
                 return r;
         if (config_render(ret->config, true, &text, &size) < 0)

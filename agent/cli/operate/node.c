@@ -14,6 +14,7 @@
 #include "agent/failover/nodes/out_of_service.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/workers/run.h"
+#include "agent/lifecycle/recheck/service.h"
 #include "agent/setup/approver/claims.h"
 
 /* ---- approve ---- */
@@ -187,7 +188,12 @@ static int run_sync(const struct input *in, struct error *e) {
 }
 
 static int watch_images(const struct input *in, struct error *e) {
+        CLEANUP(recheck_stopp) struct recheck *recheck = NULL;
+        int r = recheck_start(RECHECK_WORKER, &recheck, e);
+
         (void)in;
+        if (r < 0)
+                return r;
         return node_watch("", e);
 }
 

@@ -10,6 +10,7 @@
 #include "agent/cli/common/bundle_keys.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/setup/init_input.h"
+#include "agent/lifecycle/node/phases.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/bundle/source.h"
 #include "agent/setup/init/phase.h"
@@ -134,15 +135,18 @@ static void warn(void *userdata, const char *text) {
         clean_line(stderr, "triarch: warning: %s", text);
 }
 
+static bool describes_cluster(const struct init *in) {
+        return in->config_file || in->flags.vip || in->flags.control_plane_endpoint;
+}
+
 /* Makes a single phase use this master's stored configuration, unless the command line specifies a file, a
  * VIP or an endpoint. The configuration of an agent without Kubernetes is not used, because it does not
  * describe a master. */
 static int use_own_config(struct init *in, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
-        const struct config_flags *f = &in->flags;
         int r;
 
-        if (in->config_file || f->vip || f->control_plane_endpoint)
+        if (describes_cluster(in))
                 return 0;
         if (!root_has(in->common.root, TRIARCH_CONFIG_FILE) ||
             root_path(in->own_file, in->common.root, TRIARCH_CONFIG_FILE) < 0)
@@ -271,6 +275,8 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                                    .one_phase = p != NULL,
                                    .skip_token = in->skip_token,
                                    .verbose = in->common.verbose };
+        if (p && !ctx->bundle && !describes_cluster(in) && node_has_phase(ctx->root, p->name))
+                return node_run_phase(ctx->root, &(struct node_phase){ p->name, sub, in->flags.dry_run }, e);
         if (ctx->one_phase && !ctx->needs_no_address) {
                 if ((r = use_own_config(in, e)) < 0)
                         return r;

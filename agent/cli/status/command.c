@@ -10,6 +10,8 @@
 #include "agent/cli/status/priv.h"
 #include "agent/failover/health/summary.h"
 #include "agent/lifecycle/readdress/job.h"
+#include "agent/lifecycle/recheck/checks.h"
+#include "agent/lifecycle/recheck/service.h"
 #include "agent/state/members/retired.h"
 #include <errno.h>
 
@@ -50,6 +52,18 @@ static void read_local_state(const struct config *c, struct local_state *s, stru
                 options->lock_holder = s->summary.lock_holder;
                 options->lock_halted = s->summary.lock_halted;
         }
+}
+
+/* `c` is NULL if the configuration has failed to load with `why`. The watcher then exits too. */
+static void collect(struct status *s, struct config *c, const struct error *why) {
+        struct recheck_request request = recheck_request();
+
+        if (c)
+                status_collect(s, c);
+        recheck_await(&request);
+        node_findings_load(&s->found.nodes);
+        if (!c && !strcmp(why->file, TRIARCH_CONFIG_FILE) && access(why->file, R_OK) == 0)
+                recheck_invalid_config(s->report->node, why, &s->found.nodes);
 }
 
 static void print_text(const struct status *s) {
@@ -93,8 +107,8 @@ static int show(const char *socket_path, const char *config_file, const struct c
         if (status_report_read(response, common->json ? STATUS_VERBATIM : STATUS_SANITIZED, &report, &e) < 0)
                 return error_print(&e);
         s.report = &report;
-        if (c && report.kubernetes)
-                status_collect(&s, c);
+        if (report.kubernetes)
+                collect(&s, c, &other);
         if (print(&s, response, common->json, &e) < 0)
                 return error_print(&e);
         *ret_state = status_check(&s, &verdict);

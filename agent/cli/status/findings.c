@@ -102,6 +102,7 @@ void status_collect(struct status *s, struct config *c) {
 }
 
 void status_done(struct status *s) {
+        node_findings_done(&s->found.nodes);
         free(s->found.certs.v);
         json_decref(s->found.rollout.json);
         change_summary_done(&s->found.rollout.summary);

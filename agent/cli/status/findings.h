@@ -4,6 +4,7 @@
 #define AGENT_CLI_STATUS_FINDINGS_H
 
 #include "agent/base/clients/etcd.h"
+#include "agent/base/common/node_findings.h"
 #include "agent/cli/change/summary.h"
 #include "agent/cli/status/certs.h"
 #include "agent/cli/status/report.h"
@@ -100,6 +101,7 @@ struct status_findings {
         struct capacity capacity;
         struct status_addons addons;
         struct status_shutdown shutdown;
+        struct node_findings nodes; /* from triarch-watch.service */
 };
 
 struct status_options {

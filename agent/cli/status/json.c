@@ -159,6 +159,7 @@ void status_json_add(json_t *o, const struct status *s) {
         json_object_set_new(o, "addons", addons_json(&found->addons));
         json_object_set_new(o, "shutdown", shutdown_json(&found->shutdown));
         json_object_set_new(o, "endpoint", endpoint_json(&found->endpoint));
+        json_object_set_new(o, "nodeFindings", node_findings_json(&found->nodes));
         json_object_set_new(o, "masters", masters_json(s));
         json_object_set_new(o, "verdict", verdict_json(s));
 }

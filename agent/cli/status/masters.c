@@ -227,6 +227,7 @@ static void read_report(const struct status_report *r, struct status_cluster *c)
 
 static void read_findings(const struct status_findings *found, struct status_cluster *c) {
         c->unprivileged = !c->external_etcd && found->etcd.listing == STATUS_MEMBERS_NO_ACCESS;
+        c->has_findings = found->nodes.n > 0;
         c->nospace = found->etcd.nospace;
         c->rollout_halted = found->rollout.summary.halted;
         c->rollout_running = found->rollout.summary.running;

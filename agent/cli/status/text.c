@@ -4,6 +4,7 @@
 #include "agent/cli/status/priv.h"
 #include "agent/failover/health/checks.h"
 #include "agent/failover/status/html.h"
+#include "agent/failover/status/report_findings.h"
 #include "agent/failover/status/report_nodes.h"
 #include "agent/failover/status/verdict_components.h"
 #include "agent/failover/status/verdict_takeover.h"
@@ -258,5 +259,6 @@ void status_text(FILE *f, const struct status *s) {
         fputc('\n', f);
         print_problems(f, &cluster, &verdict);
         print_takeover(f, &cluster, &verdict, s->options.verbose);
+        report_findings_text(f, &s->found.nodes);
         print_details(f, s, verdict.healthy);
 }

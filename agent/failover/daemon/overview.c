@@ -1,5 +1,6 @@
 /* The collector of what the status page shows beyond the agent's own state. It runs once a second at idle
  * priority, and leaves all files to the worker. */
+#include "agent/base/common/node_findings.h"
 #include "agent/base/util/file.h"
 #include "agent/failover/daemon/conflicts.h"
 #include "agent/failover/daemon/priv.h"
@@ -8,6 +9,7 @@
 #include "version.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
+#include <sys/stat.h>
 
 enum {
         EVERY_US = 1000000,
@@ -32,6 +34,8 @@ struct agent_overview {
         struct summary summary;
         struct loss_state nodes;
         struct components components;
+        struct node_findings findings;
+        struct timespec findings_written;
         bool has_summary, has_nodes, reading, storing, store_failed, stopping;
         uint64_t stored, stored_us; /* the count of events and edits in the file, and its time */
         struct timeline timeline;
@@ -107,8 +111,29 @@ struct reading {
         struct summary summary;
         struct loss_state nodes;
         struct components components;
-        bool has_nodes;
+        struct node_findings findings;
+        struct timespec findings_written;
+        bool has_nodes, findings_changed;
 };
+
+static void reading_free(void *arg) {
+        struct reading *x = arg;
+
+        node_findings_done(&x->findings);
+        free(x);
+}
+
+/* The file can be large, and rarely changes. */
+static void read_findings(struct reading *x) {
+        struct stat st = { 0 };
+
+        (void)stat(NODE_FINDINGS_FILE, &st);
+        x->findings_changed = st.st_mtim.tv_sec != x->findings_written.tv_sec ||
+                              st.st_mtim.tv_nsec != x->findings_written.tv_nsec;
+        x->findings_written = st.st_mtim;
+        if (x->findings_changed)
+                node_findings_load(&x->findings);
+}
 
 static int read_work(void *arg) {
         CLEANUP(freep) char *text = NULL;
@@ -118,6 +143,7 @@ static int read_work(void *arg) {
 
         x->has_nodes = loss_state_load(&x->nodes) == 0;
         x->components = components_load();
+        read_findings(x);
         return r < 0 ? r : summary_parse(text, size, &x->summary);
 }
 
@@ -133,6 +159,11 @@ static void read_done(void *arg, int r) {
         o->has_nodes = x->has_nodes;
         o->nodes = x->nodes;
         o->components = x->components;
+        if (x->findings_changed) {
+                node_findings_done(&o->findings);
+                o->findings = x->findings;
+                o->findings_written = x->findings_written;
+        }
         if (changed && !o->stopping) /* when `join` ends, the other masters must already know */
                 send_info(x->agent);
 }
@@ -144,7 +175,9 @@ static void read_summary(struct agent *a) {
         if (!a->config->cluster || o->reading || !(x = calloc(1, sizeof *x)))
                 return;
         x->agent = a;
-        if (!(o->reading = worker_run(a->worker, &(struct worker_job){ read_work, read_done, free, x }) == 0))
+        x->findings_written = o->findings_written;
+        if (!(o->reading = worker_run(a->worker,
+                                      &(struct worker_job){ read_work, read_done, reading_free, x }) == 0))
                 free(x);
 }
 
@@ -305,6 +338,7 @@ void agent_overview_fill(const struct agent *a, struct report *r) {
         r->timeline = &a->overview->timeline;
         r->summary = agent_overview_summary(a);
         r->nodes = a->overview->has_nodes ? &a->overview->nodes : NULL;
+        r->findings = &a->overview->findings;
         r->info = &a->overview->own;
         agent_conflicts_list(a, &r->conflicts);
         for (const struct peer *p = a->overview->peers; p < a->overview->peers + VRRP_LIST_MEMBERS; p++)
@@ -327,5 +361,6 @@ void agent_overview_done(struct agent *a) {
         if (o->stopping)
                 (void)events_store(a->config->state_dir, &a->history, &o->timeline, wall_ms());
         sd_event_source_disable_unref(o->timer);
+        node_findings_done(&o->findings);
         free(TAKE_PTR(a->overview));
 }

@@ -1,5 +1,6 @@
 /* The frame of the status page, its verdict and its list of events. */
 #include "agent/failover/status/html_page.h"
+#include "agent/failover/status/report_findings.h"
 #include "html_page_css.h"
 #include <ctype.h>
 #include <errno.h>
@@ -231,6 +232,7 @@ static void write_page(FILE *f, const struct html_view *v) {
         style = &styles[verdict.unavailable ? 2 : verdict.healthy ? 0 : 1];
         head(f, v, style);
         banner(f, v, &verdict, style);
+        report_findings_html(f, v->report->findings);
         for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
                 sections[i](f, v);
         html(f, "</main><footer>Read-only. Times are in UTC. For more, run <code>triarch status -v</code> as "

@@ -95,6 +95,7 @@ struct report { /* all pointers are borrowed */
         const struct report_services *services;   /* NULL without serviceAddresses */
         const struct loss_state *nodes;           /* NULL: unknown */
         const struct takeover_problems *takeover; /* NULL: none */
+        const struct node_findings *findings;     /* of all nodes; NULL: none */
         struct role_actions role_actions;
 };
 

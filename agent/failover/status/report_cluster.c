@@ -1,4 +1,5 @@
 #include "agent/failover/status/report_cluster.h"
+#include "agent/base/common/node_findings.h"
 
 void report_own_checks(const struct health *h, struct report_member *m) {
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
@@ -175,6 +176,7 @@ void report_cluster(const struct report *r, struct report_cluster *ret) {
         ret->status.local_fault = r->etcd && r->etcd->has_leader == ETCD_FLAG_UNKNOWN;
         read_masters(r, ret);
         read_vips(r, ret);
+        ret->status.has_findings = r->findings && r->findings->n > 0;
         ret->status.conflicts = r->conflicts;
         read_certificates(r, &ret->status);
         ret->status.quorum_lost = quorum_is_lost(r, &ret->status);

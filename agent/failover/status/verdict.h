@@ -58,6 +58,7 @@ struct status_cluster {
         bool lock_halted;                 /* the holder waits for the operator */
         const char *warning;              /* a lesser problem that is printed below the table, or NULL */
         char nodes[STATUS_LINE_SIZE / 4]; /* a sentence about the nodes that need attention, or "" */
+        bool has_findings;                /* of the repeated checks, which change only the wording */
         struct takeover_problems takeover;
         /* The control plane endpoint of a cluster without a VIP. */
         struct {

@@ -77,7 +77,7 @@ bool verdict_healthy(const struct status_cluster *c, struct status_verdict *v) {
         else if (c->rollout_running)
                 verdict_append(v->line, ". A rollout is in progress; wait for it to finish.");
         else if (status_tolerance(c, false) > 0)
-                verdict_append(v->line, ".%s", *c->nodes ? "" : " No action is needed.");
+                verdict_append(v->line, ".%s", *c->nodes || c->has_findings ? "" : " No action is needed.");
         else if (c->endpoint.is_master)
                 verdict_append(v->line,
                                ": the endpoint %s is one master. For high availability, use a load balancer.",
@@ -93,6 +93,8 @@ bool verdict_healthy(const struct status_cluster *c, struct status_verdict *v) {
                 verdict_append(v->line, ". For high availability, add nodes.");
         if (*c->nodes)
                 verdict_append(v->line, " %s.%s", c->nodes, c->warning ? "" : " See below.");
+        else if (c->has_findings && !c->warning)
+                verdict_append(v->line, " See the warnings below.");
         v->unknown = !c->warning && !*c->nodes && verdict_tolerance_is_unknown(c);
         v->healthy = !c->warning && !*c->nodes && !verdict_tolerance_is_unknown(c);
         return true;

@@ -1,5 +1,6 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/clients/unit_stopped.h"
+#include "agent/base/common/node_findings.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/automation.h"
@@ -234,13 +235,14 @@ int node_sync(const char *root, enum sync_mode mode, struct error *e) {
 /* ---- the timer ---- */
 
 static int withdraw_report(struct sync *s, struct error *e) {
-        CLEANUP(jread_decref) json_t *patch = node_report_patch(NULL);
-        int r = sync_connect(s, e);
+        CLEANUP(jread_decref) json_t *patch = node_report_patch(NULL), *findings = node_findings_patch(NULL);
+        const struct kube_ref node = { "v1", "Node", NULL, s->name };
+        int r;
 
-        if (r < 0)
+        if ((r = sync_connect(s, e)) < 0 ||
+            (r = kube_patch(s->kube, &node, KUBE_PATCH_MERGE, patch, NULL, e)) < 0)
                 return r;
-        return kube_patch(s->kube, &(struct kube_ref){ "v1", "Node", NULL, s->name }, KUBE_PATCH_MERGE, patch,
-                          NULL, e);
+        return kube_patch(s->kube, &node, KUBE_PATCH_MERGE, findings, NULL, e);
 }
 
 static int report_and_enable(struct error *e) {

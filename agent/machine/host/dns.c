@@ -2,7 +2,9 @@
 #include "agent/base/common/root_file.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
+#include "agent/machine/host/verify.h"
 #include "agent/state/render/resolver.h"
+#include "templates/render.h"
 
 /* Copies the first file that has a usable server. The last three hold the upstream servers of a local cache.
  */
@@ -61,17 +63,56 @@ static int check_file(const struct phase_ctx *ctx, const char *file) {
         return 0;
 }
 
+/* Returns the file that the operator has chosen, or NULL. */
+static const char *chosen_file(const struct config *c, char field[PATH_MAX]) {
+        const char *flag = config_argument(&c->kubelet_extra_args, "resolv-conf");
+
+        if (flag || !host_kubelet_value(c, "resolvConf", field, PATH_MAX))
+                return flag;
+        return strcmp(field, RESOLVER_OWN_FILE) ? field : NULL;
+}
+
 int host_dns(struct phase_ctx *ctx, struct error *e) {
-        const char *flag = config_argument(&ctx->config->kubelet_extra_args, "resolv-conf");
         char field[PATH_MAX];
+        const char *chosen = chosen_file(ctx->config, field);
         int r;
 
-        if (flag || host_kubelet_value(ctx->config, "resolvConf", field, sizeof field))
-                return check_file(ctx, flag ?: field);
+        if (chosen)
+                return check_file(ctx, chosen);
         if (root_has(ctx->root, RESOLVER_OWN_FILE))
                 return check_file(ctx, RESOLVER_OWN_FILE);
         if (!resolver_needs_own_file(ctx) || !ctx->config->advertise_address)
                 return check_file(ctx, resolver_host_file(ctx->root));
         r = create_own_file(ctx, e);
         return r < 0 ? r : 0;
+}
+
+/* The remedy gives the node what init would give it now, so it is not drift. */
+void host_dns_verify(const struct phase_ctx *ctx, struct node_findings *out) {
+        char value[PATH_MAX], unused[PATH_MAX];
+        const char *file =
+                host_kubelet_setting(ctx->root, "resolv-conf", "resolvConf", value) ?: "/etc/resolv.conf";
+        const char *problem = *file ? resolver_problem(ctx, file) : NULL;
+        const bool exists = root_has(ctx->root, file);
+
+        if (!problem)
+                return;
+        node_findings_add(
+                out,
+                "%s %s, so %s cannot start on this node. Correct the file, or give the kubelet another one",
+                file, problem, exists ? "CoreDNS" : "pods");
+        if (!ctx->config->advertise_address || host_kubelet_setting(ctx->root, "resolv-conf", NULL, unused) ||
+            (!ctx->worker && chosen_file(ctx->config, unused)))
+                return;
+        if (strcmp(file, RESOLVER_OWN_FILE) != 0)
+                node_findings_remedy(out,
+                                     "sed -i -e '$a resolvConf: " RESOLVER_OWN_FILE
+                                     "' -e '/^resolvConf:/d' %s && " HOST_PHASE
+                                     "dns && systemctl restart kubelet",
+                                     tmpl_path("kubelet-config", NULL));
+        else
+                node_findings_remedy(out, "%s" HOST_PHASE "dns",
+                                     root_has_entry(ctx->root, file) ? "mv " RESOLVER_OWN_FILE
+                                                                       " " RESOLVER_OWN_FILE ".edited && "
+                                                                     : "");
 }

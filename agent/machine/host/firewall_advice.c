@@ -3,6 +3,7 @@
 #include "agent/base/util/text.h"
 #include "agent/machine/host/firewall.h"
 #include "agent/machine/host/software.h"
+#include "agent/machine/host/verify.h"
 
 #define POLICY         "to-pods"
 #define IPTABLES_DROPS "^:INPUT DROP|^-A INPUT -j (DROP|REJECT)"
@@ -63,15 +64,16 @@ static bool advise_chains(void) {
         return n > 0;
 }
 
+static const struct {
+        const char *unit, *files, *drops;
+} loaders[] = {
+        { "nftables.service", "/etc/{,sysconfig/}nftables.conf", "policy drop" },
+        { "netfilter-persistent.service", "/etc/iptables/rules.v4", IPTABLES_DROPS },
+        { "iptables.service", "/etc/sysconfig/iptables", IPTABLES_DROPS },
+};
+
 /* Returns true if the next boot loads rules that drop incoming traffic. */
 static bool advise_saved_rules(const char *root) {
-        static const struct {
-                const char *unit, *files, *drops;
-        } loaders[] = {
-                { "nftables.service", "/etc/{,sysconfig/}nftables.conf", "policy drop" },
-                { "netfilter-persistent.service", "/etc/iptables/rules.v4", IPTABLES_DROPS },
-                { "iptables.service", "/etc/sysconfig/iptables", IPTABLES_DROPS },
-        };
         char place[ROOT_PLACE_SIZE];
 
         for (size_t i = 0; i < ARRAY_SIZE(loaders); i++) {
@@ -86,12 +88,16 @@ static bool advise_saved_rules(const char *root) {
         return false;
 }
 
+static bool ufw_is_enabled(const char *root) {
+        return root_grep(root, "/etc/ufw/ufw.conf", "^ENABLED=[\"']?yes") &&
+               software_service_enabled(root, "ufw.service");
+}
+
 void host_firewall_advise(const struct phase_ctx *ctx) {
         const char *root = ctx->root;
         bool drops;
 
-        if (root_grep(root, "/etc/ufw/ufw.conf", "^ENABLED=[\"']?yes") &&
-            software_service_enabled(root, "ufw.service")) {
+        if (ufw_is_enabled(root)) {
                 advise_ufw(ctx);
                 return;
         }
@@ -130,4 +136,36 @@ void host_firewall_advise_policy(const struct phase_ctx *ctx, const char *zone) 
                        " --add-rich-rule 'rule family=%s destination address=%.*s accept'\n",
                        s[strcspn(s, ":,")] == ':' ? "ipv6" : "ipv4", (int)strcspn(s, ","), s);
         puts("[host]   firewall-cmd --reload");
+}
+
+/* ---- the repeated check ---- */
+
+/* Rules are not evaluated. Those that name the kubelet's port or accept a whole source are taken as
+ * deliberate. */
+#define ALLOWS_NODES "10250|\"kube|<source |target=\"ACCEPT|saddr .*accept|-s [^ ]+ -j ACCEPT|^include "
+#define BLOCKS       "has no rule for the cluster's ports, so it blocks the other nodes now or after the next boot"
+
+void host_firewall_verify(const struct phase_ctx *ctx, struct node_findings *out) {
+        const char *root = ctx->root;
+        char place[ROOT_PLACE_SIZE];
+
+        for (size_t i = 0; i < ARRAY_SIZE(loaders); i++)
+                if (root_grep_files(root, loaders[i].files, loaders[i].drops, place) &&
+                    !root_grep_files(root, loaders[i].files, ALLOWS_NODES, NULL) &&
+                    software_service_enabled(root, loaders[i].unit))
+                        node_findings_add(out,
+                                          "%s drops traffic by default and " BLOCKS
+                                          ". Allow the ports that `" HOST_PHASE
+                                          "firewall` prints, or disable %s",
+                                          place, loaders[i].unit);
+        if (ufw_is_enabled(root) && !root_grep_files(root, "/etc/ufw/user*.rules", ALLOWS_NODES, NULL) &&
+            !root_grep(root, "/etc/default/ufw", "^DEFAULT_INPUT_POLICY=.?ACCEPT"))
+                node_findings_add(out, "ufw is enabled and " BLOCKS ". Run the commands that `" HOST_PHASE
+                                       "firewall` prints");
+        if (software_service_enabled(root, "firewalld.service") &&
+            !root_grep_files(root, "/etc/firewalld/{firewalld.conf,{zones,services}/*.xml}",
+                             ALLOWS_NODES "|^DefaultZone=trusted", NULL)) {
+                node_findings_add(out, "firewalld is enabled and " BLOCKS);
+                node_findings_remedy(out, "systemctl start firewalld && " HOST_PHASE "firewall");
+        }
 }

@@ -5,6 +5,7 @@
 #include "agent/base/util/text.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
+#include "agent/machine/host/verify.h"
 #include "agent/state/render/addon.h"
 #include <errno.h>
 #include <libkmod.h>
@@ -238,4 +239,45 @@ int host_modules(struct phase_ctx *ctx, struct error *e) {
         if (r < 0)
                 return r;
         return is_offline_root(ctx->root) || ctx->config->dry_run ? 0 : load_all(ctx, e);
+}
+
+/* ---- the repeated check ---- */
+
+/* The kernel loads the other modules when they are first used. */
+static void verify_bridge_filter(const char *root, struct node_findings *out) {
+        const bool loaded = is_offline_root(root) || root_has("", BRIDGE_SIGN);
+        const bool lasts = root_grep_files(root, "/{etc/modules,{etc,usr/lib}/modules-load.d/*.conf}",
+                                           "^br[_-]netfilter", NULL) ||
+                           !managed_noted(root, "file", HOST_MODULES_FILE);
+
+        if (loaded && lasts)
+                return;
+        node_findings_add(out,
+                          "the kernel module " BRIDGE_FILTER
+                          " is not loaded%s, so flannel fails at its next start",
+                          loaded ? " at boot by " HOST_MODULES_FILE : "");
+        if (!lasts && root_has(root, HOST_MODULES_FILE)) /* the phase keeps an edited file */
+                node_findings_remedy(out, "echo " BRIDGE_FILTER " >>" HOST_MODULES_FILE
+                                          " && modprobe " BRIDGE_FILTER);
+        else
+                node_findings_remedy(out, HOST_PHASE "modules");
+}
+
+void host_modules_verify(const struct phase_ctx *ctx, struct node_findings *out) {
+        const bool filters = host_needs_bridge_filter(ctx->config);
+        char place[ROOT_PLACE_SIZE], *colon;
+
+        for (const struct module *m = modules; m < modules + ARRAY_SIZE(modules); m++) {
+                if (!wanted(ctx->config, m) || (!filters && !strcmp(m->name, BRIDGE_FILTER)) ||
+                    !is_disabled(ctx->root, m->name, place))
+                        continue;
+                node_findings_add(
+                        out, "%s disables the kernel module %s, which is needed for %s after the next boot",
+                        place, m->name, m->what);
+                colon = strrchr(place, ':');
+                *colon = '\0';
+                host_remedy_line(out, place, (unsigned)strtoul(colon + 1, NULL, 10));
+        }
+        if (filters)
+                verify_bridge_filter(ctx->root, out);
 }

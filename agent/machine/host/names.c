@@ -2,6 +2,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
+#include "agent/machine/host/verify.h"
 #include "agent/state/render/host_name.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -118,18 +119,22 @@ static bool cloud_init_rewrites_hosts(const char *root) {
 }
 
 /* The operator may have added the name too. The kubelet and all kubeconfigs depend on it. */
-static void check_endpoint_lasts(const struct phase_ctx *ctx, const char *hosts) {
+static bool endpoint_lasts(const struct phase_ctx *ctx, const char *hosts) {
         const char *name = ctx->config->endpoint_host;
 
-        if (!name || is_address(name) || !hosts || !strstr(hosts, name) ||
-            !cloud_init_rewrites_hosts(ctx->root) ||
-            root_grep_files(ctx->root, "/etc/cloud/templates/hosts.*", name, NULL))
-                return;
-        host_warn("cloud-init rewrites " HOSTS
-                  " at each boot (manage_etc_hosts), so the control plane endpoint %s will no "
-                  "longer resolve. Add the name to DNS, or remove the module update_etc_hosts "
-                  "from " CLOUD_CONFIG,
-                  name);
+        return !name || is_address(name) || !hosts || !strstr(hosts, name) ||
+               !cloud_init_rewrites_hosts(ctx->root) ||
+               root_grep_files(ctx->root, "/etc/cloud/templates/hosts.*", name, NULL);
+}
+
+#define REWRITTEN                                                                                            \
+        "cloud-init rewrites " HOSTS                                                                         \
+        " at each boot (manage_etc_hosts), so the control plane endpoint %s will no longer resolve. Add "    \
+        "the name to DNS, or remove the module update_etc_hosts from " CLOUD_CONFIG
+
+static void check_endpoint_lasts(const struct phase_ctx *ctx, const char *hosts) {
+        if (!endpoint_lasts(ctx, hosts))
+                host_warn(REWRITTEN, ctx->config->endpoint_host);
 }
 
 /* Changes nothing with --root, because name resolution cannot be tested for a tree. */
@@ -158,4 +163,23 @@ int host_names(struct phase_ctx *ctx, struct error *e) {
                 ctx, "host",
                 &(struct managed_file){ .path = HOSTS, .mode = 0644, .text = text, .size = strlen(text) }, e);
         return r < 0 ? r : 0;
+}
+
+void host_names_verify(const struct phase_ctx *ctx, struct node_findings *out) {
+        CLEANUP(freep) char *hosts = root_read(ctx->root, HOSTS);
+        const struct vip_config *vip = config_vip(ctx->config);
+        const char *name = ctx->config->endpoint_host;
+
+        if (!name || is_address(name))
+                return;
+        if (!endpoint_lasts(ctx, hosts))
+                node_findings_add(out, REWRITTEN, name);
+        if (is_offline_root(ctx->root) || resolves(name))
+                return;
+        node_findings_add(out,
+                          "neither DNS nor " HOSTS
+                          " resolves the control plane endpoint %s, so new connections to the API fail",
+                          name);
+        if (vip && vip->n_addresses > 0)
+                node_findings_remedy(out, HOST_PHASE "names");
 }

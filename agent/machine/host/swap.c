@@ -4,6 +4,7 @@
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
+#include "agent/machine/host/verify.h"
 #include <ctype.h>
 #include <errno.h>
 #include <sys/swap.h>
@@ -131,17 +132,28 @@ static int mask_fstab(struct phase_ctx *ctx, bool *ret_changed, struct error *e)
 }
 
 /* zram-generator creates a swap unit at each boot. Its file in /etc replaces the vendor's. */
+static const char *zram_file(const char *root) {
+        return root_has_entry(root, "/etc" ZRAM_CONFIG) ? "/etc" ZRAM_CONFIG : "/usr/lib" ZRAM_CONFIG;
+}
+
+static bool zram_device(const char *line, char path[256]) {
+        char number[4];
+
+        if (sscanf(line, " [zram%3[0-9]", number) != 1)
+                return false;
+        snprintf(path, 256, "/dev/zram%s", number);
+        return true;
+}
+
 static int mask_zram(struct phase_ctx *ctx, bool *ret_changed, struct error *e) {
-        const char *file =
-                root_has_entry(ctx->root, "/etc" ZRAM_CONFIG) ? "/etc" ZRAM_CONFIG : "/usr/lib" ZRAM_CONFIG;
+        const char *file = zram_file(ctx->root);
         CLEANUP(freep) char *text = root_read(ctx->root, file);
-        char number[4], path[32];
+        char path[256];
         int r = 0;
 
         for (char *rest = text, *line; r >= 0 && (line = strsep(&rest, "\n"));) {
-                if (sscanf(line, " [zram%3[0-9]", number) != 1)
+                if (!zram_device(line, path))
                         continue;
-                snprintf(path, sizeof path, "/dev/zram%s", number);
                 r = mask(ctx, path, file, e);
                 *ret_changed |= r == MANAGED_MADE;
         }
@@ -227,7 +239,7 @@ static bool unit_enables_swap(const char *root, const char *unit) {
                root_grep(root, s.program_file, "^ExecStart.*" SWAPON) || root_grep(root, s.program, SWAPON);
 }
 
-static unsigned warn_of_units(const char *root) {
+static unsigned warn_of_units(const char *root, struct node_findings *out) {
         CLEANUP(globfree) glob_t g = { 0 };
         unsigned n = 0;
 
@@ -237,13 +249,19 @@ static unsigned warn_of_units(const char *root) {
 
                 if (!unit_enables_swap(root, unit) || !software_service_enabled(root, unit))
                         continue;
-                host_warn("%s " EFFECT ". Run `systemctl disable %s`" OR_ALLOW, unit, unit);
+                if (out) {
+                        node_findings_add(out, "%s " EFFECT, unit);
+                        node_findings_remedy(out, "systemctl disable %s", shell_word(unit).v);
+                } else {
+                        host_warn("%s " EFFECT ". Run `systemctl disable %s`" OR_ALLOW, unit, unit);
+                }
                 n++;
         }
         return n;
 }
 
-static unsigned warn_of_files(const char *root, const char *pattern, const char *expression) {
+static unsigned warn_of_files(const char *root, const char *pattern, const char *expression,
+                              struct node_findings *out) {
         CLEANUP(globfree) glob_t g = { 0 };
         unsigned n = 0;
 
@@ -251,22 +269,27 @@ static unsigned warn_of_files(const char *root, const char *pattern, const char 
         for (size_t i = 0; i < g.gl_pathc; i++) {
                 unsigned line = root_grep(root, g.gl_pathv[i], expression);
 
-                if (line)
+                if (line && out) {
+                        node_findings_add(out, "%s:%u " EFFECT, g.gl_pathv[i], line);
+                        host_remedy_line(out, g.gl_pathv[i], line);
+                } else if (line) {
                         host_warn("%s:%u " EFFECT ". Remove that line" OR_ALLOW, g.gl_pathv[i], line);
+                }
                 n += line > 0;
         }
         return n;
 }
 
-/* Warns about each service or script that enables swap at boot. Returns true if there is one. */
-static bool warn_of_boot(const char *root) {
-        unsigned n = warn_of_units(root);
+/* Warns about each service or script that enables swap at boot, in `out` unless that is NULL. Returns true if
+ * there is one. */
+static bool warn_of_boot(const char *root, struct node_findings *out) {
+        unsigned n = warn_of_units(root, out);
 
         n += warn_of_files(
                 root,
                 "/{etc/{rc.local,crontab,cron.d/*,udev/rules.d/*.rules},var/spool/cron/{,crontabs/}root}",
-                SWAPON);
-        n += warn_of_files(root, "/etc/waagent.conf", "^ResourceDisk.EnableSwap *= *y");
+                SWAPON, out);
+        n += warn_of_files(root, "/etc/waagent.conf", "^ResourceDisk.EnableSwap *= *y", out);
         return n > 0;
 }
 
@@ -282,7 +305,7 @@ int host_swap(struct phase_ctx *ctx, struct error *e) {
                 return 0;
         if ((r = mask_fstab(ctx, &changed, e)) < 0 || (r = mask_zram(ctx, &changed, e)) < 0)
                 return r;
-        warned = warn_of_boot(ctx->root);
+        warned = warn_of_boot(ctx->root, NULL);
         if (is_offline_root(ctx->root) || ctx->config->dry_run)
                 return 0;
         if ((r = off_all(ctx, warned, &changed, e)) < 0)
@@ -305,4 +328,48 @@ int host_swap_undo(void *userdata, const char *key, const char *before, struct e
                 error_set(why, EXIT_FAILED, "failed to re-enable swap on %s: %s", key, strerror(-r));
         }
         return r;
+}
+
+/* ---- the repeated check ---- */
+
+static bool fstab_device(const char *line, char path[256]) {
+        unsigned unused;
+
+        return host_fstab_swap(line, 0, &unused, path) && !strstr(line, "noauto");
+}
+
+static bool is_masked(const char *root, const char *unit) {
+        struct software_service s;
+
+        software_service_load(root, unit, &s);
+        return s.masked;
+}
+
+static void verify_masks(const char *root, const char *file, bool (*device)(const char *line, char path[256]),
+                         struct node_findings *out) {
+        CLEANUP(freep) char *text = root_read(root, file);
+        char path[256], unit[256];
+        unsigned number = 1;
+
+        for (char *rest = text, *line; (line = strsep(&rest, "\n")); number++) {
+                if (!device(line, path) || host_swap_unit(path, unit) < 0 || is_masked(root, unit) ||
+                    is_masked(root, "swap.target"))
+                        continue;
+                node_findings_add(out, "%s:%u " EFFECT, file, number);
+                node_findings_remedy(out, HOST_PHASE "swap");
+        }
+}
+
+void host_swap_verify(const struct phase_ctx *ctx, struct node_findings *out) {
+        char value[PATH_MAX];
+
+        if (host_kubelet_setting(ctx->root, "fail-swap-on", "failSwapOn", value) && !strcmp(value, "false"))
+                return;
+        verify_masks(ctx->root, "/etc/fstab", fstab_device, out);
+        verify_masks(ctx->root, zram_file(ctx->root), zram_device, out);
+        warn_of_boot(ctx->root, out);
+        if (root_grep(ctx->root, "/proc/swaps", "^/")) {
+                node_findings_add(out, "swap is in use, so the kubelet fails at its next start");
+                node_findings_remedy(out, HOST_PHASE "swap");
+        }
 }

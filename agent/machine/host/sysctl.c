@@ -5,11 +5,13 @@
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/uplinks.h"
+#include "agent/machine/host/verify.h"
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 
 #define SYSCTL_CONF "/etc/sysctl.conf"
+#define EFFECT      "the traffic of pods and Services fails"
 
 enum { MAX_SETTINGS = 4 + HOST_MAX_UPLINKS };
 
@@ -65,47 +67,66 @@ static bool sets_key(const char *written, const char *key) {
                (!strcmp(key, "net.ipv4.ip_forward") && !strcmp(written, "net.ipv4.conf.all.forwarding"));
 }
 
-static void check_file(const char *root, const char *path, const struct setting *v, size_t n,
-                       const char *effect) {
-        CLEANUP(freep) char *text = root_read(root, path);
+/* A search of the files that set sysctls at boot. */
+struct search {
+        const char *root;
+        const struct setting *v;
+        size_t n;
+        struct node_findings *out; /* NULL: print warnings */
+        bool is_set[MAX_SETTINGS]; /* a file has the required value */
+};
+
+static void check_file(struct search *x, const char *path, bool wins, const char *effect) {
+        CLEANUP(freep) char *text = root_read(x->root, path);
         char key[128], value[128];
         unsigned number = 0;
 
         for (const char *s = text; s && *s; s += strcspn(s, "\n"), s += *s == '\n') {
                 number++;
-                for (size_t i = 0; i < n && host_sysctl_line(s, key, value); i++)
-                        if (sets_key(key, v[i].key) && strcmp(value, v[i].value) != 0)
+                for (size_t i = 0; i < x->n && host_sysctl_line(s, key, value); i++) {
+                        if (!sets_key(key, x->v[i].key))
+                                continue;
+                        if (!strcmp(value, x->v[i].value)) {
+                                x->is_set[i] = true;
+                        } else if (!x->out) {
                                 host_warn("%s:%u sets %s to %s, but a node requires %s. %s", path, number,
-                                          key, value, v[i].value, effect);
+                                          key, value, x->v[i].value, effect);
+                        } else if (wins) {
+                                node_findings_add(x->out,
+                                                  "%s:%u sets %s to %s, so " EFFECT " after the next boot",
+                                                  path, number, key, value);
+                                host_remedy_line(x->out, path, number);
+                        }
+                }
         }
 }
 
 /* systemd-sysctl applies the files of all directories in the order of their names, and the last value wins.
  */
-static void check_directories(const char *root, const struct setting *v, size_t n) {
+static void check_directories(struct search *x) {
         CLEANUP(globfree) glob_t g = { 0 };
         char target[PATH_MAX];
 
-        root_glob(root, "/{etc,run,usr/local/lib,usr/lib}/sysctl.d/*.conf", &g);
+        root_glob(x->root, "/{etc,run,usr/local/lib,usr/lib}/sysctl.d/*.conf", &g);
         for (size_t i = 0; i < g.gl_pathc; i++) {
                 const int order = strcmp(basename(g.gl_pathv[i]), basename(HOST_SYSCTL_FILE));
 
-                if (order == 0 || root_resolve(root, g.gl_pathv[i], target) < 0 ||
+                if ((order == 0 && !x->out) || root_resolve(x->root, g.gl_pathv[i], target) < 0 ||
                     !strcmp(target, SYSCTL_CONF))
                         continue;
-                check_file(root, g.gl_pathv[i], v, n,
+                check_file(x, g.gl_pathv[i], order >= 0,
                            order > 0 ? "That file overrides " HOST_SYSCTL_FILE
                                        " at the next boot, so remove the line"
                                      : HOST_SYSCTL_FILE " is applied later and overrides it");
         }
 }
 
-/* Warns about conflicting settings in other files. */
-static void check_others(const struct phase_ctx *ctx, const struct setting *v, size_t n) {
-        check_directories(ctx->root, v, n);
-        check_file(ctx->root, SYSCTL_CONF, v, n,
+/* Reports conflicting settings in other files. */
+static void check_others(struct search *x) {
+        check_directories(x);
+        check_file(x, SYSCTL_CONF, true,
                    "`sysctl --system` and tuned apply that file last, so remove the line");
-        check_file(ctx->root, "/etc/ufw/sysctl.conf", v, n,
+        check_file(x, "/etc/ufw/sysctl.conf", true,
                    "ufw applies that file whenever it starts, so remove the line");
 }
 
@@ -180,7 +201,7 @@ int host_sysctls(struct phase_ctx *ctx, struct error *e) {
         n = settings(ctx->config, &uplinks, v);
         for (size_t i = 0; i < n; i++)
                 text_append(text, sizeof text, "%s = %s\n", v[i].key, v[i].value);
-        check_others(ctx, v, n);
+        check_others(&(struct search){ .root = ctx->root, .v = v, .n = n });
         r = managed_own(ctx, "host", HOST_SYSCTL_FILE, text, e);
         for (size_t i = 0; i < n && r >= 0 && !is_offline_root(ctx->root) && !ctx->config->dry_run; i++)
                 r = apply(ctx, &v[i], e);
@@ -194,4 +215,37 @@ int host_sysctl_undo(void *userdata, const char *key, const char *before, struct
         if (r < 0)
                 return error_errno(why, r, NULL, "failed to restore %s to %s", key, before);
         return r;
+}
+
+/* ---- the repeated check ---- */
+
+static void verify_setting(const struct search *x, size_t i) {
+        const struct setting *s = &x->v[i];
+        char value[64];
+
+        if (!x->is_set[i] && managed_noted(x->root, "file", HOST_SYSCTL_FILE)) {
+                node_findings_add(x->out,
+                                  HOST_SYSCTL_FILE " has lost a sysctl, so " EFFECT " after the next boot");
+                node_findings_remedy(x->out, "%s" HOST_PHASE "sysctls",
+                                     root_has(x->root, HOST_SYSCTL_FILE) ? "mv " HOST_SYSCTL_FILE
+                                                                           " " HOST_SYSCTL_FILE ".edited && "
+                                                                         : "");
+        }
+        if (!is_offline_root(x->root) && read_value(s->key, value) == 0 && !strcmp(value, "0")) {
+                node_findings_add(x->out, "the sysctl %s is 0, so " EFFECT, s->key);
+                node_findings_remedy(x->out, "sysctl -w %s=%s", s->key, s->value);
+        }
+}
+
+void host_sysctls_verify(const struct phase_ctx *ctx, struct node_findings *out) {
+        struct setting v[MAX_SETTINGS] = { 0 };
+        const size_t n = settings(ctx->config, &(struct host_uplinks){ 0 }, v);
+        struct search x = { .root = ctx->root, .v = v, .out = out };
+
+        for (size_t i = 0; i < n; i++) /* other pod networks may not use a bridge */
+                if (!strstr(v[i].key, "bridge") || host_needs_bridge_filter(ctx->config))
+                        v[x.n++] = v[i];
+        check_others(&x);
+        for (size_t i = 0; i < x.n; i++)
+                verify_setting(&x, i);
 }

@@ -2,11 +2,13 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/root_file.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/time_access.h"
+#include "agent/machine/host/verify.h"
 #include "agent/state/members/list.h"
 #include <ctype.h>
 #include <errno.h>
@@ -346,4 +348,19 @@ int host_time_refresh(struct phase_ctx *ctx, struct error *e) {
                 return 0;
         /* Nothing is signed next, so do not hold the lock until chrony has synchronized. */
         return host_time_restart(ctx, e);
+}
+
+void host_time_verify(const struct phase_ctx *ctx, struct node_findings *out) {
+        const size_t i = root_has(ctx->root, mains[0]) ? 0 : 1;
+        CLEANUP(freep) char *text = root_read(ctx->root, mains[i]);
+
+        if (ctx->config->time_servers.n == 0 || !managed_noted(ctx->root, "file", HOST_CHRONY_FILE))
+                return;
+        if (root_has(ctx->root, HOST_CHRONY_FILE) && (!text || reads_ours(text, patterns[i])))
+                return;
+        node_findings_add(out,
+                          HOST_CHRONY_FILE " is missing, or %s does not include it, so chrony loses the "
+                                           "cluster's time servers at its next start",
+                          mains[i]);
+        node_findings_remedy(out, HOST_PHASE "time");
 }

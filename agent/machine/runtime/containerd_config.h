@@ -49,6 +49,19 @@ int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_w
  * Pure. */
 int runtime_hosts(const struct config *c, size_t i, char dir[300], char **ret);
 
+/* Finds the cluster's sandbox image. */
+enum { RUNTIME_IMAGE_SIZE = 512 };
+int runtime_sandbox(const struct phase_ctx *ctx, char *out, size_t size, struct error *e);
+
+/* What containerd would start with. A text is "" if it is not set. */
+struct runtime_settings {
+        bool cri_disabled, systemd_cgroup;
+        char sandbox_image[RUNTIME_IMAGE_SIZE], certs[PATH_MAX];
+};
+/* Reads them. Returns as runtime_edit() does, and also modifies the texts in *f. Pure. */
+int runtime_settings_read(struct runtime_files *f, unsigned major, struct runtime_settings *ret,
+                          struct error *e);
+
 /* Returns the major version of the running containerd, such as 1 or 2, or 0 if it is unknown. */
 unsigned runtime_major(const struct phase_ctx *ctx);
 /* Reads containerd's configuration. Returns -EINVAL with *e for content that no containerd accepts. */

@@ -364,3 +364,47 @@ int runtime_edit(struct runtime_files *f, unsigned major, const struct runtime_w
         }
         return r == -ENOMEM ? error_set(e, EXIT_FAILED, "out of memory"), r : r;
 }
+
+/* ---- reading the same settings ---- */
+
+static bool is_true(const struct edit *x, const struct runtime_setting *s) {
+        const char *path[TOML_MAX_DEPTH + 1], *value;
+        struct toml_error why;
+        size_t size;
+
+        for (size_t i = x->g.n; i-- > 0;) {
+                runtime_path(x->g.v[i].version, s, path);
+                if (toml_get(x->g.v[i].text, x->g.v[i].size, path, &value, &size, &why) == 1)
+                        return *value == 't';
+        }
+        return false;
+}
+
+int runtime_settings_read(struct runtime_files *f, unsigned major, struct runtime_settings *ret,
+                          struct error *e) {
+        CLEANUP(freep) char *name = NULL, *image = NULL, *certs = NULL;
+        struct edit x = { .major = major, .e = e };
+        struct runtime_file *file;
+        unsigned line;
+        int r;
+
+        if ((r = runtime_format(f, e)) < 0)
+                return r;
+        x.g = runtime_effective(f, major);
+        if ((r = get(&x, &default_name, &name, &file, &line)) < 0 ||
+            (r = get(&x, &sandbox, &image, &file, &line)) < 0 ||
+            (r = get(&x, &certs_path, &certs, &file, &line)) < 0)
+                return r;
+        const struct runtime_setting group = { false,
+                                               { "containerd", "runtimes", name && *name ? name : "runc",
+                                                 "options", "SystemdCgroup" },
+                                               { 0 } };
+        *ret = (struct runtime_settings){ .systemd_cgroup =
+                                                  is_true(&x, &group) || is_true(&x, &old_options) };
+        for (size_t i = 0; i < f->n; i++)
+                ret->cri_disabled |= f->v[i].cri_disabled;
+        snprintf(ret->sandbox_image, sizeof ret->sandbox_image, "%s", image ?: "");
+        if (certs)
+                snprintf(ret->certs, sizeof ret->certs, "%.*s", (int)strcspn(certs, ":"), certs);
+        return 0;
+}

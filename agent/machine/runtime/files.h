@@ -15,9 +15,10 @@ struct runtime_file {
         size_t size;
         unsigned version; /* format version; 0: not specified */
         unsigned version_line;
-        bool cri;     /* contains CRI settings */
-        bool changed; /* modified since it was read */
-        bool secret;  /* a password was written to it */
+        bool cri;          /* contains CRI settings */
+        bool cri_disabled; /* before runtime_format() */
+        bool changed;      /* modified since it was read */
+        bool secret;       /* a password was written to it */
 };
 enum { RUNTIME_MAX_FILES = 64 };
 struct runtime_files {

@@ -153,10 +153,18 @@ static const char *required(void *userdata, const char *item) {
         return other ? other : !strcmp(item, "cri") ? cri_plugins[0] : item;
 }
 
+static const char *note_disabled(void *userdata, const char *item) {
+        struct runtime_file *f = userdata;
+        const char *kept = enabled(NULL, item);
+
+        f->cri_disabled |= !kept;
+        return kept;
+}
+
 static int map_list(struct runtime_file *f, const char *list, toml_map_fn map, struct error *e) {
         const char *const path[] = { list, NULL };
         struct toml_error why = { 0 };
-        int r = toml_map(&f->text, &f->size, path, map, NULL, &why);
+        int r = toml_map(&f->text, &f->size, path, map, f, &why);
 
         return runtime_outcome(f, r, &why, list, e);
 }
@@ -196,7 +204,7 @@ int runtime_format(struct runtime_files *f, struct error *e) {
 
                 if ((r = find_version(x, e)) < 0 || (r = find_format(x, f->v, e)) < 0 ||
                     (r = check_newer(x, f->v, e)) < 0 ||
-                    (r = map_list(x, "disabled_plugins", enabled, e)) < 0 ||
+                    (r = map_list(x, "disabled_plugins", note_disabled, e)) < 0 ||
                     (r = map_list(x, "required_plugins", required, e)) < 0)
                         return r;
                 for (size_t k = 0; k < ARRAY_SIZE(cri_plugins); k++)

@@ -49,7 +49,7 @@ bool runtime_will_do(const struct phase_ctx *ctx) {
 
 /* --- desired settings --------------------------------------------------------------------------- */
 
-static int find_sandbox(const struct phase_ctx *ctx, char *out, size_t size, struct error *e) {
+int runtime_sandbox(const struct phase_ctx *ctx, char *out, size_t size, struct error *e) {
         CLEANUP(render_values_freep) struct render_values *v = NULL;
         int r = render_values_new(ctx, &v, e);
 
@@ -111,7 +111,7 @@ static int read_login(const struct phase_ctx *ctx, const struct registry *r, str
 static int find_wants(const struct phase_ctx *ctx, char *sandbox, size_t size, struct runtime_wants *w,
                       struct error *e) {
         const struct config *c = ctx->config;
-        int r = find_sandbox(ctx, sandbox, size, e);
+        int r = runtime_sandbox(ctx, sandbox, size, e);
 
         w->sandbox_image = sandbox;
         w->systemd_cgroup = runtime_systemd_cgroup(c);
@@ -322,7 +322,7 @@ int runtime_forget_hosts(struct phase_ctx *ctx, const struct config *before, str
         if (!runtime_is_containerd(before) || (!before->registry_mirrors.n && !before->registries.n))
                 return 0;
         /* The edit stays in memory. It is only needed to find the directory of the registry files. */
-        if ((r = find_sandbox(ctx, sandbox, sizeof sandbox, e)) < 0 ||
+        if ((r = runtime_sandbox(ctx, sandbox, sizeof sandbox, e)) < 0 ||
             (r = runtime_files_load(ctx, &f, e)) < 0 ||
             (r = runtime_edit(&f, runtime_major(ctx), &w, certs, e)) < 0)
                 return r;

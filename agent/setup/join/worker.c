@@ -8,6 +8,7 @@
 #include "agent/machine/host/parts.h"
 #include "agent/setup/init/crash_watch.h"
 #include "agent/setup/init/phase_kube.h"
+#include "agent/setup/preflight/again.h"
 #include "pki/node.h"
 #include <assert.h>
 #include <errno.h>
@@ -103,6 +104,8 @@ static int start_sync(struct join *join, struct error *e) {
         bool changed;
         int r;
 
+        if ((r = preflight_store_ignored(&join->ctx, e)) < 0)
+                return r;
         if ((r = unit_bus_open(&b, e)) < 0 || (r = unit_link(b, UNIT_NODE_SYNC_TIMER, &changed, e)) < 0 ||
             (r = host_unit_start(&join->ctx, "node-sync", b, UNIT_NODE_SYNC_TIMER, false, e)) < 0)
                 return r;

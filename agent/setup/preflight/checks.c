@@ -5,6 +5,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/skips.h"
 #include "agent/machine/host/parts.h"
+#include "agent/setup/preflight/again.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -16,6 +17,7 @@
 /* Checks of any node's files, with --root too. CONFIGURED ones need the cluster's configuration. */
 #define HOST       (PREFLIGHT_ALL | PREFLIGHT_ROOT | PREFLIGHT_JOINED_TREE)
 #define CONFIGURED (PREFLIGHT_INIT | PREFLIGHT_JOINED | PREFLIGHT_ROOT)
+#define AGAIN      PREFLIGHT_AGAIN
 #define E          PREFLIGHT_ERROR
 #define W          PREFLIGHT_WARNING
 
@@ -44,47 +46,48 @@ static const struct preflight_check checks[] = {
         { "FileAvailable", PREFLIGHT_WORKER, E, preflight_no_file, 0, KUBE_CA_CRT },
         { "FileAvailable", ALL | PREFLIGHT_ROOT, E, preflight_kubelet_files, 0, NULL },
         { "DirAvailable", TREE, E, preflight_etcd_dir, 0, NULL },
-        { "ExternalEtcdClientCertificates", PREFLIGHT_INIT | PREFLIGHT_LATE, E, preflight_external_etcd_files,
-          0, NULL },
+        { "ExternalEtcdClientCertificates", PREFLIGHT_INIT | PREFLIGHT_LATE | AGAIN, E,
+          preflight_external_etcd_files, 0, NULL },
         { "ExternalEtcdVersion", PREFLIGHT_INIT | PREFLIGHT_LATE, E, preflight_external_etcd, 0, NULL },
         { PREFLIGHT_FILE_CHECK, PREFLIGHT_INIT | PREFLIGHT_FILES | PREFLIGHT_ROOT, E, preflight_files, 0,
           NULL },
         { "Swap", ALL, W, preflight_swap, 0, NULL },
-        { "FileExisting", ALL, E, preflight_program, 0, "mount" },
-        { "FileExisting", ALL, E, preflight_program, 0, "losetup" },
-        { "FileExisting", ALL, E, preflight_program, 0, "cp" },
+        { "FileExisting", ALL | AGAIN, E, preflight_program, 0, "mount" },
+        { "FileExisting", ALL | AGAIN, E, preflight_program, 0, "losetup" },
+        { "FileExisting", ALL | AGAIN, E, preflight_program, 0, "cp" },
         { "Hostname", HOST, W, preflight_hostname, 0, NULL },
         { "Service-kubelet", ALL, W, preflight_kubelet, 0, NULL },
-        { "Service-kubelet", HOST, E, preflight_kubelet_service, 0, NULL },
-        { "KubeletFlags", CONFIGURED, W, preflight_kubelet_flags, 0, NULL },
-        { "Service-containerd", HOST, E, preflight_containerd_service, 0, NULL },
+        { "Service-kubelet", HOST | AGAIN, E, preflight_kubelet_service, 0, NULL },
+        { "KubeletFlags", CONFIGURED | AGAIN, W, preflight_kubelet_flags, 0, NULL },
+        { "Service-containerd", HOST | AGAIN, E, preflight_containerd_service, 0, NULL },
         { "ContainerdConfig", ALL | PREFLIGHT_ROOT, E, preflight_containerd_config, 0, NULL },
-        { "OtherKubernetes", HOST, W, preflight_other_kubernetes, 0, NULL },
-        { "KubeletState", CONFIGURED, W, preflight_kubelet_state, 0, NULL },
+        { "OtherKubernetes", HOST | AGAIN, W, preflight_other_kubernetes, 0, NULL },
+        { "KubeletState", CONFIGURED | AGAIN, W, preflight_kubelet_state, 0, NULL },
         { "StaticPods", ALL | PREFLIGHT_ROOT, W, preflight_static_pods, 0, NULL },
-        { "CNIConfig", CONFIGURED, W, preflight_cni_config, 0, NULL },
-        { "MountOptions", HOST, E, preflight_mounts, 0, NULL },
-        { "BootMounts", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_boot_mounts, 0, NULL },
-        { "DataDirectory", CONFIGURED, W, preflight_data_places, 0, NULL },
-        { "DiskSpace", ALL, W, preflight_disk_space, 0, NULL },
-        { "NetworkOverlap", CONFIGURED, W, preflight_site_networks, 0, NULL },
+        { "CNIConfig", CONFIGURED | AGAIN, W, preflight_cni_config, 0, NULL },
+        { "MountOptions", HOST | AGAIN, E, preflight_mounts, 0, NULL },
+        { "BootMounts", PREFLIGHT_INIT | PREFLIGHT_JOINED | AGAIN, W, preflight_boot_mounts, 0, NULL },
+        { "ReadOnly", AGAIN, W, preflight_read_only, 0, NULL },
+        { "DataDirectory", CONFIGURED | AGAIN, W, preflight_data_places, 0, NULL },
+        { "DiskSpace", ALL | AGAIN, W, preflight_disk_space, 0, NULL },
+        { "NetworkOverlap", CONFIGURED | AGAIN, W, preflight_site_networks, 0, NULL },
         { "Fapolicyd", HOST, W, preflight_fapolicyd, 0, NULL },
         { "FIPS", HOST, E, preflight_fips, 0, NULL },
         { HOST_BRIDGE_CHECK, CONFIGURED, E, preflight_bridge_filter, 0, NULL },
         { "KubeletVersion", CONFIGURED, E, preflight_kubelet_version, 0, NULL },
         { "SystemVerification", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_cgroups, 0, NULL },
-        { "SystemVerification", CONFIGURED, W, preflight_cgroup_controllers, 0, NULL },
+        { "SystemVerification", CONFIGURED | AGAIN, W, preflight_cgroup_controllers, 0, NULL },
         { "KernelVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_kernel, 0, NULL },
         { "HostPathWritable", CONFIGURED, E, preflight_host_paths, 0, NULL },
         { "CRI", ALL, E, preflight_cri, 0, NULL },
         { "ContainerRuntimeVersion", ALL, W, preflight_runtime_version, 0, NULL },
         /* A joining node learns from the bundle whether flannel is used, and checks in the phase runtime. */
-        { "CNIPlugins", PREFLIGHT_INIT, W, preflight_cni, 0, NULL },
+        { "CNIPlugins", PREFLIGHT_INIT | AGAIN, W, preflight_cni, 0, NULL },
         { "ImagePull", PREFLIGHT_INIT, E, preflight_images, 0, NULL }, /* on join: phase images */
         { "FileContent", ALL, E, preflight_is_one, 0, "/proc/sys/net/ipv4/ip_forward" },
-        { "AgentUser", BOTH, E, preflight_agent_user, 0, NULL },
+        { "AgentUser", BOTH | AGAIN, E, preflight_agent_user, 0, NULL },
         { "TimeSync", ALL, E, preflight_time, 0, NULL },
-        { "Service-chrony", HOST, W, preflight_chrony_service, 0, NULL },
+        { "Service-chrony", HOST | AGAIN, W, preflight_chrony_service, 0, NULL },
         { "ControlPlaneEndpoint", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_endpoint, 0, NULL },
         { "VIPInterface", BOTH, E, preflight_vip_interface, 0, NULL },
         { "VIPSubnet", PREFLIGHT_JOINED, W, preflight_vip_subnet, 0, NULL }, /* init: with its input */
@@ -109,6 +112,11 @@ void preflight_add(struct preflight *p, enum preflight_level level, const char *
         va_start(ap, fmt);
         vsnprintf(f->text, sizeof f->text, fmt, ap);
         va_end(ap);
+        if (p->again) {
+                p->again->check = f->name;
+                node_findings_add(p->again, "%s", f->text);
+                p->n = 0;
+        }
 }
 
 enum preflight_level preflight_level_if(const struct preflight *p, bool fatal) {
@@ -222,6 +230,20 @@ int preflight_run_external_etcd(const struct phase_ctx *ctx, struct error *e) {
 
 int preflight_run_files(const struct phase_ctx *ctx, const json_t *digests, struct error *e) {
         return run_late(ctx, PREFLIGHT_FILES, digests, e);
+}
+
+void preflight_run_again(const struct phase_ctx *ctx, struct node_findings *out) {
+        CLEANUP(freep) struct preflight *p = calloc(1, sizeof *p);
+
+        if (!p)
+                return;
+        p->ctx = ctx;
+        p->rerun = true;
+        p->again = out;
+        for (const struct preflight_check *c = checks; c < checks + ARRAY_SIZE(checks); c++)
+                if (c->when & PREFLIGHT_AGAIN && (!is_offline_root(ctx->root) || c->when & PREFLIGHT_ROOT))
+                        c->run(p, c);
+        out->check = NULL;
 }
 
 int phase_preflight(struct phase_ctx *ctx, const char *sub, struct error *e) {

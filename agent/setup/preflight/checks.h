@@ -6,6 +6,7 @@
 
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/common/node_findings.h"
 #include "agent/state/render/output.h"
 #include "templates/versions.h"
 
@@ -23,6 +24,8 @@ struct preflight {
         /* An earlier run of the same command set up this machine. What that run left behind (ports in use,
          * files, the VIP) is not an error. */
         bool rerun;
+        /* Receives the findings on a node in service (again.h), which omits mere advice. Otherwise NULL. */
+        struct node_findings *again;
         struct unit_bus *bus; /* NULL with --root, or if unavailable (reported separately) */
         int vrid_fd;          /* VRRP listener, open since vrid_since_us, or a negative errno */
         int64_t vrid_since_us;
@@ -89,6 +92,7 @@ enum {
         PREFLIGHT_FULL = 64,         /* not on a witness */
         PREFLIGHT_FILES = 128,       /* preflight_run_files() */
         PREFLIGHT_JOINED_TREE = 256, /* join with --root, which runs no checks before it enrolls */
+        PREFLIGHT_AGAIN = 512,       /* preflight_run_again() */
 };
 /* Returns the level of a host problem. It is only a warning on a machine that is already set up, and in a
  * tree, which the operator may still change before it boots. */
@@ -134,6 +138,7 @@ void preflight_cni_config(struct preflight *p, const struct preflight_check *c);
 void preflight_other_kubernetes(struct preflight *p, const struct preflight_check *c);
 void preflight_mounts(struct preflight *p, const struct preflight_check *c);
 void preflight_boot_mounts(struct preflight *p, const struct preflight_check *c);
+void preflight_read_only(struct preflight *p, const struct preflight_check *c);
 void preflight_data_places(struct preflight *p, const struct preflight_check *c);
 void preflight_disk_space(struct preflight *p, const struct preflight_check *c);
 void preflight_site_networks(struct preflight *p, const struct preflight_check *c);

@@ -63,7 +63,8 @@ void preflight_chrony_service(struct preflight *p, const struct preflight_check 
         const char *installed = NULL;
         struct software_service s;
 
-        if (p->ctx->config->time_servers.n > 0 && host_will_do(p->ctx, "time")) /* the phase enables it */
+        /* The phase enables it. */
+        if (!p->again && p->ctx->config->time_servers.n > 0 && host_will_do(p->ctx, "time"))
                 return;
         for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
                 if (software_service_enabled(p->ctx->root, units[i]))
@@ -72,7 +73,10 @@ void preflight_chrony_service(struct preflight *p, const struct preflight_check 
                 if (*s.unit_file)
                         installed = units[i];
         }
-        if (installed)
+        if (installed) {
                 preflight_add(p, c->level, c->name, "%s does not start at boot. Run `systemctl enable %s`",
                               installed, installed);
+                node_findings_remedy(p->again, "systemctl unmask %s && systemctl enable --now %s", installed,
+                                     installed);
+        }
 }

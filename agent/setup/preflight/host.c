@@ -193,10 +193,14 @@ void preflight_agent_user(struct preflight *p, const struct preflight_check *c) 
         struct group g, *found = NULL;
         char buffer[4096];
 
-        if (getgrnam_r("triarch", &g, buffer, sizeof buffer, &found) || !found)
+        if (p->ctx->worker)
+                return;
+        if (getgrnam_r("triarch", &g, buffer, sizeof buffer, &found) || !found) {
                 preflight_add(p, c->level, c->name,
                               "the agent's group \"triarch\" does not exist. Install the triarch package, or "
                               "run systemd-sysusers");
+                node_findings_remedy(p->again, "systemd-sysusers");
+        }
 }
 
 /* ---- the kernel's version ---- */

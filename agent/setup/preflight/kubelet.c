@@ -4,11 +4,13 @@
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
+#include "agent/setup/preflight/again.h"
 #include "agent/setup/preflight/checks.h"
 #include "templates/manifest.h"
 #include "templates/releases.h"
 #include "templates/versions.h"
 #include <linux/magic.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 
 enum {
@@ -128,6 +130,34 @@ void preflight_cgroups(struct preflight *p, const struct preflight_check *c) {
                       "this machine uses cgroup v1, on which kubelet 1.35 and later does not start. Boot "
                       "with systemd.unified_cgroup_hierarchy=1, or provide a KubeletConfiguration with "
                       "failCgroupV1: false");
+}
+
+/* Returns 0 if the version is unknown. */
+static unsigned installed_minor(void) {
+        static struct stat known;
+        static unsigned minor;
+        char path[PATH_MAX], output[256];
+        struct stat st;
+
+        if (!software_find_in("", getenv("PATH"), "kubelet", path) || stat(path, &st) < 0)
+                return 0;
+        if (st.st_ino == known.st_ino && st.st_ctime == known.st_ctime && st.st_size == known.st_size)
+                return minor;
+        known = st;
+        if (!query_version(output, &minor))
+                minor = 0;
+        return minor;
+}
+
+void preflight_kubelet_again(const struct phase_ctx *ctx, struct node_findings *out) {
+        const char *kubernetes = ctx->config->kubernetes_version, *why;
+        const unsigned minor = is_offline_root(ctx->root) ? 0 : installed_minor();
+
+        if (minor && (why = preflight_kubelet_skew(minor, kubernetes)))
+                node_findings_add(out,
+                                  "the installed kubelet (1.%u) %s (%s), and may fail at its next start. "
+                                  "Install kubelet %s, unless you are upgrading the cluster",
+                                  minor, why, kubernetes, kubernetes);
 }
 
 static bool lacks_controller(const char *root, const char *name) {

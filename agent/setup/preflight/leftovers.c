@@ -4,6 +4,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
+#include "agent/machine/host/verify.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/addon.h"
@@ -51,22 +52,29 @@ void preflight_kubelet_state(struct preflight *p, const struct preflight_check *
                 { "/var/lib/kubelet/cpu_manager_state", "cpuManagerPolicy", "cpu-manager-policy" },
                 { "/var/lib/kubelet/memory_manager_state", "memoryManagerPolicy", "memory-manager-policy" },
         };
-        char field[32];
+        char field[PATH_MAX];
 
-        for (size_t i = 0; i < ARRAY_SIZE(managers) && !p->rerun; i++) {
+        for (size_t i = 0; i < ARRAY_SIZE(managers) && (!p->rerun || p->again); i++) {
                 CLEANUP(freep) char *text = root_read(p->ctx->root, managers[i].file);
                 CLEANUP(jread_decref) json_t *state = text ? jread_parse(text, strlen(text)) : NULL;
                 const char *policy = config_argument(&p->ctx->config->kubelet_extra_args, managers[i].flag);
 
+                if (p->again)
+                        policy =
+                                host_kubelet_setting(p->ctx->root, managers[i].flag, managers[i].field, field)
+                                        ?: "none";
                 if (!policy)
                         policy = host_kubelet_value(p->ctx->config, managers[i].field, field, sizeof field)
                                          ? field
                                          : "none";
-                if (text && strcasecmp(json_text(state, "policyName"), policy) != 0)
+                if (text && strcasecmp(json_text(state, "policyName"), policy) != 0) {
                         preflight_add(p, c->level, c->name,
                                       "%s was not written with the %s \"%s\", so the kubelet may fail to "
                                       "start. Remove the file",
                                       managers[i].file, managers[i].field, policy);
+                        node_findings_remedy(p->again, "rm %s && systemctl restart kubelet",
+                                             managers[i].file);
+                }
         }
 }
 
@@ -110,12 +118,18 @@ void preflight_cni_config(struct preflight *p, const struct preflight_check *c) 
         for (size_t i = 0; i < g.gl_pathc; i++) {
                 int order = strcmp(basename(g.gl_pathv[i]), FLANNEL_CONFIG);
 
-                if (order < 0 || (order > 0 && !p->rerun))
+                if (p->again &&
+                    (strstr(g.gl_pathv[i], "multus") || !host_needs_bridge_filter(p->ctx->config)))
+                        continue;
+                if (order < 0 || (order > 0 && !p->rerun)) {
                         preflight_add(p, c->level, c->name,
                                       "%s configures another pod network, which pods will use %s. Move the "
                                       "file away, or set cni: none to keep that network",
                                       g.gl_pathv[i],
                                       order < 0 ? "instead of flannel" : "until flannel has started");
+                        node_findings_remedy(p->again, "mv %s %s.disabled", shell_word(g.gl_pathv[i]).v,
+                                             shell_word(g.gl_pathv[i]).v);
+                }
         }
         for (size_t i = 0; i < ARRAY_SIZE(interfaces) && !p->rerun && !is_offline_root(p->ctx->root); i++)
                 if (if_nametoindex(interfaces[i]))
@@ -139,12 +153,14 @@ void preflight_other_kubernetes(struct preflight *p, const struct preflight_chec
         char path[PATH_MAX], target[PATH_MAX];
 
         for (size_t i = 0; i < ARRAY_SIZE(units); i++)
-                if (software_service_enabled(root, units[i]))
+                if (software_service_enabled(root, units[i])) {
                         preflight_add(p, c->level, c->name,
                                       "%s starts another Kubernetes at each boot, which needs the same "
                                       "ports. Uninstall it, or run `systemctl disable --now %s`",
                                       units[i], units[i]);
-        for (size_t i = 0; i < ARRAY_SIZE(programs); i++)
+                        node_findings_remedy(p->again, "systemctl disable --now %s", units[i]);
+                }
+        for (size_t i = 0; i < ARRAY_SIZE(programs) && !p->again; i++)
                 if (software_find(root, programs[i], path) && root_resolve(root, path, target) == 0 &&
                     !strcmp(basename(target), "k3s"))
                         preflight_add(p, c->level, c->name,

@@ -28,10 +28,11 @@ void preflight_mounts(struct preflight *p, const struct preflight_check *c) {
 
         runtime_cni_dirs(ctx, dirs);
         runtime_cni_install_dir(dirs, cni);
-        if (runtime_is_containerd(ctx->config))
+        if (runtime_is_containerd(ctx->config) && !p->again)
                 check_directory(p, c->name, "/var/lib/containerd", "some programs in containers", false);
         check_directory(p, c->name, cni, "the CNI plugins", ctx->gets & PHASE_GETS_CNI);
-        check_directory(p, c->name, "/var/lib/kubelet", "programs in the volumes of pods", false);
+        if (!p->again)
+                check_directory(p, c->name, "/var/lib/kubelet", "programs in the volumes of pods", false);
         if (ctx->gets)
                 check_directory(p, c->name, INSTALLED_BIN_DIR, "the bundle's programs",
                                 ctx->gets & (PHASE_GETS_KUBELET | PHASE_GETS_RUNTIME));

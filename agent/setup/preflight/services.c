@@ -13,7 +13,7 @@ enum { VERSION_TIMEOUT_MS = 20000 };
 
 static void check_unit_file(struct preflight *p, enum preflight_level level, const char *name,
                             const struct software_service *s) {
-        if (s->masked)
+        if (s->masked && !p->again) /* recheck_units() covers more units */
                 preflight_add(p, level, name,
                               "%s is masked, so the service cannot start. Run `systemctl unmask %s`",
                               s->unit_file, basename(s->unit_file));
@@ -49,7 +49,7 @@ static void check_kubelet_location(struct preflight *p, enum preflight_level lev
         else if (defect && (*s->unit_file || root_has_entry(root, PACKAGED_KUBELET)))
                 preflight_add(p, PREFLIGHT_WARNING, name,
                               PACKAGED_KUBELET " %s. Install the kubelet, or use a bundle", defect);
-        else if (found && root_resolve(root, path, first) == 0 &&
+        else if (!p->again && found && root_resolve(root, path, first) == 0 &&
                  root_resolve(root, PACKAGED_KUBELET, packaged) == 0 && strcmp(first, packaged) != 0)
                 preflight_add(p, PREFLIGHT_WARNING, name,
                               "kubelet.service will start " PACKAGED_KUBELET
@@ -172,6 +172,16 @@ static void check_own_containerd(struct preflight *p, const char *name, const ch
                       path, alternative(p, path));
 }
 
+/* Running the programs every minute would cost too much. */
+static void check_runc(struct preflight *p, const char *name, const struct software_service *s) {
+        char path[PATH_MAX];
+
+        if (*s->program && !software_find(p->ctx->root, "runc", path) &&
+            !root_grep(p->ctx->root, RUNTIME_CONFIG, "^BinaryName *= *.[^\"']"))
+                preflight_add(p, PREFLIGHT_WARNING, name,
+                              "runc is not installed, so no container can start. Install it again");
+}
+
 void preflight_containerd_service(struct preflight *p, const struct preflight_check *c) {
         const struct phase_ctx *ctx = p->ctx;
         enum preflight_level level =
@@ -185,6 +195,10 @@ void preflight_containerd_service(struct preflight *p, const struct preflight_ch
         software_service_load(ctx->root, RUNTIME_UNIT, &s);
         check_unit_file(p, level, c->name, &s);
         check_exec_start(p, level, c->name, &s, gets ? INSTALLED_BIN_DIR "/containerd" : "");
+        if (p->again) {
+                check_runc(p, c->name, &s);
+                return;
+        }
         if (!gets && software_find(ctx->root, "containerd", path))
                 check_own_containerd(p, c->name, path, &s);
         if (!is_offline_root(ctx->root) && software_find("", "runc", path))

@@ -20,7 +20,7 @@ struct site {
 };
 
 static void compare(struct site *s, const struct network *used, const char *what, const char *which) {
-        const bool joins = s->preflight->ctx->join;
+        const bool joins = s->preflight->ctx->join || s->preflight->again;
 
         if (used->address.family != s->network.address.family || !network_overlap(used, &s->network) ||
             s->findings++ >= MAX_FINDINGS)
@@ -56,8 +56,8 @@ static void compare_servers(struct site *s, const char *file, const char *keywor
 
 /* The check CNIConfig reports what an earlier cluster has left. */
 static bool is_pod_interface(const char *name) {
-        static const char *const prefixes[] = { "cni",    "flannel", "cali",  "cilium",
-                                                "vxlan.", "tunl",    "kube-", "veth" };
+        static const char *const prefixes[] = { "cni",  "flannel", "cali", "cilium",      "vxlan.",
+                                                "tunl", "kube-",   "veth", "nodelocaldns" };
 
         for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
                 if (!strncmp(name, prefixes[i], strlen(prefixes[i])))
@@ -104,6 +104,7 @@ static void compare_routes(struct site *s) {
 
 static void check_network(struct site *s) {
         const struct phase_ctx *ctx = s->preflight->ctx;
+        const bool flannel = !addon_unwanted(ctx->config, "flannel");
 
         compare_servers(s, resolver_host_file(ctx->root), "nameserver", "the DNS server");
         compare_servers(s, "/etc/chrony/chrony.conf", "server", "the time server");
@@ -112,8 +113,10 @@ static void check_network(struct site *s) {
                 compare_address(s, "the time server", ctx->config->time_servers.items[i]);
         if (is_offline_root(ctx->root))
                 return;
-        compare_interfaces(s);
-        if (!addon_unwanted(ctx->config, "flannel")) /* another pod network may rely on static routes */
+        /* Another pod network may rely on static routes. A running one has its own interfaces and routes. */
+        if (flannel || !s->preflight->again)
+                compare_interfaces(s);
+        if (flannel && !s->preflight->again)
                 compare_routes(s);
 }
 
@@ -132,7 +135,7 @@ void preflight_site_networks(struct preflight *p, const struct preflight_check *
                   .option = "--service-cidr" },
         };
 
-        if (p->rerun || config->allow_network_overlap)
+        if ((p->rerun && !p->again) || config->allow_network_overlap)
                 return;
         for (struct site *s = sites; s < sites + ARRAY_SIZE(sites); s++) {
                 struct network networks[NETWORKS_MAX];

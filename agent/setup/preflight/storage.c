@@ -1,7 +1,9 @@
 /* The checks of the directories in which a node keeps its data: their place, their space and their mounts. */
 #include "agent/base/common/paths.h"
+#include "agent/base/common/read_only.h"
 #include "agent/machine/bundle/installed.h"
 #include "agent/machine/host/software.h"
+#include "agent/machine/host/verify.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/machine/runtime/toml.h"
 #include "agent/setup/preflight/checks.h"
@@ -103,6 +105,13 @@ static bool check_space(struct preflight *p, const struct preflight_check *c, co
 void preflight_disk_space(struct preflight *p, const struct preflight_check *c) {
         char runtime[PATH_MAX];
 
+        /* In service, the kubelet deletes images at the limit for them, and it may have other limits. */
+        if (p->again) {
+                if (!host_kubelet_setting("", "eviction-hard", NULL, runtime) &&
+                    !strstr(p->ctx->config->kubelet_config_text ?: "", "nodefs.available"))
+                        check_space(p, c, KUBELET_DIR, NODEFS_FREE_PERCENT);
+                return;
+        }
         /* The stricter limit comes first, because both are usually on one file system. */
         if (!check_space(p, c, runtime_dir("", runtime), IMAGEFS_FREE_PERCENT))
                 check_space(p, c, KUBELET_DIR, NODEFS_FREE_PERCENT);
@@ -135,11 +144,23 @@ static void find_mount(const char *table, const char *path, struct mount *ret) {
                 endmntent(f);
 }
 
+/* A service has the additional mounts of its sandbox. */
+static const char *host_mounts(void) {
+        return getenv("INVOCATION_ID") ? "/proc/1/mounts" : "/proc/self/mounts";
+}
+
+/* Such a unit outlives its line in fstab until the next boot. `place` is "FILE:LINE". */
+static bool is_from_fstab(char *place) {
+        *strrchr(place, ':') = '\0';
+        return root_grep("", place, "^SourcePath=/etc/fstab") > 0;
+}
+
 static bool has_mount_unit(const char *dir) {
-        char line[PATH_MAX + 32];
+        char line[PATH_MAX + 32], place[ROOT_PLACE_SIZE];
 
         snprintf(line, sizeof line, "^Where *= *%s/? *$", dir);
-        return root_grep_files("", "/{etc,run,usr/lib}/systemd/{system,generator*}/*.mount", line, NULL);
+        return root_grep_files("", "/{etc,run,usr/lib}/systemd/{system,generator*}/*.mount", line, place) &&
+               !is_from_fstab(place);
 }
 
 static void check_mount(struct preflight *p, const struct preflight_check *c, const char *dir,
@@ -149,7 +170,7 @@ static void check_mount(struct preflight *p, const struct preflight_check *c, co
 
         if (!dir || root_resolve("", dir, target) < 0)
                 return;
-        find_mount("/proc/self/mounts", target, &now);
+        find_mount(host_mounts(), target, &now);
         find_mount("/etc/fstab", target, &at_boot);
         if (*now.dir && now.is_volatile && !has_programs)
                 preflight_add(p, c->level, c->name,
@@ -177,4 +198,33 @@ void preflight_boot_mounts(struct preflight *p, const struct preflight_check *c)
         check_mount(p, c, runtime_dir("", runtime), true);
         check_mount(p, c, CNI_BIN_DIR, true);
         check_mount(p, c, INSTALLED_BIN_DIR, true);
+}
+
+void preflight_read_only(struct preflight *p, const struct preflight_check *c) {
+        char runtime[PATH_MAX], target[PATH_MAX];
+        const struct {
+                const char *dir, *effect;
+        } places[] = {
+                { etcd_dir(p->ctx), "etcd cannot run" },
+                { KUBELET_DIR, "no pod can start" },
+                { runtime_dir("", runtime), "no pod can start" },
+                { "/var/log/pods", "no pod can start" },
+                { KUBE_DIR, "renewals and rollouts fail" },
+                { TRIARCH_STATE_DIR, "snapshots and rollouts fail" },
+        };
+        struct mount now;
+
+        for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
+                if (!places[i].dir || !path_is_read_only("", places[i].dir) ||
+                    root_resolve("", places[i].dir, target) < 0)
+                        continue;
+                find_mount(host_mounts(), target, &now);
+                preflight_add(p, c->level, c->name,
+                              "%s is on a read-only file system, so %s. If `dmesg` shows disk errors, repair "
+                              "the disk first",
+                              places[i].dir, places[i].effect);
+                node_findings_remedy(p->again, "mount -o remount,rw %s",
+                                     shell_word(*now.dir ? now.dir : "/").v);
+                return; /* the others are usually on the same one */
+        }
 }

@@ -12,6 +12,7 @@
 #include "agent/failover/health/kubelet_probe.h"
 #include "agent/failover/health/summary.h"
 #include "agent/lifecycle/maintenance/node_state.h"
+#include "agent/lifecycle/recheck/service.h"
 #include "agent/lifecycle/rollout/core/feature.h"
 #include "agent/lifecycle/rollout/core/session.h"
 #include "agent/lifecycle/rollout/propose/preview_wire.h"
@@ -124,9 +125,11 @@ struct probing {
         struct kubelet_prober prober;
         struct summary summary;
         struct shutdown_watch shutdown;
+        struct recheck *recheck;
 };
 
 static void probing_done(struct probing *p) {
+        recheck_stop(p->recheck);
         kept_connection_done(&p->prober.connection);
 }
 
@@ -202,6 +205,7 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
         if ((r = record_load(&s->etcd.client, &s->record, e)) < 0 ||
             (r = preview_answer_all(&s->etcd.client, s->own, e)) < 0 || (r = restore(s, e)) < 0)
                 return r;
+        recheck_set_record(probing->recheck, rec);
         if (record_desired(rec)) {
                 if ((r = generation_keys_answer(&s->etcd.client, s->own, rec, e)) < 0 ||
                     (r = session_list(s, e)) < 0)
@@ -239,6 +243,8 @@ int watch_run(struct error *e) {
                 if (r < 0 || !s.own->cluster)
                         return r;
                 if (!identity && (r = identity_probe_start(&identity, e)) < 0)
+                        return r;
+                if (!probing.recheck && (r = recheck_start(RECHECK_MASTER, &probing.recheck, e)) < 0)
                         return r;
                 probe_if_due(&probing);
                 FEATURE_CALL(tick, s.own);

@@ -1,0 +1,147 @@
+#include "agent/base/common/node_findings.h"
+#include "agent/base/common/clean.h"
+#include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
+enum { NODES_SHOWN = 8, ENTRY_MAX = 2 * sizeof(struct node_finding) };
+
+void node_findings_done(struct node_findings *all) {
+        free(all->v);
+        *all = (struct node_findings){ 0 };
+}
+
+static bool is_same(const struct node_finding *a, const struct node_finding *b) {
+        return !strcmp(a->check, b->check) && !strcmp(a->message, b->message);
+}
+
+static bool accepts(const struct node_findings *all, const struct node_finding *f) {
+        size_t of_node = 0;
+
+        for (size_t i = 0; i < all->n; i++) {
+                if (strcmp(all->v[i].node, f->node) != 0)
+                        continue;
+                if (is_same(&all->v[i], f))
+                        return false;
+                of_node++;
+        }
+        return *f->message && of_node < NODE_FINDINGS_EACH && all->n < NODE_FINDINGS_MAX;
+}
+
+void node_findings_copy(struct node_findings *all, const struct node_finding *f) {
+        struct node_finding *grown = accepts(all, f) ? reallocarray(all->v, all->n + 1, sizeof *f) : NULL;
+
+        all->dropped = !grown;
+        if (!grown)
+                return;
+        all->v = grown;
+        all->v[all->n++] = *f;
+}
+
+static void copy_word(char *out, size_t size, const char *text) {
+        text = text ?: "";
+        snprintf(out, size, "%.*s", (int)strspn(text, LETTERS), text);
+}
+
+void node_findings_add(struct node_findings *all, const char *fmt, ...) {
+        struct node_finding f = { 0 };
+        va_list ap;
+
+        copy_word(f.node, sizeof f.node, all->node);
+        copy_word(f.check, sizeof f.check, all->check);
+        va_start(ap, fmt);
+        vsnprintf(f.message, sizeof f.message, fmt, ap);
+        va_end(ap);
+        clean_blank(f.message);
+        node_findings_copy(all, &f);
+}
+
+/* A truncated or cleaned command could act on another file. */
+void node_findings_remedy(struct node_findings *all, const char *fmt, ...) {
+        char command[NODE_FINDING_TEXT] = "", cleaned[NODE_FINDING_TEXT];
+        va_list ap;
+        int n;
+
+        va_start(ap, fmt);
+        n = vsnprintf(command, sizeof command, fmt, ap);
+        va_end(ap);
+        memcpy(cleaned, command, sizeof cleaned);
+        clean_blank(cleaned);
+        if (all && all->n > 0 && !all->dropped && n < NODE_FINDING_TEXT && !strcmp(command, cleaned))
+                memcpy(all->v[all->n - 1].command, command, sizeof command);
+}
+
+struct shell_word shell_word(const char *text) {
+        const char *quote = !*text || text[strspn(text, LETTERS "/:@,")] ? "'" : "";
+        struct shell_word word = { "" };
+
+        text_append(word.v, sizeof word.v, "%s", quote);
+        for (; *text; text++)
+                text_append(word.v, sizeof word.v, "%s%c", *text == '\'' ? "'\\'" : "", *text);
+        text_append(word.v, sizeof word.v, "%s", quote);
+        return word;
+}
+
+bool node_findings_nodes(const struct node_findings *all, size_t i, char out[NODE_FINDING_TEXT]) {
+        size_t n = 0;
+
+        *out = '\0';
+        for (size_t k = 0; k < all->n; k++) {
+                /* The commands must match too, or one node could choose the command for another. */
+                if (!is_same(&all->v[k], &all->v[i]) || strcmp(all->v[k].command, all->v[i].command) != 0)
+                        continue;
+                if (k < i)
+                        return false;
+                if (n++ < NODES_SHOWN)
+                        text_append(out, NODE_FINDING_TEXT, "%s%s", *out ? ", " : "", all->v[k].node);
+        }
+        if (n > NODES_SHOWN)
+                text_append(out, NODE_FINDING_TEXT, " and %zu more", n - NODES_SHOWN);
+        return true;
+}
+
+/* ---- the stored form ---- */
+
+json_t *node_findings_json(const struct node_findings *all) {
+        json_t *list = json_array();
+
+        for (size_t i = 0; i < all->n; i++) {
+                const struct node_finding *f = &all->v[i];
+
+                json_array_append_new(list,
+                                      json_pack("{s:s, s:s, s:s, s:s}", "node", f->node, "check", f->check,
+                                                "message", f->message, "command", f->command));
+        }
+        return list;
+}
+
+void node_findings_parse(const char *text, const char *node, struct node_findings *all) {
+        const size_t entries = node ? NODE_FINDINGS_EACH : NODE_FINDINGS_MAX;
+        CLEANUP(jread_decref) json_t *list = NULL;
+
+        if (!text || strlen(text) > entries * ENTRY_MAX)
+                return;
+        list = jread_parse(text, strlen(text));
+        for (size_t i = 0; i < json_array_size(list) && i < entries; i++) {
+                const json_t *o = json_array_get(list, i);
+
+                all->node = node ?: json_text(o, "node");
+                all->check = json_text(o, "check");
+                node_findings_add(all, "%s", json_text(o, "message"));
+                node_findings_remedy(all, "%s", json_text(o, "command"));
+        }
+        all->node = all->check = NULL;
+}
+
+void node_findings_load(struct node_findings *all) {
+        CLEANUP(freep) char *text = NULL;
+
+        if (file_read(NODE_FINDINGS_FILE, (size_t)NODE_FINDINGS_MAX * ENTRY_MAX, &text, NULL) == 0)
+                node_findings_parse(text, NULL, all);
+}
+
+json_t *node_findings_patch(const char *text) {
+        return json_pack("{s:{s:{s:s?}, s:{s:s?}}}", "metadata", "annotations", NODE_FINDINGS_KEY, text,
+                         "labels", NODE_FINDINGS_KEY, text ? "true" : NULL);
+}

@@ -1,0 +1,60 @@
+/* The findings of the checks that each node repeats (agent/lifecycle/recheck/checks.h). They are warnings: no
+ * decision depends on them. A node keeps its own in the annotation NODE_FINDINGS_KEY, and each master's
+ * watcher collects all of them in NODE_FINDINGS_FILE. Both have this form:
+ *
+ *      [{"node": "host2", "check": "Swap", "message": TEXT, "command": TEXT}]
+ *
+ * A kubelet can write anything on its own Node, so the reader bounds and cleans every text. */
+#ifndef AGENT_BASE_NODE_FINDINGS_H
+#define AGENT_BASE_NODE_FINDINGS_H
+
+#include "agent/base/common/jread.h"
+#include "agent/base/common/node_name.h"
+#include "agent/base/util/macros.h"
+
+#define NODE_FINDINGS_FILE "/run/triarch-watch/findings.json"
+#define NODE_FINDINGS_KEY  "triarch.dev/findings" /* also a label, which selects the Nodes that have any */
+
+enum { NODE_FINDINGS_EACH = 24, NODE_FINDINGS_MAX = 256, NODE_FINDING_TEXT = 640 };
+
+struct node_finding {
+        char node[NODE_NAME_SIZE];
+        char check[96];
+        char message[NODE_FINDING_TEXT]; /* the cause and the consequence, without the node's name */
+        char command[NODE_FINDING_TEXT]; /* the remedy, for root's shell on that node; "": see the message */
+};
+/* A list, which starts as zeros. It drops duplicates, and what exceeds its limits or the memory. */
+struct node_findings {
+        const char *node, *check; /* of the next findings; borrowed */
+        struct node_finding *v;
+        size_t n;
+        bool dropped; /* the last addition */
+};
+void node_findings_done(struct node_findings *all);
+
+void node_findings_add(struct node_findings *all, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Sets the command of the finding that was just added, unless it is too long or not printable. `all` may be
+ * NULL. */
+void node_findings_remedy(struct node_findings *all, const char *fmt, ...) PRINTF_LIKE(2, 3);
+void node_findings_copy(struct node_findings *all, const struct node_finding *f);
+
+/* Quotes a text if the shell would interpret it. */
+struct shell_word {
+        char v[NODE_FINDING_TEXT + 8];
+};
+struct shell_word shell_word(const char *text);
+
+/* Lists the nodes that have the same finding as number i: "host1, host2". Returns false if an earlier finding
+ * is the same, so that each is shown once. */
+bool node_findings_nodes(const struct node_findings *all, size_t i, char out[NODE_FINDING_TEXT]);
+
+json_t *node_findings_json(const struct node_findings *all);
+/* Adds the valid entries of a text, which may be NULL. If `node` is given, all of them count as that node's.
+ */
+void node_findings_parse(const char *text, const char *node, struct node_findings *all);
+/* Adds those of NODE_FINDINGS_FILE. */
+void node_findings_load(struct node_findings *all);
+/* Returns the merge patch that puts a text on a Node, or removes it if it is NULL. */
+json_t *node_findings_patch(const char *text);
+
+#endif

@@ -1,0 +1,26 @@
+/* The checks that a node in service repeats: those of preflight and of the host phases whose subject can
+ * change later, and would keep the node from serving now or after a reboot. They change nothing, and need no
+ * capability. */
+#ifndef AGENT_RECHECK_CHECKS_H
+#define AGENT_RECHECK_CHECKS_H
+
+#include "agent/base/common/node_findings.h"
+#include "agent/base/config/context.h"
+
+struct recheck_cluster {
+        bool in_rollout;
+        json_t *current; /* the current generation; NULL: unknown, or on a worker */
+};
+/* Adds this node's findings, except those that the operator has ignored or skipped. Blocks. */
+void recheck_run(const struct phase_ctx *ctx, const struct recheck_cluster *cluster,
+                 struct node_findings *out);
+/* Adds the finding for a configuration file that failed to load with this error. */
+void recheck_invalid_config(const char *node, const struct error *e, struct node_findings *out);
+
+/* The checks of startup.c. */
+void recheck_units(const struct phase_ctx *ctx, struct node_findings *out);
+void recheck_host_name(const struct phase_ctx *ctx, struct node_findings *out);
+void recheck_kubelet_files(const struct phase_ctx *ctx, struct node_findings *out);
+void recheck_master_files(const struct phase_ctx *ctx, struct node_findings *out);
+
+#endif

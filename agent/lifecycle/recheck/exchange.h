@@ -1,0 +1,32 @@
+/* The exchange of findings through the Nodes. That works for workers and without a VIP, and while this
+ * master's own pods are down, and a removed node leaves nothing behind. A cluster without findings writes
+ * nothing. Calls block for a few seconds at most, and what fails is tried again by a later call. */
+#ifndef AGENT_RECHECK_EXCHANGE_H
+#define AGENT_RECHECK_EXCHANGE_H
+
+#include "agent/base/clients/kube.h"
+#include "agent/base/common/node_findings.h"
+
+struct findings_exchange { /* starts as zeros, except `worker`; all pointers are owned */
+        bool worker;
+        char node[NODE_NAME_SIZE]; /* "" before the first round */
+        bool has_node_ip;          /* a clone lacks it, and must not speak for the original */
+        struct node_findings own, others;
+        char *published, *stored; /* the last texts for the Node and for the file */
+        int64_t publish_us;       /* when the Node is compared again */
+        int64_t collected_us;
+        struct kube *kube;
+        int64_t opened_us;
+};
+void findings_exchange_done(struct findings_exchange *x);
+
+/* Empties `own` for a new round. */
+void findings_exchange_begin(struct findings_exchange *x, const struct config *c);
+/* Writes NODE_FINDINGS_FILE on a master. */
+void findings_exchange_store(struct findings_exchange *x);
+/* Puts `own` on this node's Node. `master` is NULL on a worker. */
+void findings_exchange_publish(struct findings_exchange *x, const struct config *master);
+/* Reads `others` and stores them, unless `master` is NULL. */
+void findings_exchange_collect(struct findings_exchange *x, const struct config *master);
+
+#endif

@@ -1,0 +1,171 @@
+/* The checks of what is read only at a start: units, the host name, and the files of running programs. */
+#include "agent/base/clients/unit.h"
+#include "agent/base/common/paths.h"
+#include "agent/base/util/text.h"
+#include "agent/lifecycle/node/kubelet.h"
+#include "agent/lifecycle/recheck/checks.h"
+#include "agent/machine/host/software.h"
+#include "agent/machine/host/verify.h"
+#include "agent/machine/runtime/containerd_config.h"
+#include "agent/setup/preflight/checks.h"
+#include "agent/state/render/host_name.h"
+#include "agent/state/render/named_files.h"
+#include <sys/stat.h>
+
+/* ---- units ---- */
+
+static void check_unit(const char *root, const char *unit, bool needs_enabling, const char *effect,
+                       struct node_findings *out) {
+        struct software_service s;
+        char name[64], command[256] = "";
+
+        software_service_load(root, unit, &s);
+        if (!s.masked && (!*s.unit_file || !needs_enabling || software_service_enabled(root, unit)))
+                return;
+        snprintf(name, sizeof name, "Service-%.*s", (int)strcspn(unit, "."), unit);
+        out->check = name;
+        node_findings_add(out, "%s is %s, so %s after the next boot", unit, s.masked ? "masked" : "disabled",
+                          effect);
+        out->check = NULL;
+        if (s.masked)
+                text_append(command, sizeof command, "systemctl unmask %s%s",
+                            strncmp(s.unit_file, "/run/", 5) ? "" : "--runtime ", unit);
+        if (needs_enabling)
+                text_append(command, sizeof command, "%ssystemctl enable --now %s", *command ? " && " : "",
+                            unit);
+        node_findings_remedy(out, "%s", command);
+}
+
+/* Docker's unit and some kubelet units start containerd themselves. */
+static bool containerd_is_pulled_in(const char *root) {
+        return software_service_enabled(root, "docker.service") ||
+               root_grep_files(root, "/{etc,usr/lib}/systemd/system/kubelet.service{,.d/*.conf}",
+                               "^(Wants|Requires|BindsTo)=.*containerd", NULL);
+}
+
+/* A mask is the documented way to turn off triarch's other units. */
+void recheck_units(const struct phase_ctx *ctx, struct node_findings *out) {
+        const char *root = ctx->root;
+
+        check_unit(root, UNIT_KUBELET, true, "no pod starts", out);
+        if (runtime_is_containerd(ctx->config))
+                check_unit(root, RUNTIME_UNIT, !containerd_is_pulled_in(root), "no pod starts", out);
+        if (ctx->worker) {
+                check_unit(root, UNIT_NODE_SYNC_TIMER, true, "rollouts wait for this worker", out);
+                return;
+        }
+        check_unit(root, UNIT_AGENT, true, "this master takes no part in a failover", out);
+        check_unit(root, UNIT_WATCH, false, "rollouts wait for this master", out);
+        check_unit(root, UNIT_UPKEEP, false, "rollouts wait for this master", out);
+        check_unit(root, UNIT_CERTS, false, "no certificate is renewed", out);
+        if (config_by_majority(ctx->config))
+                check_unit(root, UNIT_RECONCILE, true, "the VIP's members and keys are not updated", out);
+}
+
+/* ---- the kubelet ---- */
+
+void recheck_host_name(const struct phase_ctx *ctx, struct node_findings *out) {
+        const char *node = ctx->config->node_name;
+        char name[HOST_NAME_SIZE], pinned[PATH_MAX];
+
+        if (!root_has(ctx->root, KUBELET_FLAGS_FILE) || !host_name_differs(ctx->root, node, name) ||
+            host_kubelet_setting(ctx->root, "hostname-override", NULL, pinned))
+                return;
+        node_findings_add(out,
+                          "the host name has changed to %s, so the kubelet loses its Node at its next start",
+                          name);
+        node_findings_remedy(
+                out,
+                "sed -i 's/^KUBELET_KUBEADM_ARGS=\"*/&--hostname-override=%s /' " KUBELET_FLAGS_FILE
+                " && systemctl restart kubelet",
+                node);
+}
+
+/* A file that this process may not see is not missing. */
+static bool is_lost(const char *root, const char *file) {
+        char path[PATH_MAX];
+        struct stat st;
+
+        if (root_path(path, root, file) < 0)
+                return false;
+        return stat(path, &st) < 0 ? errno == ENOENT : S_ISREG(st.st_mode) && st.st_size == 0;
+}
+
+static bool is_invalid_yaml(const char *root, const char *file) {
+        CLEANUP(freep) char *text = root_read(root, file);
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+
+        return text && ydocs_parse(text, strlen(text), file, &docs, NULL) == -EINVAL;
+}
+
+static void check_kubelet_file(const struct phase_ctx *ctx, const char *file, bool yaml,
+                               struct node_findings *out) {
+        if (!is_lost(ctx->root, file) && !(yaml && is_invalid_yaml(ctx->root, file)))
+                return;
+        node_findings_add(out, "%s is missing or not valid, so the kubelet may fail at its next start%s",
+                          file,
+                          ctx->worker ? ". Restore the file, or reset this worker and join it again" : "");
+        if (ctx->worker)
+                return;
+        if (root_has_entry(ctx->root, file))
+                node_findings_remedy(out, "mv %s %s.damaged && triarch init phase kubelet-start", file, file);
+        else
+                node_findings_remedy(out, "triarch init phase kubelet-start");
+}
+
+void recheck_kubelet_files(const struct phase_ctx *ctx, struct node_findings *out) {
+        struct software_service s;
+
+        check_kubelet_file(ctx, KUBELET_CONFIG_FILE, true, out);
+        check_kubelet_file(ctx, KUBELET_FLAGS_FILE, false, out);
+        software_service_load(ctx->root, UNIT_KUBELET, &s);
+        /* Without a drop-in, the package's unit starts the kubelet without arguments. */
+        if (*s.program_file && root_grep(ctx->root, s.program_file, "^ExecStart=[^ ]+$"))
+                check_kubelet_file(ctx, tmpl_path("kubelet-dropin", NULL), false, out);
+}
+
+/* ---- the control plane ---- */
+
+static void check_credential(const struct phase_ctx *ctx, const char *program, const char *file,
+                             struct node_findings *out) {
+        if (is_lost(ctx->root, file))
+                node_findings_add(
+                        out,
+                        "%s is missing or empty, so %s fails at its next start. Restore the file, or "
+                        "replace this master",
+                        file, program);
+}
+
+/* named_files.h leaves out the files that triarch creates. */
+static void check_credentials(const struct phase_ctx *ctx, const char *name, struct node_findings *out) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        const char *value, *dir = ctx->config->cert_dir;
+        char flag[64], host[PATH_MAX];
+
+        if (static_pod_load(ctx->root, name, &pod, NULL) < 0)
+                return;
+        for (size_t i = 0; (value = static_pod_nth(&pod, i, flag)); i++)
+                if ((!strncmp(value, dir, strlen(dir)) || !strcmp(flag, "kubeconfig")) &&
+                    !strpbrk(value, ",:") && static_pod_host_path(&pod, value, host) >= POD_MOUNT_FILE)
+                        check_credential(ctx, name, host, out);
+}
+
+void recheck_master_files(const struct phase_ctx *ctx, struct node_findings *out) {
+        CLEANUP(named_files_done) struct named_files files = { .root = ctx->root, .config = ctx->config };
+        const struct vip_config *vip = config_vip(ctx->config);
+        char text[NAMED_TEXT_SIZE], name[96];
+
+        for (size_t i = 0; tmpl_pod(i); i++)
+                check_credentials(ctx, tmpl_pod(i), out);
+        check_credential(ctx, "the kubelet", KUBE_KUBELET_CONF, out);
+        if (vip && vip->transport == VIP_TRANSPORT_SEALED && vip->key_file)
+                check_credential(ctx, "the agent", vip->key_file, out);
+        named_files_add_running(&files);
+        out->check = name;
+        for (size_t i = 0; i < files.n; i++) {
+                preflight_path_name(name, PREFLIGHT_FILE_CHECK, files.v[i].path);
+                if (!files.v[i].optional && named_file_problem(&files.v[i], text))
+                        node_findings_add(out, "the next start fails for %s", text);
+        }
+        out->check = NULL;
+}

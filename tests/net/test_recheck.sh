@@ -1,0 +1,145 @@
+#!/bin/bash
+# The checks that a node repeats: each change of the machine gives a finding, which reaches status, the metrics, the status page and
+# the Node. etcd, the API server, the agent and the watcher are real. lab/ageing runs the remedies that need systemd.
+# Level: ci, untimed
+# shellcheck disable=SC2016 # in patterns and commands
+. "$(dirname "$0")/master.sh"
+isolate "$@"
+units=/etc/systemd/system
+flags=/var/lib/kubelet/kubeadm-flags.env
+
+create_master() {
+	master_config n1 10.9.0.1 'address: 10.9.0.100/24, interface: eth0' 'kubernetesVersion: v1.33.4' >"$dir/config.yaml"
+	printf '%s\n' 'stateDir: /run/triarch' 'health: {clock: {enabled: false}, kubelet: {enabled: false}}' >>"$dir/config.yaml"
+	must init_tree --skip-phases addon/coredns
+	sed -i 's/10.9.0.100/10.9.0.1/' "$tree$KUBECONFIG" # the VIP comes only with the agent
+}
+
+# Hides the test machine's own settings, and ignores what the test cannot provide.
+prepare_machine() {
+	local d
+	for d in /etc/{containerd,sysctl.d,modules-load.d,modprobe.d,cni/net.d,ufw} /{etc,usr/lib}/systemd/system /var/lib/triarch; do
+		mkdir -p "$d" "$tree$d"
+		must mount --bind "$tree$d" "$d"
+	done
+	mkdir -p $units/multi-user.target.wants
+	rm -f /etc/{resolv.conf,hostname}
+	echo 'nameserver 10.9.0.53' >/etc/resolv.conf
+	echo n1 >/etc/hostname
+	truncate -s 0 /etc/{fstab,sysctl.conf,modules} "$dir/swaps"
+	must mount --bind "$dir/swaps" /proc/swaps
+	must sysctl net.ipv4.ip_forward=1
+	printf '%s\n' BootMounts AgentUser CNIPlugins SystemVerification Service-kubelet KernelModule >/etc/triarch/ignored-checks
+}
+
+warnings() { "$triarch" status | grep -E '^(warning  .*\]: |  +Run on )'; true; }
+page() { curl -s "http://127.0.0.1:7645/$1"; }
+published() { kubectl get nodes -l triarch.dev/findings -o 'jsonpath={.items[*].metadata.annotations}'; }
+lacks() { omits "$1" warnings; } # REGEX
+unit() { printf '[Service]\nExecStart=%s\n' "${2:-/bin/true}" >"$units/$1.service"; } # NAME [COMMAND]
+enable() { unit "$@" && ln -s "../$1.service" $units/multi-user.target.wants/; }      # the same
+
+# Makes a change, and expects a finding. Without UNDO, the printed command must clear it.
+change() { # REGEX CHANGE [UNDO]
+	local remedy
+	must lacks "$1"
+	must eval "$2"
+	check_within 30 "${2:0:60}" prints_line "$1" warnings
+	remedy=$(grep -E -A1 "$1" <<<"$out" | sed -n 's/^ *Run on n1: //p')
+	must eval "${3:-$remedy}"
+	wait_for 30 lacks "$1" || bad "the finding remains after ${3:-$remedy}" "$out"
+}
+edit() { # REGEX FILE COMMAND: the command gets the file as its last argument
+	cp -p "$2" "$dir/original"
+	change "$1" "$3 $2" "cp -p $dir/original $2"
+}
+
+start_master
+prepare_machine
+create '{apiVersion: v1, kind: Node, metadata: {name: n1}}' '{apiVersion: v1, kind: Node, metadata: {name: w1}}'
+spawn agent "$triarch" agent
+start_watch
+eventually "the master is healthy" prints_line '^n1 .* healthy ' "$triarch" status
+must wait_for 60 test -e /run/triarch-watch/findings.json
+check "and has no finding" prints '' warnings
+
+section=reports
+echo '/dev/sdz none swap sw 0 0' >/etc/fstab
+eventually "a finding" prints_line Swap warnings
+invoke status
+expect "names the node, the consequence and the command" '^warning  n1 \[Swap\]: /etc/fstab:1 .* the kubelet then fails' \
+	'Run on n1: triarch init phase host swap$'
+check "in JSON" prints 'n1 Swap' json_of '*[s["nodeFindings"][0][k] for k in ("node", "check")]' "$triarch" status
+eventually "in the metrics" prints_line '^triarch_node_findings.node_name="n1",check="Swap". 1$' page metrics
+eventually "on the Node" prints_line fstab published
+must kubectl annotate node w1 "triarch.dev/findings=$(sed 's/]$/, {"node": "n1", "check": "X\\"", "message": "<b>\\u001b"}]/' /run/triarch-watch/findings.json)"
+must kubectl label node w1 triarch.dev/findings=true
+eventually "equal findings of two nodes are shown once" prints_line '^warning  n1, w1 \[Swap' warnings
+expect "a worker speaks only for itself" '^warning  w1 \[X\]: <b> $'
+eventually "on the status page, as text" prints_line '<b>w1</b> \[X\]: &(lt|#60);b' page ''
+must kubectl delete node w1
+sed -i s/sw\ /noauto\ / /etc/fstab
+eventually "swap that a boot does not enable is no finding" lacks 'n1.*Swap'
+eventually "and the Node is clean again" prints '' published
+
+section=changes
+edit 'ContainerdConfig.*disables CRI' /etc/containerd/config.toml "echo 'disabled_plugins = [\"cri\"]' >"
+edit 'ContainerdConfig.*cgroup driver' /etc/containerd/config.toml 'sed -i /SystemdCgroup/s/true/false/'
+edit 'ContainerdConfig.*sandbox image' /etc/containerd/config.toml 'sed -i s/pause:/other:/'
+edit 'ContainerdConfig.*may fail.*toml:' /etc/containerd/config.toml 'echo [broken >>'
+edit 'ResolvConf.*loop' /etc/resolv.conf 'echo nameserver 127.0.0.1 >'
+change 'ResolvConf.*broken link' 'ln -sfb /nowhere /etc/resolv.conf' 'mv /etc/resolv.conf~ /etc/resolv.conf'
+edit 'NetworkOverlap.*DNS server' /etc/resolv.conf 'echo nameserver 10.96.7.7 >'
+change 'Sysctl.*ip_forward is 0' 'sysctl net.ipv4.ip_forward=0'
+change 'Sysctl.*zz' "echo net.ipv4.ip_forward=0 >\"/etc/sysctl.d/zz it's.conf\""
+edit 'Sysctl.*has lost' /etc/sysctl.d/99-triarch.conf rm
+edit 'Swap.*in use' "$dir/swaps" 'echo /swap file 1 0 -2 >'
+change 'Swap.*own.service' 'enable own "/sbin/swapon -a"' "rm $units/own.service"
+change 'OtherKubernetes' 'enable k3s' "rm $units/k3s.service"
+change 'Firewall.*firewalld' 'enable firewalld' "rm $units/firewalld.service"
+change 'Firewall.*ufw' 'enable ufw; echo ENABLED=yes >/etc/ufw/ufw.conf' 'echo "-A x --dports 6443,10250 -j ACCEPT" >/etc/ufw/user.rules'
+change 'triarch-agent.service is disabled' 'unit triarch-agent' 'enable triarch-agent'
+change 'containerd.service is masked' "ln -s /dev/null $units/containerd.service" "rm $units/containerd.service"
+change 'Service-chrony' 'unit chrony' 'enable chrony'
+change 'CNIConfig' 'touch /etc/cni/net.d/05-other.conflist'
+change 'KubeletFlags' 'echo KUBELET_EXTRA_ARGS=--network-plugin=cni >/etc/default/kubelet' 'rm /etc/default/kubelet'
+change 'KubeletState' 'echo {} >/var/lib/kubelet/cpu_manager_state' 'rm /var/lib/kubelet/cpu_manager_state'
+edit 'KubeletFiles.*config.yaml' /var/lib/kubelet/config.yaml 'echo "a: [" >>'
+edit 'FileRequired.*sa.pub' /etc/kubernetes/pki/sa.pub rm
+edit 'FileRequired.*vip.key' /etc/triarch/vip.key rm
+change 'ReadOnly.*/var/lib/kubelet' 'mount -o remount,bind,ro /var/lib/kubelet' 'mount -o remount,bind,rw /var/lib/kubelet'
+echo n1.example.org >/etc/hostname
+edit 'Hostname.*n1.example.org' $flags 'sed -i s/--hostname-override=n1//'
+edit 'KernelModule.*overlay' /etc/triarch/ignored-checks 'echo blacklist overlay >/etc/modprobe.d/cis.conf; sed -i /KernelModule/d'
+edit 'Configuration.*config.yaml:' /etc/triarch/config.yaml 'echo "unknown: 1" >>'
+start_watch # it may have seen that file
+
+section=quiet
+cp -p /etc/triarch/config.yaml "$dir/first.yaml"
+echo '/dev/sdz none swap sw 0 0' >/etc/fstab
+for script in '/^ *ignorePreflightErrors/,+1s/all/swap/' 's,addon/coredns,host/swap,'; do
+	must wait_for 60 prints_line 'n1.*Swap' warnings
+	sed -i "$script" /etc/triarch/config.yaml
+	check_within 30 "$script" lacks 'n1.*Swap'
+	cp -p "$dir/first.yaml" /etc/triarch/config.yaml
+done
+
+section="restored disk"
+is_current() { timeout 20 "$triarch" upkeep run; "$triarch" rollout status | grep "generation $1 is current"; } # GENERATION
+"$triarch" config show | sed 's/^nodeFailover: enabled/nodeFailover: report/' >"$dir/new.yaml"
+ask_master config apply -f "$dir/new.yaml" --yes --no-wait --settle 1s
+eventually "a rollout" is_current 2
+cp "$dir/first.yaml" /etc/triarch/config.yaml
+ask_master config diff
+expect "an edit can be accepted" 'config accept' '!older than'
+cp -p "$dir/first.yaml" /etc/triarch/config.yaml
+rm /var/lib/triarch/upkeep/plan.json
+eventually "status names the old configuration" prints_line 'Generation.*older than generation 2.*nodeFailover' warnings
+ask_master config diff
+expect "config diff does not advise to accept it" 'config apply --overwrite' '!config accept'
+ask_master config accept --yes --overwrite
+expect "config accept refuses" 'older than generation 2' '^status 1'
+ask_master config apply --overwrite --yes --no-wait --settle 1s
+eventually "the remedy" is_current 3
+check "restores the value" grep 'nodeFailover: report' /etc/triarch/config.yaml
+eventually "and clears the finding" lacks Generation

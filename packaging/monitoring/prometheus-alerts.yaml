@@ -49,6 +49,13 @@ groups:
     annotations:
       summary: "No other master can reach {{ $labels.member }}."
       description: "Check its power, network and triarch-agent.service."
+  - alert: TriarchNodeFinding
+    expr: max by (job, node, check) (triarch_node_findings) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "The check {{ $labels.check }} has a finding on {{ $labels.node }}."
+      description: "`triarch status` on a master prints the consequence and the remedy."
   - alert: TriarchNodeUnreachable
     expr: max by (job, node, evidence, action) (triarch_node_failure_info{evidence=~"probe.*"})
     for: 30s

@@ -1,4 +1,4 @@
 #!/bin/bash
 # A cluster of the oldest release is upgraded, maintained, renewed and recovered, and gets new keys.
 # Level: ci, untimed
-exec "$(dirname "$0")/steps" upgrade life_upgrade life_maintenance life_renewal life_recover logs
+exec "$(dirname "$0")/steps" upgrade life_upgrade life_maintenance life_renewal life_recover findings logs

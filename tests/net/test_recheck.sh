@@ -70,7 +70,7 @@ invoke status
 expect "names the node, the consequence and the command" '^warning  n1 \[Swap\]: /etc/fstab:1 .* the kubelet then fails' \
 	'Run on n1: triarch init phase host swap$'
 check "in JSON" prints 'n1 Swap' json_of '*[s["nodeFindings"][0][k] for k in ("node", "check")]' "$triarch" status
-eventually "in the metrics" prints_line '^triarch_node_findings.node_name="n1",check="Swap". 1$' page metrics
+eventually "in the metrics" prints_line '^triarch_node_findings.node="n1",check="Swap". 1$' page metrics
 eventually "on the Node" prints_line fstab published
 must kubectl annotate node w1 "triarch.dev/findings=$(sed 's/]$/, {"node": "n1", "check": "X\\"", "message": "<b>\\u001b"}]/' /run/triarch-watch/findings.json)"
 must kubectl label node w1 triarch.dev/findings=true

@@ -4,6 +4,20 @@ evaluation_interval: 1m
 tests:
 - interval: 1m
   input_series:
+  - {series: 'triarch_node_findings{job="triarch",instance="host1",node="host4",check="Swap"}', values: 1x12 stale}
+  - {series: 'triarch_node_findings{job="triarch",instance="host2",node="host4",check="Swap"}', values: 1x12 stale}
+  alert_rule_test:
+  - {alertname: TriarchNodeFinding, eval_time: 9m}
+  - alertname: TriarchNodeFinding
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {job: triarch, node: host4, check: Swap, severity: warning}
+      exp_annotations:
+        summary: The check Swap has a finding on host4.
+        description: "`triarch status` on a master prints the consequence and the remedy."
+  - {alertname: TriarchNodeFinding, eval_time: 14m}
+- interval: 1m
+  input_series:
   - {series: 'triarch_etcd_has_leader{job="triarch",instance="host1"}', values: 0x10}
   - {series: 'triarch_etcd_has_leader{job="triarch",instance="host2"}', values: 1x4 0x5}
   alert_rule_test:

@@ -17,8 +17,8 @@ void report_findings_metrics(FILE *f, const struct node_findings *all) {
         report_metric_head(f, "node_findings", "gauge", "Number of findings of a repeated check on a node.");
         for (size_t i = 0; i < all->n; i++)
                 if (count_series(all, &all->v[i], i) == 0)
-                        fprintf(f, "triarch_node_findings{node_name=\"%s\",check=\"%s\"} %zu\n",
-                                all->v[i].node, all->v[i].check, count_series(all, &all->v[i], all->n));
+                        fprintf(f, "triarch_node_findings{node=\"%s\",check=\"%s\"} %zu\n", all->v[i].node,
+                                all->v[i].check, count_series(all, &all->v[i], all->n));
 }
 
 void report_findings_html(FILE *f, const struct node_findings *all) {

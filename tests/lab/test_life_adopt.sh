@@ -9,6 +9,7 @@ source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 # shellcheck source=tests/lab/kubeadm.sh
 source "$lab_dir/kubeadm.sh"
+source "$lab_dir/findings.sh"
 
 control_plane() {
         local name
@@ -134,6 +135,7 @@ shown=20 run host1 status
 expect "status lists the other masters" exited 0 '^host2 +172' '^host3 +172'
 run host1 config diff
 expect "config diff still finds no drift" exited 0
+expect_no_findings
 if [ "$TEST_CASE" = faults ]; then
         run host3 reset --force
         expect "a master leaves" exited 0

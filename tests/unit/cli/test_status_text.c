@@ -366,6 +366,19 @@ static void test_no_request_to_a_failing_api_server(void **state) {
         json_decref(report);
 }
 
+static void test_findings_change_only_the_wording(void **state) {
+        struct node_finding v[] = { { "n2", "Swap", "swap is on", "swapoff -a" },
+                                    { "w1", "Swap", "swap is on", "swapoff -a" },
+                                    { "w2", "Swap", "swap is on", "other" } };
+        struct status_findings found = healthy_findings();
+
+        (void)state;
+        found.nodes = (struct node_findings){ .v = v, .n = ARRAY_SIZE(v) };
+        expect_summary(
+                "{}", found, "is healthy and can tolerate the failure of 1 master. See the warnings below.\n",
+                "warning  n2, w1 [Swap]: swap is on\n         Run on n2, w1: swapoff -a\nwarning  w2 [Swap]");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_no_request_to_a_failing_api_server),
@@ -374,6 +387,7 @@ int main(void) {
                 cmocka_unit_test(test_lost_quorum),
                 cmocka_unit_test(test_faulty_master_does_not_mention_recovery),
                 cmocka_unit_test(test_healthy_summary),
+                cmocka_unit_test(test_findings_change_only_the_wording),
                 cmocka_unit_test(test_table_has_all_vips_and_the_leader),
                 cmocka_unit_test(test_etcd_reaches_the_summary),
                 cmocka_unit_test(test_findings_reach_the_summary),

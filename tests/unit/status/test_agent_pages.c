@@ -1,5 +1,6 @@
 /* Checks the reference pages against the agent's output: the table of docs/reference/metrics.md is generated
  * from the metrics, and docs/reference/json.md must list every field of the status report with its type. */
+#include "agent/base/common/node_findings.h"
 #include "tests/unit/doc_page.h"
 #include "tests/unit/report_world.h"
 
@@ -20,6 +21,8 @@ static void full_report(struct world *w) {
         static const struct loss_state nodes = { .v = { { .name = "w1" } }, .n = 1 };
         static const struct takeover_problems takeover = { .n = 1 };
         static const struct member_info info = { .components.v = { { COMPONENT_HEALTHY, LEADER_ELECTED } } };
+        static struct node_finding finding;
+        static const struct node_findings findings = { .v = &finding, .n = 1 };
         static char text[] = "text";
 
         snapshot_sealed(w);
@@ -28,6 +31,7 @@ static void full_report(struct world *w) {
         w->config.cert_dir = w->config.kubernetes_version = w->config.advertise_address = text;
         w->report.expiry = &expiry;
         w->report.conflicts.n = 1;
+        w->report.findings = &findings;
         w->report.summary = &summary;
         w->report.services = &services;
         w->report.nodes = &nodes;

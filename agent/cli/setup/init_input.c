@@ -10,6 +10,7 @@
 #include "agent/setup/init/phase_kube.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/document.h"
+#include "agent/state/generation/fields.h"
 #include "agent/state/render/live_config.h"
 #include "pki/ossl.h"
 #include "pki/pair.h"
@@ -30,17 +31,35 @@ static const struct config *stored_cluster(const struct init_input *in) {
         return in->stored && in->stored->cluster ? in->stored : NULL;
 }
 
-/* Returns the version that replaces the default, or NULL. A second init must not follow a kubelet that was
- * upgraded since the first one. A stored version above the default is found by live_config_upgraded(). */
-static const char *replace_default_version(const struct init_input *in, char out[TMPL_VERSION_SIZE]) {
+static bool has_version(const char *text, size_t size) {
+        CLEANUP(ydocs_done) struct ydocs docs = { 0 };
+
+        if (ydocs_parse(text, size, "", &docs, NULL) < 0)
+                return false; /* config_parse() reports invalid YAML */
+        return *ynode_text(fields_document(&docs, "ClusterConfiguration"), "kubernetesVersion") != '\0';
+}
+
+/* Returns the version of the bundle or of an earlier init, which may have had another default, or NULL. A
+ * stored version above the default is found by live_config_upgraded(). */
+static const char *inherited_version(const struct init_input *in) {
+        const struct config *own = stored_cluster(in);
+
+        if (in->ctx.bundle && in->ctx.bundle->file)
+                return in->ctx.bundle->bundle.version;
+        if (own && live_config_compare(own->kubernetes_version, TMPL_DEFAULT_VERSION) < 0)
+                return own->kubernetes_version;
+        return NULL;
+}
+
+/* Returns the kubelet's version if it replaces the default, or NULL. A second init must not follow a kubelet
+ * that was upgraded since the first one. */
+static const char *kubelet_version(const struct init_input *in, char out[TMPL_VERSION_SIZE]) {
         const char *kubelet = is_offline_root(in->ctx.root) ? NULL : preflight_kubelet_fallback(out);
         const struct config *own = stored_cluster(in);
 
-        if (!own || (kubelet && !strcmp(kubelet, own->kubernetes_version)))
-                return kubelet;
-        if (live_config_compare(own->kubernetes_version, TMPL_DEFAULT_VERSION) >= 0)
+        if (own && kubelet && strcmp(kubelet, own->kubernetes_version) != 0)
                 return NULL;
-        return own->kubernetes_version;
+        return kubelet;
 }
 
 /* Returns the CRI socket that replaces the default, or NULL. A second init keeps the runtime of the first. */
@@ -92,10 +111,10 @@ int init_input_parse(struct init_input *in, const char *text, size_t size, const
 
         if (root_path(path, in->ctx.root, TRIARCH_CONFIG_FILE) == 0)
                 (void)config_load(path, NULL, &in->stored, &unused);
-        if (bundle && bundle->file)
-                all.kubelet_version = bundle->bundle.version;
-        else if (!all.kubernetes_version)
-                all.kubelet_version = replace_default_version(in, version);
+        if (!all.kubernetes_version && !has_version(text, size))
+                all.kubernetes_version = inherited_version(in);
+        if (!all.kubernetes_version)
+                all.kubelet_version = kubelet_version(in, version);
         if (!cri_socket_is_given(all.cri_socket, text))
                 all.cri_socket = replace_default_socket(in);
         if ((r = config_parse(text, size, name, &all, &in->config, e)) < 0)

@@ -111,6 +111,7 @@ static void test_an_earlier_default_version_is_kept(void **state) {
                                       "--interface=eth0",
                                       "--node-name=host1",
                                       "--apiserver-advertise-address=172.18.0.154",
+                                      "--ignore-preflight-errors=all",
                                       NULL };
         CLEANUP(freep) char *manifest = NULL;
 

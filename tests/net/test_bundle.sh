@@ -123,8 +123,9 @@ check "other bytes in an image are refused" exited 1 '/blobs/.*does not match it
 echo >fault
 run_triarch bundle create table.tar --kubernetes-version $version --mirror $mirror
 check "the built-in digest refuses another containerd" exited 1 'containerd-static.*does not match its digest'
-create '' missing.tar --mirror $mirror --kubernetes-version v1.36.2
-check "a release that the mirror lacks is named" exited 1 'v1.36.2.*HTTP status 404'
+create '' missing.tar --mirror $mirror --kubernetes-version v1.34.9
+check "an old version gets a warning before the download" exited 1 'warning: Kubernetes 1.34 reached its end of life'
+check "a release that the mirror lacks is named" exited 1 'v1.34.9.*HTTP status 404'
 
 # --- newer releases of the runtime
 mkdir -p www/github.com/{containerd/containerd,containernetworking/plugins,opencontainers/runc}/releases/download/v10.0.10
@@ -251,7 +252,7 @@ run_triarch bundle create by-digest.tar --from own --images images.tar --image "
 check "an archive provides an image by its digest, but only in its repository" [ "$(grep -o 'not contain [^@]*' <<<"$out")" = 'not contain ghcr.io/shop/web' ]
 run_triarch bundle create listed.tar --from own --images images.tar --digests all-digests
 check "an index's digest cannot be verified in an archive" exited 0 'all-digests:[0-9]+: the digest of registry.k8s.io/pause.* multi-platform'
-check "but those of the programs are" [ -z "$(grep warning <<<"$out" | grep -v multi-platform)" ]
+check "but those of the programs are" [ -z "$(grep warning <<<"$out" | grep -vE 'multi-platform|its end of life')" ]
 for name in kubelet "runc.$arch" bridge own/containerd-*.tar.gz images.tar; do
         printf '%064d  %s\n' 0 "$name" >wrong
         run_triarch bundle create other.tar --from own --images images.tar --digests wrong

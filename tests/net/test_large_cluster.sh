@@ -77,6 +77,15 @@ status_with 260
 expect "more nodes than ranges" 'no further node can get a pod CIDR'
 eventually "the first line says so" prints_line '^Control plane needs attention .*: the pod network is running out of node ranges' "$triarch" status
 
+# --- the age of this cluster's version
+run "$triarch" status
+expect "status names the end of life" '^version  Kubernetes 1.33 reached its end of life on 2026-06-28'
+must prints 2026-06-28 json_of 's["kubernetesEndOfLife"]' "$triarch" status
+run curl -s http://127.0.0.1:7645/metrics
+expect "so does a metric" "^triarch_kubernetes_end_of_life_timestamp_seconds $(date -u -d 2026-06-28 +%s)$"
+run "$triarch" upgrade plan --overwrite
+expect "and the plan, with the date of its tables" '^warning: Kubernetes 1.34 reached its end of life' 'tables of [0-9-]{10}$'
+
 # --- each example as a change of this cluster, whose pod network stays. --overwrite: the manifests were rendered below --root.
 for example in 1000-nodes 5000-nodes; do
 	sed 's,podSubnet: [^ ]*,podSubnet: 10.244.0.0/16,' "$dir/$example.yaml" >"$dir/change.yaml"

@@ -70,6 +70,10 @@ out=$(grep -h 'image: .*kube-' "$dir/vendor/$manifests"/*.yaml | sed 's/.*://' |
 expect "a build suffix becomes part of the tags" "^(v1.33.4_acme.1 ?){3}$"
 init vendor --kubernetes-version v1.33.4+acme.1
 expect "and is not mistaken for an upgrade" "^This machine is already initialized"
+expect "init warns about the end of life" "warning: Kubernetes 1.33 reached its end of life on 2026-06-28"
+cluster 'kubernetesVersion: v1.33.4'
+out=$("$triarch" config validate "$dir/cluster.yaml" 2>&1)
+expect "so does validate" "warning: Kubernetes 1.33 reached its end of life" ": valid$"
 init newer --kubernetes-version v1.39.1
 expect "a minor version newer than the table is a warning" "warning: Kubernetes v1.39.1 is newer"
 expect "and init succeeds" "^status 0"

@@ -87,6 +87,7 @@ class Configurations(unittest.TestCase):
         self.assertEqual(schema_errors(text), [])
         warnings = json.loads(triarch("config", "validate", self.write(text), "-o", "json").stdout)["warnings"]
         warnings = [w for w in warnings if "may be valid elsewhere" not in w]  # this machine is not in the example's network
+        warnings = [w for w in warnings if "its end of life" not in w]  # it depends on the date, not on the example
         self.assertEqual([w for w in warnings if "does not exist" not in w], [])  # the operator's files, such as a CA
         if "ClusterConfiguration" not in text:
             return

@@ -67,7 +67,7 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
         struct config_flags flags = in->flags;
         const char *file = in->config_file;
         CLEANUP(secret_freep) char *text = NULL;
-        char kubelet[TMPL_VERSION_SIZE];
+        char kubelet[TMPL_VERSION_SIZE], untested[256];
         size_t size = 0;
         int r;
 
@@ -86,6 +86,8 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
         if ((r = config_parse(text ? text : "", size, file ? config_file_name(file) : "", &flags, &c, e)) < 0)
                 return r;
         preflight_kubelet_print_fallback(c);
+        if (tmpl_version_untested(c->kubernetes_version, untested, sizeof untested))
+                clean_line(stderr, "triarch: warning: %s", untested);
         if (file == in->default_config && !in->flags.kubernetes_version &&
             (r = live_config(c, in->common.root, false, &now, e)) < 0)
                 return r;

@@ -53,6 +53,33 @@ static int add_image_policy(const struct session *s, struct proposal *p, struct 
         return route_replace_goal(&s->record, p->route, goal, e);
 }
 
+/* Warns about the goal, which may be "", or else about the version that runs. */
+static void warn_end_of_life(const char *now, const char *goal, json_t *findings) {
+        char notice[TMPL_NOTICE_SIZE];
+
+        if (tmpl_end_of_life_notice(goal, time(NULL), notice))
+                finding_add(findings, FINDING_WARNING, "%s. Plan a further upgrade to 1.%u", notice,
+                            rendered_minor(goal) + 1);
+        else if (tmpl_end_of_life_notice(now, time(NULL), notice))
+                finding_add(findings, FINDING_WARNING, "%s", notice);
+}
+
+/* Completes the operator's version. "1.36" means the newest known patch release, which the cluster may
+ * already have passed. */
+static int read_goal(const char *given, const char *now, char goal[ROUTE_VERSION], struct error *e) {
+        const bool has_patch = strchr(given, '.') != strrchr(given, '.');
+        int r = route_version(given, goal, e);
+
+        if (r < 0 || has_patch)
+                return r;
+        if (rendered_minor(goal) == rendered_minor(now) && live_config_compare(goal, now) < 0)
+                return error_set(e, EXIT_INPUT,
+                                 "the cluster runs %s, and triarch's tables of " TMPL_TABLES_DATE
+                                 " have no later patch release. Specify the full version",
+                                 now);
+        return 0;
+}
+
 static int propose(const struct session *s, const struct input *in, const char *version, struct proposal *p,
                    struct error *e) {
         const bool loads_images = bundle_source_given(&in->bundle) || in->flags.archive;
@@ -105,6 +132,8 @@ static char *next_command(const struct input *in, const char *goal, const char *
                 }
         if (*other)
                 fprintf(f, "  # or the patch release %s", other);
+        if (!in->version)
+                fprintf(f, "%s from triarch's tables of " TMPL_TABLES_DATE, *other ? "," : "  #");
         fclose(f);
         return text;
 }
@@ -121,18 +150,20 @@ static int plan(struct session *s, const struct input *in, struct error *e) {
         newest_of(rendered_minor(now), now, patch);
         newest_of(rendered_minor(now) + 1, now, minor);
         memcpy(goal, *minor ? minor : patch, sizeof goal);
-        if (r < 0 || (in->version && (r = route_version(in->version, goal, e)) < 0))
+        if (r < 0 || (in->version && (r = read_goal(in->version, now, goal, e)) < 0))
                 return r;
         if (!*goal)
                 p = (struct proposal){ .route = json_array(), .findings = json_array() };
         else if ((r = propose(s, in, goal, &p, e)) < 0 ||
                  (r = use_bundle(s, in, p.route, in->flags.pull, e)) < 0 || (r = deliver(s, in, &p, e)) < 0)
                 return r;
+        warn_end_of_life(now, goal, p.findings);
         finding_add(
                 p.findings, FINDING_NOTE,
-                "the cluster runs %s. Next patch release: %s. Next minor version: %s. These are the newest "
-                "releases known to this version of triarch; you can also specify a later patch release",
-                now, *patch ? patch : "none", *minor ? minor : "none");
+                "the cluster runs %s. Next patch release: %s. Next minor version: %s. triarch's tables are "
+                "from " TMPL_TABLES_DATE
+                ". For later releases, see kubernetes.io/releases, and specify the version or update triarch",
+                now, *patch ? patch : "not known", *minor ? minor : "not known");
         if (*goal)
                 finding_add(p.findings, FINDING_NOTE,
                             "version skew: API servers differ by at most one minor version, and only during "
@@ -152,7 +183,8 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         const struct record *rec = &s->record;
         const json_t *last = route_goal(rec->route);
         char goal[ROUTE_VERSION];
-        int r = route_version(in->version, goal, e);
+        const struct preview_generation runs = preview_versions(rec->current_gen);
+        int r = read_goal(in->version, runs.kubernetes, goal, e);
 
         if (r == 0 && last && rec->kind == RECORD_UPGRADE && has_version(last, goal))
                 return (r = use_bundle(s, in, rec->route, true, e)) < 0 ? r : change_rejoin(s, &in->flags, e);
@@ -163,6 +195,7 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         if (r < 0 || (r = rollout_check_idle(s, e)) < 0 || (r = propose(s, in, goal, &p, e)) < 0 ||
             (r = use_bundle(s, in, p.route, true, e)) < 0 || (r = deliver(s, in, &p, e)) < 0)
                 return r;
+        warn_end_of_life(runs.kubernetes, goal, p.findings);
         return change_apply(s, &p, &in->flags, e);
 }
 

@@ -13,6 +13,7 @@
 #include "agent/cli/setup/init_input.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/state/render/named_files.h"
+#include "templates/releases.h"
 #include <errno.h>
 #include <stdarg.h>
 
@@ -118,6 +119,13 @@ static int check_certificates(const struct phase_ctx *ctx, struct error *e) {
         return r < 0 ? error_from_pki(e, EXIT_INPUT, &why) : 0;
 }
 
+static void warn_end_of_life(const struct config *c, struct verdict *v) {
+        char notice[TMPL_NOTICE_SIZE];
+
+        if (c->cluster && tmpl_end_of_life_notice(c->kubernetes_version, time(NULL), notice))
+                take_warning(v, notice);
+}
+
 static int check_here(const struct source *s, struct verdict *v) {
         const struct config_flags flags = { .cluster = true };
         CLEANUP(init_input_done)
@@ -128,6 +136,7 @@ static int check_here(const struct source *s, struct verdict *v) {
 
         if ((r = init_input_parse(&in, s->text, s->size, s->name, &flags, e)) < 0)
                 return r;
+        warn_end_of_life(in.config, v);
         given = in.config->advertise_address;
         if ((r = init_input_resolve(&in, e)) < 0)
                 return r;
@@ -206,6 +215,7 @@ static int check_anywhere(const struct source *s, const struct verdict *here, st
         if ((r = config_parse_any(s->text, s->size, s->name, take_warning, v, &in.config, e)) < 0)
                 return r;
         config_warnings(in.config, take_warning, v);
+        warn_end_of_life(in.config, v);
         if (!in.config->cluster || !in.config->service_ip)
                 return 0;
         in.ctx = (struct phase_ctx){ .config = in.config, .root = "", .guess = true };

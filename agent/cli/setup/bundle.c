@@ -13,6 +13,7 @@
 #include "agent/machine/runtime/images.h"
 #include "agent/state/manifests/namespace.h"
 #include "pki/text.h"
+#include "templates/releases.h"
 
 enum { KEY_FILE_MAX = 64 * 1024, NAMESPACE_MAX = 63 };
 
@@ -118,6 +119,14 @@ static void print_carried(const struct manifest_set *set) {
                        secrets ? ". They include Secrets, which the file does not encrypt" : "");
 }
 
+static void warn_version(const char *version) {
+        char text[2 * TMPL_NOTICE_SIZE];
+
+        if (tmpl_version_untested(version, text, sizeof text) ||
+            tmpl_end_of_life_notice(version, time(NULL), text))
+                clean_line(stderr, "triarch: warning: %s", text);
+}
+
 static int create(struct input *in, const char *file, struct error *e) {
         CLEANUP(content_done) struct content content = { 0 };
         struct bundle_recipe recipe = in->recipe;
@@ -132,8 +141,10 @@ static int create(struct input *in, const char *file, struct error *e) {
                 in->flags.kubelet_version = bundle_kubelet_version(in->recipe.from, version);
         recipe.manifests = &content.carried;
         recipe.application = &content.application;
-        if ((r = config_load(in->config_file, &in->flags, &c, e)) < 0 ||
-            (r = read_content(in, c, &content, e)) < 0 || (r = bundle_create(&recipe, c, file, &b, e)) < 0)
+        if ((r = config_load(in->config_file, &in->flags, &c, e)) < 0)
+                return r;
+        warn_version(c->kubernetes_version);
+        if ((r = read_content(in, c, &content, e)) < 0 || (r = bundle_create(&recipe, c, file, &b, e)) < 0)
                 return r;
         clean_line(stdout, "[bundle] wrote %s (%s): Kubernetes %s for linux/%s, %zu programs and %zu images",
                    file, images_size(bundle_size(&b), size), b.version, b.arch, b.n_files - 1,

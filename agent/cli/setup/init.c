@@ -18,6 +18,7 @@
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
+#include "templates/releases.h"
 #include <errno.h>
 
 /* The parsed command line. The strings point into argv. */
@@ -247,6 +248,7 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
 /* Completes and validates the configuration, so that invalid input is rejected before anything is written. */
 static int prepare(struct init_input *input, struct error *e) {
         struct phase_ctx *ctx = &input->ctx;
+        char notice[TMPL_NOTICE_SIZE];
         int r;
 
         if (!is_offline_root(ctx->root)) {
@@ -259,6 +261,8 @@ static int prepare(struct init_input *input, struct error *e) {
                 keep_stored_settings(input->stored, input->config);
         if ((r = live_config_upgraded(ctx, &input->config, e)) < 0)
                 return r;
+        if (!ctx->one_phase && tmpl_end_of_life_notice(input->config->kubernetes_version, time(NULL), notice))
+                warn(NULL, notice);
         return init_input_check(input, e);
 }
 

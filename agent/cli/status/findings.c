@@ -40,6 +40,13 @@ static void read_rollout(const struct config *c, struct status_rollout *ret) {
         ret->kubernetes_version = ret->summary.known ? c->kubernetes_version : NULL;
 }
 
+static void read_end_of_life(const struct config *c, struct status_end_of_life *ret) {
+        if (!c->cluster)
+                return;
+        ret->date = tmpl_end_of_life_date(c->kubernetes_version);
+        (void)tmpl_end_of_life_notice(c->kubernetes_version, time(NULL), ret->notice);
+}
+
 /* `status` must stay fast in an outage, so it sends no request that is likely to time out. */
 static void ask_api_server(struct status *s, struct config *c) {
         struct capacity capacity;
@@ -96,6 +103,7 @@ void status_collect(struct status *s, struct config *c) {
         read_snapshot(c, &found->snapshot);
         if (etcd_responds)
                 read_rollout(c, &found->rollout);
+        read_end_of_life(c, &found->end_of_life);
         ask_api_server(s, c);
         if (etcd_responds && !status_quorum_lost(s->report))
                 read_shutdown(c, &found->shutdown);

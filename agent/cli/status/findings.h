@@ -13,6 +13,7 @@
 #include "agent/lifecycle/maintenance/probe.h"
 #include "agent/lifecycle/shutdown/record.h"
 #include "agent/setup/init/addon_health.h"
+#include "templates/releases.h"
 
 struct status_names {
         const char *v[STATUS_MASTERS_MAX]; /* borrowed */
@@ -58,6 +59,11 @@ struct status_rollout {
         const char *kubernetes_version; /* of the current configuration, or NULL */
 };
 
+struct status_end_of_life {
+        const char *date;              /* of the cluster's Kubernetes version; NULL: unknown */
+        char notice[TMPL_NOTICE_SIZE]; /* "" until that date is near. It never affects the verdict */
+};
+
 struct status_addon {
         struct addon_health health;
         bool manifests; /* the operator's manifests, with objects in the place of pods */
@@ -97,6 +103,7 @@ struct status_findings {
         struct status_certs certs;
         struct status_snapshot snapshot;
         struct status_rollout rollout;
+        struct status_end_of_life end_of_life;
         bool has_capacity;
         struct capacity capacity;
         struct status_addons addons;

@@ -154,6 +154,7 @@ void status_json_add(json_t *o, const struct status *s) {
         json_object_set_new(o, "certificates", certs_json(&found->certs));
         json_object_set_new(o, "snapshot", snapshot_json(&found->snapshot));
         add_rollout(o, &found->rollout);
+        json_object_set_new(o, "kubernetesEndOfLife", json_string(found->end_of_life.date) ?: json_null());
         json_object_set_new(o, "capacity",
                             found->has_capacity ? capacity_json(&found->capacity) : json_null());
         json_object_set_new(o, "addons", addons_json(&found->addons));

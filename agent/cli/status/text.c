@@ -238,6 +238,8 @@ static void print_details(FILE *f, const struct status *s, bool healthy) {
         status_certs_text(f, &found->certs);
         status_snapshot_text(f, &found->snapshot);
         print_rollout(f, &found->rollout.summary, verbose);
+        if (*found->end_of_life.notice)
+                fprintf(f, "version  %s\n", found->end_of_life.notice);
         print_balance(f, r, verbose);
         status_services_text(f, &r->services, verbose);
         if (verbose)

@@ -1,6 +1,7 @@
 /* The commands for the cluster's configuration, its images and Kubernetes upgrades. */
 #include "agent/cli/tree/priv.h"
 #include "agent/machine/runtime/registry_auth.h"
+#include "templates/releases.h"
 
 // clang-format off
 #define FILE_OPTION { "file", 'f', OPT_STRING, "FILE", "configuration file, or - for standard input" }
@@ -206,7 +207,7 @@ const struct command tree_config[] = {
                          "command, and the versions of all nodes. Without VERSION, it checks the newest "
                          "release that triarch knows. The cluster is not changed.",
           .examples = "# Show the available upgrades\ntriarch upgrade plan\n# Check one version, including "
-                      "its images\ntriarch upgrade plan v1.34.3 --pull",
+                      "its images\ntriarch upgrade plan " TMPL_UPGRADE_EXAMPLE " --pull",
           .common = NAMES("download", "bundle", "pull", "diff"),
           .options = OPTIONS(TARGET_OPTIONS, PREVIEW_OVERWRITE, DIFF,
                              VERBOSE("also show the steps, the notes and the commands for manual workers"),
@@ -224,8 +225,10 @@ const struct command tree_config[] = {
                   "tells you which package to install, and waits until you have installed it.\n"
                   "If an updated add-on does not become ready, the command names the pod and exits with "
                   "status 1.",
-          .examples = "# Upgrade the cluster\ntriarch upgrade apply v1.34.3\n# Upgrade an air-gapped "
-                      "cluster, and stop while a rollback is still possible\ntriarch upgrade apply v1.34.3 "
+          .examples = "# Upgrade the cluster\ntriarch upgrade apply " TMPL_UPGRADE_EXAMPLE
+                      "\n# Upgrade an air-gapped "
+                      "cluster, and stop while a rollback is still possible\ntriarch upgrade "
+                      "apply " TMPL_UPGRADE_EXAMPLE " "
                       "--images /root/images.tar --hold",
           .common = NAMES("download", "bundle", "hold", "yes"),
           .options =

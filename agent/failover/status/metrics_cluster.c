@@ -1,6 +1,7 @@
 /* The metrics of the whole control plane: its failure tolerance, snapshots and rollouts. */
 #include "agent/failover/status/report_cluster.h"
 #include "agent/failover/status/report_findings.h"
+#include "templates/releases.h"
 
 void report_metric_gauge(FILE *f, const char *name, const char *help, int64_t value) {
         report_metric_head(f, name, "gauge", help);
@@ -36,6 +37,17 @@ static void snapshot_metrics(FILE *f, const struct report *r) {
                                     r->wall.tv_sec - s->snapshot_s);
 }
 
+/* Unlike the agent's configuration, `info` follows an upgrade. */
+static void end_of_life_metric(FILE *f, const struct member_info *info) {
+        const time_t end = tmpl_end_of_life(info->kubernetes);
+
+        if (end)
+                report_metric_gauge(f, "kubernetes_end_of_life_timestamp_seconds",
+                                    "Time from which this master's Kubernetes version gets no more fixes, in "
+                                    "seconds since 1970; absent if unknown.",
+                                    end);
+}
+
 static void rollout_metrics(FILE *f, const struct summary *s) {
         static const char *const states[SUMMARY_ROLLOUTS] = { "idle", "running", "rolling_back", "halted" };
 
@@ -67,6 +79,8 @@ void report_cluster_metrics(FILE *f, const struct report *r) {
                 usable_metric(f, r);
         if (r->summary && r->summary->takes_snapshots)
                 snapshot_metrics(f, r);
+        if (r->info)
+                end_of_life_metric(f, r->info);
         if (r->summary && r->summary->checked_s)
                 rollout_metrics(f, r->summary);
         if (r->config->cluster)

@@ -236,6 +236,7 @@ static void test_findings_reach_the_summary(void **state) {
                        "\nsnapshot ");
         expect_summary("{}", WITH(rollout.summary, .known = true, .running = true, .halted = true),
                        "a rollout is halted", "rollout undo");
+        expect_summary("{}", WITH(end_of_life, .notice = "old"), "is healthy", "\nversion  old\n");
         found.capacity = (struct capacity){ .nodes = 4, .max_nodes = 5, .pod_network_low = true };
         expect_summary("{}", found, "running out of node ranges", "only 1 more node can");
         found.capacity = (struct capacity){ 300, UINT_MAX, .defaults = { "a", "b" }, .n_defaults = 2 };

@@ -5,6 +5,7 @@
 #include "agent/lifecycle/rollout/apply/addons.h"
 #include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/generation/merge.h"
+#include "templates/releases.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -225,9 +226,12 @@ static const char *upgrade(const char *from, const char *etcd, const char *to, c
 }
 
 static void test_bridges(void **state) {
+        char to_newest[64];
+
         (void)state;
+        snprintf(to_newest, sizeof to_newest, "v1.33.4/3.5.32-0 v1.34.%u/", tmpl_patch_newest(34));
         assert_string_equal(upgrade("v1.33.4", NULL, "1.34.3", NULL), "v1.33.4/3.5.32-0 v1.34.3/");
-        assert_string_equal(upgrade("v1.33.4", "3.4.23-0", " V1.34 ", NULL), "v1.33.4/3.5.32-0 v1.34.12/");
+        assert_string_equal(upgrade("v1.33.4", "3.4.23-0", " V1.34 ", NULL), to_newest);
         assert_string_equal(upgrade("v1.33.4", "3.5.33-0", "v1.34.3", NULL), "v1.34.3/");
         assert_string_equal(upgrade("v1.33.4", NULL, "v1.34.3", "3.5.34-0"), "v1.33.4/3.5.34-0 v1.34.3/");
         assert_string_equal(upgrade("v1.34.3", NULL, "v1.35.1", NULL), "v1.35.1/");

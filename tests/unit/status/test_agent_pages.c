@@ -20,9 +20,10 @@ static void full_report(struct world *w) {
         };
         static const struct loss_state nodes = { .v = { { .name = "w1" } }, .n = 1 };
         static const struct takeover_problems takeover = { .n = 1 };
-        static const struct member_info info = { .components.v = { { COMPONENT_HEALTHY, LEADER_ELECTED } } };
         static struct node_finding finding;
         static const struct node_findings findings = { .v = &finding, .n = 1 };
+        static const struct member_info info = { .kubernetes = "v1.33.4",
+                                                 .components.v = { { COMPONENT_HEALTHY, LEADER_ELECTED } } };
         static char text[] = "text";
 
         snapshot_sealed(w);

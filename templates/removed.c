@@ -6,6 +6,11 @@
 /* Sources: up to 1.34 the programs themselves, which tests/net/test_component_flags.sh compares with these
  * tables; for later versions, Kubernetes' changelogs. For etcd, the flag definitions in its source code. */
 
+enum {
+        CONTAINERD_2_FROM = 36,
+        NO_CGROUP_DRIVER_FROM = 39, /* announced for 1.38 and then deferred (kubernetes#136731) */
+};
+
 #define LOGGING_FLAGS                                                                                        \
         "add-dir-header alsologtostderr experimental-logging-sanitization log-backtrace-at "                 \
         "log-dir log-file log-file-max-size logtostderr one-output skip-headers skip-log-headers "           \
@@ -205,5 +210,23 @@ bool tmpl_etcd_arg_too_new(const char *tag, const char *name, char *out, size_t 
                 return false;
         snprintf(out, size, "--%s requires etcd 3.6, but the image is etcd %s. Use --experimental-%s", name,
                  tag, renamed ? name : "... flags instead");
+        return true;
+}
+
+bool tmpl_removed_cgroup_driver(const char *version) {
+        return tmpl_version_minor(version) >= NO_CGROUP_DRIVER_FROM;
+}
+
+bool tmpl_removed_runtime(const char *version, const char *runtime, char *out, size_t size) {
+        static const char prefix[] = "containerd://";
+        const char *number;
+
+        if (tmpl_version_minor(version) < CONTAINERD_2_FROM || strncmp(runtime, prefix, strlen(prefix)) != 0)
+                return false;
+        number = runtime + strlen(prefix);
+        if (strncmp(number + (*number == 'v'), "1.", 2) != 0)
+                return false;
+        snprintf(out, size, "kubelet %s does not %s containerd 1.x. Install containerd 2 first", version,
+                 tmpl_removed_cgroup_driver(version) ? "work with" : "support");
         return true;
 }

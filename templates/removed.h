@@ -15,6 +15,12 @@ bool tmpl_removed_arg(const char *component, const char *version, const char *na
  * supported version. */
 const char *tmpl_removed_when(unsigned minor);
 
+/* Returns true if the kubelet takes the cgroup driver only from the runtime (KEP-4033). */
+bool tmpl_removed_cgroup_driver(const char *version);
+/* Checks a runtime such as "containerd://1.7.2". Unlike the other checks, it also returns true if the runtime
+ * is merely unsupported, which is the case unless tmpl_removed_cgroup_driver(). */
+bool tmpl_removed_runtime(const char *version, const char *runtime, char *out, size_t size);
+
 /* Check one flag of etcd for an image tag such as "3.7.0-0". A tag that is not a version accepts every flag.
  */
 bool tmpl_removed_etcd_arg(const char *tag, const char *name, char *out, size_t size);

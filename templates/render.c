@@ -4,6 +4,7 @@
 #include "templates/component.h"
 #include "templates/expand.h"
 #include "templates/kubelet_flags.h"
+#include "templates/removed.h"
 #include <errno.h>
 
 struct output {
@@ -81,11 +82,20 @@ static int add_shared_resolver(const struct tmpl_values *v, struct ynode *config
         return ynode_put(config, "resolvConf", ynode_new_text(v->resolv_conf));
 }
 
+/* Another driver stays, because workers configure their runtime from this field. */
+static void drop_cgroup_driver(const struct tmpl_values *v, struct ynode *config) {
+        if (tmpl_removed_cgroup_driver(v->kubernetes_version) &&
+            !strcmp(ynode_text(config, "cgroupDriver"), "systemd"))
+                ynode_free(ynode_take(config, "cgroupDriver"));
+}
+
 static int render_component(const struct output *o, const struct tmpl_values *v, char **ret, size_t *ret_size,
                             struct tmpl_error *e) {
         CLEANUP(ynode_freep) struct ynode *config = NULL;
         int r = merge(o, v, &config, NULL, NULL, e);
 
+        if (r == 0 && o->component == TMPL_KUBELET)
+                drop_cgroup_driver(v, config);
         if (r == 0 && o->path)
                 r = tmpl_kubelet_finish(v, &config, e);
         else if (r == 0 && o->component == TMPL_KUBELET)

@@ -109,6 +109,13 @@ printf '%s\n' --- "apiVersion: kubeadm.k8s.io/v1beta4" "kind: InitConfiguration"
 run "$triarch" init phase images --config "$dir/never.yaml" --apiserver-advertise-address 10.77.0.1 \
 	--cri-socket "unix://$dir/one/c.sock"
 check "imagePullPolicy: Never" eval 'exited 2 && counts $n "ERROR ImagePull\]: .*imagePullPolicy is Never"'
+if [[ $(containerd --version) =~ \ v?1\. ]]; then
+	for pair in v1.36.2:WARNING v1.99.0:ERROR; do
+		run "$triarch" init phase preflight --config "$dir/never.yaml" --apiserver-advertise-address 10.77.0.1 \
+			--cri-socket "unix://$dir/one/c.sock" --kubernetes-version "${pair%:*}"
+		check "containerd 1.x with $pair" mentions "${pair#*:} ContainerRuntimeVersion.*Install containerd 2"
+	done
+fi
 mirror "$dir/stranger.crt" https://10.77.0.1:5001
 images one pull "$pause"
 check "wrong CA: says so, and what to do" eval 'exited 1 && mentions "x509: .*unknown authority" && mentions caFile'

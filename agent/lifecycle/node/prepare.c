@@ -10,6 +10,7 @@
 #include "agent/machine/runtime/images.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/progress.h"
+#include "templates/removed.h"
 #include "templates/versions.h"
 
 static const struct store store = { .dir = BUNDLE_STORE };
@@ -235,12 +236,22 @@ static int check_cgroups(const struct sync *s, const struct sync_plan *p, struct
                          version);
 }
 
+static int check_runtime_version(const struct sync *s, struct error *e) {
+        const char *version = s->desired.spec.config->kubernetes_version;
+        char why[160];
+
+        if (tmpl_removed_cgroup_driver(version) &&
+            tmpl_removed_runtime(version, s->node.runtime, why, sizeof why))
+                return error_set(e, EXIT_FAILED, "%s", why);
+        return 0;
+}
+
 static int check_host(const struct sync *s, const struct sync_plan *p, const struct config *c,
                       struct error *e) {
         int r;
 
         if (p->changes & NODE_CHANGE_VERSION) {
-                if ((r = check_cgroups(s, p, e)) < 0)
+                if ((r = check_cgroups(s, p, e)) < 0 || (r = check_runtime_version(s, e)) < 0)
                         return r;
         }
         if (p->changes & NODE_CHANGE_REGISTRIES) {

@@ -80,7 +80,8 @@ static const struct preflight_check checks[] = {
         { "KernelVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_kernel, 0, NULL },
         { "HostPathWritable", CONFIGURED, E, preflight_host_paths, 0, NULL },
         { "CRI", ALL, E, preflight_cri, 0, NULL },
-        { "ContainerRuntimeVersion", ALL, W, preflight_runtime_version, 0, NULL },
+        { "ContainerRuntimeVersion", PREFLIGHT_INIT | PREFLIGHT_JOINED, W, preflight_runtime_version, 0,
+          NULL },
         /* A joining node learns from the bundle whether flannel is used, and checks in the phase runtime. */
         { "CNIPlugins", PREFLIGHT_INIT | AGAIN, W, preflight_cni, 0, NULL },
         { "ImagePull", PREFLIGHT_INIT, E, preflight_images, 0, NULL }, /* on join: phase images */

@@ -4,6 +4,7 @@
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/preflight/checks.h"
+#include "templates/removed.h"
 #include <errno.h>
 
 void preflight_cri(struct preflight *p, const struct preflight_check *c) {
@@ -27,14 +28,20 @@ void preflight_cri(struct preflight *p, const struct preflight_check *c) {
 void preflight_runtime_version(struct preflight *p, const struct preflight_check *c) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         struct cri_version version;
+        const char *kubernetes = p->ctx->config->kubernetes_version;
+        char runtime[sizeof version + sizeof "://"], why[160];
+        const enum preflight_level level = preflight_level_if(p, tmpl_removed_cgroup_driver(kubernetes));
         struct error e;
         bool systemd;
 
         /* An unreachable runtime is reported by the previous check. */
         if (cri_new(p->ctx->config->cri_socket, &cri, &e) < 0 || cri_version(cri, &version, &e) < 0)
                 return;
-        if (cri_cgroup_systemd(cri, &systemd, &e) == -EOPNOTSUPP)
-                preflight_add(p, c->level, c->name,
+        snprintf(runtime, sizeof runtime, "%s://%s", version.name, version.version);
+        if (tmpl_removed_runtime(kubernetes, runtime, why, sizeof why))
+                preflight_add(p, level, c->name, "%s", why);
+        else if (cri_cgroup_systemd(cri, &systemd, &e) == -EOPNOTSUPP)
+                preflight_add(p, level, c->name,
                               "%s %s does not report its cgroup driver (CRI RuntimeConfig). Make sure that "
                               "the kubelet is configured with the same driver, or use containerd 2.0 or "
                               "CRI-O 1.28 or later",

@@ -309,6 +309,34 @@ static void test_cgroup_v1(void **state) {
         assert_has(json_text(json_array_get(findings, 1), "text"), "could not be checked: c. ");
 }
 
+static void test_containerd_1(void **state) {
+        skip_without_root();
+        CLEANUP(rendered_done) struct rendered tree = { .scratch = "/tmp/triarch-test_node-XXXXXX" };
+        CLEANUP(sync_done) struct sync s = { .root = mkdtemp(tree.scratch), .lock = -1 };
+        json_t *old = node_with("a", "v1.35.0", NULL);
+        CLEANUP(jread_decref) json_t *nodes = json_pack("[o, o]", old, node_with("b", "v1.35.0", NULL));
+        CLEANUP(jread_decref) json_t *findings = json_array();
+        struct sync_plan p = { .changes = NODE_CHANGE_VERSION };
+        struct error e;
+
+        (void)state;
+        make_worker(&s, AGENT "vip: {address: 192.0.2.100/24}\n" CLUSTER "kubernetesVersion: v1.99.0\n");
+        snprintf(s.node.runtime, sizeof s.node.runtime, "containerd://v1.7.2");
+        assert_true(sync_prepare(&s, &p, &e) < 0);
+        assert_has(e.message, "does not work with containerd 1.x");
+        snprintf(s.node.runtime, sizeof s.node.runtime, "containerd://2.1.4");
+        assert_true(sync_prepare(&s, &p, &e) >= 0);
+        snprintf(s.node.runtime, sizeof s.node.runtime, "cri-o://1.33.4");
+        assert_true(sync_prepare(&s, &p, &e) >= 0);
+
+        json_object_set_new(json_object_get(json_object_get(old, "status"), "nodeInfo"),
+                            "containerRuntimeVersion", json_string("containerd://1.6.20~ds1"));
+        workers_preview_runtimes(nodes, "v1.35.1", findings);
+        assert_int_equal(json_array_size(findings), 0);
+        workers_preview_runtimes(nodes, "v1.36.0", findings);
+        assert_string_equal(strrchr(json_text(json_array_get(findings, 0), "text"), ':'), ": a");
+}
+
 static void test_preview(void **state) {
         CLEANUP(config_freep)
         struct config *old = config_of(BASE),
@@ -645,6 +673,7 @@ int main(void) {
                 cmocka_unit_test(test_missing_chrony),
                 cmocka_unit_test(test_report_is_not_trusted),
                 cmocka_unit_test(test_cgroup_v1),
+                cmocka_unit_test(test_containerd_1),
                 cmocka_unit_test(test_preview),
                 cmocka_unit_test(test_preview_of_a_downgrade_after_a_failed_worker),
                 cmocka_unit_test(test_one_alone_then_batches),

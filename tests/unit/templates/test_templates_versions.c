@@ -273,6 +273,20 @@ static void test_proxy_mode(void **state) {
         expect_in("kube-proxy-config", &v, "\nmode: nftables\n");
 }
 
+static void test_cgroup_driver(void **state) {
+        struct tmpl_values v = measured_values();
+
+        (void)state;
+        v.kubernetes_version = "v1.38.0";
+        expect_in("kubelet-config", &v, "\ncgroupDriver: systemd\n");
+        v.kubernetes_version = "v1.99.0";
+        expect_not_in("kubelet-config", &v, "cgroupDriver");
+        v.kubelet_config = "cgroupDriver: systemd\n"; /* as in every adopted cluster */
+        expect_not_in("kubelet-config-shared", &v, "cgroupDriver");
+        v.kubelet_config = "cgroupDriver: cgroupfs\n";
+        expect_in("kubelet-config-shared", &v, "\ncgroupDriver: cgroupfs\n");
+}
+
 static void test_images_follow_the_configuration(void **state) {
         struct tmpl_values v = measured_values();
         char image[128];
@@ -308,6 +322,7 @@ int main(void) {
                 cmocka_unit_test(test_ca_directories),
                 cmocka_unit_test(test_resolver_of_all_nodes),
                 cmocka_unit_test(test_proxy_mode),
+                cmocka_unit_test(test_cgroup_driver),
                 cmocka_unit_test(test_images_follow_the_configuration),
         };
 

@@ -10,6 +10,7 @@
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/live_config.h"
+#include "templates/removed.h"
 #include "templates/versions.h"
 #include "version.h"
 
@@ -173,6 +174,25 @@ void workers_preview_cgroups(struct kube *k, const json_t *nodes, const struct c
                         version, found[CGROUPS_UNKNOWN].text);
 }
 
+/* ---- the runtime ---- */
+
+void workers_preview_runtimes(const json_t *nodes, const char *version, json_t *findings) {
+        struct worker_names old = { 0 };
+        char why[160] = "";
+        const json_t *node;
+        size_t i;
+
+        json_array_foreach(nodes, i, node) {
+                struct node_info n;
+
+                node_info_read(node, &n);
+                if (n.role == NODE_WORKER && tmpl_removed_runtime(version, n.runtime, why, sizeof why))
+                        add_name(&old, n.name);
+        }
+        if (old.n)
+                finding_add(findings, FINDING_WARNING, "%s on these workers: %s", why, old.text);
+}
+
 /* ---- all nodes ---- */
 
 /* A downgrade takes the kubelets of masters, and of reachable workers that sync, down first. It does not
@@ -302,8 +322,10 @@ static void warn(const struct preview_check *c) {
 
         if (p->workers.n == 0)
                 return;
-        if (q->kind == RECORD_UPGRADE)
+        if (q->kind == RECORD_UPGRADE) {
                 workers_preview_cgroups(c->kube, c->nodes, c->to.config, p->findings);
+                workers_preview_runtimes(c->nodes, c->to.config->kubernetes_version, p->findings);
+        }
         if (manual && fields_differ_in(c->from.text, c->to.text, of_join))
                 finding_add(
                         p->findings, FINDING_WARNING,

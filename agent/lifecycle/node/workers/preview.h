@@ -16,5 +16,7 @@ bool workers_preview_due(const struct session *s, struct preview_workers *ret);
 /* Warns about workers whose cgroup version the new kubelet rejects. If a worker does not report it, its
  * kubelet is asked through `k`, which may be NULL, and whose timeouts change. */
 void workers_preview_cgroups(struct kube *k, const json_t *nodes, const struct config *to, json_t *findings);
+/* Warns about workers whose container runtime is too old for the version. */
+void workers_preview_runtimes(const json_t *nodes, const char *version, json_t *findings);
 
 #endif

@@ -9,7 +9,7 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-enum { WHY = 320, CONTAINERD_2_FROM = 36, TCP_ESTABLISHED_STATE = 1, CLIENTS = 8 };
+enum { WHY = 320, TCP_ESTABLISHED_STATE = 1, CLIENTS = 8 };
 
 static int ask_runtime(const struct config *c, struct cri_version *ret, struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
@@ -146,11 +146,22 @@ static void check_removed(const struct config *now, const struct config *next, j
 
 /* ---- the machine ---- */
 
+static void check_runtime(const struct config *now, const char *version, json_t *findings) {
+        struct cri_version v;
+        char runtime[sizeof v + sizeof "://"], why[WHY];
+        struct error unused;
+
+        if (ask_runtime(now, &v, &unused) < 0)
+                return;
+        snprintf(runtime, sizeof runtime, "%s://%s", v.name, v.version);
+        if (tmpl_removed_runtime(version, runtime, why, sizeof why))
+                finding_add(findings, tmpl_removed_cgroup_driver(version) ? FINDING_ERROR : FINDING_WARNING,
+                            "%s, using `triarch maintenance run`", why);
+}
+
 static void check_machine(const struct config *now, const struct config *next, json_t *findings) {
         const char *version = next->kubernetes_version;
         char installed[KUBELET_VERSION], command[KUBELET_TEXT];
-        struct cri_version runtime;
-        struct error unused;
         struct statfs fs;
 
         if (tmpl_version_has(version, NULL, 0, TMPL_CGROUP_V2) && statfs("/sys/fs/cgroup", &fs) == 0 &&
@@ -160,13 +171,7 @@ static void check_machine(const struct config *now, const struct config *next, j
                             "systemd.unified_cgroup_hierarchy=1, or apply a KubeletConfiguration with "
                             "failCgroupV1: false",
                             version);
-        if (rendered_minor(version) >= CONTAINERD_2_FROM && ask_runtime(now, &runtime, &unused) == 0 &&
-            !strcmp(runtime.name, "containerd") &&
-            !strncmp(runtime.version + (*runtime.version == 'v'), "1.", 2))
-                finding_add(findings, FINDING_WARNING,
-                            "containerd %s is too old: Kubernetes 1.35 is the last release that supports "
-                            "1.x. Install containerd 2 using `triarch maintenance run`",
-                            runtime.version);
+        check_runtime(now, version, findings);
         if (rendered_minor(package_installed(installed)) > rendered_minor(now->kubernetes_version))
                 finding_add(findings, FINDING_WARNING,
                             "kubelet %s is already installed, and must not start before the API server has "

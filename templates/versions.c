@@ -57,18 +57,21 @@ static const struct {
         { 6, "3.6.11-0" },
 };
 
+enum {
+        MINOR_MAX = 99, /* anything higher is a typing error */
+        NOT_REMOVED = MINOR_MAX,
+};
+
 /* From kubeadm's documentation of its gates, the removed ones included, and the changelogs. */
 static const struct tmpl_gate_rule gates[] = {
         { "ControlPlaneKubeletLocalMode", 31, 35, 35, TMPL_LOCAL_KUBELET },
         { "EtcdLearnerMode", 29, 32, 32, 0 },
         { "NodeLocalCRISocket", 32, 36, 36, TMPL_INSTANCE_CONFIG },
         { "PublicKeysECDSA", 29, 36, 0, 0 },
-        { "RootlessControlPlane", 29, 37, 0, 0 },
+        { "RootlessControlPlane", 29, NOT_REMOVED, 0, 0 },
         { "UpgradeAddonsBeforeControlPlane", 29, 30, 0, 0 },
         { "WaitForAllControlPlaneComponents", 30, 34, 34, 0 },
 };
-
-enum { MINOR_MAX = 99 }; /* anything higher is a typing error */
 
 /* Reads digits without a leading zero. */
 static bool parse_number(const char **s, unsigned *ret) {

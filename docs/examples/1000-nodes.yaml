@@ -8,7 +8,6 @@ apiServerLoadBalancing: true # otherwise the VIP's holder serves all clients
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.4
 networking:
   podSubnet: 10.240.0.0/13 # a /24 for each of 2,048 nodes
 apiServer:

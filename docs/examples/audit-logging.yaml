@@ -9,7 +9,6 @@ files:
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.4
 apiServer:
   extraArgs:
   - {name: audit-policy-file, value: /etc/triarch/files/audit-policy.yaml}

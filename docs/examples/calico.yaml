@@ -8,6 +8,5 @@ cni: none
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.4
 networking:
   podSubnet: 192.168.0.0/16

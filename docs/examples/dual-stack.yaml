@@ -9,7 +9,6 @@ vip:
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.4
 networking:
   podSubnet: 10.244.0.0/16,fd01::/48
   serviceSubnet: 10.96.0.0/12,fd02::/112

@@ -7,7 +7,6 @@ vip:
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.4
 etcd:
   external:
     endpoints:

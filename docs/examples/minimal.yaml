@@ -7,4 +7,4 @@ vip:
 ---
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-kubernetesVersion: v1.36.4
+# kubernetesVersion defaults to the bundle's version, or else to triarch's default.

@@ -1,4 +1,4 @@
-# What flannel may do (its release v0.28.9); templates/expand.h explains ${...}.
+# What flannel may do, as in its own manifest; templates/expand.h explains ${...}.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -5,6 +5,7 @@
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 use_podrunner
+init_options+=(--kubernetes-version v1.36.4) # the test imitates an upgrade from it
 
 new=172.18.0.193
 manifests=/etc/kubernetes/manifests

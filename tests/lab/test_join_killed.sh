@@ -5,6 +5,7 @@
 source "$(dirname "$0")/joins.sh"
 lab_enter "$@"
 use_podrunner
+init_options+=(--kubernetes-version v1.36.4) # tests/compare has kubeadm's files of this minor version
 
 # What etcd of that machine was told: itself, and who was there before.
 initial_cluster() {

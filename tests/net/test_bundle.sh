@@ -6,7 +6,7 @@
 . "$(dirname "$0")/fixture.sh"
 needs openssl python3
 isolate "$@"
-arch=$(dpkg --print-architecture) version=v1.36.9 mirror=http://127.0.0.1:8080
+arch=$(dpkg --print-architecture) version=v1.36.99 mirror=http://127.0.0.1:8080
 cd "$dir" || exit 1
 
 run_triarch() {

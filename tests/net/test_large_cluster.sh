@@ -11,7 +11,7 @@ isolate "$@"
 # Renders an example for the programs' version. The machine has no kubelet and no chronyd.
 render() { # EXAMPLE
 	mkdir -p "$dir/$1"
-	sed 's/^kubernetesVersion:.*/kubernetesVersion: v1.33.4/; /^kind: AgentConfiguration/a health: {clock: {enabled: false}, kubelet: {enabled: false}}' \
+	sed -e '/^kind: ClusterConfiguration/a kubernetesVersion: v1.33.4' -e '/^kind: AgentConfiguration/a health: {clock: {enabled: false}, kubelet: {enabled: false}}' \
 		"$examples/$1.yaml" >"$dir/$1.yaml"
 	out=$("$triarch" init --root "$dir/$1" --config "$dir/$1.yaml" --node-name n1 --apiserver-advertise-address 172.18.0.154 \
 		--ignore-preflight-errors all 2>&1) || fatal "init accepts $1" "$out"

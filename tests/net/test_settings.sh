@@ -4,7 +4,7 @@
 # Level: ci, untimed
 . "$(dirname "$0")/fixture.sh"
 needs setpriv
-old_kubelet=$(tests/lab/programs 1.32) && new_kubelet=$(tests/lab/programs 1.33) || exit 1
+old_kubelet=$(tests/lab/programs 1.32) || exit 1
 isolate "$@"
 manifests=etc/kubernetes/manifests
 
@@ -63,8 +63,13 @@ images() { out=$("$@" 2>&1 | grep -E 'kube-apiserver|^triarch'; echo "status ${P
 PATH=$old_kubelet:$PATH images "$triarch" config images list
 expect "a kubelet that is too old for the default decides" "kube-apiserver:v1\.32\.[0-9]+$"
 expect "and the operator is told" "using Kubernetes v1\.32\.[0-9]+, the version of the installed kubelet"
-PATH=$new_kubelet:$PATH images "$triarch" config images list
-expect "a compatible kubelet does not" "kube-apiserver:v1.36.4$"
+# The packaged kubelets can all be too old for the default, so a script reports the oldest such version.
+default=$("$triarch" config print-defaults | sed -n 's/^kubernetesVersion: //p')
+mkdir "$dir/bin"
+printf '#!/bin/sh\necho Kubernetes v1.%d.0\n' $(($(cut -d. -f2 <<<"$default") - 3)) >"$dir/bin/kubelet"
+chmod +x "$dir/bin/kubelet"
+PATH=$dir/bin:$PATH images "$triarch" config images list
+expect "a compatible kubelet does not" "kube-apiserver:$default$"
 init vendor --kubernetes-version v1.33.4+acme.1
 out=$(grep -h 'image: .*kube-' "$dir/vendor/$manifests"/*.yaml | sed 's/.*://' | xargs)
 expect "a build suffix becomes part of the tags" "^(v1.33.4_acme.1 ?){3}$"
@@ -74,8 +79,8 @@ expect "init warns about the end of life" "warning: Kubernetes 1.33 reached its 
 cluster 'kubernetesVersion: v1.33.4'
 out=$("$triarch" config validate "$dir/cluster.yaml" 2>&1)
 expect "so does validate" "warning: Kubernetes 1.33 reached its end of life" ": valid$"
-init newer --kubernetes-version v1.39.1
-expect "a minor version newer than the table is a warning" "warning: Kubernetes v1.39.1 is newer"
+init newer --kubernetes-version v1.99.1
+expect "a minor version newer than the table is a warning" "warning: Kubernetes v1.99.1 is newer"
 expect "and init succeeds" "^status 0"
 
 # ---- a user without root

@@ -1,4 +1,5 @@
 #include "agent/base/config/settings.h"
+#include "templates/releases.h"
 
 static const char defaults[] =
         "# triarch's configuration, with every field that this version supports and its default.\n"
@@ -235,8 +236,8 @@ static const char defaults[] =
         "apiVersion: kubeadm.k8s.io/v1beta4\n"
         "kind: ClusterConfiguration\n"
         "clusterName: kubernetes\n"
-        "# v1.29 to v1.37. A newer version is accepted with a warning.\n"
-        "kubernetesVersion: v1.36.4\n"
+        "# v1.29 or later. A minor version that is newer than triarch gets a warning.\n"
+        "kubernetesVersion: " TMPL_DEFAULT_VERSION "\n"
         "# The HOST[:PORT] that clients use: the VIP, or a DNS name that resolves to it. Default: the\n"
         "# VIP and bindPort.\n"
         "controlPlaneEndpoint: 172.18.0.192:6443\n"

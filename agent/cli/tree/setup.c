@@ -1,6 +1,7 @@
 /* The commands that add machines to a cluster and remove them. */
 #include "agent/base/common/ports.h"
 #include "agent/cli/tree/priv.h"
+#include "templates/releases.h"
 
 #define PATCHES                                                                                              \
         VALUE("patches", "DIR",                                                                              \
@@ -191,7 +192,7 @@ const struct command tree_setup[] = {
                   "`cni-plugins-*.tgz`, or the plugins in a subdirectory `cni`. The default version is then "
                   "that of its kubelet.",
           .examples = "# Create a bundle for one Kubernetes version\ntriarch bundle create "
-                      "--kubernetes-version v1.36.4 bundle.tar\n"
+                      "--kubernetes-version " TMPL_DEFAULT_VERSION " bundle.tar\n"
                       "# Download from public mirrors in China\ntriarch bundle create --mirror cn "
                       "--image-repository registry.aliyuncs.com/google_containers bundle.tar\n"
                       "# Use your own programs and images, and download nothing\ntriarch bundle create "

@@ -161,7 +161,7 @@ static void test_version(void **state) {
                 { CLUSTER "kubernetesVersion: 1.33.4+acme.1\n", NULL, "v1.33.4+acme.1" },
                 { CLUSTER "kubernetesVersion: v1.33.4_acme.1\n", NULL, "v1.33.4+acme.1" },
                 { CLUSTER "kubernetesVersion: v1.33.4-eks-1-33-12\n", NULL, "v1.33.4-eks-1-33-12" },
-                { CLUSTER "kubernetesVersion: v1.38.0\n", NULL, "v1.38.0" },
+                { CLUSTER "kubernetesVersion: v1.99.0\n", NULL, "v1.99.0" },
                 { CLUSTER, "v1.30.3", "v1.30.3" },
                 { CLUSTER "kubernetesVersion: v1.31.0\n", "v1.30.3", "v1.31.0" },
                 { INIT "nodeRegistration: {ignorePreflightErrors: [KubeletVersion]}\n", "v1.30.3",
@@ -188,7 +188,7 @@ static void test_warnings(void **state) {
         static const char *const t[][2] = {
                 { INIT "bootstrapTokens: [{ttl: 2h}]\n",
                   "bootstrapTokens[0] has no token, so none is created" },
-                { CLUSTER "kubernetesVersion: v1.38.0\n", "v1.38.0 is newer than this release of triarch" },
+                { CLUSTER "kubernetesVersion: v1.99.0\n", "v1.99.0 is newer than this release of triarch" },
                 { CLUSTER "etcd: {local: {imageTag: 3.5.24-0}}\n", "etcd 3.5.24-0 does not start" },
                 { CLUSTER "scheduler: {extraArgs: [" ARG("leader-elect", "False") "]}\n",
                   "leader-elect is false" },

@@ -1,5 +1,6 @@
 /* What holds where nothing is said: of a cluster, of an agent alone, and as print-defaults shows it. */
 #include "agent/base/config/fields.h"
+#include "templates/releases.h"
 #include "tests/unit/config_cases.h"
 #include "tests/unit/config_text.h"
 #include <arpa/inet.h>
@@ -15,7 +16,7 @@ static void test_defaults_of_a_cluster(void **state) {
 
         (void)state;
         assert_true(c->cluster);
-        assert_string_equal(c->kubernetes_version, "v1.36.4");
+        assert_string_equal(c->kubernetes_version, TMPL_DEFAULT_VERSION);
         assert_string_equal(c->cluster_name, "kubernetes");
         assert_string_equal(c->image_repository, "registry.k8s.io");
         assert_string_equal(c->endpoint_host, "172.18.0.192");

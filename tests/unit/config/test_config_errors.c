@@ -106,7 +106,7 @@ static void test_refused_keys(void **state) {
 
 static void test_refused_values(void **state) {
         static const struct wrong t[] = {
-                { CLUSTER "kubernetesVersion: v1.28.15\n", 3, 20, "supports Kubernetes 1.29 to 1.37" },
+                { CLUSTER "kubernetesVersion: v1.28.15\n", 3, 20, "supports Kubernetes 1.29 to 1." },
                 { CLUSTER "kubernetesVersion: v1.38.0-rc.1\n", 3, 20, "is a pre-release" },
                 { CLUSTER "kubernetesVersion: stable-1\n", 3, 20, "Labels such as stable-1" },
                 { CLUSTER "apiServer:\n  extraEnvs:\n  - {name: A, valueFrom: {}}\n", 5, 15,
@@ -230,7 +230,7 @@ static void test_flags(void **state) {
                   "is not the VIP" },
                 { { .vip = "10.0.0.9/24", .kubernetes_version = "v1.28.0" },
                   "--kubernetes-version",
-                  "1.29 to 1.37" },
+                  "1.29 to 1." },
                 { { .vip = "10.0.0.9/24", .image_repository = "" },
                   "--image-repository",
                   "image repository" },

@@ -186,7 +186,7 @@ static void test_defaults_name_the_versions(void **state) {
         char versions[64];
 
         (void)state;
-        snprintf(versions, sizeof versions, "v1.%u to v1.%u", tmpl_minor_first(), tmpl_minor_last());
+        snprintf(versions, sizeof versions, "v1.%u or later", tmpl_minor_first());
         assert_non_null(strstr(config_defaults_text(), versions));
 }
 

@@ -217,7 +217,7 @@ static void test_range(void **state) {
         snprintf(first, sizeof first, "v1.%u.0", tmpl_minor_first());
         snprintf(last, sizeof last, "v1.%u.0", tmpl_minor_last());
         assert_string_equal(first, "v1.29.0");
-        assert_string_equal(last, "v1.37.0");
+        assert_int_equal(tmpl_version_find("v1.99.0")->minor, tmpl_minor_last());
         assert_non_null(tmpl_version_find(first));
         assert_non_null(tmpl_version_find(last));
 }

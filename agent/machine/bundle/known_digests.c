@@ -1,14 +1,19 @@
-/* The SHA-256 digests of upstream release files. They are copied from the checksum table of Kubespray
- * (Apache-2.0): github.com/kubernetes-sigs/kubespray, roles/kubespray_defaults/vars/main/checksums.yml, at
- * commit 46dbdd3994b3 of August 2026. Copy a new row from there or from the project's own release. */
+/* The SHA-256 digests of upstream release files. Copy a new row from the project's own release, or from one
+ * of the first two sources:
+ * - Kubernetes 1.35.11, 1.36.6 and 1.36.7: github.com/kubernetes/kops (Apache-2.0), pkg/assets/assetdata, at
+ *   commit 8206ce63eb94.
+ * - Its earlier releases, runc and the CNI plugins: github.com/kubernetes-sigs/kubespray (Apache-2.0),
+ *   roles/kubespray_defaults/vars/main/checksums.yml, at commit 46dbdd3994b3.
+ * - containerd: the build scripts of public projects that pin its static archive. Two agree on amd64, and one
+ *   of them has arm64. */
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/bundle/manifest.h"
 
 static const struct {
         const char *component, *version, *amd64, *arm64;
 } known[] = {
-        { BUNDLE_CONTAINERD, "2.3.4", "1d0eccd52471ab75e8d4645b538f73dc635f905cd2be776366eb1036a0089595",
-          "ad21f456a69bca9c183a8bde892a7576d5d09ae88b3e376a47bde4a886037ab3" },
+        { BUNDLE_CONTAINERD, "2.3.6", "96eece214bedf3b77d2c2fd04245baaa3de36a1be1d10addf358dca71ae876d2",
+          "b188111644bf19c3f482f0f0d4b7b93461a3653e60521289519cc474f5bce511" },
         { BUNDLE_RUNC, "1.4.3", "f6ae8efc0fa40079e1475e97cbe9d1bd3f106a28d6af78a11d9f1bd565515e60",
           "633301e2e32f8a5ad54031aab4901eb00308bec677dd15faa2751e8f9dab5ca4" },
         { BUNDLE_CNI, "1.9.1", "b98f74a0f8522f0a83867178729c1aa70f2158f90c45a2ca8fa791db1c76b303",
@@ -37,6 +42,10 @@ static const struct {
           "7744f84c49df6dff7d0a0471f9acef31568c02459659de83aa279cf3a04b1714" },
         { BUNDLE_KUBECTL, "1.35.8", "874d5e72dbb819f43cff16bcd1e4f8bac5b7f2361fe1e55049b0a6c676fb0cbf",
           "cc749967b62f4422260bc9c0aa7a7c55f45175ae38cb8d95767b5d2b7e04c1fd" },
+        { BUNDLE_KUBELET, "1.35.11", "17f0007724a6c3b1866a66483dd4e8f7e60199601ff346c7b0ce3923d1aaf4a2",
+          "542f14c7ffcf10a149dba1e1b3b40ca8b3774c8016025aa55a89ba9868bc1710" },
+        { BUNDLE_KUBECTL, "1.35.11", "eeddea383a302f9a633a292af1d886054c7cf152fb407f827f12bfe286dc46d6",
+          "e69973a0b8c23412f2f6bba6a91b98579a1787c4d731fb4cb5987ba273763318" },
         { BUNDLE_KUBELET, "1.36.0", "d857082946c28493e8fdc52227feabd962e0e0900b6c6e4f6510168043b79dd4",
           "049d95107361583e64f3ac9b8c9bdaf73fc7e512a838972b13b423a33ece87e9" },
         { BUNDLE_KUBECTL, "1.36.0", "123d8c8844f46b1244c547fffb3c17180c0c26dac9890589fe7e67763298748e",
@@ -57,6 +66,14 @@ static const struct {
           "fd53ea3fcbd077844f50a3c67e9b52f62972a563674956bab0c0f4fb7ea37d50" },
         { BUNDLE_KUBECTL, "1.36.4", "8b8f088da2dab964f853b38464033b1be15ede2839eca751482357c45abdd05a",
           "0ecf44450ee6063bf19dd166a103ee6df4a9034455c2abce626e6eea657d73fb" },
+        { BUNDLE_KUBELET, "1.36.6", "cf8baae869b810d84338f8c7111e2bb32733e992c0c08107cf6692120f5e229f",
+          "14c52637849edf6abdcfb2d094c5ff69f257309d6a6cae2f707f9113fab91d39" },
+        { BUNDLE_KUBECTL, "1.36.6", "29818b6729dc9262b692307470d0558d027725e738be5dd47c760261868a2634",
+          "35507ef408c3d38849e5d3203e18f8e861db822aa664101a9ced0869edd06046" },
+        { BUNDLE_KUBELET, "1.36.7", "549ae8c93ab608130176f109015757602c409e84e86dc40c1ef3c13a8f29b97f",
+          "31a34f49418719762fe24fc66232b5b6aeee5d13c8352735ab68b0d20e567bcc" },
+        { BUNDLE_KUBECTL, "1.36.7", "b08f96b43904747897fe569b3c51056b00ddfc67847f6db1bf9fe0c9583a2d26",
+          "4e83edb4cc75beae9dc7cfb42be71899d5397a7b6a2384fbe1ae163d4f544aaf" },
 };
 
 bool digests_known(const char *component, const char *version, char ret[OCI_DIGEST]) {

@@ -11,11 +11,12 @@ address=('' 10.0.0.1 10.0.0.2 10.0.0.3) written=0
 ctl() { etcd_address=${address[$1]} etcd_ctl "${@:2}" 2>&1; } # MEMBER WORD...
 
 start() { # OPTION...
-	local i
+	local i corrupt_check=--feature-gates=InitialCorruptCheck=true
 
+	[[ $("${ETCD:-etcd}" --version) != *"Version: 3."[45].* ]] || corrupt_check=--experimental-initial-corrupt-check
 	for i in 1 2 3; do
 		ip address replace "${address[i]}/32" dev lo
-		start_etcd "m$i" "${address[i]}" --experimental-initial-corrupt-check "$(initial_cluster m http://10.0.0. 1 2 3)" "$@"
+		start_etcd "m$i" "${address[i]}" "$corrupt_check" "$(initial_cluster m http://10.0.0. 1 2 3)" "$@"
 	done
 	for i in 1 2 3; do etcd_address=${address[i]} await_etcd; done
 }

@@ -57,6 +57,9 @@ static void append_selectors(const struct kube_query *q, char path[KUBE_PATH_SIZ
         else if (q->node)
                 text_append(path, KUBE_PATH_SIZE, "&fieldSelector=spec.nodeName%%3D%s%s", q->node,
                             q->unfinished ? ",status.phase!%3DSucceeded,status.phase!%3DFailed" : "");
+        else if (q->warnings_of)
+                text_append(path, KUBE_PATH_SIZE, "&fieldSelector=type%%3DWarning,involvedObject.name%%3D%s",
+                            q->warnings_of);
         if (q->label)
                 text_append(path, KUBE_PATH_SIZE, "&labelSelector=%s%s%s", q->label, q->value ? "%3D" : "",
                             q->value ? q->value : "");

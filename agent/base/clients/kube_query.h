@@ -15,6 +15,7 @@ struct kube_query {
         struct kube_ref ref;       /* with a name, only that object */
         const char *node;          /* only the pods of this node */
         bool unfinished;           /* only those of them that have neither succeeded nor failed */
+        const char *warnings_of;   /* only the warning Events of the objects with this name */
         const char *label, *value; /* without a value, any */
         bool cached;               /* from the API server's cache, which may lag but needs no etcd quorum */
         const char *fields;        /* as in kube_filter.h; by default, all but the managed fields */

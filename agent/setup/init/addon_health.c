@@ -1,5 +1,5 @@
 #include "agent/setup/init/addon_health.h"
-#include "agent/base/clients/kube_raw.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/base/util/file.h"
@@ -8,7 +8,7 @@
 #include "agent/setup/init/pod_network.h"
 #include <errno.h>
 
-enum { START_S = 120, LIST_LIMIT = 200, LOG_MAX = 16 << 20, SELECTOR_SIZE = 254 };
+enum { START_S = 120, LOG_MAX = 16 << 20, SELECTOR_SIZE = 254 };
 enum { KUBE_PROXY, FLANNEL, COREDNS }; /* each needs those before it */
 
 static const struct addon {
@@ -128,37 +128,30 @@ static bool is_worse(const struct addon_query *q, const struct pod *a, const str
 
 #define SET_CAUSE(h, ...) snprintf((h)->cause, sizeof((h)->cause), __VA_ARGS__)
 
-/* Reads only the first page of a list, so that the request stays small in a large cluster. */
-static int get_page(const struct addon_query *q, const struct addon *a, const char *query, const char *value,
-                    json_t **ret, struct error *e) {
-        CLEANUP(freep) char *body = NULL;
-        char path[640];
-        int r;
+static int keep_newest(void *userdata, const json_t *event, bool deleted) {
+        json_t **newest = userdata;
 
-        snprintf(path, sizeof path, "/api/v1/namespaces/%s/%s%.253s&limit=%d", a->ref.namespace, query, value,
-                 LIST_LIMIT);
-        if ((r = kube_get_raw(q->kube, path, &body, e)) < 0)
-                return r;
-        *ret = json_loads(body, JSON_ALLOW_NUL, NULL);
-        return *ret ? 0 : error_file(e, -EBADMSG, NULL, "the response for %s is not valid JSON", path);
+        if (deleted || strcmp(json_text(event, "lastTimestamp"), json_text(*newest, "lastTimestamp")) < 0)
+                return 0;
+        json_decref(*newest);
+        *newest = json_incref((json_t *)event);
+        return 0;
 }
 
 /* Appends the object's newest warning, such as a sandbox that cannot be created or a probe that fails. A
  * normal start causes such warnings too, so they are shown only for an add-on that is failing. */
 static int append_event(const struct addon_query *q, const struct addon *a, const char *object,
                         struct addon_health *h, struct error *e) {
-        CLEANUP(jread_decref) json_t *page = NULL;
-        const json_t *event, *newest = NULL;
-        size_t i, used = strlen(h->cause);
+        const struct kube_query events = { .ref = { "v1", "Event", a->ref.namespace, NULL },
+                                           .warnings_of = object,
+                                           .fields = "lastTimestamp message" };
+        CLEANUP(jread_decref) json_t *newest = NULL;
+        const size_t used = strlen(h->cause);
         int r;
 
         if (h->state != ADDON_FAILING)
                 return 0;
-        r = get_page(q, a, "events?fieldSelector=type%3DWarning,involvedObject.name%3D", object, &page, e);
-        json_array_foreach(json_object_get(page, "items"), i, event) {
-                if (strcmp(json_text(event, "lastTimestamp"), json_text(newest, "lastTimestamp")) >= 0)
-                        newest = event;
-        }
+        r = kube_query_each(q->kube, &events, keep_newest, &newest, NULL, e);
         if (newest)
                 snprintf(h->cause + used, sizeof h->cause - used, ": %s", json_text(newest, "message"));
         return r;
@@ -213,24 +206,48 @@ static int describe(const struct addon_query *q, const struct addon *a, const st
 
 /* ---- one add-on ---- */
 
+struct pod_search {
+        const struct addon_query *query;
+        const char *owner; /* its UID, or NULL for any */
+        bool others_serve;
+        struct pod worst;
+        json_t *object; /* owns the strings of `worst` */
+};
+
+static void pod_search_done(struct pod_search *s) {
+        json_decref(s->object);
+}
+
+static int keep_worst(void *userdata, const json_t *o, bool deleted) {
+        struct pod_search *s = userdata;
+        const struct pod p = read_pod(o, s->others_serve);
+
+        if (s->owner && !json_find(json_at(o, "metadata", "ownerReferences"), "uid", s->owner))
+                return 0;
+        if (deleted || !is_worse(s->query, &p, &s->worst))
+                return 0;
+        json_decref(s->object);
+        s->object = json_incref((json_t *)o);
+        s->worst = p;
+        return 0;
+}
+
 static int read_pods(const struct addon_query *q, const struct addon *a, struct addon_health *h,
                      struct error *e) {
-        CLEANUP(jread_decref) json_t *page = NULL;
-        struct pod worst = read_pod(NULL, true);
-        const json_t *o;
-        size_t i;
-        int r = get_page(q, a, "pods?labelSelector=", a->selector, &page, e);
+        const struct kube_query pods = {
+                .ref = { "v1", "Pod", a->ref.namespace, NULL },
+                .label = a->selector,
+                .fields = "metadata{name uid creationTimestamp deletionTimestamp ownerReferences{uid}} "
+                          "spec{nodeName} status{phase conditions initContainerStatuses containerStatuses}",
+        };
+        CLEANUP(pod_search_done)
+        struct pod_search s = {
+                .query = q, .owner = a->uid, .others_serve = h->ready > 0, .worst = read_pod(NULL, true)
+        };
+        int r = kube_query_each(q->kube, &pods, keep_worst, &s, NULL, e);
 
-        json_array_foreach(json_object_get(page, "items"), i, o) {
-                struct pod p = read_pod(o, h->ready > 0);
-
-                if (a->uid && !json_find(json_at(o, "metadata", "ownerReferences"), "uid", a->uid))
-                        continue;
-                if (is_worse(q, &p, &worst))
-                        worst = p;
-        }
-        if (worst.fault != FAULT_NONE)
-                return describe(q, a, &worst, h, e);
+        if (s.worst.fault != FAULT_NONE)
+                return describe(q, a, &s.worst, h, e);
         if (r < 0 || h->ready > 0)
                 return r;
         h->state = q->now - h->created >= START_S ? ADDON_FAILING : ADDON_STARTING;

@@ -17,6 +17,7 @@
         OK "{'kind': 'Deployment', " META ", 'spec': {'replicas': 2}, 'status': {'readyReplicas': " #ready   \
            "}}"
 #define LIST(items) OK "{'items': [" items "]}"
+#define PAGE(items) OK "{'metadata': {'continue': 'next'}, 'items': [" items "]}"
 #define POD(node, container)                                                                                 \
         "{" META ", 'spec': {'nodeName': '" node                                                             \
         "'}, 'status': {'containerStatuses': [{'name': 'c', " container "}]}}"
@@ -68,6 +69,17 @@ static const struct example {
           ADDON_FAILING,
           "(ImagePullBackOff): details",
           { ABSENT, DAEMONS(0, 1), LIST(POD("n1", WAITS("ImagePullBackOff"))), NO_OTHER, ABSENT } },
+        /* several pages of pods and of events */
+        { 5,
+          ADDON_FAILING,
+          "on n3 keeps exiting",
+          { DAEMONS(1, 3), PAGE(POD("n2", WAITS("ContainerCreating"))), PAGE(POD("n3", CRASHES)),
+            LIST(POD("n4", "'ready': true")), ABSENT, NO_OTHER, ABSENT } },
+        { 999,
+          ADDON_FAILING,
+          "has no pods: new",
+          { DAEMONS(0, 1), LIST(""), PAGE("{'message': 'old', 'lastTimestamp': '1'}"),
+            LIST("{'message': 'new', 'lastTimestamp': '2'}"), ABSENT, NO_OTHER, ABSENT } },
         /* right after a join */
         { 5,
           ADDON_STARTING,

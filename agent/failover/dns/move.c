@@ -204,13 +204,29 @@ void dns_withdraw_drained(struct kube *k, const struct dns_pods *pods) {
 
 /* ---- evacuation ---- */
 
+static int load_nodes(struct kube *k, const struct dns_pods *pods, const char *node, json_t **ret,
+                      struct error *e) {
+        const enum dns_scope scope = dns_evacuate_scope(pods, node);
+        int r;
+
+        if (scope == DNS_NO_NODE)
+                return 0;
+        if ((r = dns_nodes_load(k, pods, node, ret, e)) < 0)
+                return r;
+        /* A pod stays on a node that is down, so each pass of the drain would list all Nodes. */
+        if (scope == DNS_OWN_NODE || !dns_node_parse(json_array_get(*ret, 0)).ready)
+                return 0;
+        json_decref(TAKE_PTR(*ret));
+        return dns_nodes_load(k, pods, NULL, ret, e);
+}
+
 int dns_evacuate_step(struct kube *k, const char *node, struct error *e) {
         CLEANUP(dns_pods_done) struct dns_pods pods = { 0 };
         CLEANUP(jread_decref) json_t *nodes = NULL;
         struct dns_plan plan;
         int r;
 
-        if ((r = dns_pods_load(k, &pods, e)) < 0 || (pods.n && (r = dns_nodes_load(k, &pods, &nodes, e)) < 0))
+        if ((r = dns_pods_load(k, &pods, e)) < 0 || (r = load_nodes(k, &pods, node, &nodes, e)) < 0)
                 return r;
         dns_withdraw_drained(k, &pods);
         plan = dns_plan_evacuate(&pods, nodes, node, time(NULL));

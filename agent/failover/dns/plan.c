@@ -151,6 +151,18 @@ struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nod
         return step(self.cordoned ? DNS_EVICT : DNS_CORDON, p);
 }
 
+enum dns_scope dns_spread_scope(const struct dns_pods *pods) {
+        return dns_needs_spreading(pods) && !surge_pod(pods) ? DNS_ALL_NODES : DNS_NO_NODE;
+}
+
+enum dns_scope dns_evacuate_scope(const struct dns_pods *pods, const char *node) {
+        const struct dns_pod *p = pod_on(pods, node), *surge = surge_pod(pods);
+
+        if (!ready_pod(pods, "") || (!p && !surge))
+                return DNS_NO_NODE;
+        return surge || p->terminating ? DNS_OWN_NODE : DNS_ALL_NODES;
+}
+
 bool dns_is_drained(const struct dns_pods *pods, const struct dns_pod *pod, time_t now) {
         /* Without a ready pod, kube-proxy uses the terminating ones. */
         return pod->terminating && pod->serving && now - pod->deleted >= DNS_DRAIN_S && ready_pod(pods, "");

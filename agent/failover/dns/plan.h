@@ -43,6 +43,11 @@ struct dns_plan dns_plan_spread(const struct dns_pods *pods, const json_t *nodes
 struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nodes, const char *node,
                                   time_t now);
 
+/* The Nodes that a plan depends on. The list of all is large in a large cluster. */
+enum dns_scope { DNS_NO_NODE, DNS_OWN_NODE /* the evacuated one */, DNS_ALL_NODES };
+enum dns_scope dns_spread_scope(const struct dns_pods *pods);
+enum dns_scope dns_evacuate_scope(const struct dns_pods *pods, const char *node);
+
 /* Checks whether a terminating pod gets no new clients any more, but still counts as serving. */
 bool dns_is_drained(const struct dns_pods *pods, const struct dns_pod *pod, time_t now);
 

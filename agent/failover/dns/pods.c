@@ -141,9 +141,10 @@ static int add_node(void *userdata, const json_t *object, bool deleted) {
         return r < 0 ? -ENOMEM : 0;
 }
 
-int dns_nodes_load(struct kube *k, const struct dns_pods *pods, json_t **ret, struct error *e) {
-        static const struct kube_query q = {
-                .ref = { .api_version = "v1", .kind = "Node" },
+int dns_nodes_load(struct kube *k, const struct dns_pods *pods, const char *name, json_t **ret,
+                   struct error *e) {
+        const struct kube_query q = {
+                .ref = { .api_version = "v1", .kind = "Node", .name = name },
                 .fields = "metadata{name labels} spec{unschedulable taints} "
                           "status{conditions{type status lastTransitionTime}}",
         };

@@ -48,8 +48,10 @@ struct dns_node {
 };
 /* Parses one Node. The name is borrowed. */
 struct dns_node dns_node_parse(const json_t *object);
-/* Lists the Nodes, reduced to what the plans for these pods need. Errors as in kube.h. */
-int dns_nodes_load(struct kube *k, const struct dns_pods *pods, json_t **ret, struct error *e);
+/* Lists the Node `name`, or all if that is NULL, reduced to what the plans for these pods need. Errors as in
+ * kube.h. */
+int dns_nodes_load(struct kube *k, const struct dns_pods *pods, const char *name, json_t **ret,
+                   struct error *e);
 /* Checks readiness, cordon, nodeSelector and taints. The scheduler has further rules, which it applies to the
  * surge pod. */
 bool dns_node_accepts(const json_t *node, const struct dns_pod *pod);

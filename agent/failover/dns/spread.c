@@ -18,8 +18,10 @@ static int spread(struct dns_spreader *s, struct kube *k, const struct config *c
         int r;
 
         kube_limits(k, MOVE_MS, 0);
-        if ((r = dns_nodes_load(k, &s->pods, &nodes, e)) < 0)
-                return r;
+        if (dns_spread_scope(&s->pods) == DNS_ALL_NODES) {
+                if ((r = dns_nodes_load(k, &s->pods, NULL, &nodes, e)) < 0)
+                        return r;
+        }
         plan = dns_plan_spread(&s->pods, nodes, "", time(NULL));
         if (plan.action == DNS_SURGE) {
                 if ((r = s->lock_holder(c, READ_MS, holder, sizeof holder, e)) < 0)

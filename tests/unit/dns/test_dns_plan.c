@@ -153,6 +153,42 @@ static void test_evacuate(void **state) {
         check(evacuate_rows, ARRAY_SIZE(evacuate_rows), dns_plan_evacuate);
 }
 
+/* Plans with only the Nodes of the scope, which may have all only if the plan needs a target. */
+static struct dns_plan evacuate_in_scope(const struct dns_pods *pods, const json_t *nodes, const char *node,
+                                         time_t now) {
+        const enum dns_scope scope = dns_evacuate_scope(pods, node);
+        CLEANUP(jread_decref) json_t *read = json_array();
+        struct dns_plan plan;
+        json_t *object;
+        size_t i;
+
+        json_array_foreach(nodes, i, object) {
+                if (scope == DNS_ALL_NODES ||
+                    (scope == DNS_OWN_NODE && !strcmp(dns_node_parse(object).name, node)))
+                        json_array_append(read, object);
+        }
+        plan = dns_plan_evacuate(pods, read, node, now);
+        if (plan.action == DNS_DONE || plan.action == DNS_WAIT || plan.action == DNS_TERMINATING)
+                assert_int_not_equal(scope, DNS_ALL_NODES);
+        return plan;
+}
+
+static struct dns_plan spread_in_scope(const struct dns_pods *pods, const json_t *nodes, const char *busy,
+                                       time_t now) {
+        const enum dns_scope scope = dns_spread_scope(pods);
+        const struct dns_plan plan = dns_plan_spread(pods, scope == DNS_ALL_NODES ? nodes : NULL, busy, now);
+
+        if (plan.pod && *plan.pod->replaces)
+                assert_int_equal(scope, DNS_NO_NODE);
+        return plan;
+}
+
+static void test_only_the_start_of_a_move_needs_all_nodes(void **state) {
+        (void)state;
+        check(evacuate_rows, ARRAY_SIZE(evacuate_rows), evacuate_in_scope);
+        check(spread_rows, ARRAY_SIZE(spread_rows), spread_in_scope);
+}
+
 static void test_rollout(void **state) {
         static const struct {
                 struct cluster cluster;
@@ -300,6 +336,7 @@ int main(void) {
                 cmocka_unit_test(test_a_failure_in_the_far_future_does_not_stop_a_move),
                 cmocka_unit_test(test_spread),
                 cmocka_unit_test(test_evacuate),
+                cmocka_unit_test(test_only_the_start_of_a_move_needs_all_nodes),
                 cmocka_unit_test(test_rollout),
                 cmocka_unit_test(test_a_deleted_pod_is_withdrawn_before_it_exits),
                 cmocka_unit_test(test_surge_pod_keeps_the_operators_affinity),

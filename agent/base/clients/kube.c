@@ -88,6 +88,22 @@ int kube_new(const struct kube_identity *who, struct kube **ret, struct error *e
         return 0;
 }
 
+struct kube *kube_copy(const struct kube *k) {
+        const struct kube_identity who = { .server = k->server,
+                                           .ca_pem = k->ca_pem,
+                                           .crt_pem = k->crt_pem,
+                                           .key_pem = k->key_pem,
+                                           .crt_file = k->crt_file,
+                                           .key_file = k->key_file };
+        CLEANUP(kube_freep) struct kube *other = NULL;
+
+        (void)kube_new(&who, &other, NULL);
+        if (!other || copy(&other->authorization, k->authorization) < 0)
+                return NULL;
+        kube_limits(other, k->timeout_ms, k->max_wait_ms);
+        return TAKE_PTR(other);
+}
+
 static int file_error(const char *path, int r, struct error *e) {
         return error_file(e, r, path, "%s",
                           r == -ENOENT ? "file not found. Run `triarch init phase kubeconfig` to create it"

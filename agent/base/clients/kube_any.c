@@ -213,23 +213,40 @@ int kube_any_apply(struct kube_any *a, const json_t *object, bool dry_run, json_
         return r == -EAGAIN && strstr(e->message, "failed to create typed patch object") ? -EINVAL : r;
 }
 
-int kube_any_delete(struct kube_any *a, const struct kube_ref *ref, const char *uid, struct error *e) {
+static int delete_at(struct kube_any *a, const struct place *p, const char *uid, struct error *e) {
         CLEANUP(jread_decref)
         json_t *options =
                 json_pack("{s:s, s:{s:s}}", "propagationPolicy", "Background", "preconditions", "uid", uid);
         CLEANUP(freep) char *body = json_dumps(options, JSON_COMPACT);
-        struct place p;
-        int r = body ? locate(a, ref, &p, e) : error_memory(e);
 
-        if (r < 0)
-                return r;
+        if (!body)
+                return error_memory(e);
         return request(a,
                        &(struct kube_request){ .method = "DELETE",
-                                               .path = p.path,
+                                               .path = p->path,
                                                .content_type = "application/json",
                                                .body = body,
-                                               .subject = p.subject },
+                                               .subject = p->subject },
                        NULL, e);
+}
+
+int kube_any_delete(struct kube_any *a, const struct kube_ref *ref, const char *uid, struct error *e) {
+        struct place p;
+        int r = locate(a, ref, &p, e);
+
+        return r < 0 ? r : delete_at(a, &p, uid, e);
+}
+
+int kube_delete_uid(struct kube *k, const struct kube_ref *ref, const char *uid, struct error *e) {
+        struct place p;
+        int r;
+
+        kube_subject(ref, p.subject);
+        if (!ref->name || !*ref->name) /* the path would be that of the whole collection */
+                return error_set(e, EXIT_INPUT, "%s: the object name is missing", p.subject);
+        if ((r = kube_path(ref, p.path, e)) < 0)
+                return r;
+        return delete_at(&(struct kube_any){ .kube = k }, &p, uid, e);
 }
 
 int kube_any_preferred(struct kube_any *a, const char *api_version, char ret[KUBE_SUBJECT_SIZE],

@@ -34,6 +34,8 @@ int kube_any_patch(struct kube_any *a, const struct kube_ref *ref, const json_t 
                    struct error *e);
 /* Deletes the object and its dependents, but only if it has that UID. */
 int kube_any_delete(struct kube_any *a, const struct kube_ref *ref, const char *uid, struct error *e);
+/* Does the same without discovery, for a kind that kube.h supports. */
+int kube_delete_uid(struct kube *k, const struct kube_ref *ref, const char *uid, struct error *e);
 /* Finds the API version that the server prefers for the group of `api_version`. */
 int kube_any_preferred(struct kube_any *a, const char *api_version, char ret[KUBE_SUBJECT_SIZE],
                        struct error *e);

@@ -295,7 +295,8 @@ static bool webhook_timed_out(const struct kube_reply *reply) {
                          strstr(cause, " timeout"));
 }
 
-int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e) {
+static int call_with_retries(struct kube *k, const struct kube_request *q, struct kube_reply *ret,
+                             struct error *e) {
         int64_t end = monotonic_us() + (int64_t)k->max_wait_ms * 1000;
         unsigned wait = PAUSE_MS, delay_ms;
 
@@ -319,4 +320,16 @@ int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *r
                 wait_pause(delay_ms);
                 wait = wait * 2 < PAUSE_MAX_MS ? wait * 2 : PAUSE_MAX_MS;
         }
+}
+
+int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e) {
+        pthread_mutex_t *held = k->held;
+        int r;
+
+        if (held)
+                pthread_mutex_unlock(held);
+        r = call_with_retries(k, q, ret, e);
+        if (held)
+                pthread_mutex_lock(held);
+        return r;
 }

@@ -5,6 +5,7 @@
 
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/kube.h"
+#include <pthread.h>
 
 enum { KUBE_EXTRA_TRIES = 5 };
 
@@ -15,9 +16,13 @@ struct kube {
         int ca_fd;           /* ca_pem as a file, for a libcurl that needs one; else negative */
         char *authorization; /* a whole header line, or NULL */
         unsigned timeout_ms, max_wait_ms;
-        unsigned extra_tries; /* retries past the deadline since the last final response */
-        bool too_slow;        /* the last attempt was sent, but timed out */
+        unsigned extra_tries;  /* retries past the deadline since the last final response */
+        bool too_slow;         /* the last attempt was sent, but timed out */
+        pthread_mutex_t *held; /* by the caller, and released during a request (kube_parallel.h); or NULL */
 };
+/* Creates a client with the same identity and limits. Returns NULL if out of memory. */
+struct kube *kube_copy(const struct kube *k);
+
 struct kube_request {
         const char *method, *path; /* "PATCH", "/api/v1/nodes/n1?..." */
         const char *content_type;  /* media type of the body */

@@ -1,9 +1,11 @@
 #!/bin/bash
 # `cluster shutdown` with a real API server and StatefulSet controller: pods that depend on each other, admission webhooks
 # that are down, and single objects that are in the way. The full case adds webhooks that hang, the waits of `check`, and workers that start long after the master.
+# The case large has hundreds of nodes and slow writes.
 # No kubelet runs, so a pod has no grace period unless it is meant to hang.
 # Level: ci, untimed
 # Case full: long, untimed
+# Case large: long, untimed
 . "$(dirname "$0")/workers.sh"
 isolate "$@"
 
@@ -257,6 +259,66 @@ late_workers() {
 	expect "both workers resume together" '^$'
 }
 
+# A webhook that hangs and fails open adds its timeout to each write.
+slow_down() { # OPERATION RESOURCE SECONDS
+	create "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: slow},
+  webhooks: [{name: slow.example.com, sideEffects: None, admissionReviewVersions: [v1], failurePolicy: Ignore, timeoutSeconds: $3,
+    clientConfig: {url: 'https://127.0.0.1:$silent_port'}, rules: [{apiGroups: [''], apiVersions: [v1], operations: [$1], resources: [$2]}]}]}"
+}
+speed_up() { must kubectl delete validatingwebhookconfiguration slow; }
+start_silent_server() { spawn silent python3 -c "import signal, socket; s = socket.create_server(('127.0.0.1', $silent_port)); signal.pause()"; }
+is_deleted() { ! run kubectl get pod "$1"; }
+
+# With 32 writes at a time, 520 writes of two seconds take longer than the limit for errors.
+many_nodes() {
+	local running
+	admin_pem >"$dir/admin.pem"
+	must python3 "$here/large_cluster.py" "$dir/admin.pem" create 520 1
+	create "$(pod default/bare '' 'nodeName: w1')" "$(pod default/engine ReplicaSet '')"
+
+	slow_down DELETE pods 2
+	"$triarch" cluster shutdown --yes >"$dir/shutdown.log" 2>&1 &
+	running=$!
+	must wait_for 120 is_deleted application-0-0
+	must "$triarch" cluster shutdown --cancel
+	wait "$running"
+	run kubectl get pods -o name
+	check "a cancellation ends a long round of deletions" test "$(wc -l <<<"$out")" -gt 200
+	speed_up
+
+	slow_down UPDATE nodes 2
+	invoke cluster shutdown --yes --timeout 3m
+	expect "slow taints do not fail the shutdown" '^status 0'
+	get '{.items[*].metadata.name}' pods
+	expect "all applications have stopped" '^bare engine$'
+	speed_up
+
+	webhook_down UPDATE nodes
+	spawn cancel "$triarch" cluster shutdown --cancel
+	wait_for 120 becomes . '{.spec.tolerations[?(@.key=="triarch.dev/shutdown")].operator}' pod engine
+	expect "a pending pod gets one toleration for all nodes" '^Exists$'
+	stop cancel
+	slow_down UPDATE nodes 2
+	webhook_gone
+	start_watch
+	run timeout 180 "$triarch" cluster shutdown --cancel
+	check "a slow cancellation succeeds while the master resumes too" exited 0
+	get '{.items[*].spec.taints}' nodes
+	expect "no taint remains" '^$'
+	speed_up
+
+	create '{apiVersion: v1, kind: Binding, metadata: {name: engine}, target: {name: w1}}'
+	must "$triarch" cluster shutdown --yes
+	check "that toleration does not exempt the pod from the next shutdown" is_deleted engine
+}
+
+if is_case large; then
+	start_master --disable-admission-plugins TaintNodesByCondition
+	must kubectl create serviceaccount default
+	start_silent_server
+	many_nodes
+	exit
+fi
 start_master
 start_controllers statefulset
 must wait_for 120 kubectl create serviceaccount default
@@ -267,7 +329,7 @@ resume_with_webhooks
 single_objects
 if is_case full; then
 	timeout_names_the_rest
-	python3 -c "import signal, socket; s = socket.create_server(('127.0.0.1', $silent_port)); signal.pause()" &
+	start_silent_server
 	stop_with_webhooks
 	check_waits
 	late_workers

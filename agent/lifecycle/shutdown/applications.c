@@ -1,7 +1,9 @@
 #include "agent/lifecycle/shutdown/applications.h"
+#include "agent/base/clients/kube_parallel.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
-#include "agent/lifecycle/node/drain.h"
+#include "agent/base/common/monotonic.h"
 #include "agent/lifecycle/shutdown/nodes.h"
 #include "agent/lifecycle/shutdown/order.h"
 #include "agent/lifecycle/shutdown/writer.h"
@@ -9,24 +11,27 @@
 #include <errno.h>
 
 enum { REPLACEMENT_US = 30000000 }; /* covers the election of another controller manager */
+enum { OVERTIME_US = 10000000 };    /* for the last list of the pods, after the timeout */
+enum { CANCEL_POLL_US = 2000000 };
 
 struct shutdown_round {
         struct shutdown_applications *applications;
-        json_t *objects, *sets;  /* the Pods and the StatefulSets */
+        json_t *sets;            /* the StatefulSets */
         json_t *incomplete;      /* the StatefulSets that lack a pod */
         json_t *ready, *tainted; /* the names of such nodes, as keys */
         struct shutdown_pods pods;
+        int64_t end_us; /* of the time for listing them */
+        bool patient;   /* a missing pod of a StatefulSet may still be created */
 };
 
 static void round_free(struct shutdown_round *x) {
         if (!x)
                 return;
-        json_decref(x->objects);
         json_decref(x->sets);
         json_decref(x->incomplete);
         json_decref(x->ready);
         json_decref(x->tainted);
-        free(x->pods.v);
+        shutdown_pods_done(&x->pods);
         free(x);
 }
 DEFINE_CLEANUP(struct shutdown_round *, round_free)
@@ -62,8 +67,9 @@ static const char *exemption(const struct shutdown_round *x, const struct shutdo
                                                                     : "it was created with a fixed nodeName";
 }
 
-static int begin(struct shutdown_applications *a, struct kube *k, const json_t *pods, struct error *e) {
-        int r = shutdown_providers_find(&a->providers, k, pods, e);
+static int begin(struct shutdown_applications *a, struct kube *k, struct shutdown_pods pods,
+                 struct error *e) {
+        int r = shutdown_providers_finish(&a->providers, k, pods, e);
 
         if (r < 0)
                 return r;
@@ -72,7 +78,33 @@ static int begin(struct shutdown_applications *a, struct kube *k, const json_t *
         return a->original ? 0 : error_memory(e);
 }
 
+static int add_pod(void *userdata, const json_t *object, bool deleted) {
+        struct shutdown_round *x = userdata;
+        struct shutdown_providers *providers = &x->applications->providers;
+        struct shutdown_pod *pod;
+
+        (void)deleted;
+        if (monotonic_us() > x->end_us)
+                return -ETIMEDOUT;
+        if (!(pod = shutdown_pods_add(&x->pods, object, providers->webhooks)))
+                return -ENOMEM;
+        return shutdown_providers_inspect(providers, pod, object);
+}
+
+static int read_pods(struct shutdown_round *x, struct kube *k, struct error *e) {
+        static const struct kube_query q = { .ref = { .api_version = "v1", .kind = "Pod" },
+                                             .fields = SHUTDOWN_POD_FIELDS(SHUTDOWN_VOLUME_FIELDS) };
+        int r = kube_query_each(k, &q, add_pod, x, NULL, e);
+
+        if (r < 0 && monotonic_us() > x->end_us)
+                return error_set(e, EXIT_FAILED, "the timeout expired while the pods were being listed");
+        shutdown_pods_sort(x->pods);
+        return r;
+}
+
 static int read_cluster(struct shutdown_round *x, struct kube *k, const json_t *nodes, struct error *e) {
+        static const struct kube_query sets = { .ref = { .api_version = "apps/v1", .kind = "StatefulSet" },
+                                                .fields = SHUTDOWN_SET_FIELDS };
         const json_t *object;
         size_t i;
         int r;
@@ -85,9 +117,9 @@ static int read_cluster(struct shutdown_round *x, struct kube *k, const json_t *
                 if (node.taint && json_object_set(x->tainted, node.name, json_true()) < 0)
                         return error_memory(e);
         }
-        if ((r = kube_list(k, &(struct kube_ref){ "apps/v1", "StatefulSet", NULL, NULL }, &x->sets, e)) < 0)
+        if ((r = kube_query_list(k, &sets, &x->sets, e)) < 0)
                 return r;
-        return kube_list(k, &(struct kube_ref){ "v1", "Pod", NULL, NULL }, &x->objects, e);
+        return read_pods(x, k, e);
 }
 
 /* Decides which pods are exempt, and which wait for others. */
@@ -97,84 +129,103 @@ static int plan(struct shutdown_round *x, struct error *e) {
         size_t i;
 
         assert(a->original);
-        if (!(x->pods.v = calloc(json_array_size(x->objects) + 1, sizeof *x->pods.v)))
-                return error_memory(e);
-        json_array_foreach(x->objects, i, object) {
-                struct shutdown_pod pod = shutdown_pod_of(object, a->providers.webhooks);
-                const bool was_tainted = a->last && json_object_get(a->last->tainted, pod.node);
+        for (i = 0; i < x->pods.n; i++) {
+                struct shutdown_pod *pod = &x->pods.v[i];
+                const bool was_tainted = a->last && json_object_get(a->last->tainted, pod->node);
 
-                if (!was_tainted && json_object_set(a->original, pod.uid, json_true()) < 0)
+                if (!was_tainted && json_object_set(a->original, pod->uid, json_true()) < 0)
                         return error_memory(e);
-                pod.exemption = exemption(x, &pod);
+                pod->exemption = exemption(x, pod);
                 /* A pod's own condition can lag behind its node's. */
-                pod.ready = pod.ready && json_object_get(x->ready, pod.node);
-                x->pods.v[x->pods.n++] = pod;
+                pod->ready = pod->ready && json_object_get(x->ready, pod->node);
         }
         json_array_foreach(x->sets, i, object) {
-                const enum shutdown_set_state state =
-                        shutdown_order_set(x->pods, object, !wait_is_over(&a->replacement));
+                const enum shutdown_set_state state = shutdown_order_set(x->pods, object, x->patient);
 
                 if (state == SHUTDOWN_SET_TERMINATING)
                         a->replacement = wait_begin(REPLACEMENT_US, 0);
                 if (state == SHUTDOWN_SET_INCOMPLETE && json_array_append(x->incomplete, object) < 0)
                         return error_memory(e);
         }
-        shutdown_order_volumes(x->pods, &a->providers);
+        shutdown_order_volumes(x->pods);
         return 0;
+}
+
+/* The writes of one round. A failure does not hold up the other pods. */
+struct writes {
+        const struct shutdown_round *round;
+        const struct etcd_client *etcd;
+        const struct waiting *deadline;
+        struct waiting cancel_poll;
+        int64_t rank; /* the highest that stops */
+        struct shutdown_writer marks, deletions, protections;
+        int result; /* negative if the step fails */
+        struct error *error;
+};
+
+static void writes_done(struct writes *w) {
+        shutdown_writer_done(&w->marks);
+        shutdown_writer_done(&w->deletions);
+        shutdown_writer_done(&w->protections);
+}
+
+/* A round can take minutes in a large cluster. */
+static bool is_canceled(struct writes *w) {
+        struct shutdown_record record;
+        struct error unused;
+
+        if (wait_is_over(&w->cancel_poll)) {
+                if (shutdown_record_load_active(w->etcd, &record, &unused) == -ECANCELED)
+                        w->result = -ECANCELED;
+                w->cancel_poll = wait_begin(CANCEL_POLL_US, 0);
+        }
+        return w->result == -ECANCELED;
 }
 
 /* A Job's pod is deleted even without the mark, because the power-off would make it fail too. */
-static int stop_pod(struct shutdown_writer *marks, struct shutdown_writer *deletions,
-                    const struct shutdown_pod *pod) {
-        const bool marked = shutdown_pod_mark(marks, pod) == 0;
-        int r = shutdown_pod_delete(deletions, pod);
+static bool stop_pod(struct kube *k, size_t index, void *userdata) {
+        struct writes *w = userdata;
+        const struct shutdown_pod *pod = &w->round->pods.v[index];
+        bool marked;
 
-        if (r == 0 && !marked && !strcmp(drain_controller_of(pod->object), "Job"))
+        if (pod->exemption || pod->waits || pod->terminating || pod->rank > w->rank)
+                return true;
+        if (wait_is_over(w->deadline) || is_canceled(w))
+                return false;
+        marked = shutdown_pod_mark(&w->marks, k, pod) == 0;
+        if (shutdown_pod_delete(&w->deletions, k, pod) < 0) {
+                *w->error = w->deletions.failure;
+                return true;
+        }
+        /* The pod may be gone before the next round. */
+        w->round->applications->replacement = wait_begin(REPLACEMENT_US, 0);
+        if (!marked && !strcmp(pod->controller, "Job"))
                 clean_line(stderr,
                            "warning: pod %s/%s lacks the condition DisruptionTarget, so its Job counts a "
                            "failure: %s",
-                           pod->ref.namespace, pod->ref.name, marks->failure.message);
-        return r;
+                           pod->ref.namespace, pod->ref.name, w->marks.failure.message);
+        return true;
 }
 
-/* Stops the pods up to that rank. A failure is left in *e, and does not hold up the other pods. */
-static void stop_pods(struct kube *k, const struct shutdown_round *x, int64_t rank,
-                      const struct waiting *deadline, struct error *e) {
-        CLEANUP(shutdown_writer_done)
-        struct shutdown_writer marks = { .api.kube = k }, deletions = { .api.kube = k };
+static bool protect_if_bare(struct kube *k, size_t index, void *userdata) {
+        struct writes *w = userdata;
+        const struct shutdown_pod *pod = &w->round->pods.v[index];
 
-        for (size_t i = 0; i < x->pods.n && !wait_is_over(deadline); i++) {
-                const struct shutdown_pod *pod = &x->pods.v[i];
-
-                if (pod->exemption || pod->waits || pod->terminating || pod->rank > rank)
-                        continue;
-                if (stop_pod(&marks, &deletions, pod) < 0)
-                        *e = deletions.failure;
-                else /* the pod may be gone before the next round */
-                        x->applications->replacement = wait_begin(REPLACEMENT_US, 0);
+        if (pod->role != SHUTDOWN_POD_BARE)
+                return true;
+        if (is_canceled(w))
+                return false;
+        if (wait_is_over(w->deadline)) {
+                w->result = error_set(w->error, EXIT_FAILED,
+                                      "the timeout expired before the tolerationSeconds of pod %s/%s were "
+                                      "suspended",
+                                      pod->ref.namespace, pod->ref.name);
+                return false;
         }
-}
-
-static int protect_bare_pods(struct kube *k, const struct shutdown_round *x, const struct waiting *deadline,
-                             struct error *e) {
-        CLEANUP(shutdown_writer_done) struct shutdown_writer w = { .api.kube = k };
-
-        for (size_t i = 0; i < x->pods.n; i++) {
-                const struct shutdown_pod *pod = &x->pods.v[i];
-
-                if (pod->role != SHUTDOWN_POD_BARE)
-                        continue;
-                if (wait_is_over(deadline))
-                        return error_set(e, EXIT_FAILED,
-                                         "the timeout expired before the tolerationSeconds of pod %s/%s were "
-                                         "suspended",
-                                         pod->ref.namespace, pod->ref.name);
-                if (shutdown_pod_protect(&w, pod) < 0)
-                        clean_line(stderr,
-                                   "warning: Kubernetes may delete pod %s/%s if its node starts late: %s",
-                                   pod->ref.namespace, pod->ref.name, w.failure.message);
-        }
-        return 0;
+        if (shutdown_pod_protect(&w->protections, k, pod) < 0)
+                clean_line(stderr, "warning: Kubernetes may delete pod %s/%s if its node starts late: %s",
+                           pod->ref.namespace, pod->ref.name, w->protections.failure.message);
+        return true;
 }
 
 /* Counts the pods that must stop, and finds one with the lowest rank, if possible one that does not wait. */
@@ -227,7 +278,7 @@ void shutdown_applications_report(const struct shutdown_applications *a) {
 
 /* Replaces a->last with the current state of the cluster. */
 static int begin_round(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
-                       struct error *e) {
+                       const struct waiting *deadline, struct error *e) {
         CLEANUP(round_freep) struct shutdown_round *x = calloc(1, sizeof *x);
         int r;
 
@@ -236,11 +287,18 @@ static int begin_round(struct shutdown_applications *a, struct kube *k, const js
         *x = (struct shutdown_round){ .applications = a,
                                       .incomplete = json_array(),
                                       .ready = json_object(),
-                                      .tainted = json_object() };
+                                      .tainted = json_object(),
+                                      .end_us = deadline->end_us + OVERTIME_US };
+        /* Decided now, because a list shows the pods as they were at its beginning, however long it takes. */
+        x->patient = !a->original || !wait_is_over(&a->replacement);
+        if (!a->original) {
+                if ((r = shutdown_providers_begin(&a->providers, k, e)) < 0)
+                        return r;
+        }
         if ((r = read_cluster(x, k, nodes, e)) < 0)
                 return r;
         if (!a->original) {
-                if ((r = begin(a, k, x->objects, e)) < 0)
+                if ((r = begin(a, k, x->pods, e)) < 0)
                         return r;
         }
         if ((r = plan(x, e)) < 0)
@@ -251,35 +309,37 @@ static int begin_round(struct shutdown_applications *a, struct kube *k, const js
 }
 
 /* Returns an enum shutdown_progress. */
-static int stop_next(struct kube *k, const struct shutdown_round *x, const struct waiting *deadline,
-                     struct error *e) {
+static int stop_next(struct kube *k, struct writes *w) {
         struct shutdown_pod first = { 0 };
-        const size_t n = count_remaining(x, &first);
-        int64_t rank;
+        const size_t n = count_remaining(w->round, &first);
 
         if (n == 0)
                 return SHUTDOWN_STEP_DONE;
-        error_set(e, EXIT_FAILED, "%zu %s %s/%s on %s", n,
+        error_set(w->error, EXIT_FAILED, "%zu %s %s/%s on %s", n,
                   n == 1 ? "pod is still running:" : "pods are still running, including", first.ref.namespace,
                   first.ref.name, first.node);
         /* The ranks end at half time, so that a slow pod cannot use up the time of more important ones. */
-        rank = wait_seconds(deadline) < wait_left_s(deadline) ? first.rank : INT64_MAX;
-        stop_pods(k, x, rank, deadline, e);
+        w->rank = wait_seconds(w->deadline) < wait_left_s(w->deadline) ? first.rank : INT64_MAX;
+        kube_parallel(k, w->round->pods.n, stop_pod, w);
         return SHUTDOWN_STEP_WAITING;
 }
 
-int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
+int shutdown_applications_step(struct shutdown_applications *a, struct kube *k,
+                               const struct etcd_client *etcd, const json_t *nodes,
                                const struct waiting *deadline, struct error *e) {
+        CLEANUP(writes_done)
+        struct writes w = {
+                .etcd = etcd, .deadline = deadline, .cancel_poll = wait_begin(CANCEL_POLL_US, 0), .error = e
+        };
         const bool is_first = !a->last;
         int progress, r;
 
-        if ((r = begin_round(a, k, nodes, e)) < 0)
+        if ((r = begin_round(a, k, nodes, deadline, e)) < 0)
                 return r;
-        progress = stop_next(k, a->last, deadline, e);
+        w.round = a->last;
+        progress = stop_next(k, &w);
         /* After the first deletions, so that the grace periods run meanwhile. */
-        if (is_first) {
-                if ((r = protect_bare_pods(k, a->last, deadline, e)) < 0)
-                        return r;
-        }
-        return progress;
+        if (is_first)
+                kube_parallel(k, w.round->pods.n, protect_if_bare, &w);
+        return w.result < 0 ? w.result : progress;
 }

@@ -6,6 +6,7 @@
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/shutdown/providers.h"
+#include "agent/lifecycle/shutdown/record.h"
 
 struct shutdown_applications { /* initially zero */
         struct shutdown_providers providers;
@@ -21,8 +22,10 @@ enum shutdown_progress {
         SHUTDOWN_STEP_WAITING, /* *e says for what */
 };
 /* Deletes the pods that are next. Returns an enum shutdown_progress, or a negative errno with *e. The pods
- * of a node that lacks the taint keep running. */
-int shutdown_applications_step(struct shutdown_applications *a, struct kube *k, const json_t *nodes,
+ * of a node that lacks the taint keep running. A long step ends early if the record in `etcd` shows a
+ * cancellation. */
+int shutdown_applications_step(struct shutdown_applications *a, struct kube *k,
+                               const struct etcd_client *etcd, const json_t *nodes,
                                const struct waiting *deadline, struct error *e);
 /* Prints the pods that were still running in the last step, each with the reason. */
 void shutdown_applications_report(const struct shutdown_applications *a);

@@ -4,7 +4,6 @@
 /* ---- StatefulSets ---- */
 
 struct set {
-        const char *namespace, *uid;
         int64_t start, replicas;
 };
 
@@ -13,9 +12,7 @@ static int64_t position(const struct set *set, const struct shutdown_pod *pod) {
         const char *dash = strrchr(pod->ref.name, '-');
         int64_t at;
 
-        if (strcmp(pod->ref.namespace, set->namespace) != 0) /* any pod can name any owner */
-                return -1;
-        if (!dash || !json_find(json_at(pod->object, "metadata", "ownerReferences"), "uid", set->uid))
+        if (!dash)
                 return -1;
         at = strtoll(dash + 1, NULL, 10) - set->start;
         return at < set->replicas ? at : -1;
@@ -59,13 +56,13 @@ static void hold(const struct set *set, struct shutdown_pods pods, const struct 
         }
 }
 
-enum shutdown_set_state shutdown_order_set(struct shutdown_pods pods, const json_t *object, bool patient) {
+enum shutdown_set_state shutdown_order_set(struct shutdown_pods all, const json_t *object, bool patient) {
         static const char reason[] =
                 "its StatefulSet is degraded, and might not recreate it (podManagementPolicy: OrderedReady)";
         const json_t *meta = json_object_get(object, "metadata"), *spec = json_object_get(object, "spec");
-        const struct set set = { .namespace = json_text(meta, "namespace"),
-                                 .uid = json_text(meta, "uid"),
-                                 .start = json_int(json_object_get(spec, "ordinals"), "start"),
+        const struct shutdown_pods pods =
+                shutdown_pods_of(all, json_text(meta, "namespace"), json_text(meta, "uid"));
+        const struct set set = { .start = json_int(json_object_get(spec, "ordinals"), "start"),
                                  .replicas = json_int(spec, "replicas") };
         struct members m;
         bool healthy, leaving;
@@ -93,29 +90,27 @@ enum shutdown_set_state shutdown_order_set(struct shutdown_pods pods, const json
 /* ---- volumes ---- */
 
 /* A pod with a claim is more likely a database, which must not lose its grace period to a slow client. */
-static bool may_serve(const struct shutdown_pod *pod, struct shutdown_mounts mounts, int64_t client_rank) {
-        if (mounts.claim || mounts.served)
+static bool may_serve(const struct shutdown_pod *pod, int64_t client_rank) {
+        if (pod->mounts.claim || pod->mounts.served)
                 return false;
-        return pod->rank > client_rank || (pod->rank == client_rank && mounts.host_path);
+        return pod->rank > client_rank || (pod->rank == client_rank && pod->mounts.host_path);
 }
 
-void shutdown_order_volumes(struct shutdown_pods pods, const struct shutdown_providers *providers) {
+void shutdown_order_volumes(struct shutdown_pods pods) {
         int64_t stopping = INT64_MAX, staying = INT64_MAX; /* the lowest ranks of such clients */
 
         for (size_t i = 0; i < pods.n; i++) {
                 const struct shutdown_pod *pod = &pods.v[i];
                 int64_t *lowest = pod->exemption ? &staying : &stopping;
 
-                if (shutdown_pod_has_started(pod->object) && pod->rank < *lowest &&
-                    shutdown_mounts_of(providers, pod->object).served)
+                if (pod->started && pod->rank < *lowest && pod->mounts.served)
                         *lowest = pod->rank;
         }
         for (size_t i = 0; i < pods.n; i++) {
                 struct shutdown_pod *pod = &pods.v[i];
-                const struct shutdown_mounts mounts = shutdown_mounts_of(providers, pod->object);
 
-                pod->waits |= may_serve(pod, mounts, stopping);
-                if (!pod->exemption && !pod->terminating && may_serve(pod, mounts, staying))
+                pod->waits |= may_serve(pod, stopping);
+                if (!pod->exemption && !pod->terminating && may_serve(pod, staying))
                         pod->exemption = "it may serve the volume of a pod that is not stopped";
         }
 }

@@ -4,12 +4,8 @@
 #define AGENT_SHUTDOWN_ORDER_H
 
 #include "agent/lifecycle/shutdown/pods.h"
-#include "agent/lifecycle/shutdown/providers.h"
 
-struct shutdown_pods {
-        struct shutdown_pod *v;
-        size_t n;
-};
+#define SHUTDOWN_SET_FIELDS "metadata{namespace name uid} spec{replicas ordinals podManagementPolicy}"
 
 enum shutdown_set_state {
         SHUTDOWN_SET_SETTLED, /* no replacement is outstanding */
@@ -19,11 +15,11 @@ enum shutdown_set_state {
 /* Orders the pods of a StatefulSet. With the policy OrderedReady, Kubernetes creates a pod only while all
  * lower ones are ready, so pods that need each other would never return from a deletion of all. They stop
  * from the highest down, each after the last one has a pending replacement. At most one is therefore ever
- * missing. `patient` says whether to keep waiting for a replacement. */
-enum shutdown_set_state shutdown_order_set(struct shutdown_pods pods, const json_t *object, bool patient);
+ * missing. `patient` says whether to keep waiting for a replacement. `all` must be sorted. */
+enum shutdown_set_state shutdown_order_set(struct shutdown_pods all, const json_t *object, bool patient);
 
 /* Keeps the pods that may be an unrecognized storage system running for as long as their possible clients
  * run. Call it last. */
-void shutdown_order_volumes(struct shutdown_pods pods, const struct shutdown_providers *providers);
+void shutdown_order_volumes(struct shutdown_pods pods);
 
 #endif

@@ -1,8 +1,7 @@
 #include "agent/lifecycle/shutdown/providers.h"
-#include "agent/base/clients/kube_raw.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
-#include "agent/lifecycle/shutdown/pods.h"
 #include <errno.h>
 
 enum { PORT_SMB = 445, PORT_NFS = 2049, PORT_ISCSI = 3260 };
@@ -11,6 +10,8 @@ void shutdown_providers_done(struct shutdown_providers *p) {
         json_decref(p->webhooks);
         json_decref(p->storage);
         json_decref(p->local_claims);
+        json_decref(p->servers);
+        json_decref(p->inline_servers);
         *p = (struct shutdown_providers){ 0 };
 }
 
@@ -85,23 +86,27 @@ static struct claim_key claim_key(const char *namespace, const char *name) {
         return key;
 }
 
-struct shutdown_mounts shutdown_mounts_of(const struct shutdown_providers *p, const json_t *pod) {
+int shutdown_providers_inspect(struct shutdown_providers *p, struct shutdown_pod *pod, const json_t *object) {
         static const char *const served[] = { "csi", "ephemeral", "nfs", "iscsi", "rbd", "cephfs" };
-        const char *namespace = json_text(json_object_get(pod, "metadata"), "namespace");
-        struct shutdown_mounts mounts = { 0 };
+        struct shutdown_mounts *mounts = &pod->mounts;
         const json_t *volume;
         size_t i;
 
-        json_array_foreach(json_at(pod, "spec", "volumes"), i, volume) {
+        json_array_foreach(json_at(object, "spec", "volumes"), i, volume) {
                 const char *claim = kube_string(volume, "persistentVolumeClaim", "claimName", NULL);
+                const json_t *host_path = json_object_get(volume, "hostPath");
 
-                mounts.claim |= claim != NULL;
-                mounts.host_path |= json_object_get(volume, "hostPath") != NULL;
-                mounts.served |= claim && !json_object_get(p->local_claims, claim_key(namespace, claim).v);
+                mounts->claim |= claim != NULL;
+                mounts->host_path |= host_path != NULL;
+                mounts->driver |= strstr(json_text(host_path, "path"), "/plugins_registry") != NULL;
+                mounts->served |=
+                        claim && !json_object_get(p->local_claims, claim_key(pod->ref.namespace, claim).v);
                 for (size_t j = 0; j < ARRAY_SIZE(served); j++)
-                        mounts.served |= json_object_get(volume, served[j]) != NULL;
+                        mounts->served |= json_object_get(volume, served[j]) != NULL;
+                if (pod->started && shutdown_servers_add(p->inline_servers, volume, NULL) < 0)
+                        return -ENOMEM;
         }
-        return mounts;
+        return 0;
 }
 
 /* Removes what surrounds the host in //HOST/SHARE, HOST:PORT and [ADDRESS]:PORT. */
@@ -161,46 +166,15 @@ bool shutdown_servers_have(json_t *servers, const json_t *service) {
         return false;
 }
 
-static int read_persistent_volumes(struct shutdown_providers *p, struct kube *k, json_t *servers,
-                                   struct error *e) {
-        CLEANUP(jread_decref) json_t *list = NULL;
-        CLEANUP(freep) char *text = NULL;
-        const json_t *volume;
-        size_t i;
-        int r = kube_get_raw(k, "/api/v1/persistentvolumes", &text, e);
+static int add_persistent_volume(void *userdata, const json_t *volume, bool deleted) {
+        const json_t *spec = json_object_get(volume, "spec"), *claim = json_object_get(spec, "claimRef");
+        struct shutdown_providers *p = userdata;
 
-        if (r < 0)
-                return r == -EMSGSIZE ? 0 : r; /* no claim counts as local then */
-        list = json_loads(text, JSON_ALLOW_NUL, NULL);
-        json_array_foreach(json_object_get(list, "items"), i, volume) {
-                const json_t *spec = json_object_get(volume, "spec"),
-                             *claim = json_object_get(spec, "claimRef");
-
-                if (json_object_get(spec, "local") || json_object_get(spec, "hostPath"))
-                        r = add_key(p->local_claims,
-                                    claim_key(json_text(claim, "namespace"), json_text(claim, "name")).v, e);
-                else
-                        r = shutdown_servers_add(servers, spec, e);
-                if (r < 0)
-                        return r;
-        }
-        return 0;
-}
-
-static int read_inline_volumes(const json_t *pods, json_t *servers, struct error *e) {
-        const json_t *pod, *volume;
-        size_t i, j;
-        int r;
-
-        json_array_foreach(pods, i, pod) {
-                if (!shutdown_pod_has_started(pod))
-                        continue;
-                json_array_foreach(json_at(pod, "spec", "volumes"), j, volume) {
-                        if ((r = shutdown_servers_add(servers, volume, e)) < 0)
-                                return r;
-                }
-        }
-        return 0;
+        (void)deleted;
+        if (!json_object_get(spec, "local") && !json_object_get(spec, "hostPath"))
+                return shutdown_servers_add(p->servers, spec, NULL);
+        return add_key(p->local_claims, claim_key(json_text(claim, "namespace"), json_text(claim, "name")).v,
+                       NULL);
 }
 
 /* ---- storage systems ---- */
@@ -220,21 +194,25 @@ static bool has_storage_port(const json_t *service) {
 
 /* Any tenant can name any Service in a pod, and the kubelet ignores a volume that no container mounts. So
  * a Service among the `inline_servers` counts only if it could serve a volume. */
-static int add_server_pods(struct shutdown_providers *p, struct kube *k, json_t *servers,
-                           json_t *inline_servers, struct error *e) {
+static int add_server_pods(struct shutdown_providers *p, struct kube *k, struct error *e) {
+        static const struct kube_query q = {
+                .ref = { .api_version = "v1", .kind = "Service" },
+                .fields = "metadata{namespace name} spec{clusterIPs externalIPs ports{port}} "
+                          "status{loadBalancer{ingress{ip}}}",
+        };
         CLEANUP(jread_decref) json_t *services = NULL;
         const json_t *service;
         size_t i;
         int r;
 
-        if (json_object_size(servers) + json_object_size(inline_servers) == 0)
+        if (json_object_size(p->servers) + json_object_size(p->inline_servers) == 0)
                 return 0;
-        r = kube_list(k, &(struct kube_ref){ "v1", "Service", NULL, NULL }, &services, e);
+        r = kube_query_list(k, &q, &services, e);
         json_array_foreach(services, i, service) {
                 const bool serves_inline =
-                        has_storage_port(service) && shutdown_servers_have(inline_servers, service);
+                        has_storage_port(service) && shutdown_servers_have(p->inline_servers, service);
 
-                if (!serves_inline && !shutdown_servers_have(servers, service))
+                if (!serves_inline && !shutdown_servers_have(p->servers, service))
                         continue;
                 if ((r = add_endpoints(k, json_object_get(service, "metadata"), p->storage, e)) < 0)
                         return r;
@@ -242,58 +220,45 @@ static int add_server_pods(struct shutdown_providers *p, struct kube *k, json_t 
         return r < 0 ? r : 0;
 }
 
-/* A CSI driver registers through a socket in this directory of the kubelet. */
-static bool is_driver(const json_t *pod) {
-        const json_t *volume;
-        size_t i;
-
-        json_array_foreach(json_at(pod, "spec", "volumes"), i, volume) {
-                if (strstr(json_text(json_object_get(volume, "hostPath"), "path"), "/plugins_registry"))
-                        return true;
-        }
-        return false;
-}
-
 /* No object links a driver to the pods that hold its data, but they usually have a namespace to themselves.
  */
-static int add_driver_pods(struct shutdown_providers *p, const json_t *pods, struct error *e) {
+static int add_driver_pods(struct shutdown_providers *p, struct shutdown_pods pods, struct error *e) {
         CLEANUP(jread_decref) json_t *namespaces = json_object();
         int r = 0;
 
-        for (size_t i = 0; r == 0 && i < json_array_size(pods); i++) {
-                const struct shutdown_pod pod = shutdown_pod_of(json_array_get(pods, i), NULL);
-                const bool shared =
-                        !strcmp(pod.ref.namespace, "default") || !strcmp(pod.ref.namespace, "kube-system");
+        for (size_t i = 0; r == 0 && i < pods.n; i++) {
+                const char *namespace = pods.v[i].ref.namespace;
+                const bool shared = !strcmp(namespace, "default") || !strcmp(namespace, "kube-system");
 
-                if (is_driver(pod.object))
-                        r = shared ? add_key(p->storage, pod.uid, e)
-                                   : add_key(namespaces, pod.ref.namespace, e);
+                if (pods.v[i].mounts.driver)
+                        r = shared ? add_key(p->storage, pods.v[i].uid, e)
+                                   : add_key(namespaces, namespace, e);
         }
-        for (size_t i = 0; r == 0 && i < json_array_size(pods); i++) {
-                const struct shutdown_pod pod = shutdown_pod_of(json_array_get(pods, i), NULL);
-
-                if (json_object_get(namespaces, pod.ref.namespace) &&
-                    !shutdown_mounts_of(p, pod.object).served)
-                        r = add_key(p->storage, pod.uid, e);
-        }
+        for (size_t i = 0; r == 0 && i < pods.n; i++)
+                if (json_object_get(namespaces, pods.v[i].ref.namespace) && !pods.v[i].mounts.served)
+                        r = add_key(p->storage, pods.v[i].uid, e);
         return r;
 }
 
-int shutdown_providers_find(struct shutdown_providers *p, struct kube *k, const json_t *pods,
-                            struct error *e) {
-        CLEANUP(jread_decref) json_t *servers = json_object(), *inline_servers = json_object();
+int shutdown_providers_begin(struct shutdown_providers *p, struct kube *k, struct error *e) {
+        static const struct kube_query volumes = {
+                .ref = { .api_version = "v1", .kind = "PersistentVolume" },
+                .fields = "spec{claimRef{namespace name} local{} " SHUTDOWN_VOLUME_FIELDS "}",
+        };
         int r;
 
         shutdown_providers_done(p);
-        *p = (struct shutdown_providers){ json_object(), json_object(), json_object() };
+        *p = (struct shutdown_providers){ json_object(), json_object(), json_object(), json_object(),
+                                          json_object() };
         if ((r = add_webhooks(k, "ValidatingWebhookConfiguration", p->webhooks, e)) < 0 ||
             (r = add_webhooks(k, "MutatingWebhookConfiguration", p->webhooks, e)) < 0)
                 return r;
-        if ((r = read_persistent_volumes(p, k, servers, e)) < 0 ||
-            (r = read_inline_volumes(pods, inline_servers, e)) < 0)
-                return r;
-        /* The volumes have named the servers and the local claims, which these two need. */
-        if ((r = add_server_pods(p, k, servers, inline_servers, e)) < 0)
-                return r;
-        return add_driver_pods(p, pods, e);
+        return kube_query_each(k, &volumes, add_persistent_volume, p, NULL, e);
+}
+
+int shutdown_providers_finish(struct shutdown_providers *p, struct kube *k, struct shutdown_pods pods,
+                              struct error *e) {
+        int r = add_server_pods(p, k, e);
+
+        return r < 0 ? r : add_driver_pods(p, pods, e);
 }

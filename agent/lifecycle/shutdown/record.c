@@ -66,3 +66,12 @@ int shutdown_unpause(const struct etcd_client *c, struct error *e) {
                 return r;
         return etcd_delete(c, FACTS_PAUSED_KEY, e);
 }
+
+int shutdown_record_load_active(const struct etcd_client *etcd, struct shutdown_record *ret,
+                                struct error *e) {
+        int r = shutdown_record_load(etcd, ret, e);
+
+        if (r < 0)
+                return r;
+        return ret->state == SHUTDOWN_STOPPING || ret->state == SHUTDOWN_STOPPED ? 0 : -ECANCELED;
+}

@@ -28,5 +28,7 @@ int shutdown_record_set(const struct etcd_client *c, enum shutdown_state state, 
 /* These begin and end the pause. Both leave a pause of the operator in place. */
 int shutdown_pause(const struct etcd_client *c, struct error *e);
 int shutdown_unpause(const struct etcd_client *c, struct error *e);
+/* Loads the record, and returns -ECANCELED unless the cluster is stopping or stopped. */
+int shutdown_record_load_active(const struct etcd_client *etcd, struct shutdown_record *ret, struct error *e);
 
 #endif

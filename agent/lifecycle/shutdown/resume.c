@@ -1,6 +1,6 @@
 #include "agent/lifecycle/shutdown/resume.h"
-#include "agent/base/clients/kube.h"
-#include "agent/base/clients/kube_watch.h"
+#include "agent/base/clients/kube_parallel.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <errno.h>
 
-enum { POLL_MS = 2000, LATE_POLL_MS = 20000 };
+enum { POLL_MS = 2000, LATE_POLL_MS = 20000, POLL_MS_PER_NODE = 20 };
 
 bool shutdown_resume_is_due(struct shutdown_watch *w, const struct shutdown_record *record,
                             struct shutdown_census census, int64_t now_us) {
@@ -48,93 +48,143 @@ bool shutdown_general_nodes_wait(struct shutdown_watch *w, struct shutdown_censu
 
 enum { CALL_MS = 5000, WEBHOOK_MS = 35000 }; /* the API server waits up to 30 s for a webhook */
 
-static const struct kube_ref all_pods = { "v1", "Pod", NULL, NULL };
+enum { BATCH_TEXT_SIZE = 512 << 10 }; /* about a thousand pods */
 
+/* One kind of write to the pods. They are collected in batches, because the service has a memory limit. */
 struct pass {
-        struct shutdown_writer *writer;
+        struct kube *kube;
+        kube_item_fn write; /* for a pod of the batch */
         const json_t *nodes;
+        struct shutdown_pods batch;
+        struct shutdown_writer writer;
         int result;
 };
 
-/* The webhook may need other pods, so all get the toleration. Those that it guards itself fail. */
-static int tolerate(void *userdata, const json_t *object, bool deleted) {
-        const struct shutdown_pod pod = shutdown_pod_of(object, NULL);
-        const struct pass *p = userdata;
+static void pass_done(struct pass *p) {
+        shutdown_writer_done(&p->writer);
+}
 
-        if (!deleted && !*pod.node)
-                shutdown_pod_tolerate(p->writer, &pod, p->nodes);
+static void write_batch(struct pass *p) {
+        kube_parallel(p->kube, p->batch.n, p->write, p);
+        shutdown_pods_done(&p->batch);
+}
+
+static int add_to_batch(void *userdata, const json_t *object, bool deleted) {
+        struct pass *p = userdata;
+
+        (void)deleted;
+        if (!shutdown_pods_add(&p->batch, object, NULL))
+                return -ENOMEM;
+        if (p->batch.text_size >= BATCH_TEXT_SIZE)
+                write_batch(p);
         return 0;
+}
+
+static int write_pods(struct pass *p, bool (*keep)(const json_t *object), struct error *e) {
+        const struct kube_query q = { .ref = { .api_version = "v1", .kind = "Pod" },
+                                      .fields = SHUTDOWN_POD_FIELDS(""),
+                                      .keep = keep };
+        int r = kube_query_each(p->kube, &q, add_to_batch, p, NULL, e);
+
+        write_batch(p);
+        if (r < 0)
+                return r;
+        if (p->result < 0)
+                *e = p->writer.failure;
+        return p->result;
+}
+
+static bool is_unscheduled(const json_t *pod) {
+        return !*json_text(json_object_get(pod, "spec"), "nodeName");
+}
+
+/* The webhook may need other pods, so all get the toleration. Those that it guards itself fail. */
+static bool tolerate(struct kube *k, size_t index, void *userdata) {
+        struct pass *p = userdata;
+
+        shutdown_pod_tolerate(&p->writer, k, &p->batch.v[index], p->nodes);
+        return true;
+}
+
+struct untainting {
+        const json_t *nodes;
+        json_t *refused; /* receives the Nodes that fail without a conflict; NULL: stop at the first failure
+                          */
+        size_t released;
+        int result;
+        struct error *error;
+};
+
+static bool untaint(struct kube *k, size_t index, void *userdata) {
+        struct untainting *u = userdata;
+        json_t *object = json_array_get(u->nodes, index);
+        const struct shutdown_node node = shutdown_node_of(object);
+        struct error e;
+        int r = shutdown_node_taint(k, &node, NULL, &e);
+
+        if (r == 0) {
+                u->released++;
+                return true;
+        }
+        u->result = r;
+        *u->error = e;
+        return r == -EBUSY || (u->refused && json_array_append(u->refused, object) == 0);
 }
 
 /* Outlasts a webhook that does not respond. The API server then ignores it, or names it. */
 static int untaint_patiently(struct kube *k, const json_t *nodes, struct error *e) {
-        int r = 0;
+        struct untainting u = { .nodes = nodes, .error = e };
 
         kube_limits(k, WEBHOOK_MS, 0);
-        for (size_t i = 0; r == 0 && i < json_array_size(nodes); i++) {
-                const struct shutdown_node node = shutdown_node_of(json_array_get(nodes, i));
-
-                r = shutdown_node_taint(k, &node, NULL, e);
-        }
+        kube_parallel(k, json_array_size(nodes), untaint, &u);
         kube_limits(k, CALL_MS, 0);
-        return r;
+        return u.result;
 }
 
 /* Removes the taint from an array of tainted Nodes. Where that fails, it lets the pending pods tolerate the
- * taint, and returns the error. */
+ * taint, and returns the error. Returns -EBUSY if the next attempt may succeed. */
 static int untaint_nodes(struct kube *k, const json_t *nodes, struct error *e) {
-        CLEANUP(shutdown_writer_done) struct shutdown_writer w = { .api.kube = k };
         CLEANUP(jread_decref) json_t *refused = json_array();
-        int conflict = 0, r;
-        json_t *object;
-        size_t i;
-
-        json_array_foreach(nodes, i, object) {
-                const struct shutdown_node node = shutdown_node_of(object);
-
-                r = shutdown_node_taint(k, &node, NULL, e);
-                if (r == -EBUSY)
-                        conflict = r;
-                else if (r < 0 && json_array_append(refused, object) < 0)
-                        return error_memory(e);
-        }
-        if (json_array_size(refused) == 0)
-                return conflict;
-        if ((r = kube_each(k, &all_pods, tolerate, &(struct pass){ .writer = &w, .nodes = refused }, NULL,
-                           e)) < 0)
-                return r;
-        r = untaint_patiently(k, refused, e);
-        return r < 0 ? r : conflict;
-}
-
-static int unprotect(void *userdata, const json_t *object, bool deleted) {
-        const struct shutdown_pod pod = shutdown_pod_of(object, NULL);
-        struct pass *p = userdata;
+        CLEANUP(pass_done) struct pass p = { .kube = k, .write = tolerate, .nodes = refused };
+        struct untainting u = { .nodes = nodes, .refused = refused, .error = e };
         int r;
 
-        if (deleted || json_object_get(p->nodes, pod.node))
-                return 0;
-        r = shutdown_pod_unprotect(p->writer, &pod);
+        kube_parallel(k, json_array_size(nodes), untaint, &u);
+        if (json_array_size(refused) == 0)
+                return u.result;
+        if (u.released > 0) /* one timeout of a busy API server is not a reason to change all pods */
+                return -EBUSY;
+        if ((r = write_pods(&p, is_unscheduled, e)) < 0 || (r = untaint_patiently(k, refused, e)) < 0)
+                return r;
+        return json_array_size(refused) < json_array_size(nodes) ? -EBUSY : 0;
+}
+
+static bool is_protected(const json_t *pod) {
+        return kube_string(pod, "metadata", "annotations", SHUTDOWN_SAVED_LIMITS, NULL) != NULL;
+}
+
+static bool unprotect(struct kube *k, size_t index, void *userdata) {
+        struct pass *p = userdata;
+        const struct shutdown_pod *pod = &p->batch.v[index];
+        int r;
+
+        if (json_object_get(p->nodes, pod->node))
+                return true;
+        r = shutdown_pod_unprotect(&p->writer, k, pod);
         if (r == -EBUSY || r == -EAGAIN)
                 p->result = r;
         else if (r < 0)
                 clean_line(stderr, "warning: failed to restore tolerationSeconds: %s",
-                           p->writer->failure.message);
-        return 0;
+                           p->writer.failure.message);
+        return true;
 }
 
 /* Restores the tolerationSeconds of all pods, except on the nodes whose names are the keys of `late`. It
  * returns only errors that are worth a retry, and prints a warning for the others. */
 static int unprotect_pods(struct kube *k, const json_t *late, struct error *e) {
-        CLEANUP(shutdown_writer_done) struct shutdown_writer w = { .api.kube = k };
-        struct pass p = { .writer = &w, .nodes = late };
-        int r = kube_each(k, &all_pods, unprotect, &p, NULL, e);
+        CLEANUP(pass_done) struct pass p = { .kube = k, .write = unprotect, .nodes = late };
 
-        if (r < 0)
-                return r;
-        if (p.result < 0)
-                *e = w.failure;
-        return p.result;
+        return write_pods(&p, is_protected, e);
 }
 
 /* ---- resuming ---- */
@@ -181,6 +231,7 @@ static int release(struct shutdown_watch *w, struct kube *k, const struct etcd_c
 
         if ((r = shutdown_nodes_list(k, &nodes, e)) < 0)
                 return r;
+        w->nodes = json_array_size(nodes);
         /* The record is read after the nodes. So the taints of a new shutdown are either missing from the
          * list, which makes the patch fail, or the record shows that shutdown. */
         if ((r = shutdown_record_load(etcd, &record, e)) < 0)
@@ -221,6 +272,7 @@ static int decide(struct shutdown_watch *w, struct kube *k, const struct etcd_cl
         assert(record->state != SHUTDOWN_RESUMING);
         if ((r = shutdown_nodes_list(k, &nodes, e)) < 0)
                 return r;
+        w->nodes = json_array_size(nodes);
         census = shutdown_census_of(nodes);
         shutdown_general_nodes_wait(w, census, monotonic_us()); /* their wait may begin now */
         w->restored_late = 0;
@@ -235,6 +287,15 @@ static int decide(struct shutdown_watch *w, struct kube *k, const struct etcd_cl
                 clean_line(stderr, "resuming after the cluster shutdown: %zu of %zu nodes have restarted",
                            census.returned, census.expected);
         return r;
+}
+
+/* Each poll lists all Nodes, and competes with the shutdown for the API server. */
+static unsigned poll_ms(const struct shutdown_watch *w) {
+        const size_t ms = w->nodes * POLL_MS_PER_NODE;
+
+        if (ms > LATE_POLL_MS)
+                return LATE_POLL_MS;
+        return ms > POLL_MS ? (unsigned)ms : POLL_MS;
 }
 
 unsigned shutdown_watch_step(struct shutdown_watch *w, const struct config *c,
@@ -256,8 +317,10 @@ unsigned shutdown_watch_step(struct shutdown_watch *w, const struct config *c,
         if (record.state == SHUTDOWN_NONE)
                 return w->swept ? UINT_MAX : LATE_POLL_MS;
         if (record.state != SHUTDOWN_RESUMING)
-                return POLL_MS;
+                return poll_ms(w);
         if (r < 0 && r != -EBUSY)
                 clean_line(stderr, "failed to resume after the cluster shutdown: %s", e.message);
-        return r >= 0 && w->general_us == 0 ? LATE_POLL_MS : POLL_MS;
+        if (r < 0)
+                return POLL_MS;
+        return w->general_us == 0 ? LATE_POLL_MS : poll_ms(w);
 }

@@ -15,6 +15,7 @@ struct shutdown_watch {       /* initially zero */
         uint64_t revision;    /* of the record at that time */
         int64_t general_us;   /* when it first saw a restarted general node; 0: not yet */
         size_t restored_late; /* the number of late nodes when it last restored all other pods; 0: unknown */
+        size_t nodes;         /* in its last list */
         bool canceled;        /* by this process, so no node waits for another */
         bool swept;           /* it has looked for taints whose record a recovery has dropped */
 };

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/shutdown/stop.h"
+#include "agent/base/clients/kube_parallel.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/maintenance/facts.h"
@@ -20,6 +21,7 @@ struct job {
         struct waiting deadline;
         struct shutdown_applications applications;
         json_t *attempted; /* the names of the nodes that this process has tried to taint, as keys */
+        bool advanced;     /* the last step has made progress, even if it failed */
 };
 
 static void job_done(struct job *j) {
@@ -34,9 +36,11 @@ static int job_open(struct job *j, const struct config *c, struct error *e) {
         return r < 0 ? r : kube_open_local(c, &j->kube, e);
 }
 
-/* Repeats a step, which returns an enum shutdown_progress or a negative errno, until it is done. */
+/* Repeats a step, which returns an enum shutdown_progress or a negative errno, until it is done. The limit
+ * for errors begins after the first one, because a step may work for minutes before it fails. */
 static int repeat(struct job *j, int (*step)(struct job *, struct error *), struct error *e) {
-        struct waiting errors = wait_begin(PATIENCE_US, 0);
+        struct waiting errors = { 0 };
+        bool failing = false;
 
         for (;;) {
                 const int r = step(j, e);
@@ -44,8 +48,10 @@ static int repeat(struct job *j, int (*step)(struct job *, struct error *), stru
 
                 if (r == SHUTDOWN_STEP_DONE || r == -ECANCELED)
                         return r;
-                if (waiting)
+                if (waiting || j->advanced || !failing)
                         errors = wait_begin(PATIENCE_US, 0);
+                failing = !waiting && !j->advanced;
+                j->advanced = false;
                 if (r != -EBUSY && wait_should_report(&j->deadline))
                         clean_line(stdout, "%s: %s", waiting ? "Waiting" : "Retrying", e->message);
                 if (wait_is_over(&errors) || !wait_more(&j->deadline))
@@ -115,69 +121,66 @@ static int begin(struct job *j, struct error *e) {
         return r < 0 ? r : shutdown_pause(&j->etcd.client, e);
 }
 
-static int load_unless_canceled(struct job *j, struct shutdown_record *ret, struct error *e) {
-        int r = shutdown_record_load(&j->etcd.client, ret, e);
-
-        if (r < 0)
-                return r;
-        return ret->state == SHUTDOWN_STOPPING || ret->state == SHUTDOWN_STOPPED ? 0 : -ECANCELED;
-}
-
 struct tainting {
+        struct job *job;
+        const json_t *nodes;
         bool has_new; /* a node was tried for the first time */
+        bool expired; /* the timeout has ended the round */
         int result;   /* negative if a node may still get pods */
         struct error failure;
 };
 
-/* Tries every node, whatever happens to the others. */
-static int taint_nodes(struct job *j, const json_t *nodes, struct tainting *ret, struct error *e) {
-        const json_t *object;
-        size_t i;
+/* Tries a node, whatever has happened to the others. */
+static bool taint_node(struct kube *k, size_t index, void *userdata) {
+        struct tainting *t = userdata;
+        const struct shutdown_node node = shutdown_node_of(json_array_get(t->nodes, index));
+        const bool is_new = !node.taint && !json_object_get(t->job->attempted, node.name);
+        struct error e;
+        int r;
 
-        json_array_foreach(nodes, i, object) {
-                const struct shutdown_node node = shutdown_node_of(object);
-                const bool is_new = !node.taint && !json_object_get(j->attempted, node.name);
-                int r;
-
-                if (is_new && json_object_set(j->attempted, node.name, json_true()) < 0)
-                        return error_memory(e);
-                ret->has_new |= is_new;
-                r = shutdown_node_taint(j->kube, &node, node.ready ? node.boot : "", e);
-                if (r < 0 && r != -EBUSY && is_new)
-                        clean_line(stderr, "warning: failed to taint node %s: %s", node.name, e->message);
-                if (r == 0 && !node.taint && !is_new)
-                        r = error_file(e, -EBUSY, NULL, "node %s does not keep the taint " SHUTDOWN_TAINT,
-                                       node.name);
-                if (r < 0) {
-                        ret->result = r;
-                        ret->failure = *e;
-                }
-                if (!node.taint && wait_is_over(&j->deadline))
-                        return r < 0 ? r
-                                     : error_set(e, EXIT_FAILED,
-                                                 "the timeout expired while the nodes were being tainted");
+        if (is_new && json_object_set(t->job->attempted, node.name, json_true()) < 0) {
+                t->result = error_memory(&t->failure);
+                return false;
         }
-        return 0;
+        t->has_new |= is_new;
+        r = shutdown_node_taint(k, &node, node.ready ? node.boot : "", &e);
+        t->job->advanced |= r == 0 && is_new;
+        if (r < 0 && r != -EBUSY && is_new)
+                clean_line(stderr, "warning: failed to taint node %s: %s", node.name, e.message);
+        if (r == 0 && !node.taint && !is_new)
+                r = error_file(&e, -EBUSY, NULL, "node %s does not keep the taint " SHUTDOWN_TAINT,
+                               node.name);
+        if (r < 0) {
+                t->result = r;
+                t->failure = e;
+        }
+        t->expired |= !node.taint && wait_is_over(&t->job->deadline);
+        return !t->expired;
 }
 
 /* Renews the taints in each round, because a node may fail, restart or join meanwhile. */
 static int stop_applications(struct job *j, struct error *e) {
         CLEANUP(jread_decref) json_t *nodes = NULL;
-        struct tainting tainting = { 0 };
+        struct tainting tainting = { .job = j };
         struct shutdown_record record;
         int r;
 
         if ((r = shutdown_nodes_list(j->kube, &nodes, e)) < 0 ||
-            (r = load_unless_canceled(j, &record, e)) < 0 || (r = taint_nodes(j, nodes, &tainting, e)) < 0)
+            (r = shutdown_record_load_active(&j->etcd.client, &record, e)) < 0)
                 return r;
-        /* The scheduler places pods until it has seen the taint, so they are listed a round later. Each node
-         * causes that delay only once. */
-        if (tainting.has_new) {
+        tainting.nodes = nodes;
+        kube_parallel(j->kube, json_array_size(nodes), taint_node, &tainting);
+        if (tainting.expired)
+                r = error_set(e, EXIT_FAILED, "the timeout expired while the nodes were being tainted");
+        else if (tainting.has_new) {
+                /* The scheduler places pods until it has seen the taint, so they are listed a round later.
+                 * Each node causes that delay only once. */
                 shutdown_applications_done(&j->applications);
                 r = error_file(e, -EBUSY, NULL, "the nodes are tainted, but pods are still running");
         } else
-                r = shutdown_applications_step(&j->applications, j->kube, nodes, &j->deadline, e);
-        if (tainting.result == 0 || r == SHUTDOWN_STEP_WAITING)
+                r = shutdown_applications_step(&j->applications, j->kube, &j->etcd.client, nodes,
+                                               &j->deadline, e);
+        if (tainting.result == 0 || r == SHUTDOWN_STEP_WAITING || r == -ECANCELED)
                 return r;
         *e = tainting.failure;
         return tainting.result;
@@ -205,7 +208,7 @@ static void await_lock(struct job *j) {
 
 static int complete(struct job *j, struct error *e) {
         struct shutdown_record record;
-        int r = load_unless_canceled(j, &record, e);
+        int r = shutdown_record_load_active(&j->etcd.client, &record, e);
 
         return r < 0 ? r : shutdown_record_change(&j->etcd.client, &record, SHUTDOWN_STOPPED, e);
 }
@@ -213,6 +216,7 @@ static int complete(struct job *j, struct error *e) {
 static int resume(struct job *j, struct error *e) {
         int r = shutdown_resume(j->kube, &j->etcd.client, e);
 
+        j->advanced = r == -EBUSY; /* the masters are making the same changes */
         if (r > 0)
                 printf("Nodes that resume when they are ready: %d\n", r);
         return r < 0 ? r : 0;

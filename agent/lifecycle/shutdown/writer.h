@@ -6,28 +6,30 @@
 #ifndef AGENT_SHUTDOWN_WRITER_H
 #define AGENT_SHUTDOWN_WRITER_H
 
-#include "agent/base/clients/kube_any.h"
 #include "agent/lifecycle/shutdown/pods.h"
 
-struct shutdown_writer { /* for one kind of write; the caller sets api.kube */
-        struct kube_any api;
-        json_t *lost_us;      /* by namespace */
-        struct error failure; /* of the last request that failed */
+struct shutdown_writer { /* for one kind of write; initially zero. The items of kube_parallel() may share it
+                          */
+        json_t *lost_us, *failed_us; /* by namespace: that time, and the end of the last failed write */
+        struct error failure;        /* of the last request that failed */
 };
 void shutdown_writer_done(struct shutdown_writer *w);
 
-/* Sets the condition DisruptionTarget as an eviction does, for the podFailurePolicy of a Job. */
-int shutdown_pod_mark(struct shutdown_writer *w, const struct shutdown_pod *pod);
+/* Sets the condition DisruptionTarget as an eviction does, for the podFailurePolicy of a Job. Skips a pod
+ * whose controller is known to ignore it. */
+int shutdown_pod_mark(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod);
 /* Deletes the pod with its grace period, but never a replacement with the same name. */
-int shutdown_pod_delete(struct shutdown_writer *w, const struct shutdown_pod *pod);
+int shutdown_pod_delete(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod);
 
 /* Removes the time limits of a pod's tolerations, and saves them in an annotation. Otherwise Kubernetes
  * deletes the pod if its node starts five minutes after the masters. */
-int shutdown_pod_protect(struct shutdown_writer *w, const struct shutdown_pod *pod);
+int shutdown_pod_protect(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod);
 /* Restores the limits, if the pod has that annotation. */
-int shutdown_pod_unprotect(struct shutdown_writer *w, const struct shutdown_pod *pod);
+int shutdown_pod_unprotect(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod);
 
-/* Lets the pod tolerate the current shutdown taints of an array of Nodes. */
-int shutdown_pod_tolerate(struct shutdown_writer *w, const struct shutdown_pod *pod, const json_t *nodes);
+/* Lets the pod tolerate the current shutdown taints of an array of Nodes, or any such taint if they are many.
+ */
+int shutdown_pod_tolerate(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod,
+                          const json_t *nodes);
 
 #endif

@@ -1,12 +1,29 @@
 /* Which pods a cluster shutdown stops, when the cluster resumes, and when the clock is advanced at boot. */
+#include "agent/base/clients/kube_filter.h"
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/shutdown/order.h"
+#include "agent/lifecycle/shutdown/providers.h"
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/machine/host/clock_floor.h"
 #include <setjmp.h>
 #include <stdarg.h>
 
 #include <cmocka.h>
+
+/* Adds a Pod with only the fields that the command requests. */
+static struct shutdown_pod *add(struct shutdown_pods *pods, const json_t *object,
+                                struct shutdown_providers *p) {
+        struct kube_filter filter = kube_filter_begin(SHUTDOWN_POD_FIELDS(SHUTDOWN_VOLUME_FIELDS));
+        char text[1024], kept[sizeof text];
+        const size_t size = json_dumpb(object, text, sizeof text, 0);
+        CLEANUP(jread_decref)
+        json_t *filtered = jread_parse(kept, kube_filter_feed(&filter, text, size, kept, 0));
+        struct shutdown_pod *pod = shutdown_pods_add(pods, filtered, p->webhooks);
+
+        assert_non_null(pod);
+        assert_int_equal(shutdown_providers_inspect(p, pod, filtered), 0);
+        return pod;
+}
 
 static json_t *make_pod(const char *owner, int priority, const char *phase, const char *tolerated) {
         return json_pack("{s:{s:s, s:[{s:s, s:b}]}, s:{s:s, s:i, s:[{s:s, s:s}]}, s:{s:s}}", "metadata",
@@ -32,21 +49,24 @@ static void test_only_applications_that_return_are_stopped(void **state) {
                 { "Job", "Succeeded", "x", 0, SHUTDOWN_POD_IDLE },
                 { "Policy", "Running", "x", 0, SHUTDOWN_POD_WEBHOOK },
         };
-        CLEANUP(jread_decref) json_t *webhooks = json_pack("{s:b}", "Policy", true);
+        CLEANUP(shutdown_providers_done)
+        struct shutdown_providers p = { .webhooks = json_pack("{s:b}", "Policy", true) };
+        CLEANUP(shutdown_pods_done) struct shutdown_pods pods = { 0 };
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
                 CLEANUP(jread_decref)
                 json_t *pod = make_pod(cases[i].owner, cases[i].priority, cases[i].phase, cases[i].tolerated);
 
-                assert_int_equal(shutdown_pod_of(pod, webhooks).role, cases[i].role);
+                assert_int_equal(add(&pods, pod, &p)->role, cases[i].role);
         }
 }
 
 static int64_t rank_of(const char *owner, int priority) {
         CLEANUP(jread_decref) json_t *pod = make_pod(owner, priority, "Running", "x");
+        CLEANUP(shutdown_pods_done) struct shutdown_pods pods = { 0 };
 
-        return shutdown_pod_of(pod, NULL).rank;
+        return add(&pods, pod, &(struct shutdown_providers){ 0 })->rank;
 }
 
 static void test_pods_stop_by_priority_and_daemon_sets_last(void **state) {
@@ -77,8 +97,6 @@ static void test_an_ordered_set_loses_only_a_pod_that_will_be_replaced(void **st
                 { "ump", "OrderedReady", "e.", true },   { "urr", "OrderedReady", "eee", true },
                 { "rru", "OrderedReady", "eee", true },  { "prr", "OrderedReady", ".ee", true },
         };
-        CLEANUP(jread_decref)
-        json_t *owned = json_pack("{s:{s:[{s:s}]}}", "metadata", "ownerReferences", "uid", "u");
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -94,7 +112,7 @@ static void test_an_ordered_set_loses_only_a_pod_that_will_be_replaced(void **st
                         const bool idle = c == 'p' || c == 'c';
 
                         if (c != 'm')
-                                v[n++] = (struct shutdown_pod){ .object = owned,
+                                v[n++] = (struct shutdown_pod){ .controller_uid = "u",
                                                                 .ref.namespace = "",
                                                                 .ref.name = names[j],
                                                                 .node = c == 'p' ? "" : "a",
@@ -104,7 +122,7 @@ static void test_an_ordered_set_loses_only_a_pod_that_will_be_replaced(void **st
                                                                 .terminating = c == 't' || c == 'c',
                                                                 .exemption = idle ? "" : NULL };
                 }
-                shutdown_order_set((struct shutdown_pods){ v, n }, set, cases[i].patient);
+                shutdown_order_set((struct shutdown_pods){ .v = v, .n = n }, set, cases[i].patient);
                 json_decref(set);
                 for (size_t j = 0; j < n; j++)
                         decisions[j] = decision(&v[j]);
@@ -114,24 +132,22 @@ static void test_an_ordered_set_loses_only_a_pod_that_will_be_replaced(void **st
 
 static void test_a_pod_of_another_namespace_is_not_a_member(void **state) {
         CLEANUP(jread_decref)
-        json_t *owned = json_pack("{s:{s:[{s:s}]}}", "metadata", "ownerReferences", "uid", "u");
-        CLEANUP(jread_decref)
         json_t *set = json_pack("{s:{s:s, s:s}, s:{s:i}}", "metadata", "namespace", "shop", "uid", "u",
                                 "spec", "replicas", 2);
         struct shutdown_pod v[] = {
-                { .object = owned, .ref = { .namespace = "other", .name = "a-1" }, .node = "a" },
-                { .object = owned,
+                { .controller_uid = "u", .ref = { .namespace = "other", .name = "a-1" }, .node = "a" },
+                { .controller_uid = "u",
                   .ref = { .namespace = "shop", .name = "a-0" },
                   .node = "a",
                   .ready = true },
-                { .object = owned,
+                { .controller_uid = "u",
                   .ref = { .namespace = "shop", .name = "a-1" },
                   .node = "a",
                   .ready = true },
         };
 
         (void)state;
-        shutdown_order_set((struct shutdown_pods){ v, ARRAY_SIZE(v) }, set, true);
+        shutdown_order_set((struct shutdown_pods){ .v = v, .n = ARRAY_SIZE(v) }, set, true);
         assert_int_equal(decision(&v[2]), 'x');
 }
 
@@ -142,15 +158,26 @@ static json_t *make_client(const char *claim) {
 
 /* Returns the decision about a pod beside a client of rank 0. */
 static char beside_client(const json_t *client, const char *exemption, const json_t *pod, int64_t rank) {
-        CLEANUP(jread_decref) json_t *claims = json_pack("{s:b}", "a/local", true);
-        struct shutdown_pod v[] = {
-                { .object = client, .role = SHUTDOWN_POD_APPLICATION, .exemption = exemption },
-                { .object = pod, .role = SHUTDOWN_POD_APPLICATION, .rank = rank }
-        };
+        CLEANUP(shutdown_providers_done)
+        struct shutdown_providers p = { .local_claims = json_pack("{s:b}", "a/local", true) };
+        CLEANUP(shutdown_pods_done) struct shutdown_pods pods = { 0 };
 
-        shutdown_order_volumes((struct shutdown_pods){ v, 2 },
-                               &(struct shutdown_providers){ .local_claims = claims });
-        return decision(&v[1]);
+        add(&pods, client, &p)->exemption = exemption;
+        add(&pods, pod, &p)->rank = rank;
+        shutdown_order_volumes(pods);
+        return decision(&pods.v[1]);
+}
+
+static void test_each_kind_of_remote_volume_makes_a_client(void **state) {
+        static const char *const kinds[] = { "csi", "ephemeral", "nfs", "iscsi", "rbd", "cephfs" };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+                CLEANUP(jread_decref)
+                json_t *client = json_pack("{s:{s:[{s:{s:s}}]}}", "spec", "volumes", kinds[i], "a", "b");
+
+                assert_int_equal(beside_client(client, NULL, NULL, 1), 'w');
+        }
 }
 
 static void test_possible_storage_outlives_its_clients(void **state) {
@@ -376,6 +403,7 @@ int main(void) {
                 cmocka_unit_test(test_pods_stop_by_priority_and_daemon_sets_last),
                 cmocka_unit_test(test_an_ordered_set_loses_only_a_pod_that_will_be_replaced),
                 cmocka_unit_test(test_a_pod_of_another_namespace_is_not_a_member),
+                cmocka_unit_test(test_each_kind_of_remote_volume_makes_a_client),
                 cmocka_unit_test(test_possible_storage_outlives_its_clients),
                 cmocka_unit_test(test_a_pod_is_a_client_only_after_it_has_started),
                 cmocka_unit_test(test_only_a_valid_boot_id_becomes_the_value_of_a_taint),

@@ -1,7 +1,7 @@
 #!/bin/bash
 # `cluster shutdown` with a real API server and StatefulSet controller: pods that depend on each other, admission webhooks
 # that are down, and single objects that are in the way. The full case adds webhooks that hang, the waits of `check`, and workers that start long after the master.
-# The case large has hundreds of nodes and slow writes.
+# The case large has 80 nodes and slow writes.
 # No kubelet runs, so a pod has no grace period unless it is meant to hang.
 # Level: ci, untimed
 # Case full: long, untimed
@@ -269,21 +269,21 @@ speed_up() { must kubectl delete validatingwebhookconfiguration slow; }
 start_silent_server() { spawn silent python3 -c "import signal, socket; s = socket.create_server(('127.0.0.1', $silent_port)); signal.pause()"; }
 is_deleted() { ! run kubectl get pod "$1"; }
 
-# With 32 writes at a time, 520 writes of two seconds take longer than the limit for errors.
+# Slow writes are sent four at a time, so 80 of two seconds take longer than the limit for errors.
 many_nodes() {
 	local running
 	admin_pem >"$dir/admin.pem"
-	must python3 "$here/large_cluster.py" "$dir/admin.pem" create 520 1
+	must python3 "$here/large_cluster.py" "$dir/admin.pem" create 80 2
 	create "$(pod default/bare '' 'nodeName: w1')" "$(pod default/engine ReplicaSet '')"
 
-	slow_down DELETE pods 2
+	slow_down DELETE pods 1
 	"$triarch" cluster shutdown --yes >"$dir/shutdown.log" 2>&1 &
 	running=$!
 	must wait_for 120 is_deleted application-0-0
 	must "$triarch" cluster shutdown --cancel
 	wait "$running"
 	run kubectl get pods -o name
-	check "a cancellation ends a long round of deletions" test "$(wc -l <<<"$out")" -gt 200
+	check "a cancellation ends a long round of deletions" test "$(wc -l <<<"$out")" -gt 60
 	speed_up
 
 	slow_down UPDATE nodes 2

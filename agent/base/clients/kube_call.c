@@ -324,11 +324,13 @@ static int call_with_retries(struct kube *k, const struct kube_request *q, struc
 
 int kube_call(struct kube *k, const struct kube_request *q, struct kube_reply *ret, struct error *e) {
         pthread_mutex_t *held = k->held;
+        const int64_t begun_us = monotonic_us();
         int r;
 
         if (held)
                 pthread_mutex_unlock(held);
         r = call_with_retries(k, q, ret, e);
+        k->call_us = monotonic_us() - begun_us;
         if (held)
                 pthread_mutex_lock(held);
         return r;

@@ -6,6 +6,7 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/kube.h"
 #include <pthread.h>
+#include <stdint.h>
 
 enum { KUBE_EXTRA_TRIES = 5 };
 
@@ -19,6 +20,7 @@ struct kube {
         unsigned extra_tries;  /* retries past the deadline since the last final response */
         bool too_slow;         /* the last attempt was sent, but timed out */
         pthread_mutex_t *held; /* by the caller, and released during a request (kube_parallel.h); or NULL */
+        int64_t call_us;       /* the duration of the last call */
 };
 /* Creates a client with the same identity and limits. Returns NULL if out of memory. */
 struct kube *kube_copy(const struct kube *k);

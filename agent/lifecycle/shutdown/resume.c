@@ -1,6 +1,7 @@
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/base/clients/kube_parallel.h"
 #include "agent/base/clients/kube_query.h"
+#include "agent/base/clients/kube_raw.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
@@ -110,7 +111,7 @@ struct untainting {
         const json_t *nodes;
         json_t *refused; /* receives the Nodes that fail without a conflict; NULL: stop at the first failure
                           */
-        size_t released;
+        size_t released, timed_out;
         int result;
         struct error *error;
 };
@@ -120,12 +121,16 @@ static bool untaint(struct kube *k, size_t index, void *userdata) {
         json_t *object = json_array_get(u->nodes, index);
         const struct shutdown_node node = shutdown_node_of(object);
         struct error e;
-        int r = shutdown_node_taint(k, &node, NULL, &e);
+        int r;
 
-        if (r == 0) {
+        /* A webhook that does not respond would cost a timeout for each node. */
+        if (u->released == 0 && u->timed_out >= KUBE_PARALLEL_MIN)
+                return json_array_append(u->refused, object) == 0;
+        if ((r = shutdown_node_taint(k, &node, NULL, &e)) == 0) {
                 u->released++;
                 return true;
         }
+        u->timed_out += kube_response_timed_out(k);
         u->result = r;
         *u->error = e;
         return r == -EBUSY || (u->refused && json_array_append(u->refused, object) == 0);

@@ -28,6 +28,8 @@ foreach(wanted kubelet.service/triarch-certs.service kubelet.service/triarch-clo
   file(CREATE_LINK ../${unit} ${units}/${by}.wants/${unit} SYMBOLIC)
   install(FILES ${units}/${by}.wants/${unit} DESTINATION lib/systemd/system/${by}.wants)
 endforeach()
+configure_file(packaging/triarch-kubelet.conf.in ${units}/20-triarch-clone-guard.conf @ONLY)
+install(FILES ${units}/20-triarch-clone-guard.conf DESTINATION lib/systemd/system/kubelet.service.d)
 install(FILES packaging/triarch.sysusers DESTINATION lib/sysusers.d RENAME triarch.conf)
 install(FILES packaging/triarch.tmpfiles DESTINATION lib/tmpfiles.d RENAME triarch.conf)
 install(FILES packaging/triarch-vmac.network DESTINATION lib/systemd/network RENAME 00-triarch-vmac.network)
@@ -113,7 +115,7 @@ set(CPACK_RPM_PRE_UNINSTALL_SCRIPT_FILE ${scripts}/rpm/preun)
 set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${scripts}/rpm/postun)
 # System directories that this package must not own.
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION /usr/lib/systemd /usr/lib/systemd/system /usr/lib/systemd/network
-  /usr/lib/systemd/system/kubelet.service.wants /usr/lib/systemd/system/timers.target.wants /usr/lib/sysusers.d
+  /usr/lib/systemd/system/kubelet.service.d /usr/lib/systemd/system/kubelet.service.wants /usr/lib/systemd/system/timers.target.wants /usr/lib/sysusers.d
   /usr/lib/tmpfiles.d /usr/lib/NetworkManager /usr/lib/NetworkManager/conf.d /usr/share/licenses /usr/share/man /usr/share/man/man8
   /usr/share/bash-completion /usr/share/bash-completion/completions /usr/share/zsh /usr/share/zsh/site-functions
   /usr/share/fish /usr/share/fish/vendor_completions.d)

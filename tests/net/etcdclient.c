@@ -151,8 +151,10 @@ static int run_reset(const char *root, struct error *e) {
 
         if (k < 0)
                 return k;
+        reset_identify(&r, NULL);
         reset_vip_member(&r);
         reset_etcd_member(&r, join_leave_by_journal);
+        reset_print_spared(&r);
         printf("%s\n", r.left ? "others are left" : "nobody is left");
         return 0;
 }

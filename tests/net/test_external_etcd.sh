@@ -93,6 +93,12 @@ call 3 once
 expect "one that was removed retires" '^EOWNERDEAD: this machine is retired'
 masters
 expect "and stays out" 'host2 https://10.78.0.2:2380$'
+cp -a "$dir/2" "$dir/copy"
+cp "$dir/3/etc/triarch/master.id" "$dir/copy/etc/triarch"
+out=$("$client" reset "$dir/copy" 2>&1)
+expect "an old copy's reset spares the successor at its address" 'host2 .* is a different machine' '!removed'
+call copy once
+expect "and that copy retires" '^EOWNERDEAD: this machine is retired'
 
 # Each listens for other routers for a while: all at once, with a lock of its own below /run.
 preflight() { # NAME SED-COMMAND: the lines about etcd, with the first tree's files outside a root

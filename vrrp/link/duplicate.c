@@ -118,18 +118,19 @@ static int forget_own(struct hosts *h, const char *interface, const struct vrrp_
         return 0;
 }
 
-static int forget_harmless(int fd, struct hosts *h, const char *interface, const struct vrrp_ip *address) {
+/* A host that also answers for `control` is a proxy. None stands for the interface's own address. */
+static int forget_harmless(int fd, struct hosts *h, const char *interface, const struct vrrp_ip *address,
+                           struct vrrp_ip control) {
         struct hosts proxies = { 0 };
-        struct vrrp_ip own = { 0 };
         int r;
 
         if (h->n == 0)
                 return 0;
-        if ((r = forget_own(h, interface, address, &own)) < 0)
+        if ((r = forget_own(h, interface, address, &control)) < 0)
                 return r;
-        if (h->n == 0 || own.family != address->family)
+        if (h->n == 0 || control.family != address->family)
                 return 0;
-        if ((r = ask(fd, &own, PROXY_MS, &proxies)) < 0)
+        if ((r = ask(fd, &control, PROXY_MS, &proxies)) < 0)
                 return r;
         for (size_t i = 0; i < proxies.n; i++)
                 forget(h, proxies.macs[i]);
@@ -140,7 +141,8 @@ static int by_mac(const void *a, const void *b) {
         return memcmp(a, b, ETH_ALEN);
 }
 
-int vrrp_duplicate_find(const char *interface, const struct vrrp_ip *address, uint8_t ret_mac[6]) {
+static int find(const char *interface, const struct vrrp_ip *address, struct vrrp_ip control,
+                uint8_t ret_mac[6]) {
         const unsigned ifindex = if_nametoindex(interface);
         CLEANUP(closep) int fd = -1;
         struct hosts others = { 0 };
@@ -150,11 +152,23 @@ int vrrp_duplicate_find(const char *interface, const struct vrrp_ip *address, ui
                 return -errno;
         if ((r = vrrp_neighbour_open(ifindex, address->family, &fd)) < 0 ||
             (r = ask(fd, address, ANSWER_MS, &others)) < 0 ||
-            (r = forget_harmless(fd, &others, interface, address)) < 0)
+            (r = forget_harmless(fd, &others, interface, address, control)) < 0)
                 return r;
         if (others.n == 0)
                 return 0;
         qsort(others.macs, others.n, ETH_ALEN, by_mac);
         memcpy(ret_mac, others.macs[0], ETH_ALEN);
         return 1;
+}
+
+int vrrp_duplicate_find(const char *interface, const struct vrrp_ip *address, uint8_t ret_mac[6]) {
+        return find(interface, address, (struct vrrp_ip){ 0 }, ret_mac);
+}
+
+int vrrp_duplicate_of_own(const char *interface, const struct vrrp_ip *address) {
+        struct in_addr unrelated = vrrp_ip_in(address);
+        uint8_t mac[ETH_ALEN];
+
+        unrelated.s_addr ^= htonl(0x55); /* nearby, but not the next one, which is often a VIP */
+        return find(interface, address, vrrp_ip_v4(unrelated), mac);
 }

@@ -14,5 +14,7 @@
  * may wait for the RTNL lock. Returns 1 and the lowest MAC address of the other hosts, 0 if there is none, or
  * a negative errno. */
 int vrrp_duplicate_find(const char *interface, const struct vrrp_ip *address, uint8_t ret_mac[6]);
+/* Does the same for the interface's own IPv4 address. A proxy is recognized by an unrelated address. */
+int vrrp_duplicate_of_own(const char *interface, const struct vrrp_ip *address);
 
 #endif

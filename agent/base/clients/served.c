@@ -99,6 +99,8 @@ static void read_peer_cert(SSL *ssl, struct served *ret) {
         if (!crt || ASN1_TIME_to_tm(X509_get0_notAfter(crt), &tm) != 1 ||
             X509_digest(crt, EVP_sha256(), ret->hash, NULL) != 1)
                 return;
+        X509_NAME_get_text_by_NID(X509_get_subject_name(crt), NID_commonName, ret->common_name,
+                                  sizeof ret->common_name);
         ret->ends = timegm(&tm);
         ret->state = SERVED_CERT;
 }

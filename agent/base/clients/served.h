@@ -1,6 +1,6 @@
-/* A probe for the certificate that a local port serves. A TLS handshake proves that a server has reloaded
+/* A probe for the certificate that a port serves. A TLS handshake proves that a server has reloaded
  * its certificate file. The certificate is not validated, so an expired one is reported like any other.
- * Ports of other nodes are never probed, and nothing is probed under --root. */
+ * Nothing is probed under --root. */
 #ifndef AGENT_CLIENTS_SERVED_H
 #define AGENT_CLIENTS_SERVED_H
 
@@ -33,6 +33,7 @@ struct served {
         enum served_state state;
         time_t ends;
         unsigned char hash[32]; /* as in struct pki_leaf; identifies the certificate */
+        char common_name[280];  /* of the subject; not sanitized */
 };
 
 static inline bool served_is(const struct served *s, const unsigned char hash[32]) {

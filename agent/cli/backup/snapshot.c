@@ -9,6 +9,7 @@
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/lifecycle/snapshot/save.h"
+#include "agent/state/members/self.h"
 #include <errno.h>
 #include <sys/stat.h>
 
@@ -88,6 +89,11 @@ static int save_daily(const struct args *a, struct error *e) {
 
         if (r < 0)
                 return r;
+        /* A clone would prune the original's copies on shared storage. */
+        if (!is_offline_root(a->common.root)) {
+                if ((r = self_require(c, e)) < 0)
+                        return r;
+        }
         r = snapshot_daily(a->common.root, c, on_warning, day, &why, e);
         if (why)
                 clean_line(stdout, "Skipped the snapshot: %s.", why);

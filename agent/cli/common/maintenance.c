@@ -2,6 +2,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/rollout/apply/driver.h"
 #include "agent/lifecycle/rollout/apply/step.h"
+#include "agent/state/members/self.h"
 #include <errno.h>
 
 int maintenance_config(struct config **ret, struct error *e) {
@@ -17,6 +18,8 @@ int maintenance_config(struct config **ret, struct error *e) {
                           "this machine does not run Kubernetes, so there is no maintenance lock");
                 return -ENOENT;
         }
+        if ((r = self_require(c, e)) < 0)
+                return r;
         *ret = TAKE_PTR(c);
         return 0;
 }

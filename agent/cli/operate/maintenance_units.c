@@ -13,7 +13,10 @@
 #include "agent/lifecycle/rollout/control/watch.h"
 #include "agent/machine/host/clock_floor.h"
 #include "agent/setup/approver/service.h"
+#include "agent/setup/journal/installed.h"
 #include <errno.h>
+
+enum { NETWORK_WAIT_S = 5 };
 
 static int run_steps(const struct config *c, struct error *e) {
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = c };
@@ -54,6 +57,8 @@ static int run_unit(const char *name, struct error *e) {
                 return run_content(e);
         if (!strcmp(name, "clock"))
                 return run_clock(e);
+        if (!strcmp(name, "clone-guard"))
+                return installed_refuse_clone(NETWORK_WAIT_S, e);
         if (!strcmp(name, "etcd-guard"))
                 return etcd_guard_run(e);
         if ((r = maintenance_config(&c, e)) == -ENOENT) /* the unit is installed on every machine */

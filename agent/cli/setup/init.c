@@ -15,6 +15,7 @@
 #include "agent/machine/bundle/source.h"
 #include "agent/setup/init/phase.h"
 #include "agent/setup/init/run_options.h"
+#include "agent/setup/journal/installed.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
@@ -279,6 +280,10 @@ static int init_run(struct init *in, const struct phase *p, const char *sub, str
                                    .one_phase = p != NULL,
                                    .skip_token = in->skip_token,
                                    .verbose = in->common.verbose };
+        if (!is_offline_root(ctx->root)) {
+                if ((r = installed_refuse_clone(0, e)) < 0)
+                        return r;
+        }
         if (p && !ctx->bundle && !describes_cluster(in) && node_has_phase(ctx->root, p->name))
                 return node_run_phase(ctx->root, &(struct node_phase){ p->name, sub, in->flags.dry_run }, e);
         if (ctx->one_phase && !ctx->needs_no_address) {

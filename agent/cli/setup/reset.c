@@ -25,6 +25,11 @@ static int confirm(const struct reset *r, struct error *e) {
         if (r->keep_kubernetes)
                 printf("This stops triarch on this machine%s%s and deletes its files.\n",
                        is_offline_root(r->root) ? " under " : "", r->root);
+        else if (r->self != SELF_GENUINE)
+                clean_line(stdout,
+                           "This deletes the keys%s on this machine. It does not change the cluster, because "
+                           "%s.",
+                           r->own_data ? " and the etcd data" : "", r->not_self.message);
         else if (r->worker)
                 printf("This takes this worker%s%s out of service: it stops all pods and the kubelet, and "
                        "deletes its "
@@ -35,7 +40,7 @@ static int confirm(const struct reset *r, struct error *e) {
                        "membership.\n",
                        is_offline_root(r->root) ? " under " : "", r->root,
                        r->own_data ? ", its etcd data in " : "", r->own_data ? r->etcd_dir : "");
-        if (r->last_master)
+        if (r->last_master && r->self == SELF_GENUINE)
                 puts("Only witnesses will remain, so the cluster will have no API server until a master "
                      "joins.");
         fputs("Continue? [y/N] ", stdout);
@@ -58,7 +63,7 @@ static int reset_live(struct reset *r, struct error *e) {
 
         /* The node name of a master that was removed may belong to its successor. */
         if (c && c->node_name && !c->dns_disabled && !r->worker && !r->last_master && !r->keep_kubernetes &&
-            !root_has("", TRIARCH_RETIRED_FILE))
+            r->self == SELF_GENUINE && !root_has("", TRIARCH_RETIRED_FILE))
                 dns_evacuate_removed(c->node_name, "[reset]");
         reset_vip_member(r);
         if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_control_plane_off(r, b, e)) < 0)
@@ -114,14 +119,16 @@ static void print_result(const struct reset *r) {
 }
 
 static void print_snapshots(const struct reset *r) {
+        const bool has_others = r->self == SELF_CLONE || (r->left && !r->last_master);
+
         if (root_has(r->root, TRIARCH_SNAPSHOT_DIR))
                 clean_line(stdout,
                            "The cluster's snapshots were kept in %s" TRIARCH_SNAPSHOT_DIR
                            " because %s. They contain all of the cluster's keys. Delete that directory when "
                            "you no longer need them.",
                            r->root,
-                           r->left && !r->last_master ? "other masters may share that storage"
-                                                      : "no other master is known to have any");
+                           has_others ? "other masters may share that storage"
+                                      : "no other master is known to have any");
         if (r->config && r->config->snapshot_copies && root_has(r->root, r->config->snapshot_copies))
                 clean_line(stdout, "The copies of the snapshots were kept in %s%s.", r->root,
                            r->config->snapshot_copies);
@@ -165,6 +172,8 @@ static int reset_run(const struct common *common, const char *cert_dir, bool yes
 
         if (k < 0)
                 return k;
+        if (live)
+                reset_identify(&r, NULL);
         if (!yes) {
                 if ((k = confirm(&r, e)) < 0)
                         return k;
@@ -185,7 +194,8 @@ static int reset_run(const struct common *common, const char *cert_dir, bool yes
         print_kept(&r);
         print_result(&r);
         print_snapshots(&r);
-        if (live && r.removed && *r.node_name)
+        reset_print_spared(&r);
+        if (live && r.removed && *r.node_name && r.self == SELF_GENUINE)
                 printf("The cluster still lists this node. To remove it, run on a master: kubectl delete "
                        "node %s\n",
                        r.node_name);

@@ -10,6 +10,7 @@
 #include "agent/cli/common/table.h"
 #include "agent/cli/parse.h"
 #include "agent/setup/enroll/token_command.h"
+#include "agent/setup/journal/installed.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <jansson.h>
@@ -87,6 +88,8 @@ static int load_config(const char *root, struct config **ret, struct error *e) {
         }
         r = config_load(file, NULL, ret, e);
         if (r < 0 || is_offline_root(root))
+                return r;
+        if ((r = installed_refuse_clone(0, e)) < 0)
                 return r;
         return config_resolve(*ret, e);
 }

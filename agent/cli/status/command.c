@@ -94,7 +94,8 @@ static int show(const char *socket_path, const char *config_file, const struct c
 
         if (readdress_diagnose(config_file, &other) < 0) {
                 error_print(&other);
-                if (r < 0) /* the advice to start the agent would not help */
+                /* The advice to start the agent would not help, nor would a clone's view of the cluster. */
+                if (r < 0 || other.status == EXIT_PREFLIGHT)
                         return EXIT_FAILED;
                 s.options.address_changed = true;
         }

@@ -374,6 +374,11 @@ const struct command tree_operate[] = {
           .usage = "",
           .description = "Keeps an etcd member that has lost its data from creating a new cluster. "
                          "triarch-etcd-guard.service runs it." },
+        { .path = "upkeep clone-guard",
+          .internal = true,
+          .usage = "",
+          .description = "Exits with status 2 on a clone of a running node. kubelet.service runs it before "
+                         "each start." },
         { .path = "upkeep clock",
           .internal = true,
           .usage = "",

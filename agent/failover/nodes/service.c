@@ -14,6 +14,7 @@
 #include "agent/failover/nodes/orders.h"
 #include "agent/failover/nodes/probe.h"
 #include "agent/failover/nodes/withdraw.h"
+#include "agent/state/members/self.h"
 #include <errno.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -321,7 +322,7 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
         char server[CONFIG_URL_SIZE];
 
         kube_free(TAKE_PTR(m->admin));
-        if (config_resolve(c, e) < 0 ||
+        if (config_resolve(c, e) < 0 || self_require(c, e) < 0 ||
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &m->admin, e) < 0)
                 return RETRY_MS; /* admin.conf may not exist yet */
         m->config = c;

@@ -8,6 +8,7 @@
 #include "agent/failover/services/allocator.h"
 #include "agent/failover/services/claims.h"
 #include "agent/failover/services/objects.h"
+#include "agent/state/members/self.h"
 #include <errno.h>
 #include <signal.h>
 #include <spawn.h>
@@ -144,7 +145,9 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
 
         if (c->witness)
                 return SERVICE_LOOP_EXIT;
-        r = c->pool.n ? run_allocator(c, e) : clean_up(c, e);
+        r = self_require(c, e);
+        if (r == 0)
+                r = c->pool.n ? run_allocator(c, e) : clean_up(c, e);
         if (r < 0 && strcmp(logged, e->message) != 0)
                 error_print(e);
         snprintf(logged, sizeof e->message, "%s", r < 0 ? e->message : "");

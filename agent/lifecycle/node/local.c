@@ -5,7 +5,7 @@
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/sync_priv.h"
-#include "agent/setup/journal/join.h"
+#include "agent/setup/journal/installed.h"
 #include "pki/cert.h"
 #include "pki/kubeconfig.h"
 #include "version.h"
@@ -101,24 +101,12 @@ static int lock(struct sync *s, struct error *e) {
         return 0;
 }
 
-static void load_joined(struct sync *s) {
-        CLEANUP(freep) char *text = NULL;
-        struct error unused;
-        size_t size;
-        /* The masters may have allowed it since the join, for a move. */
-        const struct config_flags flags = { .allow_network_overlap = "true" };
-
-        if (join_file_get(s->root, JOIN_CONFIG, &text, &size, &unused) == 0)
-                (void)config_parse(text, size, JOIN_CONFIG, &flags, &s->joined, &unused);
-}
-
 int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, struct error *e) {
         struct sync s = { .root = "" };
         int r = read_name(&s, e);
 
-        load_joined(&s);
         memcpy(ret_name, s.name, NODE_NAME_SIZE);
-        *ret_joined = s.joined;
+        *ret_joined = installed_join_config("");
         return r;
 }
 
@@ -134,7 +122,7 @@ int sync_identify(const char *root, struct sync *s, struct error *e) {
                 return error_set(e, EXIT_FAILED, "this machine is a master. Run the command on a worker");
         if ((r = read_name(s, e)) < 0)
                 return r;
-        load_joined(s);
+        s->joined = installed_join_config(root);
         return 0;
 }
 
@@ -152,6 +140,10 @@ int sync_connect(struct sync *s, struct error *e) {
         char path[PATH_MAX];
         int r;
 
+        if (!is_offline_root(s->root)) {
+                if ((r = installed_refuse_clone(0, e)) < 0)
+                        return r;
+        }
         kube_free(TAKE_PTR(s->kube));
         if ((r = kube_open(sync_path(s, KUBE_KUBELET_CONF, path), NULL, &s->kube, e)) == 0)
                 kube_limits(s->kube, CALL_MS, 0);

@@ -4,6 +4,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/config/context.h"
 #include "agent/lifecycle/readdress/priv.h"
+#include "agent/setup/journal/installed.h"
 #include "pki/text.h"
 #include <assert.h>
 
@@ -111,7 +112,7 @@ static int plan_new(struct readdress *x, const struct readdress_journal *last, s
         int r;
 
         assert(x->journal.stage == READDRESS_NONE);
-        x->journal.address = readdress_node_ip(x->config);
+        x->journal.address = installed_node_ip(x->config);
         r = x->config ? readdress_plan_master(x, last, e) : readdress_plan_worker(x, last, e);
         if (r != READDRESS_PLANNED)
                 return r;

@@ -29,7 +29,8 @@ int readdress_refuse_recovery(struct error *e);
 int readdress_restored(struct error *e);
 /* Applies this master's last move to a text. Returns a malloc'ed text, or NULL without a completed move. */
 char *readdress_map_text(const char *text);
-/* Fails with advice for the operator if this machine has lost its node IP, or if its move is incomplete. */
+/* Fails with advice for the operator if this machine has lost its node IP, or if its move is incomplete. The
+ * exit status in *e is EXIT_PREFLIGHT only on a clone of a running node. */
 int readdress_diagnose(const char *config_file, struct error *e);
 
 #endif

@@ -3,10 +3,10 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/readdress/priv.h"
+#include "agent/setup/journal/installed.h"
 #include "agent/setup/pods/control.h"
 #include "agent/setup/pods/data_dir.h"
 #include "agent/state/members/retired.h"
-#include "vrrp/link/address.h"
 
 enum { UNIT_S = 120 };
 
@@ -74,7 +74,7 @@ void readdress_warn(void *userdata, const char *text) {
 int readdress_diagnose(const char *config_file, struct error *e) {
         CLEANUP(readdress_done) struct readdress x = { 0 };
         const struct readdress_journal *j = &x.journal;
-        struct vrrp_ip ip;
+        CLEANUP(installed_node_done) struct installed_node node = { 0 };
 
         if (readdress_journal_load(&x.journal, e) == 0 && readdress_is_open(j))
                 return error_set(e, EXIT_FAILED,
@@ -84,14 +84,8 @@ int readdress_diagnose(const char *config_file, struct error *e) {
                                  j->stage == READDRESS_PROPOSED && j->n_masters > 1 && !*j->failure
                                          ? "on the other masters"
                                          : "again");
-        (void)config_load(config_file, NULL, &x.config, e);
-        ip = readdress_node_ip(x.config);
-        if (vrrp_ip_none(&ip) || !root_has("", KUBE_KUBELET_CONF) || vrrp_address_is_here(&ip))
-                return 0;
-        return error_set(e, EXIT_FAILED,
-                         "this machine no longer has its node IP %s. If its address has changed, run "
-                         "`triarch cluster readdress`. Otherwise check the network",
-                         vrrp_ip_text(&ip).v);
+        installed_node_read(config_file, &node);
+        return self_refuse(&node.facts, e);
 }
 
 /* ---- stopping and starting ---- */

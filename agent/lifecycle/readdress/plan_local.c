@@ -1,45 +1,11 @@
 /* The addresses that this machine needs after the move. */
 #include "agent/base/common/address_search.h"
 #include "agent/base/config/node_ip.h"
-#include "agent/base/util/file.h"
 #include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/readdress/priv.h"
+#include "agent/setup/journal/installed.h"
 #include "agent/state/render/static_pod.h"
 #include "vrrp/link/address.h"
-
-#define NODE_IP_FLAG "--node-ip="
-
-enum { FLAGS_MAX = 1 << 16, VALUE_SIZE = 2 * INET6_ADDRSTRLEN };
-
-/* Reads the last value of the flag in an environment file. Returns false if there is none. */
-static bool read_node_ips(const char *file, char out[VALUE_SIZE]) {
-        CLEANUP(freep) char *text = NULL;
-
-        *out = '\0';
-        if (file_read(file, FLAGS_MAX, &text, NULL) < 0)
-                return false;
-        for (char *rest = text, *s; (s = strsep(&rest, "\n"));) {
-                s[strcspn(s, "#")] = '\0';
-                while ((s = strstr(s, NODE_IP_FLAG))) {
-                        s += strlen(NODE_IP_FLAG);
-                        snprintf(out, VALUE_SIZE, "%.*s", (int)strcspn(s, " \"'"), s);
-                }
-        }
-        return *out;
-}
-
-struct vrrp_ip readdress_node_ip(const struct config *c) {
-        const char *text = c ? c->advertise_address : NULL;
-        char value[VALUE_SIZE];
-        struct vrrp_ip ip;
-
-        if (!c && read_node_ips(KUBELET_FLAGS_FILE, value)) {
-                value[strcspn(value, ",")] = '\0';
-                text = value;
-        }
-        /* "0.0.0.0" and "::" only select the family. */
-        return text && vrrp_ip_parse(text, &ip) == 0 && ip.b[0] ? ip : (struct vrrp_ip){ 0 };
-}
 
 static bool may_be_at_old_site(const struct readdress *x) {
         return x->dry_run && (vrrp_ip_none(&x->journal.address) || vrrp_address_is_here(&x->journal.address));
@@ -86,18 +52,18 @@ static int check_flag(struct readdress *x, const char *role, const char *value, 
 static int check_kubelet(struct readdress *x, struct error *e) {
         static const char *const overrides[] = { "/etc/default/kubelet", "/etc/sysconfig/kubelet" };
         const struct vrrp_ip new = mapping_ip(&x->journal.mapping, &x->journal.address);
-        char value[VALUE_SIZE];
+        char value[INSTALLED_NODE_IPS];
         int r;
 
         for (size_t i = 0; i < ARRAY_SIZE(overrides); i++)
-                if (read_node_ips(overrides[i], value)) {
-                        readdress_log("warning: %s sets " NODE_IP_FLAG
+                if (installed_node_ips(overrides[i], value)) {
+                        readdress_log("warning: %s sets --node-ip="
                                       "%s, and triarch does not change that file. The move completes only if "
                                       "the machine has those addresses at the new site",
                                       overrides[i], value);
                         return 0;
                 }
-        r = read_node_ips(KUBELET_FLAGS_FILE, value) ? check_flag(x, "node IP", value, e) : 0;
+        r = installed_node_ips(KUBELET_FLAGS_FILE, value) ? check_flag(x, "node IP", value, e) : 0;
         if (r == 0 || !vrrp_ip_equal(&new, &x->journal.address))
                 return r;
         /* The Node keeps its first address, so the move can complete. */
@@ -141,6 +107,9 @@ int readdress_check_local(struct readdress *x, struct error *e) {
                                          .master = x->config != NULL };
         int r;
 
+        /* The moved clone of a single master would claim the original's VIP. */
+        if ((r = installed_refuse_clone(0, e)) < 0)
+                return r;
         node_ip_warnings(&use, readdress_warn, NULL);
         r = vrrp_ip_none(old) ? 0 : check_address(x, "node IP", old, e);
         if (r < 0)

@@ -45,8 +45,6 @@ int readdress_start_agent(struct error *e);
 int readdress_start_services(struct error *e);
 
 /* plan_local.c */
-/* Returns the configured node IP, or none if a worker's kubelet chooses it. */
-struct vrrp_ip readdress_node_ip(const struct config *c);
 /* Checks that this machine has its new addresses. A dry run also accepts the old ones, and sets x->old_site.
  */
 int readdress_check_local(struct readdress *x, struct error *e);

@@ -11,7 +11,7 @@
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/minority.h"
-#include "vrrp/link/address.h"
+#include "agent/state/members/self.h"
 #include <poll.h>
 
 enum { PORTS = 3, UNREACHABLE_US = 1500000 }; /* a lost SYN is retransmitted after one second */
@@ -19,10 +19,11 @@ enum { OTHER_TIMEOUT_MS = 1000 };             /* check_ports_closed() catches a 
 
 /* Without its node IP, this machine cannot tell whether the others are lost, and its etcd cannot start. */
 static int refuse_moved(const struct recover *x, struct error *e) {
-        struct vrrp_ip self;
+        struct self_facts self = self_facts_of(x->config->node_name, x->config->advertise_address);
 
-        if (vrrp_ip_parse(x->config->advertise_address, &self) < 0 || vrrp_address_is_here(&self))
-                return 0;
+        self_probe_original(&self);
+        if (self_decide(&self, NULL) != SELF_NO_NODE_IP)
+                return self_refuse(&self, e);
         return error_set(e, EXIT_PREFLIGHT,
                          "this machine no longer has its node IP %s, so the other masters may only seem "
                          "lost. Restore that address, or see `triarch cluster readdress --help`",

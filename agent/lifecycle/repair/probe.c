@@ -16,9 +16,9 @@
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/setup/pods/data_dir.h"
-#include "agent/state/members/list.h"
 #include "agent/state/members/minority.h"
 #include "agent/state/members/retired.h"
+#include "agent/state/members/self.h"
 #include "agent/state/render/etcd_data.h"
 #include <libgen.h>
 #include <sys/stat.h>
@@ -237,6 +237,14 @@ static int probe_cluster(struct repair *x, struct error *e) {
         return probe_versions(x, e);
 }
 
+/* A clone's data soon looks damaged, and its repair would remove the original's member. */
+static int refuse_copy(const struct config *c, struct error *e) {
+        struct self_facts self = self_facts_of(c->node_name, c->advertise_address);
+
+        self_probe_shared(&self);
+        return self_refuse(&self, e);
+}
+
 int repair_probe(struct repair *x, struct error *e) {
         struct repair_facts *f = &x->facts;
         bool has_majority = false;
@@ -251,6 +259,8 @@ int repair_probe(struct repair *x, struct error *e) {
                                  "the cluster uses an external etcd. Repair it with its own tools");
         if ((r = retired_refuse("", e)) < 0)
                 return r;
+        if ((r = refuse_copy(x->config, e)) < 0)
+                return r;
         if ((r = repair_journal_load(&f->journal, e)) < 0)
                 return r;
         if ((r = probe_pod(x, e)) < 0)
@@ -260,8 +270,7 @@ int repair_probe(struct repair *x, struct error *e) {
         probe_damage(f);
         f->disk = disk_of_data(x);
         f->stopped = repair_stopped_unit(x->config);
-        if (members_id_load(TRIARCH_MASTER_ID, &f->id) < 0)
-                (void)members_id_load(TRIARCH_MEMBER_ID, &f->id);
+        f->id = self_stored_id("");
         if ((r = find_majority(x, &has_majority, e)) < 0)
                 return r;
         return has_majority ? probe_cluster(x, e) : 0;

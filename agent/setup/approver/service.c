@@ -9,6 +9,7 @@
 #include "agent/base/util/file.h"
 #include "agent/setup/approver/addresses.h"
 #include "agent/setup/approver/review.h"
+#include "agent/state/members/self.h"
 #include "pki/kubeconfig.h"
 #include <errno.h>
 #include <time.h>
@@ -183,6 +184,8 @@ static int serve(struct config *c, struct error *e) {
         int r;
 
         if ((r = config_resolve(c, e)) < 0)
+                return r;
+        if ((r = self_require(c, e)) < 0)
                 return r;
         if ((r = file_read(KUBE_ADMIN_CONF, KUBECONFIG_MAX, &text, &size)) < 0 ||
             (r = pki_kubeconfig_parse(text, size, &admin, why)) < 0)

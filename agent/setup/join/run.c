@@ -11,6 +11,7 @@
 #include "agent/setup/join/options.h"
 #include "agent/setup/join/settle.h"
 #include "agent/setup/join/witness.h"
+#include "agent/setup/journal/installed.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
 #include <assert.h>
@@ -271,6 +272,18 @@ static void print_closing_text(const struct join *join) {
         puts("To check the control plane, run: triarch status");
 }
 
+/* A clone would resume the original's join, or report it as its own. */
+static int refuse_copy(const struct join *join, struct error *e) {
+        CLEANUP(installed_node_done) struct installed_node node = { 0 };
+
+        if (is_offline_root(join->root))
+                return 0;
+        if (!root_has("", JOIN_DIR)) /* preflight explains the leftovers of other tools */
+                return installed_refuse_clone(0, e);
+        installed_node_read(TRIARCH_CONFIG_FILE, &node);
+        return self_refuse(&node.facts, e);
+}
+
 int join_run(struct join *join, struct error *e) {
         CLEANUP(closep) int lock = -1;
         int r;
@@ -280,6 +293,8 @@ int join_run(struct join *join, struct error *e) {
                                         .worker = join->worker,
                                         .skip_token = true,
                                         .verbose = join->verbose };
+        if ((r = refuse_copy(join, e)) < 0)
+                return r;
         if (join->flags.dry_run)
                 return dry_run(join, e);
         if ((r = retired_refuse(join->root, e)) < 0 || (r = phase_lock(join->root, &lock, e)) < 0)

@@ -93,14 +93,16 @@ static int leave_api(struct reset *r, const struct join_etcd *etcd, struct error
         struct error why;
 
         if (is_offline_root(r->root) || !root_has(r->root, PKI_KUBELET_HOME "/config.yaml") ||
-            name_in_use(etcd, r->node_name))
+            r->self != SELF_GENUINE || name_in_use(etcd, r->node_name))
                 return 0;
         if (root_has(r->root, KUBE_ADMIN_CONF))
                 return reset_node_delete(r, r->node_name, &why) < 0 ? fail_unreachable(&why, true, e) : 0;
         reset_node_not_ready(r);
-        printf("[reset] this machine is not allowed to delete its Node. Run on a master: kubectl delete node "
-               "%s\n",
-               r->node_name);
+        if (*r->node_name)
+                printf("[reset] this machine is not allowed to delete its Node. Run on a master: kubectl "
+                       "delete node "
+                       "%s\n",
+                       r->node_name);
         return 0;
 }
 
@@ -117,6 +119,9 @@ static int leave(struct join *join, struct reset *r, struct unit_bus *b, struct 
                 if (!etcd_reachable(&etcd))
                         return fail_unreachable(&etcd.why, join_has(join->root, JOIN_UNDO), e);
         }
+        if (!is_offline_root(r->root))
+                reset_identify(r, etcd.members.n ? &etcd.members : NULL);
+        member &= r->self == SELF_GENUINE;
         /* From here on, the join cannot be resumed. */
         if ((k = join_mark(join->root, JOIN_UNDO, e)) < 0)
                 return k;
@@ -130,6 +135,7 @@ static int leave(struct join *join, struct reset *r, struct unit_bus *b, struct 
         }
         if ((k = reset_etcd_off(r, b, e)) < 0 || (k = leave_api(r, &etcd, e)) < 0)
                 return k;
+        reset_print_spared(r);
         return join_mark(join->root, JOIN_LEFT, e);
 }
 

@@ -9,11 +9,10 @@
 #include "agent/state/members/minority.h"
 #include "agent/state/members/vip_record.h"
 #include "agent/state/render/static_pod.h"
-#include "vrrp/link/address.h"
 #include <arpa/inet.h>
 #include <errno.h>
 
-enum { TRIES = 10, CALL_TIMEOUT_MS = 10000, MAX_ENDPOINTS = 2 * ETCD_MAX_MEMBERS };
+enum { TRIES = 10, CALL_TIMEOUT_MS = 10000, QUICK_TIMEOUT_MS = 2000, MAX_ENDPOINTS = 2 * ETCD_MAX_MEMBERS };
 
 int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, struct error *e) {
         const struct {
@@ -126,17 +125,9 @@ static int find_files(const struct reset *r, const struct reset_etcd *m, struct 
         return 0;
 }
 
-/* A move that left this master out may have given its old address to another master. */
-static bool took_address(const struct etcd_member *listed, const struct reset_etcd *m) {
-        struct vrrp_ip ip;
-
-        return *listed->name && strcmp(listed->name, m->name) != 0 && vip_record_address(listed, &ip) == 0 &&
-               !vrrp_address_is_here(&ip);
-}
-
 static const struct etcd_member *find_self(const struct etcd_members *list, const struct reset_etcd *m) {
         for (size_t i = 0; i < list->n; i++)
-                if (!strcmp(list->v[i].peer_url, m->peer_url) && !took_address(&list->v[i], m))
+                if (!strcmp(list->v[i].peer_url, m->peer_url))
                         return &list->v[i];
         for (size_t i = 0; i < list->n; i++)
                 if (*list->v[i].name && !strcmp(list->v[i].name, m->name))
@@ -144,25 +135,34 @@ static const struct etcd_member *find_self(const struct etcd_members *list, cons
         return NULL;
 }
 
-/* Returns true if the listed member is another machine with the same name. A master that was removed while
- * it was powered off does not know that, and its name may have been reused. */
-static bool is_other_machine(const struct etcd_member *listed, const struct reset_etcd *m) {
+struct vrrp_ip reset_etcd_address(const struct reset_etcd *m) {
         struct etcd_member own = { 0 };
-        struct vrrp_ip here, there;
+        struct vrrp_ip ip;
 
         snprintf(own.peer_url, sizeof own.peer_url, "%s", m->peer_url);
-        return vip_record_address(&own, &here) == 0 && vip_record_address(listed, &there) == 0 &&
-               !vrrp_ip_equal(&here, &there);
+        return vip_record_address(&own, &ip) == 0 ? ip : (struct vrrp_ip){ 0 };
+}
+
+/* Decides again with the list on which the removal is based, because reset_identify() may not have had one.
+ */
+static bool was_replaced(struct reset *r, const char *name, struct vrrp_ip node_ip,
+                         const struct etcd_members *list) {
+        const struct self_facts f = {
+                .name = name, .node_ip = node_ip, .id = self_stored_id(r->root), .masters = list
+        };
+
+        r->self = self_decide(&f, &r->not_self);
+        return r->self != SELF_GENUINE;
 }
 
 /* Gets the member list from the first endpoint that can answer for the cluster. A partitioned or removed
  * member cannot, so asking only this node is not enough. */
 static int list_members(const char *root, const struct etcd_files *f, const struct endpoints *l,
-                        struct etcd_members *ret, struct error *e) {
+                        unsigned timeout_ms, struct etcd_members *ret, struct error *e) {
         int r = -ENOENT;
 
         for (size_t i = 0; i < l->n; i++) {
-                struct etcd_client c = etcd_client_with(f, l->v[i], CALL_TIMEOUT_MS);
+                struct etcd_client c = etcd_client_with(f, l->v[i], timeout_ms);
 
                 if ((r = minority_list_checked(root, &c, ret, e)) == 0)
                         return 0;
@@ -211,23 +211,18 @@ static void warn_not_removed(struct reset *r, const struct reset_etcd *m, const 
                    e->message, m->name, m->peer_url);
 }
 
-static void spare(struct reset *r, const struct etcd_member *namesake) {
-        clean_line(stdout,
-                   "[reset] the master %s at %s is a different machine; keeping its membership and its Node",
-                   namesake->name, namesake->peer_url);
-        *r->node_name = '\0';
-        r->left = false;
-}
+static int delist(struct reset *r, const struct etcd_client *client, size_t *ret_left, struct error *e) {
+        const struct config *c = r->config;
+        struct vrrp_ip ip = { 0 };
+        struct etcd_members list;
+        int k;
 
-static void spare_external(struct reset *r, const struct etcd_client *client) {
-        struct etcd_members rest;
-        struct error unused;
-
-        if (masters_list(r->config, client, &rest, &unused) < 0)
-                return;
-        for (size_t i = 0; i < rest.n; i++)
-                if (!strcmp(rest.v[i].name, r->config->node_name))
-                        spare(r, &rest.v[i]);
+        if ((k = masters_list(c, client, &list, e)) < 0)
+                return k;
+        (void)vrrp_ip_parse(c->advertise_address ?: "", &ip);
+        if (was_replaced(r, c->node_name, ip, &list))
+                return 0;
+        return masters_delist(c, client, ret_left, e);
 }
 
 /* Removes this machine from the list of masters in an external etcd. That etcd keeps its members and the
@@ -242,16 +237,16 @@ static void leave_external(struct reset *r) {
 
         if (config_resolve(r->config, &e) < 0 ||
             etcd_own_client(r->config, r->root, CALL_TIMEOUT_MS, &files, &client, &e) < 0 ||
-            masters_delist(r->config, &client, &left, &e) < 0) {
+            delist(r, &client, &left, &e) < 0) {
                 reset_warn(r, "the external etcd still lists this machine in " MASTERS_KEY ": %s", e.message);
                 return;
         }
+        if (r->self != SELF_GENUINE)
+                return;
         r->left = left > 0;
         printf("[reset] removed this machine from the list of masters in the external etcd (%zu remaining)\n",
                left);
-        if (left)
-                spare_external(r, &client);
-        else
+        if (left == 0)
                 printf("[reset] kept the cluster's objects in the external etcd. To delete them, run: "
                        "etcdctl --endpoints %s del %s --prefix\n",
                        client.endpoint, etcd_objects_prefix(r->config, prefix));
@@ -267,18 +262,41 @@ static bool manifest_describes_member(const struct reset *r) {
         return r->config || r->own_etcd;
 }
 
+bool reset_etcd_load(const struct reset *r, struct reset_etcd *ret) {
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+
+        return *r->etcd_manifest && root_load(r->root, r->etcd_manifest, YAML_MAX_SIZE, &text, &size) >= 0 &&
+               reset_etcd_parse(text, size, ret, NULL) == 0;
+}
+
+bool reset_list_masters(const struct reset *r, struct etcd_members *ret) {
+        struct endpoints endpoints = { 0 };
+        struct etcd_client client;
+        struct etcd_files files;
+        struct reset_etcd m;
+        struct error unused;
+
+        if (r->config && r->config->etcd_external.endpoints.n)
+                return etcd_own_client(r->config, r->root, QUICK_TIMEOUT_MS, &files, &client, &unused) == 0 &&
+                       masters_list(r->config, &client, ret, &unused) == 0;
+        if (!manifest_describes_member(r) || !reset_etcd_load(r, &m) ||
+            find_files(r, &m, &files, &unused) < 0)
+                return false;
+        collect(r, &m, &endpoints);
+        return list_members(r->root, &files, &endpoints, QUICK_TIMEOUT_MS, ret, &unused) == 0;
+}
+
 static int leave_listed(struct reset *r, const struct reset_etcd *m, const struct etcd_files *f,
                         const struct etcd_members *list, struct error *e) {
         const struct etcd_member *self = find_self(list, m);
         int k;
 
+        if (was_replaced(r, m->name, reset_etcd_address(m), list))
+                return 0;
         if (!self) {
                 r->left = true;
                 puts("[reset] this node is no longer an etcd member");
-                return 0;
-        }
-        if (is_other_machine(self, m)) {
-                spare(r, self);
                 return 0;
         }
         if (list->n == 1) {
@@ -301,7 +319,7 @@ static int leave_local(struct reset *r, const struct reset_etcd *m, struct error
         if ((k = find_files(r, m, &files, e)) < 0)
                 return k;
         collect(r, m, &endpoints);
-        if ((k = list_members(r->root, &files, &endpoints, &list, e)) < 0)
+        if ((k = list_members(r->root, &files, &endpoints, CALL_TIMEOUT_MS, &list, e)) < 0)
                 return k;
         return leave_listed(r, m, &files, &list, e);
 }
@@ -312,6 +330,8 @@ void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r
         struct reset_etcd m;
         size_t size;
 
+        if (r->self != SELF_GENUINE)
+                return;
         if (root_has(r->root, TRIARCH_RETIRED_FILE)) {
                 *r->node_name = '\0'; /* its Node is deleted, and the name may have been reused */
                 return;

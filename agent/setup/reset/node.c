@@ -3,6 +3,7 @@
  * kubelet may not delete its Node, but may update its status. Marking the Node not Ready frees the name
  * for the next join immediately, instead of after the node monitor's timeout. */
 #include "agent/base/clients/kube.h"
+#include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
@@ -13,8 +14,30 @@
 
 enum { CALL_MS = 5000, PATIENCE_MS = 15000 };
 
+/* Returns -ENOENT if the Node is missing, or if its kubelet runs on another machine. That machine may have
+ * joined with the name since this disk was last in use. */
+static int find_own(const struct reset *r, struct kube *k, const struct kube_ref *ref, struct error *e) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        struct self_facts f;
+        const json_t *address;
+        int result;
+
+        if (is_offline_root(r->root))
+                return 0;
+        if ((result = kube_get(k, ref, &node, e)) < 0)
+                return result;
+        address = json_find(json_at(node, "status", "addresses"), "type", "InternalIP");
+        f = self_facts_of(ref->name, json_text(address, "address"));
+        self_probe_original(&f);
+        if (self_decide(&f, NULL) != SELF_CLONE)
+                return 0;
+        clean_line(stdout, "[reset] kept Node %s, which belongs to the machine at %s", ref->name,
+                   vrrp_ip_text(&f.node_ip).v);
+        return -ENOENT;
+}
+
 /* Deletes the Node through the server in admin.conf. That is the VIP, which another master holds by now. */
-static int delete_node(const char *conf, const char *name, struct error *e) {
+static int delete_node(const struct reset *reset, const char *conf, const char *name, struct error *e) {
         const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
         CLEANUP(kube_freep) struct kube *k = NULL;
         int r = kube_open(conf, NULL, &k, e);
@@ -22,6 +45,8 @@ static int delete_node(const char *conf, const char *name, struct error *e) {
         if (r < 0)
                 return r;
         kube_limits(k, CALL_MS, PATIENCE_MS);
+        if ((r = find_own(reset, k, &ref, e)) < 0)
+                return r;
         if ((r = kube_delete(k, &ref, e)) == 0)
                 (void)traces_remove_node(k, name, e); /* on failure, Kubernetes collects them later */
         return r;
@@ -33,13 +58,13 @@ int reset_node_delete(const struct reset *r, const char *name, struct error *e) 
 
         if (k < 0)
                 return error_errno(e, k, KUBE_ADMIN_CONF, "failed to read");
-        if ((k = delete_node(conf, name, e)) == 0)
+        if ((k = delete_node(r, conf, name, e)) == 0)
                 printf("[reset] deleted Node %s\n", name);
         return k == -ENOENT ? 0 : k;
 }
 
 void reset_node(struct reset *r) {
-        const char *name = *r->node_name ? r->node_name : r->config ? r->config->node_name : NULL;
+        const char *name = reset_node_name(r);
         struct error e = { 0 };
 
         if (!r->left || r->last_master || !name)
@@ -51,7 +76,7 @@ void reset_node(struct reset *r) {
         *r->node_name = '\0'; /* suppresses further messages about the Node */
 }
 
-static int patch_ready(const char *conf, const char *name, struct error *e) {
+static int patch_ready(const struct reset *reset, const char *conf, const char *name, struct error *e) {
         const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
         CLEANUP(jread_decref) json_t *patch = NULL;
         CLEANUP(kube_freep) struct kube *k = NULL;
@@ -70,21 +95,27 @@ static int patch_ready(const char *conf, const char *name, struct error *e) {
         if (!patch)
                 return error_memory(e);
         kube_limits(k, CALL_MS, PATIENCE_MS);
+        if ((r = find_own(reset, k, &ref, e)) < 0)
+                return r;
         return kube_patch_status(k, &ref, patch, e);
 }
 
 void reset_node_not_ready(struct reset *r) {
-        const char *name = *r->node_name ? r->node_name : r->config ? r->config->node_name : NULL;
+        const char *name = reset_node_name(r);
         struct error e = { 0 };
         char conf[PATH_MAX];
         int k;
 
+        if (r->self != SELF_GENUINE)
+                return;
         if (!r->worker || !name || root_path(conf, r->root, KUBE_KUBELET_CONF) < 0 || access(conf, F_OK) < 0)
                 return;
-        k = patch_ready(conf, name, &e);
+        k = patch_ready(r, conf, name, &e);
         if (k == 0)
                 printf("[reset] marked Node %s as not Ready; its name can be used for a new join\n", name);
-        else if (k != -ENOENT)
+        else if (k == -ENOENT)
+                *r->node_name = '\0'; /* suppresses the advice to delete the Node */
+        else
                 reset_warn(r,
                            "%s. The Node stays Ready for about 50 s, until its heartbeat times out. A join "
                            "with the same name is refused until then",

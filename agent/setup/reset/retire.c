@@ -9,6 +9,7 @@
 #include "agent/state/members/lost.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/retired.h"
+#include "agent/state/members/self.h"
 #include "agent/state/members/traces.h"
 #include <errno.h>
 
@@ -76,6 +77,11 @@ static int confirm(const struct reconcile *x, struct retired *note, struct error
         unsigned port = control_pods_open_port(x->config, &x->self);
         int r;
 
+        /* A clone cannot confirm that the original has stopped. */
+        if (!is_offline_root(x->root)) {
+                if ((r = self_require(x->config, e)) < 0)
+                        return r;
+        }
         client.tenant = x->client.tenant;
         if (port)
                 return error_set(e, EXIT_FAILED,

@@ -9,6 +9,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/config/settings.h"
 #include "agent/setup/pods/control.h"
+#include "agent/state/members/self.h"
 
 /* The machine's state. Unknown fields are "" or have their default. */
 struct reset {
@@ -23,7 +24,9 @@ struct reset {
         bool worker, join_began, join_added_member; /* according to the join journal */
         bool last_master;                           /* all other members are witnesses */
         bool left;                                  /* no longer a member of the remaining etcd cluster */
-        bool kept_ring; /* Secrets in an external etcd may need the encryption keys */
+        bool kept_ring;         /* Secrets in an external etcd may need the encryption keys */
+        enum self_verdict self; /* unless it is SELF_GENUINE, no step changes the cluster */
+        struct error not_self;  /* the reason */
         char node_name[254];
         char *found;    /* owned; what to keep, in JOIN_FOUND's format, or NULL */
         char *provided; /* owned; the operator's certificates and keys in that format, or NULL */
@@ -37,6 +40,13 @@ void reset_find_scope(struct reset *r);
 void reset_done(struct reset *r);
 bool reset_keeps(const struct reset *r, const char *name); /* true if r->found or r->provided lists it */
 void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* Decides whether the running machine is the node that its files describe, and sets r->self. Call it before
+ * any step that changes the cluster. `masters` is their current list, or NULL to ask for it. */
+void reset_identify(struct reset *r, const struct etcd_members *masters);
+/* Says what has stayed in the cluster because of r->self. */
+void reset_print_spared(const struct reset *r);
+const char *reset_node_name(const struct reset *r); /* or NULL */
 
 /* Removes this node's etcd member through the other members. Never fails: a problem is a prominent
  * warning. Calls `leave_by_journal` instead if no manifest describes the member. */
@@ -93,6 +103,12 @@ struct reset_etcd {
         char name[254], peer_url[256], initial_cluster[2048], data_dir[PATH_MAX], ca_file[PATH_MAX];
 };
 int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, struct error *e);
+/* Reads the manifest of this machine's member. Returns false if there is no valid one. */
+bool reset_etcd_load(const struct reset *r, struct reset_etcd *ret);
+/* Returns the address in peer_url, or none. Pure. */
+struct vrrp_ip reset_etcd_address(const struct reset_etcd *m);
+/* Lists the masters with short timeouts. Returns false if no etcd with a quorum responds. */
+bool reset_list_masters(const struct reset *r, struct etcd_members *ret);
 /* Derives the client URL of the i-th other member from initial_cluster ("a=https://x:2380,..."), skipping
  * peer_url. Returns false past the end. Pure. */
 bool reset_etcd_other(const struct reset_etcd *m, size_t i, char out[256]);

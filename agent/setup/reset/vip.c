@@ -28,6 +28,8 @@ static int leave(struct reset *r, struct error *e) {
 void reset_vip_member(struct reset *r) {
         struct error e = { 0 };
 
+        if (r->self != SELF_GENUINE)
+                return;
         if (!r->config || !root_has(r->root, TRIARCH_CONFIG_FILE) ||
             !root_has(r->root, TRIARCH_MEMBERS_FILE) || root_has(r->root, TRIARCH_RETIRED_FILE))
                 return;

@@ -7,6 +7,7 @@
 #include "agent/state/members/list.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/reconcile_priv.h"
+#include "agent/state/members/self.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -35,6 +36,13 @@ void reconcile_pick(struct reconcile *x) {
 }
 
 int reconcile_masters(struct reconcile *x, struct etcd_members *ret, struct error *e) {
+        int r;
+
+        /* Every change begins with this list, and a clone can reach an external etcd. */
+        if (!is_offline_root(x->root)) {
+                if ((r = self_require(x->config, e)) < 0)
+                        return r;
+        }
         return masters_list_checked(x->root, x->config, &x->client, ret, e);
 }
 

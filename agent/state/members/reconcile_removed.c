@@ -10,6 +10,7 @@
 #include "agent/state/members/masters.h"
 #include "agent/state/members/reconcile_priv.h"
 #include "agent/state/members/retired.h"
+#include "agent/state/members/self.h"
 #include <errno.h>
 
 enum { OTHER_TIMEOUT_MS = 1500 }; /* how long a powered-off master delays this one */
@@ -23,12 +24,9 @@ struct known {
 static void load_known(const struct reconcile *x, struct known *ret) {
         char path[PATH_MAX];
 
-        *ret = (struct known){ 0 };
+        *ret = (struct known){ .id = self_stored_id(x->root) };
         if (root_path(path, x->root, TRIARCH_MEMBERS_FILE) == 0)
                 (void)members_load(path, &ret->list, NULL);
-        if (root_path(path, x->root, TRIARCH_MASTER_ID) == 0 && members_id_load(path, &ret->id) < 0 &&
-            root_path(path, x->root, TRIARCH_MEMBER_ID) == 0)
-                (void)members_id_load(path, &ret->id);
 }
 
 enum removal { REMOVAL_NONE, REMOVAL_BY_RECOVERY, REMOVAL_BY_OPERATOR };
@@ -171,6 +169,22 @@ static int enlist(struct reconcile *x, const struct known *k, struct error *e) {
                      : masters_enlist(x->config, &x->client, e);
 }
 
+/* An old copy of a replaced master must not adopt the ID of the successor at its node IP. Without a mark, the
+ * ID has changed in a recovery or a repair. */
+static int retire_if_replaced(const struct reconcile *x, const struct etcd_members *masters,
+                              const struct known *k, struct error *e) {
+        const struct self_facts self = { .node_ip = x->self, .id = k->id, .masters = masters };
+        enum removal removal = REMOVAL_NONE;
+        int r;
+
+        if (self_decide(&self, NULL) != SELF_REPLACED)
+                return 0;
+        r = check_removed(x, &x->client, k, &removal, e);
+        if (removal == REMOVAL_NONE)
+                return r;
+        return retire(x, &x->client, removal, e);
+}
+
 int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error *e) {
         struct known k;
         int r;
@@ -178,6 +192,8 @@ int reconcile_belong(struct reconcile *x, struct etcd_members *ret, struct error
         if ((r = retired_refuse(x->root, e)) < 0 || (r = reconcile_masters(x, ret, e)) < 0)
                 return r;
         load_known(x, &k);
+        if ((r = retire_if_replaced(x, ret, &k, e)) < 0)
+                return r;
         /* The order matters: the mark is written before the entry is removed. A missing entry without a
          * mark means that etcd has lost its latest changes. */
         if (!vip_record_voter(ret, &x->self)) {

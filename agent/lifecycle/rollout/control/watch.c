@@ -20,6 +20,7 @@
 #include "agent/lifecycle/snapshot/store.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/state/generation/keys.h"
+#include "agent/state/members/self.h"
 #include "agent/state/render/file_set.h"
 #include <sys/param.h>
 
@@ -249,6 +250,8 @@ int watch_run(struct error *e) {
                 probe_if_due(&probing);
                 FEATURE_CALL(tick, s.own);
                 r = config_resolve(s.own, e);
+                if (r >= 0)
+                        r = self_require(s.own, e);
                 if (r >= 0 && !components && !s.own->witness)
                         r = component_probe_start(s.own, &components, e);
                 if (r >= 0)

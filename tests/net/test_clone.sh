@@ -1,0 +1,58 @@
+#!/bin/bash
+# No copy of a master's disk can remove that master from a real etcd. Host 3 has the copies of n2.
+# Level: ci, untimed
+# shellcheck source=tests/net/agents.sh
+. "$(dirname "$0")/agents.sh"
+needs ip etcd openssl python3
+isolate "$@"
+build_hosts 3
+copy=$dir/copy
+
+members() { on_host=1 etcd_pki=$dir/a1/pki/etcd etcd_call list; }
+reconcile() { in_ns "$1" "$triarch" reconcile --root "$2"; } # HOST ROOT
+copy_disk() { rm -rf "$copy" && cp -a "$dir/a2" "$copy"; }
+
+expect_spared() { # WHAT HOST REGEX...
+	run in_ns "$2" "$client" reset "$copy"
+	expect "$1" 'The cluster was not changed' '!removed' "${@:3}"
+	check "n2 is still a member" says n2 members
+}
+
+for i in 1 2; do
+	etcd_tree "$dir/a$i" n$i 10.77.0.$i
+	master_config n$i 10.77.0.$i 'address: 10.77.0.100/24, interface: eth0' >"$dir/a$i/etc/triarch/config.yaml"
+	on_host=$i etcd_pki=$dir/a$i/pki/etcd start_etcd n$i 10.77.0.$i --strict-reconfig-check=false "$(initial_cluster n https://10.77.0. 1 2)"
+done
+mkdir -p "$dir/a2/etc/triarch/pki"
+touch "$dir/a2/etc/triarch/pki/enroll.key" # shows that triarch has set up the machine
+cat >"$dir/a2/etc/kubernetes/manifests/etcd.yaml" <<END
+spec:
+  containers:
+  - command:
+    - etcd
+    - --name=n2
+    - --initial-advertise-peer-urls=https://10.77.0.2:2380
+    - $(initial_cluster n https://10.77.0. 1 2)
+    - --trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt
+END
+eventually "n2 stores its member's ID" reconcile 2 "$dir/a2"
+
+copy_disk
+expect_spared "a clone with another address" 3 'no longer has its node IP 10.77.0.2' 'Only if .* triarch master remove n2'
+sed -i 's/10.77.0.2/10.77.0.3/; s/n2/n3/' "$copy/etc/triarch/config.yaml"
+expect_spared "with an adapted configuration" 3 'node IP 10.77.0.2'
+echo '{' >"$copy/etc/triarch/config.yaml"
+printf 'spec:\n  containers:\n  - command: [kube-apiserver, "--etcd-servers=https://127.0.0.1:2379"]\n' >"$copy/etc/kubernetes/manifests/kube-apiserver.yaml"
+expect_spared "with a damaged configuration" 3 'node IP 10.77.0.2'
+
+copy_disk
+must ip -n h3 address add 10.77.0.2/32 dev eth0
+expect_spared "a clone with the same address" 3 'another machine also has the node IP'
+must ip -n h3 address del 10.77.0.2/32 dev eth0
+
+echo 00000000000000aa >"$copy/etc/triarch/master.id"
+expect_spared "a predecessor with the same name and address" 2 'n2 at .* is a different machine'
+
+# The kernel now answers ARP for the whole network.
+must ip -n h3 route add local 10.77.0.0/24 dev lo
+check "the real master leaves, also beside an ARP proxy" says 'removed etcd member n2' in_ns 2 "$client" reset "$dir/a2"

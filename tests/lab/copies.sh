@@ -27,5 +27,5 @@ node_fingerprint() { # NODE
 }
 
 kubelet_is_refused() { # CLONE
-        on "$1" journalctl -q -b --grep 'is a copy of the node' -t sh && ! on "$1" systemctl -q is-active kubelet
+        on "$1" journalctl -q -b -u kubelet --grep "is a copy of the node" && ! on "$1" systemctl -q is-active kubelet
 }

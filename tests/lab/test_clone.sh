@@ -17,7 +17,7 @@ for command in status 'init phase mark-control-plane' 'maintenance begin' 'maste
         timed on host5 timeout 60 triarch "${words[@]}"
         expect "${words[*]:0:2} is refused" said '^triarch: this machine (is a copy of the node host3|no longer has its node IP)'
 done
-read -ra words <<<"$(grep -o '`triarch [^`]*' "$log" | cut -d' ' -f2-)"
+read -ra words <<<"$(grep -o '`triarch [a-z -]*' "$log" | cut -d' ' -f2-)"
 shown=20 run host5 "${words[@]}" --yes
 expect "the advice of join resets the clone" exited 0 'has been reset' 'The cluster was not changed'
 expect "it advises no removal" omits 'delete node|master remove' cat "$log"

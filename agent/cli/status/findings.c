@@ -93,6 +93,7 @@ void status_collect(struct status *s, struct config *c) {
         if (c->cluster)
                 status_members_collect(s, c);
         status_endpoint_collect(s, c);
+        status_pods_collect(s->report, &found->pods);
         if (found->etcd.listing != STATUS_MEMBERS_NO_ACCESS)
                 status_repair_collect(s, c);
         /* If the first request to etcd has failed, each further one would add its timeout. */

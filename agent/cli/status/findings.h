@@ -12,6 +12,7 @@
 #include "agent/lifecycle/maintenance/capacity.h"
 #include "agent/lifecycle/maintenance/probe.h"
 #include "agent/lifecycle/shutdown/record.h"
+#include "agent/machine/runtime/pod_reason.h"
 #include "agent/setup/init/addon_health.h"
 #include "templates/releases.h"
 
@@ -45,6 +46,15 @@ struct status_repair {
         const char *state, *node; /* NULL: there is neither */
         bool local;
         char problem[STATUS_LINE_SIZE], advice[STATUS_LINE_SIZE];
+};
+
+/* The components that do not start on this master, each before those that depend on it. */
+struct status_pods {
+        struct status_pod {
+                const char *name;
+                char cause[POD_CAUSE_SIZE];
+        } v[3 + COMPONENTS]; /* with the kubelet, etcd and the API server */
+        size_t n;
 };
 
 struct status_snapshot {
@@ -100,6 +110,7 @@ struct status_findings {
         struct status_etcd etcd;
         struct status_endpoint endpoint;
         struct status_repair repair;
+        struct status_pods pods;
         struct status_certs certs;
         struct status_snapshot snapshot;
         struct status_rollout rollout;

@@ -47,6 +47,14 @@ static json_t *repair_json(const struct status_repair *r) {
                          "advice", r->advice);
 }
 
+static json_t *pods_json(const struct status_pods *pods) {
+        json_t *list = json_array();
+
+        for (const struct status_pod *p = pods->v; p < pods->v + pods->n; p++)
+                json_array_append_new(list, json_pack("{s:s, s:s}", "name", p->name, "cause", p->cause));
+        return list;
+}
+
 static void add_space(json_t *o, const struct status_etcd *etcd) {
         json_object_set_new(o, "etcdFull",
                             etcd->nospace ? json_pack("{s:s}", "why", etcd->nospace_why) : json_null());
@@ -150,6 +158,7 @@ void status_json_add(json_t *o, const struct status *s) {
         json_object_set_new(o, "etcdMembers", members_json(&found->etcd));
         json_object_set_new(o, "quorumLost", json_boolean(status_quorum_lost(s->report)));
         json_object_set_new(o, "etcdRepair", repair_json(&found->repair));
+        json_object_set_new(o, "startFailures", pods_json(&found->pods));
         add_space(o, &found->etcd);
         json_object_set_new(o, "certificates", certs_json(&found->certs));
         json_object_set_new(o, "snapshot", snapshot_json(&found->snapshot));

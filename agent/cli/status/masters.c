@@ -222,12 +222,19 @@ static void read_report(const struct status_report *r, struct status_cluster *c)
                 read_vip(&r->routers.v[i], c);
         if (r->has_nodes || r->nodes_unknown)
                 report_nodes_warning(r->has_nodes ? &r->nodes : NULL, c->nodes, sizeof c->nodes);
+        for (size_t i = 0; i < r->transports.n; i++) {
+                const struct status_transport *t = &r->transports.v[i];
+
+                if (t->unauthenticated.count && t->unauthenticated.age_ms < STATUS_KEY_MISMATCH_MS)
+                        c->mismatched_key_file = t->key_file;
+        }
         c->quorum_lost = misses_quorum(r, c);
 }
 
 static void read_findings(const struct status_findings *found, struct status_cluster *c) {
         c->unprivileged = !c->external_etcd && found->etcd.listing == STATUS_MEMBERS_NO_ACCESS;
         c->has_findings = found->nodes.n > 0;
+        c->pods_explained = found->pods.n > 0;
         c->nospace = found->etcd.nospace;
         c->rollout_halted = found->rollout.summary.halted;
         c->rollout_running = found->rollout.summary.running;

@@ -41,6 +41,9 @@ void status_endpoint_text(FILE *f, const struct status_endpoint *endpoint); /* a
 /* repair.c */
 void status_repair_collect(struct status *s, struct config *c); /* needs the members */
 
+/* pods.c */
+void status_pods_collect(const struct status_report *r, struct status_pods *ret);
+
 /* addons.c */
 void status_addons_collect(const struct config *c, struct status_addons *ret);
 const char *status_addons_warning(const struct status_addons *addons);

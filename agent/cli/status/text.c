@@ -259,6 +259,8 @@ void status_text(FILE *f, const struct status *s) {
         fputc('\n', f);
         status_masters_text(f, &cluster, s->report);
         fputc('\n', f);
+        for (size_t i = 0; i < s->found.pods.n; i++)
+                clean_line(f, "cause    %s", s->found.pods.v[i].cause);
         print_problems(f, &cluster, &verdict);
         print_takeover(f, &cluster, &verdict, s->options.verbose);
         report_findings_text(f, &s->found.nodes);

@@ -109,6 +109,16 @@ static void read_vips(const struct report *r, struct report_cluster *c) {
         }
 }
 
+static const char *mismatched_key_file(const struct report *r) {
+        for (size_t i = 0; i < r->n_transports; i++) {
+                const struct report_transport *t = &r->transports[i];
+
+                if (t->unauthenticated_us && report_age_ms(r, t->unauthenticated_us) < STATUS_KEY_MISMATCH_MS)
+                        return t->key_file;
+        }
+        return NULL;
+}
+
 static void read_certificates(const struct report *r, struct status_cluster *c) {
         for (size_t i = 0; r->expiry && i < r->expiry->n; i++) {
                 const struct expiry_one *x = &r->expiry->v[i];
@@ -177,6 +187,7 @@ void report_cluster(const struct report *r, struct report_cluster *ret) {
         read_masters(r, ret);
         read_vips(r, ret);
         ret->status.has_findings = r->findings && r->findings->n > 0;
+        ret->status.mismatched_key_file = mismatched_key_file(r);
         ret->status.conflicts = r->conflicts;
         read_certificates(r, &ret->status);
         ret->status.quorum_lost = quorum_is_lost(r, &ret->status);

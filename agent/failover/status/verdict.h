@@ -12,6 +12,7 @@
 #include <stddef.h>
 
 enum { STATUS_MASTERS_MAX = 64, STATUS_ADDRESS_SIZE = 48, STATUS_LINE_SIZE = 2048 };
+enum { STATUS_KEY_MISMATCH_MS = 10000 }; /* how long a datagram that failed authentication counts */
 
 enum status_health { STATUS_UNKNOWN, STATUS_HEALTHY, STATUS_DEGRADED, STATUS_FAILED, STATUS_UNREACHABLE };
 enum status_etcd_role {
@@ -60,6 +61,9 @@ struct status_cluster {
         char nodes[STATUS_LINE_SIZE / 4]; /* a sentence about the nodes that need attention, or "" */
         bool has_findings;                /* of the repeated checks, which change only the wording */
         struct takeover_problems takeover;
+        const char
+                *mismatched_key_file; /* the VIP keys, if a member's datagrams do not match them; or NULL */
+        bool pods_explained;          /* the output says below why this master's pods do not start */
         /* The control plane endpoint of a cluster without a VIP. */
         struct {
                 const char *url; /* NULL: not probed */

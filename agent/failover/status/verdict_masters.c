@@ -41,7 +41,6 @@ static void suggest_command(const struct status_cluster *c, master_filter *filte
                 [HEALTH_FAULT_ETCD] = "etcd",
                 [HEALTH_FAULT_SLOW_DISK] = "etcd",
                 [HEALTH_FAULT_DISK_TIMEOUT] = "etcd",
-                [HEALTH_FAULT_CLOCK] = "chrony",
                 [HEALTH_FAULT_KUBELET] = "kubelet",
         };
         const struct status_master *m = c->masters;
@@ -52,6 +51,10 @@ static void suggest_command(const struct status_cluster *c, master_filter *filte
                 return;
         if (m->fault == HEALTH_FAULT_UNUSABLE)
                 verdict_append(line, " Run `triarch status -v` for the details.");
+        else if (m->fault == HEALTH_FAULT_CLOCK)
+                verdict_advise_on_clock(m, line);
+        else if (m->fault == HEALTH_FAULT_API_SERVER || m->fault == HEALTH_FAULT_ETCD)
+                verdict_advise_on_pod(c, m, logs[m->fault], line);
         else if (logs[m->fault])
                 verdict_append(line, " Run `triarch logs --node %s %s`.", status_master_name(m),
                                logs[m->fault]);
@@ -63,6 +66,8 @@ static void advise(const struct status_cluster *c, const struct condition *k, co
         /* A probe asks the static pods, and not the agent. */
         const char *service = c->endpoint.url ? "kubelet.service" : "triarch-agent.service";
 
+        if (k->applies == is_unreachable && verdict_advise_on_key(c, line))
+                return;
         if (k->applies == in_maintenance && c->lock_halted)
                 verdict_append(line,
                                "Maintenance is halted and waits for you. `triarch maintenance status` shows "

@@ -53,9 +53,11 @@ bool verdict_quorum_lost(const struct status_cluster *c, struct status_verdict *
                 advise_on_lost_quorum(c, v->note);
                 return true;
         }
-        verdict_append(v->line,
-                       "quorum is lost (%zu of %zu %ss reachable, %zu needed). Start or reconnect %s.",
-                       reachable, all, noun(c), all / 2 + 1, verdict_names(c, is_unreachable, ", ").v);
+        verdict_append(v->line, "quorum is lost (%zu of %zu %ss reachable, %zu needed). ", reachable, all,
+                       noun(c), all / 2 + 1);
+        if (verdict_advise_on_key(c, v->line))
+                return true;
+        verdict_append(v->line, "Start or reconnect %s.", verdict_names(c, is_unreachable, ", ").v);
         advise_on_lost_quorum(c, v->note);
         return true;
 }
@@ -65,6 +67,8 @@ bool verdict_no_vip_owner(const struct status_cluster *c, struct status_verdict 
                 return false;
         unavailable(c, v);
         verdict_append(v->line, "no %s is known to hold the VIP %s. ", noun(c), c->unowned_vip);
+        if (verdict_advise_on_key(c, v->line))
+                return true;
         if (verdict_is_planned(c, runs_api_server))
                 verdict_append(v->line, "A planned restart is in progress. " FOLLOW);
         else if (verdict_count(c, in_standby) && !verdict_count(c, status_master_may_hold_vip))

@@ -1,6 +1,8 @@
 #include "agent/machine/runtime/pod_reason.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/paths.h"
+#include <sys/stat.h>
 #include <systemd/sd-journal.h>
 
 enum { LINE_MAX_SIZE = 4096, JOURNAL_LINES = 5000 };
@@ -93,7 +95,7 @@ enum pod_reason pod_reason_of_line(const char *name, const char *line, size_t si
         return POD_REASON_NONE;
 }
 
-enum pod_reason pod_reason_find(const char *name, time_t since, char out[LOG_TAIL_SIZE]) {
+static enum pod_reason search(const char *name, time_t since, bool stop_at_crash, char out[LOG_TAIL_SIZE]) {
         CLEANUP(sd_journal_closep) sd_journal *j = NULL;
         const size_t head = strlen("MESSAGE=");
         enum pod_reason best = POD_REASON_NONE, reason;
@@ -116,8 +118,38 @@ enum pod_reason pod_reason_find(const char *name, time_t since, char out[LOG_TAI
                         continue;
                 best = reason;
                 memcpy(out, text, sizeof text);
-                if (best == POD_REASON_CRASH) /* the container has started since any older error */
+                if (stop_at_crash &&
+                    best == POD_REASON_CRASH) /* the container has started since any older error */
                         break;
         }
         return best;
+}
+
+enum pod_reason pod_reason_find(const char *name, time_t since, char out[LOG_TAIL_SIZE]) {
+        return search(name, since, true, out);
+}
+
+bool pod_reason_explain(const char *name, time_t since, char out[POD_CAUSE_SIZE]) {
+        char manifest[PATH_MAX], reason[LOG_TAIL_SIZE];
+        enum pod_reason kind;
+        struct stat st;
+
+        snprintf(manifest, sizeof manifest, KUBE_MANIFESTS_DIR "/%s.yaml", name);
+        if (stat(manifest, &st) < 0)
+                return false;
+        if (since < st.st_mtime)
+                since = st.st_mtime;
+        if ((kind = pod_reason_find(name, since, reason)) < POD_REASON_CRASH)
+                return false;
+        if (kind == POD_REASON_CRASH) {
+                log_tail_of_pod("", name, since, reason);
+                if (*reason) {
+                        snprintf(out, POD_CAUSE_SIZE, "%s keeps exiting: %s", name, reason);
+                        return true;
+                }
+                /* The kubelet also backs off from a program that the runtime failed to start. */
+                search(name, since, false, reason);
+        }
+        snprintf(out, POD_CAUSE_SIZE, "the kubelet cannot start %s: %s", name, reason);
+        return true;
 }

@@ -21,4 +21,9 @@ enum pod_reason pod_reason_of_line(const char *name, const char *line, size_t si
 /* Finds the most useful reason since that time, and among equals the newest. `out` is "" if there is none. */
 enum pod_reason pod_reason_find(const char *name, time_t since, char out[LOG_TAIL_SIZE]);
 
+enum { POD_CAUSE_SIZE = LOG_TAIL_SIZE + 64 };
+/* Writes a sentence with the kubelet's reason or the pod's last error, since that time and since the last
+ * change of the manifest. Returns false, and leaves `out` unchanged, unless the kubelet reports a problem. */
+bool pod_reason_explain(const char *name, time_t since, char out[POD_CAUSE_SIZE]);
+
 #endif

@@ -90,7 +90,6 @@ static int api_server_open(const struct phase_ctx *ctx, struct probe *p) {
         return 0;
 }
 
-enum { CAUSE_SIZE = LOG_TAIL_SIZE + 64 };
 enum { MAX_PROBES = 1 + COMPONENTS }; /* the API server and the others that kubeadm waits for */
 
 /* Returns 1 if *p was opened, or 0 if this machine has no such pod or the pod does not listen on a port. */
@@ -112,7 +111,7 @@ struct wait {
         struct probe v[MAX_PROBES], kubelet; /* the API server first */
         size_t n;
         CURLM *multi;
-        char cause[CAUSE_SIZE]; /* why the awaited pod does not start; "" if unknown */
+        char cause[POD_CAUSE_SIZE]; /* why the awaited pod does not start; "" if unknown */
 };
 
 static void wait_done(struct wait *w) {
@@ -165,34 +164,14 @@ static void show_progress(struct progress *progress, const struct waiting *w, co
         progress_update(progress, w, what, reason);
 }
 
-/* Sets `out` only if the kubelet reports a problem with the pod. */
-static bool find_cause(const char *name, char out[CAUSE_SIZE]) {
-        char manifest[PATH_MAX], reason[LOG_TAIL_SIZE], log[LOG_TAIL_SIZE] = "";
-        enum pod_reason kind;
-        struct stat st;
-
-        snprintf(manifest, sizeof manifest, KUBE_MANIFESTS_DIR "/%s.yaml", name);
-        if (stat(manifest, &st) < 0)
-                return false;
-        if ((kind = pod_reason_find(name, st.st_mtime, reason)) < POD_REASON_CRASH)
-                return false;
-        if (kind == POD_REASON_CRASH)
-                log_tail_of_pod("", name, st.st_mtime, log);
-        if (*log)
-                snprintf(out, CAUSE_SIZE, "%s keeps exiting: %s", name, log);
-        else
-                snprintf(out, CAUSE_SIZE, "the kubelet cannot start %s: %s", name, reason);
-        return true;
-}
-
 /* Prints each new cause once. The API server exits without etcd, so etcd's cause comes first. */
 static void report_cause(struct wait *w, const struct probe *p) {
-        char cause[CAUSE_SIZE] = "";
+        char cause[POD_CAUSE_SIZE] = "";
 
         if (p->name)
-                find_cause(p->name, cause);
-        else if (!find_cause("etcd", cause))
-                find_cause("kube-apiserver", cause);
+                pod_reason_explain(p->name, 0, cause);
+        else if (!pod_reason_explain("etcd", 0, cause))
+                pod_reason_explain("kube-apiserver", 0, cause);
         if (*cause && strcmp(cause, w->cause) != 0)
                 progress_print("[wait-control-plane] %s", cause);
         memcpy(w->cause, cause, sizeof cause);

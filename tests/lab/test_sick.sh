@@ -1,7 +1,7 @@
 #!/bin/bash
 # One master gets each fault of sick_faults.sh, and its clients must recover within the targets.
 # The case "harmless" shows that triarch takes no role from a master that needs no help, and that Kubernetes' own behavior
-# returns when triarch stops. The case "maintenance" shows that a slow disk does not block maintenance on another master.
+# returns when triarch stops. The case "maintenance" shows which master may begin maintenance while a disk is slow.
 #   FAULTS="NAME..."  only these faults
 # Level: long, timed
 # Case harmless: long, timed
@@ -107,7 +107,23 @@ run_harmless() {
         expect "and returns when triarch's services stop" poll 20 stays_in_service
 }
 
-# A disk may stay slow for months. Its own master cannot acquire the lock reliably: see docs/operations/maintenance.md.
+waits_for_the_slow_disk() { # MASTER
+        timed on "$1" timeout 10 triarch maintenance begin
+        cat "$log"
+        [ "$status" = 124 ] && grep -q "depend on the member on $broken.*fsync takes" "$log"
+}
+
+reports_very_slow_disk() { # MASTER
+        timed on "$1" triarch vip status -o json
+        grep -E '"fsyncMs": *[0-9]{4}' "$log"
+}
+
+lock_is_free() {
+        timed on "$kubectl_on" triarch maintenance status -o json
+        grep -E '"turn": *null' "$log"
+}
+
+# A disk may stay slow for months, so it blocks the others only if writes would fail. Its own master is never blocked.
 run_maintenance() {
         local holder
 
@@ -118,7 +134,15 @@ run_maintenance() {
         holder=$(vip_holders)
         expect "maintenance runs on $holder" on "$holder" timeout 120 triarch maintenance run -- true
         expect "the VIP has moved to the healthy master" holder_is "$(other_masters "$holder" | grep -vx "$broken")"
-        expect "automatic maintenance can be paused" on "$holder" triarch maintenance pause
+        expect "$holder releases the lock" poll 180 lock_is_free
+        heal
+
+        slow_disk 1500ms
+        expect "the agents measure the slower disk" poll 60 reports_very_slow_disk "$holder"
+        expect "maintenance on $holder waits for it" waits_for_the_slow_disk "$holder"
+        expect "$broken gets the lock" on "$broken" timeout 60 triarch maintenance begin
+        expect "and shows the status" on "$broken" timeout 60 triarch maintenance status
+        expect "and can end its maintenance" on "$broken" timeout 60 triarch maintenance end
         heal
 }
 

@@ -7,6 +7,7 @@
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/status/text.h"
 #include "agent/lifecycle/certs/peer_status.h"
+#include "agent/lifecycle/maintenance/detour.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/maintenance/node_state.h"
 #include "agent/lifecycle/maintenance/nospace_alarm.h"
@@ -121,8 +122,7 @@ static int status_json(const struct config *c, struct change_summary *ret_rollou
         uint64_t revision;
         int r;
 
-        if ((r = facts_etcd_init(&x, c, e)) < 0 ||
-            (r = etcd_get(&x.client, FACTS_PAUSED_KEY, &paused, e)) < 0 ||
+        if ((r = detour_open(&x, c, e)) < 0 || (r = etcd_get(&x.client, FACTS_PAUSED_KEY, &paused, e)) < 0 ||
             (r = masters_json(c, &x.client, masters, e)) < 0)
                 return r;
         if (facts_record(&x, &record, &revision) != LOCK_RECORD_READ)

@@ -2,6 +2,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/wait.h"
+#include "agent/lifecycle/maintenance/detour.h"
 #include "agent/lifecycle/maintenance/runner.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include <errno.h>
@@ -21,7 +22,7 @@ int maintenance_pause(const struct config *c, struct error *e) {
         struct facts_etcd x;
         int r;
 
-        if ((r = facts_etcd_init(&x, c, e)) < 0 || (r = etcd_get(&x.client, FACTS_PAUSED_KEY, &v, e)) < 0)
+        if ((r = detour_open(&x, c, e)) < 0 || (r = etcd_get(&x.client, FACTS_PAUSED_KEY, &v, e)) < 0)
                 return r;
         if (!text)
                 return error_memory(e);
@@ -34,7 +35,7 @@ int maintenance_pause(const struct config *c, struct error *e) {
 
 int maintenance_resume(const struct config *c, struct error *e) {
         struct facts_etcd x;
-        int r = facts_etcd_init(&x, c, e);
+        int r = detour_open(&x, c, e);
 
         return r < 0 ? r : etcd_delete(&x.client, FACTS_PAUSED_KEY, e);
 }
@@ -48,7 +49,7 @@ int maintenance_end_other(const struct config *config, const struct lock_step_ty
         uint64_t revision;
         int r, n;
 
-        if ((r = state_journal_load(rollout, &own, e)) < 0 || (r = facts_etcd_init(&etcd, config, e)) < 0)
+        if ((r = state_journal_load(rollout, &own, e)) < 0 || (r = detour_open(&etcd, config, e)) < 0)
                 return r;
         if (facts_record(&etcd, &record, &revision) != LOCK_RECORD_READ)
                 return error_set(e, EXIT_FAILED, "failed to read the maintenance lock from etcd");

@@ -1,7 +1,7 @@
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/common/jread.h"
-#include "agent/lifecycle/maintenance/standby.h"
+#include "agent/lifecycle/maintenance/delay.h"
 #include "agent/lifecycle/maintenance/state.h"
 #include "agent/lifecycle/snapshot/data_lock.h"
 #include <errno.h>
@@ -125,11 +125,11 @@ static int refuse_snapshot(int lock, const struct facts_etcd *x, struct error *e
 /* ---- running a defragmentation ---- */
 
 /* Ranks a candidate for leader. A full master is preferred to a witness, and then a member that will not
- * have to transfer the leadership again. A slow disk comes last. */
+ * have to transfer the leadership again. A slow member comes last. */
 static unsigned fitness(const struct master_probe *m, const struct standby_state *agent) {
         if (m->self || !m->votes || !m->in_sync)
                 return 0;
-        if (standby_has_slow_disk(agent, m->name))
+        if (delay_is_noticeable(agent, m->name))
                 return 1;
         return 2U + 2U * !m->witness + (etcd_space_has_room(&m->space) && !etcd_space_is_wasted(&m->space));
 }

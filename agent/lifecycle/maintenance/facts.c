@@ -5,6 +5,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/lifecycle/maintenance/defrag.h"
+#include "agent/lifecycle/maintenance/delay.h"
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/maintenance/state.h"
@@ -30,12 +31,22 @@ char *facts_paused_text(const struct config *c) {
 }
 
 int facts_etcd_init(struct facts_etcd *x, const struct config *c, struct error *e) {
+        *x->detour = '\0';
+        x->detour_until_us = 0;
         return etcd_own_client(c, "", CALL_MS, &x->files, &x->client, e);
+}
+
+struct etcd_client facts_store(const struct facts_etcd *x) {
+        struct etcd_client client = x->client;
+
+        if (*x->detour)
+                client.endpoint = x->detour;
+        return client;
 }
 
 /* Returns a client with a short timeout, because a probe is valid for only a few seconds. */
 static struct etcd_client reader(const struct facts_etcd *x) {
-        struct etcd_client client = x->client;
+        struct etcd_client client = facts_store(x);
 
         client.timeout_ms = PROBE_TIMEOUT_MS;
         return client;
@@ -75,10 +86,19 @@ static void read_agent_state(const struct standby_state *standby_now, struct loc
         m->busy = !m->self && m->reachable && json_flag(entry, "upkeep");
 }
 
-static void copy_masters(const struct cluster_probe *probe, const struct standby_state *standby_now,
-                         struct lock_facts *f) {
+static void read_delay(const struct standby_state *standby_now, struct master_probe *probed,
+                       struct lock_master *m) {
+        const struct delay delay = delay_without_self(standby_now, m->name);
+
+        m->slow = m->in_sync && !m->self && delay_is_harmful(delay.ms, delay_of(standby_now, NULL).ms);
+        if (m->slow)
+                snprintf(probed->etcd_why, sizeof probed->etcd_why, "%s", delay.why);
+}
+
+void facts_masters(struct cluster_probe *probe, const struct standby_state *standby_now,
+                   struct lock_facts *f) {
         for (f->n_masters = 0; f->n_masters < probe->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
-                const struct master_probe *from = &probe->v[f->n_masters];
+                struct master_probe *from = &probe->v[f->n_masters];
                 struct lock_master *m = &f->masters[f->n_masters];
 
                 *m = (struct lock_master){ .self = from->self,
@@ -89,6 +109,7 @@ static void copy_masters(const struct cluster_probe *probe, const struct standby
                                            .answers = from->serves };
                 snprintf(m->name, sizeof m->name, "%s", *from->name ? from->name : from->address);
                 read_agent_state(standby_now, m);
+                read_delay(standby_now, from, m);
         }
 }
 
@@ -143,11 +164,12 @@ void facts_gather(const struct config *c, struct facts_etcd *x, struct probe_con
         ret->lease = config_by_majority(c);
         ret->standby = standby_now.standby;
         ret->address = standby_now.address;
+        kept->list_url = *x->detour ? x->detour : NULL;
         probe_for(c, j, kept, probe);
         ret->healthy = probe->healthy;
         ret->full = probe->full;
         ret->no_disk = defrag_needs_disk(c, probe, &e);
-        copy_masters(probe, &standby_now, ret);
+        facts_masters(probe, &standby_now, ret);
         ret->read = facts_record(x, &ret->record, &ret->revision);
         ret->paused = ret->read != LOCK_RECORD_UNREAD && is_paused(x);
         if (state_note_load(&note, &e) < 0)

@@ -20,9 +20,13 @@ char *facts_paused_text(const struct config *c);
 struct facts_etcd {
         struct etcd_files files;
         struct etcd_client client;
-        uint64_t at; /* the store's revision at the last read of the record; 0 if that read failed */
+        uint64_t at;      /* the store's revision at the last read of the record; 0 if that read failed */
+        char detour[256]; /* the URL of another member (detour.h), or "" */
+        uint64_t detour_until_us;
 };
 int facts_etcd_init(struct facts_etcd *x, const struct config *c, struct error *e);
+/* Returns the client for keys, which may take the detour. It borrows *x. */
+struct etcd_client facts_store(const struct facts_etcd *x);
 
 /* Returns CLOCK_BOOTTIME, which keeps running while the machine is suspended. */
 uint64_t facts_now_us(void);
@@ -31,6 +35,11 @@ uint64_t facts_now_us(void);
  * receives the details for display. */
 void facts_gather(const struct config *c, struct facts_etcd *x, struct probe_connections *kept,
                   const struct lock_journal *j, struct cluster_probe *probe, struct lock_facts *ret);
+
+struct standby_state;
+/* Fills in f->masters, and adds the reason why a member is slow to the probe. Pure. */
+void facts_masters(struct cluster_probe *probe, const struct standby_state *standby_now,
+                   struct lock_facts *f);
 
 /* Reads only the lock record. */
 enum lock_read facts_record(struct facts_etcd *x, struct lock_record *ret, uint64_t *ret_revision);

@@ -33,6 +33,7 @@ struct lock_master {
         bool witness;   /* has no API server and never holds the VIP */
         bool voter;     /* is a voter in the committed member list; always false with an external etcd */
         bool in_sync;   /* its member responds, has a leader, and is not lagging */
+        bool slow;      /* writes would fail if they needed its member instead of this master's (delay.h) */
         bool room;      /* its database file is well below the quota */
         bool answers;   /* its API server is ready at the node IP */
         bool reachable; /* its agent is reachable */
@@ -136,6 +137,7 @@ enum lock_why {
         LOCK_WHY_BUSY,        /* `whom` reports a step in progress */
         LOCK_WHY_APISERVER,   /* * no other API server responds */
         LOCK_WHY_VOTERS,      /* * etcd would lose quorum without this master: `whom` is not in sync */
+        LOCK_WHY_SLOW,        /* * the quorum would need the slow member on `whom` */
         LOCK_WHY_AGENTS,      /* * the VIP would lose its majority: the agent of `whom` is unreachable */
         LOCK_WHY_COMMAND,     /* * only a command may start this step here (rule 5) */
         LOCK_WHY_PAUSED,      /* * automatic maintenance is paused */

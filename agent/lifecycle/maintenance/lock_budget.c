@@ -28,6 +28,23 @@ static bool other_api_responds(const struct lock_facts *f, const char **whom) {
         return false;
 }
 
+/* Checks that the other voters also form a majority without the slow ones. */
+static enum lock_why prompt_voters(const struct lock_facts *f, size_t all, const char **whom) {
+        size_t prompt = 0;
+
+        for (const struct lock_master *m = f->masters; m < f->masters + f->n_masters; m++) {
+                if (m->self && !m->in_sync) /* the quorum already does without it */
+                        return LOCK_WHY_NOTHING;
+                if (m->self || !m->voter || !m->in_sync)
+                        continue;
+                if (m->slow)
+                        *whom = m->name;
+                else
+                        prompt++;
+        }
+        return prompt > all / 2 ? LOCK_WHY_NOTHING : LOCK_WHY_SLOW;
+}
+
 /* Checks etcd's quorum for a step that stops this voter. *whom is set to another voter that is not in
  * sync. */
 static enum lock_why voters(const struct lock_facts *f, const struct lock_due *due, const char **whom) {
@@ -43,8 +60,10 @@ static enum lock_why voters(const struct lock_facts *f, const struct lock_due *d
                 if (m->voter && !m->self && !m->in_sync)
                         *whom = m->name;
         }
-        if (!self || rest > all / 2)
+        if (!self)
                 return LOCK_WHY_NOTHING;
+        if (rest > all / 2)
+                return prompt_voters(f, all, whom);
         if (all > 2)
                 return LOCK_WHY_VOTERS;
         if (LOCK_RULE(COMMAND) && !due->by_command)

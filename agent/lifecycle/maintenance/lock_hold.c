@@ -20,8 +20,8 @@ static bool silent(const struct lock_state *s, const struct lock_facts *f) {
                (s->watch_revision == f->revision && f->probed_us >= s->watch_us + LOCK_SILENT_US);
 }
 
-/* The reason to wait for a silent holder whose lock cannot be taken over. A master reaches etcd only through
- * its own member, so without that member it cannot release the lock. */
+/* The reason to wait for a silent holder whose lock cannot be taken over. Without its etcd member, a master
+ * is not healthy, and does not release the lock. */
 static enum lock_why why_kept(const struct lock_master *holder) {
         if (holder->in_sync)
                 return LOCK_WHY_LOCKED;

@@ -31,6 +31,9 @@ static const struct {
         [LOCK_WHY_VOTERS] = { "etcd would lose quorum without this master, because the member on %s is not "
                               "in sync",
                               "Repair the etcd member on %s" },
+        [LOCK_WHY_SLOW] = { "writes could fail without this master, because etcd would depend on the member "
+                            "on %s",
+                            "Fix the disk or the network of %s first" },
         [LOCK_WHY_AGENTS] = { "the VIP would lose its majority without this master, because %s is "
                               "unreachable",
                               "Start %s, or triarch-agent on it" },

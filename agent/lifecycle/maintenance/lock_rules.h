@@ -83,6 +83,9 @@
  *       the machine                     In addition, the other agents that are reachable now form a
  *                                       majority for the VIP.
  *
+ *     A voter that is too slow for writes, and much slower than the one that stops, does not count (delay.h).
+ *     tests/unit/maintenance checks that; the simulation does not.
+ *
  *     A defragmentation blocks the member, so it counts as a stop of etcd. It also needs free disk space,
  *     and it waits while the member sends a snapshot.
  *

@@ -90,7 +90,7 @@ static bool may_exit(const struct runner *r, const struct lock_action *a) {
 
 /* Exchanges peer status through etcd. Whatever etcd does not accept now is sent on the next call. */
 static void exchange_peer_status(const struct runner *r) {
-        struct etcd_client client = r->etcd.client;
+        struct etcd_client client = facts_store(&r->etcd);
         struct error unused;
 
         client.timeout_ms = PROBE_TIMEOUT_MS;

@@ -369,7 +369,8 @@ int probe_masters(const struct config *c, struct probe_connections *kept, struct
                 return error_memory(e);
         if ((k = find_files(c, &r->files, &own, e)) < 0)
                 return k;
-        client = etcd_client_with(&r->files.etcd, own, PROBE_TIMEOUT_MS);
+        client = etcd_client_with(&r->files.etcd, kept && kept->list_url ? kept->list_url : own,
+                                  PROBE_TIMEOUT_MS);
         client.kept = kept ? &kept->own_etcd : NULL;
         r->kept = kept;
         etcd_own_pick(c, &client);

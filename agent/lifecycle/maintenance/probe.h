@@ -42,7 +42,8 @@ struct cluster_probe {
 enum { PROBE_REQUESTS = 2 * ETCD_MAX_MEMBERS + COMPONENTS + 1 };
 struct probe_connections {
         struct kept_connection own_etcd, requests[PROBE_REQUESTS];
-        bool skip_space; /* set by the caller: leave each master's `space` 0 */
+        bool skip_space;      /* set by the caller: leave each master's `space` 0 */
+        const char *list_url; /* likewise: the member to ask for the list; NULL: the local one */
 };
 void probe_connections_done(struct probe_connections *k);
 

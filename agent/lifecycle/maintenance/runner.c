@@ -6,6 +6,7 @@
 #include "agent/base/clients/unit_stopped.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/maintenance/defrag.h"
+#include "agent/lifecycle/maintenance/detour.h"
 #include "agent/lifecycle/maintenance/nospace_alarm.h"
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/maintenance/standby.h"
@@ -20,6 +21,25 @@ enum { RHYTHM_MS = 20, QUESTION_MS = 1000 };
 #define POLL_MIN_US UINT64_C(500000) /* during a rollout an operator is watching */
 #define POLL_MAX_US UINT64_C(10000000)
 #define GAP_MAX_US  UINT64_C(900000000) /* anything longer is an outage, not a gap */
+
+static bool is_operator_work(enum lock_step step) {
+        return step == LOCK_STEP_COMMAND || step == LOCK_STEP_MAINTENANCE;
+}
+
+/* A request first completes the step in the journal. */
+static void choose_member(struct runner *r) {
+        const struct lock_journal *j = &r->lock_state.journal;
+
+        detour_choose(r->config, is_operator_work(lock_in_step(j) ? j->due.step : r->request.step), &r->etcd);
+}
+
+static bool load_state(struct runner *r, struct error *e) {
+        struct etcd_client store;
+
+        choose_member(r);
+        store = facts_store(&r->etcd);
+        return node_state_load(&store, r->config->node_name, &r->state, e) == 0;
+}
 
 int runner_init(struct runner *r, struct error *e) {
         int k;
@@ -63,7 +83,7 @@ int runner_lock(struct runner *r, struct error *e) {
         }
         if (!r->state_loaded || !same_journal(&now, &r->lock_state.journal)) {
                 lock_init(&r->lock_state, &now);
-                r->state_loaded = node_state_load(&r->etcd.client, r->config->node_name, &r->state, e) == 0;
+                r->state_loaded = load_state(r, e);
         }
         return 0;
 }
@@ -87,7 +107,7 @@ static void start_gap_meter(struct runner *r) {
         enum lock_step step = r->lock_state.journal.due.step;
 
         /* A command may reboot the machine, and then this process would not see the end of the gap. */
-        if (r->gap_meter || r->facts.full || step == LOCK_STEP_COMMAND || step == LOCK_STEP_MAINTENANCE ||
+        if (r->gap_meter || r->facts.full || is_operator_work(step) ||
             lock_due_type(&r->lock_state.journal.due)->may_remove_vip || !c->vips.n)
                 return;
         if (snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
@@ -128,6 +148,7 @@ static enum lock_result write_journal(const struct lock_journal *j, struct error
 }
 
 static enum lock_result put(const struct runner *r, const struct lock_action *a, struct error *e) {
+        const struct etcd_client store = facts_store(&r->etcd);
         char text[LOCK_RECORD_MAX];
         int n = lock_record_render(&a->record, text, sizeof text), k;
 
@@ -135,7 +156,7 @@ static enum lock_result put(const struct runner *r, const struct lock_action *a,
                 error_memory(e);
                 return LOCK_ERROR;
         }
-        k = etcd_put_if(&r->etcd.client, LOCK_KEY, a->revision, text, (size_t)n, e);
+        k = etcd_put_if(&store, LOCK_KEY, a->revision, text, (size_t)n, e);
         if (k < 0)
                 return LOCK_IN_DOUBT;
         if (k == 0) {
@@ -191,7 +212,7 @@ static enum lock_result act(const struct runner *r, uint64_t until_us, struct er
                 return call_ops(r, false, until_us, e);
         if (step == LOCK_STEP_DEFRAGMENT)
                 return defrag_run(r->config, &r->etcd, &r->probe, r->lock_state.journal.id, until_us, e);
-        if (step != LOCK_STEP_COMMAND && step != LOCK_STEP_MAINTENANCE)
+        if (!is_operator_work(step))
                 return restart_act(r->config, step, until_us, e);
         if (r->begin)
                 return r->begin(r->userdata, &r->lock_state.journal, until_us, e);
@@ -332,6 +353,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
 
         assert(r->lock >= 0);
         *e = (struct error){ .status = EXIT_FAILED };
+        choose_member(r);
         facts_gather(r->config, &r->etcd, &r->connections, &r->lock_state.journal, &r->probe, &r->facts);
         plan(r, &r->facts);
         plan_space(r, &r->facts);
@@ -352,6 +374,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
 /* ---- between two rounds ---- */
 
 void runner_publish_state(struct runner *r, const char *why) {
+        const struct etcd_client store = facts_store(&r->etcd);
         enum request_step request = request_step_of(&r->lock_state.journal, r->facts.step.effect);
         struct error e;
 
@@ -366,7 +389,7 @@ void runner_publish_state(struct runner *r, const char *why) {
         r->state.verified_s = request_step_verified_at(&r->lock_state, &r->facts);
         snprintf(r->state.why, sizeof r->state.why, "%s", why);
         r->state.at_s = time(NULL);
-        r->state_published = node_state_store(&r->etcd.client, r->config->node_name, &r->state, &e) == 0;
+        r->state_published = node_state_store(&store, r->config->node_name, &r->state, &e) == 0;
 }
 
 /* Returns the time until until_us, but at most max_ms, or 0 if it has passed. */
@@ -382,7 +405,7 @@ void runner_wait(const struct runner *r, uint64_t until_us, const volatile sig_a
         const char *key = r->ops && r->ops->active && !for_lock ? r->ops->key : LOCK_KEY;
         /* A watch costs a TLS handshake, and a rollout's healthy step can wait for its next probe. */
         bool watches = r->etcd.at && !(r->ops && r->ops->active && is_settling(r, r->waiting_for));
-        struct etcd_client client = r->etcd.client;
+        struct etcd_client client = facts_store(&r->etcd);
 
         client.cancel = stop;
         while (!*stop) {

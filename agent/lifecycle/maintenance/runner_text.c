@@ -12,8 +12,8 @@ bool runner_text_repeats(struct lock_action *said, const struct lock_action *a) 
 }
 
 static const char *detail_of(const struct cluster_probe *p, const struct lock_action *a) {
-        bool about_member =
-                a->why == LOCK_WHY_VOTERS || a->why == LOCK_WHY_STUCK || a->why == LOCK_WHY_FULL_SILENT;
+        bool about_member = a->why == LOCK_WHY_VOTERS || a->why == LOCK_WHY_SLOW ||
+                            a->why == LOCK_WHY_STUCK || a->why == LOCK_WHY_FULL_SILENT;
 
         if ((a->why == LOCK_WHY_VERIFYING || a->why == LOCK_WHY_UNVERIFIED) && !p->healthy)
                 return p->unhealthy_reason;

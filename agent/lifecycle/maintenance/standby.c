@@ -2,7 +2,6 @@
 #include "agent/base/clients/agent.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
-#include "agent/failover/health/fault.h"
 #include "vrrp/protocol/list.h"
 #include <errno.h>
 
@@ -73,14 +72,8 @@ const json_t *standby_member(const struct standby_state *a, const char *name) {
         return NULL;
 }
 
-static enum health_fault fault_of(const json_t *member) {
+enum health_fault standby_member_fault(const json_t *member) {
         return health_fault_read(json_text(member, "fault"), json_text(member, "reason"));
-}
-
-bool standby_has_slow_disk(const struct standby_state *a, const char *name) {
-        const enum health_fault fault = fault_of(standby_member(a, name));
-
-        return fault == HEALTH_FAULT_SLOW_DISK || fault == HEALTH_FAULT_DISK_TIMEOUT;
 }
 
 void standby_set_busy(const struct config *c, const struct standby_state *now, bool busy,
@@ -98,7 +91,7 @@ static bool accepts_degraded(const struct standby_state *a, bool shared) {
         size_t i;
 
         json_array_foreach(json_object_get(a->report, "members"), i, m) {
-                const bool serves = !json_flag(m, "self") && health_fault_is_lasting(fault_of(m));
+                const bool serves = !json_flag(m, "self") && health_fault_is_lasting(standby_member_fault(m));
 
                 if (!shared && !serves)
                         continue;

@@ -5,6 +5,7 @@
 #define AGENT_MAINTENANCE_STANDBY_H
 
 #include "agent/base/config/settings.h"
+#include "agent/failover/health/fault.h"
 #include <jansson.h>
 
 struct standby_state {
@@ -17,8 +18,8 @@ void standby_read(const struct config *c, struct standby_state *ret);
 
 /* Returns the agent's entry in "members" for a master (`name` NULL: this one), or NULL. Borrowed. */
 const json_t *standby_member(const struct standby_state *a, const char *name);
-/* Tells whether a master has a slow disk, and would give etcd's leadership away again (decision/roles.h). */
-bool standby_has_slow_disk(const struct standby_state *a, const char *name);
+/* Returns the code of such an entry, which may be NULL. */
+enum health_fault standby_member_fault(const json_t *member);
 /* Tells the agent whether a step is in progress here, so that it informs the other masters. Repeats this
  * if the agent has lost the value. If the step `stops_machine`, the Service addresses move away. */
 void standby_set_busy(const struct config *c, const struct standby_state *now, bool busy, bool stops_machine);

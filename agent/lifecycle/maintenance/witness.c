@@ -1,8 +1,8 @@
 #include "agent/lifecycle/maintenance/witness.h"
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/common/clean.h"
+#include "agent/lifecycle/maintenance/delay.h"
 #include "agent/lifecycle/maintenance/facts.h"
-#include "agent/lifecycle/maintenance/standby.h"
 
 const struct master_probe *witness_successor(const struct cluster_probe *p) {
         const struct master_probe *best = NULL;
@@ -34,12 +34,12 @@ static bool is_lock_free(struct facts_etcd *x) {
 }
 
 /* Writes would wait for such a master, as for one that is not in sync. */
-static void discount_slow_disks(const struct config *c, struct cluster_probe *p) {
+static void discount_slow_members(const struct config *c, struct cluster_probe *p) {
         CLEANUP(standby_done) struct standby_state agent;
 
         standby_read(c, &agent);
         for (struct master_probe *m = p->v; m < p->v + p->n; m++)
-                m->in_sync &= !standby_has_slow_disk(&agent, m->name);
+                m->in_sync &= !delay_is_noticeable(&agent, m->name);
 }
 
 void witness_yield(const struct config *c) {
@@ -54,7 +54,7 @@ void witness_yield(const struct config *c) {
                 return;
         if (probe_masters(c, NULL, &probe, &e) < 0)
                 return;
-        discount_slow_disks(c, &probe);
+        discount_slow_members(c, &probe);
         to = witness_successor(&probe);
         /* The lock is read last, because a master may acquire it during the probe. */
         if (!to || !is_lock_free(&x))

@@ -78,6 +78,8 @@ int membership_read(const struct config *c, const struct etcd_client *client, st
         for (ret->n = 0; ret->n < m.n; ret->n++) {
                 fill(&m.v[ret->n], &probe.v[ret->n], standby_member(&standby_now, m.v[ret->n].name),
                      ret->external, &ret->v[ret->n]);
+                if (!ret->external)
+                        ret->v[ret->n].delay = delay_of(&standby_now, m.v[ret->n].name);
                 ret->v[ret->n].unreachable &= config_by_majority(c);
         }
         qsort(ret->v, ret->n, sizeof ret->v[0], by_name);

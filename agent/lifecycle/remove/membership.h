@@ -4,6 +4,7 @@
 #ifndef AGENT_REMOVE_MEMBERSHIP_H
 #define AGENT_REMOVE_MEMBERSHIP_H
 
+#include "agent/lifecycle/maintenance/delay.h"
 #include "agent/lifecycle/maintenance/probe.h"
 #include "agent/state/members/master_ref.h"
 
@@ -14,6 +15,7 @@ struct membership_master {
         bool up;      /* counts toward the quorum; with an external etcd: serving or reachable */
         bool answers; /* its etcd or API server responds, healthy or not */
         bool serves;
+        struct delay delay;
         bool unreachable;            /* has a VIP vote, and the local agent cannot reach it */
         bool owner;                  /* holds a VIP */
         char why[PROBE_REASON_SIZE]; /* why it is not up or not serving, or "" */

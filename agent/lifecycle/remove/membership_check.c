@@ -50,6 +50,24 @@ int membership_check_agreed(const struct membership *all, struct error *e) {
                          "masters are permanently lost, see `triarch recover --help`");
 }
 
+static int check_delays(const struct membership *all, const struct membership_master *old, struct error *e) {
+        struct membership_count rest = membership_count(all, old);
+
+        if (!old->up || rest.voters < 2) /* the quorum already needs the others */
+                return 0;
+        for (const struct membership_master *m = all->v; m < all->v + all->n; m++) {
+                if (!m->up || !delay_is_harmful(m->delay.ms, old->delay.ms))
+                        continue;
+                rest.up--;
+                if (rest.up < rest.needed)
+                        return refuse(e,
+                                      "writes could fail without %s, because etcd would depend on the member "
+                                      "on %s (%s). Fix or replace %s first",
+                                      old->who.name, m->who.name, m->delay.why, m->who.name);
+        }
+        return 0;
+}
+
 static int check_rest(const struct membership *all, const struct membership_master *old, struct error *e) {
         struct membership_count rest = membership_count(all, old);
 
@@ -69,7 +87,7 @@ static int check_rest(const struct membership *all, const struct membership_mast
                               "%s has the only API server that responds. Repair another one first; `triarch "
                               "master list` shows what is wrong",
                               old->who.name);
-        return 0;
+        return check_delays(all, old, e);
 }
 
 int membership_may_remove(const struct membership *all, const struct membership_master *old,

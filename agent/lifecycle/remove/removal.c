@@ -122,6 +122,10 @@ static int mark(struct removal *r, const struct master_ref *old, struct error *e
         return k < 0 ? k : etcd_put_own(&r->x.client, key_of(LOST_REMOVED_PREFIX, old, key), text, e);
 }
 
+static bool may_succeed(const struct membership_master *m, const struct membership_master *old) {
+        return m != old && m->up && m->serves && !delay_is_harmful(m->delay.ms, old->delay.ms);
+}
+
 /* Moves the VIP and the etcd leadership away. If this fails, clients see an election instead of a planned
  * handover. */
 static void hand_over(const struct removal *r, const struct membership_master *old) {
@@ -132,7 +136,7 @@ static void hand_over(const struct removal *r, const struct membership_master *o
                 standby_move_vips_from(r->x.config, old->who.name);
         for (const struct membership_master *m = r->members.v; old->leads && m < r->members.v + r->members.n;
              m++)
-                if (m != old && m->up && m->serves && etcd_move_leader(&its, m->who.id, &unused) == 0)
+                if (may_succeed(m, old) && etcd_move_leader(&its, m->who.id, &unused) == 0)
                         return;
 }
 

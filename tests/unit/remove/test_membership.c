@@ -4,7 +4,7 @@
 #include "agent/lifecycle/remove/membership.h"
 #include <errno.h>
 
-/* A letter a master: up, down, learner, witness, api server down, silent agent. */
+/* A letter a master: up, down, learner, witness, api server down, silent agent, bad disk. */
 static struct membership roster_of(const char *letters) {
         struct membership r = { .n = strlen(letters) };
         struct membership_count n;
@@ -16,7 +16,8 @@ static struct membership roster_of(const char *letters) {
                                                      .learner = c == 'l',
                                                      .up = !strchr("dl", c),
                                                      .answers = c != 'd',
-                                                     .serves = strchr("us", c),
+                                                     .serves = strchr("usb", c),
+                                                     .delay.ms = c == 'b' ? 1500 : 2,
                                                      .unreachable = strchr("ds", c) };
                 snprintf(r.v[i].who.name, sizeof r.v[i].who.name, "n%zu", i + 1);
                 snprintf(r.v[i].who.address, sizeof r.v[i].who.address, "fd00::%zu", i + 1);
@@ -48,6 +49,12 @@ static void test_the_first_of_these(void **state) {
                 { "dduuu", NULL, "triarch master remove n2" },
                 { "uudu", NULL, "n3 is down" },
                 { "uuudd", "2 of 4", "n5 is down" },
+                { "uub", "replace n3 first", NULL },
+                { "buu", NULL, NULL },
+                { "bbb", NULL, NULL },
+                { "dub", NULL, NULL },
+                { "uuub", NULL, NULL },
+                { "uuubd", "replace n4 first", "n5 is down" },
                 { "usu", "agent on n2", NULL },
                 { "uaw", "only API server", NULL },
                 { "uw", "last master", NULL },

@@ -197,7 +197,8 @@ static bool observe(struct driver *dr, struct stage *x, const struct lock_journa
 
 /* Returns false after an error. If another master wrote first, the caller loads the record again. */
 static bool store(struct driver *dr, const struct facts_etcd *etcd, struct stage *x) {
-        int r = record_store(&etcd->client, x->record, &x->why);
+        const struct etcd_client keys = facts_store(etcd);
+        int r = record_store(&keys, x->record, &x->why);
 
         if (r <= 0) /* the work's result is not in the record */
                 dr->memory = (struct stage_memory){ 0 };
@@ -239,14 +240,14 @@ static void follow(struct driver *dr, const struct facts_etcd *etcd, const struc
         CLEANUP(jread_decref) json_t *listed = listed_of(f);
         struct stage x = { .config = dr->config, .record = &rec, .listed = listed, .plan = &dr->plan };
         enum stage_result result = STAGE_RECORD;
-        struct etcd_client client = etcd->client;
+        struct etcd_client client = etcd->client, keys = facts_store(etcd);
 
-        client.timeout_ms = PROBE_TIMEOUT_MS;
+        client.timeout_ms = keys.timeout_ms = PROBE_TIMEOUT_MS;
         x.etcd = &client;
         x.memory = &dr->memory;
         x.paused = f->paused;
         for (unsigned i = 0; i < MOVES && result == STAGE_RECORD; i++) {
-                if (record_load(&client, &rec, &x.why) < 0)
+                if (record_load(&keys, &rec, &x.why) < 0)
                         return;
                 dr->base.active = progress_concerns(&rec, listed, dr->config->node_name);
                 if (is_unwanted(&rec, j, state))

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Host 4 takes both VIPs without announcing them, and all three agents name it until it gives them up. The proxy on host 5, and the
-# second card of each member, answer the holder's probes all the time, but are not a conflict.
+# second card of each member, answer the holder's probes all the time, but are not a conflict. Nor are the announcements of the holder's own cards.
 # Level: ci, timed
 . "$(dirname "$0")/agents.sh"
 needs ip curl openssl python3
@@ -48,3 +48,19 @@ check "the metric is gone" omits vip_conflict_info page 1 metrics
 check "no log names the proxy or a second card" omits '02:00:00:00:0' cat "$dir"/a?/log
 check "the proxy has answered" grep -qx 10.77.0.100 "$dir/proxy.log"
 check "$(probes) ARP probes in $((SECONDS - begun)) s" test "$(probes)" -le $((8 + (SECONDS - begun) / 5))
+
+holder=$(owners | xargs)
+counted() { page "$holder" metrics | awk '/^triarch_vrrp_conflicts_total/ { n += $NF } END { print n + 0 }'; }
+counted_is() { [ "$(counted)" = "$1" ]; } # NUMBER
+claim() { must in_ns "$1" python3 "$here/claim.py" "$2" 10.77.0.100 fd77::100; } # I INTERFACE
+
+must ip -n "h$holder" link add late link eth1 address 02:00:00:00:02:00 type macvlan
+must ip -n "h$holder" link set late address 02:00:00:00:02:01 up
+before=$(counted)
+claim "$holder" eth1
+claim "$holder" late
+check "the holder's own cards are not counted, not even a new one" counted_is "$before"
+must ip -n "h$holder" link set late netns h4
+must ip -n h4 link set late up
+claim 4 late
+check_within 10 "but the same card is on another host" counted_is $((before + 2))

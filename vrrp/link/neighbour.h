@@ -39,7 +39,7 @@ bool vrrp_neighbour_ipv6_disabled(const char *interface);
 
 /* Checks whether another host owns the address, without changing any neighbor cache (IPv4: RFC 5227
  * section 2.1.1; IPv6: like RFC 4862 section 5.4.2). Blocks for up to timeout_ms. Returns 1 and sets *mac,
- * 0 if no host replied, or a negative errno. This host does not reply for its own addresses. */
+ * 0 if no host replied, or a negative errno. Replies from this host's other interfaces do not count. */
 int vrrp_neighbour_probe(const char *interface, const struct vrrp_ip *address, unsigned timeout_ms,
                          uint8_t mac[6]);
 

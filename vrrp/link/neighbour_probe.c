@@ -1,5 +1,7 @@
 #include "agent/base/util/macros.h"
+#include "vrrp/link/address.h"
 #include "vrrp/link/arp.h"
+#include "vrrp/link/macs.h"
 #include "vrrp/link/nd.h"
 #include "vrrp/link/neighbour.h"
 #include "vrrp/link/wait.h"
@@ -37,6 +39,17 @@ static int send_probe(int fd, const uint8_t own[6], const struct vrrp_ip *target
         return send(fd, frame, size, MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
+/* The MAC address alone does not tell, because all routers of a group share a virtual MAC. */
+static bool is_from_other_card(const struct vrrp_neighbour *seen) {
+        CLEANUP(vrrp_netlink_close) struct vrrp_netlink n = { 0 };
+        CLEANUP(vrrp_macs_done) struct vrrp_macs own = { 0 };
+
+        if (!vrrp_address_is_here(&seen->address) || vrrp_netlink_open(&n) < 0)
+                return false;
+        (void)vrrp_macs_read(&n, &own);
+        return vrrp_macs_contain(&own, seen->mac);
+}
+
 static int wait_for_owner(int fd, const uint8_t own[6], const struct vrrp_ip *target, int64_t deadline_ms,
                           uint8_t mac[6]) {
         struct vrrp_neighbour seen;
@@ -44,7 +57,8 @@ static int wait_for_owner(int fd, const uint8_t own[6], const struct vrrp_ip *ta
 
         while ((r = vrrp_wait_readable(fd, deadline_ms)) > 0) {
                 while ((r = vrrp_neighbour_receive(fd, target->family, &seen)) > 0)
-                        if (vrrp_ip_equal(&seen.address, target) && memcmp(seen.mac, own, 6) != 0) {
+                        if (vrrp_ip_equal(&seen.address, target) && memcmp(seen.mac, own, 6) != 0 &&
+                            !is_from_other_card(&seen)) {
                                 memcpy(mac, seen.mac, 6);
                                 return 1;
                         }

@@ -134,6 +134,12 @@ static int query(struct vrrp_netlink *n, const void *request, size_t size, vrrp_
         return transact(n, request, size, &t, buf, sizeof buf);
 }
 
+int vrrp_netlink_links(struct vrrp_netlink *n, vrrp_nl_fn *fn, void *userdata) {
+        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+
+        return query(n, buf, vrrp_nl_dump_ports(buf, ++n->seq, 0), fn, userdata); /* 0: no filter */
+}
+
 static void note_port(const struct vrrp_nl *m, void *userdata) {
         bool *found = userdata;
 

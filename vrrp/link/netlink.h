@@ -24,6 +24,8 @@ int vrrp_netlink_add(struct vrrp_netlink *n, const struct vrrp_nl_address *a);
 int vrrp_netlink_delete(struct vrrp_netlink *n, const struct vrrp_nl_address *a);
 /* Checks whether this process may add and delete addresses. */
 bool vrrp_netlink_is_privileged(struct vrrp_netlink *n);
+/* Passes each interface to fn. Returns 0, or a negative errno if some may be missing. */
+int vrrp_netlink_links(struct vrrp_netlink *n, vrrp_nl_fn *fn, void *userdata);
 /* Checks whether a bridge has a running port. */
 bool vrrp_netlink_has_port(struct vrrp_netlink *n, unsigned bridge);
 /* Returns the index of an interface, or 0 with errno set. Unlike if_nametoindex(), it does not wait for

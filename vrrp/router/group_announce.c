@@ -88,8 +88,16 @@ static bool is_vip(const struct vrrp_router *r, const struct vrrp_ip *a) {
         return false;
 }
 
+/* The carrier's own MAC address may be a virtual one, with which a successor announces the VIP. */
+static bool is_other_own_card(const struct vrrp_router *r, const uint8_t mac[6]) {
+        return memcmp(mac, r->carrier->now.mac, sizeof r->carrier->now.mac) != 0 &&
+               vrrp_macs_contain(&r->host->macs.now, mac);
+}
+
 void vrrp_router_neighbour(struct vrrp_router *r, const struct vrrp_neighbour *seen) {
         if (seen->solicited || !is_vip(r, &seen->address)) /* link/duplicate.h judges the answers */
+                return;
+        if (is_other_own_card(r, seen->mac))
                 return;
         vrrp_router_drain(r); /* a new active router advertises before it announces */
         vrrp_router_abort_connections(r);

@@ -4,6 +4,7 @@
 
 enum {
         SUSPENDED_US = 50000, /* a smaller change is jitter from reading two clocks in sequence */
+        MAC_RESCANS = 3,      /* pods may come and go for minutes, and a failover waits for the same queue */
 };
 
 DEFINE_CLEANUP(struct vrrp_host *, vrrp_host_free)
@@ -21,6 +22,30 @@ static int subscribe(struct vrrp_host *h) {
         return sd_event_source_set_enabled(h->later, SD_EVENT_OFF);
 }
 
+static void scan_macs(void *arg) {
+        struct vrrp_host *h = arg;
+
+        (void)vrrp_macs_read(&h->netlink, &h->macs.then); /* an event follows an interrupted dump */
+}
+
+static void scanned_macs(void *arg) {
+        struct vrrp_host *h = arg;
+        const struct vrrp_macs before = h->macs.now;
+
+        h->macs.now = h->macs.then;
+        h->macs.then = before;
+        if (h->macs.rescan && h->macs.repeats++ < MAC_RESCANS)
+                vrrp_host_scan_macs(h);
+        else
+                h->macs.repeats = 0;
+}
+
+void vrrp_host_scan_macs(struct vrrp_host *h) {
+        h->macs.rescan = h->macs.job.busy;
+        if (!h->macs.job.busy)
+                vrrp_queue_submit(h->queue, &h->macs.job);
+}
+
 int vrrp_host_new(sd_event *loop, struct vrrp_host **ret) {
         CLEANUP(vrrp_host_freep) struct vrrp_host *h = calloc(1, sizeof *h);
         int r;
@@ -33,6 +58,8 @@ int vrrp_host_new(sd_event *loop, struct vrrp_host **ret) {
             (r = vrrp_abort_new(&h->abort)) < 0 ||
             (r = vrrp_queue_new(loop, vrrp_host_on_io, h, &h->queue)) < 0)
                 return r;
+        h->macs.job = (struct vrrp_job){ .work = scan_macs, .done = scanned_macs, .arg = h };
+        vrrp_host_scan_macs(h);
         *ret = TAKE_PTR(h);
         return 0;
 }
@@ -54,6 +81,8 @@ void vrrp_host_free(struct vrrp_host *h) {
                 mnl_socket_close(h->events);
         vrrp_netlink_close(&h->netlink);
         sd_event_unref(h->loop);
+        vrrp_macs_done(&h->macs.now);
+        vrrp_macs_done(&h->macs.then);
         free(h->heap);
         free(h);
 }

@@ -4,6 +4,7 @@
 #define VRRP_ROUTER_HOST_PRIV_H
 
 #include "vrrp/link/announce.h"
+#include "vrrp/link/macs.h"
 #include "vrrp/link/netlink.h"
 #include "vrrp/link/port.h"
 #include "vrrp/router/guard.h"
@@ -53,6 +54,12 @@ struct vrrp_host {
         sd_event_source *events_io, *timer, *later, *announce_timer;
         uint64_t armed_us; /* VRRP_NEVER: the timer is off */
         struct vrrp_link *links;
+        struct {
+                struct vrrp_macs now, then; /* as in struct vrrp_link; events keep `now` current */
+                struct vrrp_job job;
+                bool rescan;
+                unsigned repeats;
+        } macs;
         struct vrrp_router *routers; /* linked by next */
         struct vrrp_router **heap;   /* ordered by next_us, the earliest first */
         size_t n_heap, heap_size;
@@ -73,6 +80,8 @@ struct vrrp_host {
  * handler must call it first, before it reads any input. */
 void vrrp_host_wake(struct vrrp_host *h);
 void vrrp_host_on_io(void *userdata); /* the same, as a callback for transports */
+/* Requests a scan of all MAC addresses, which follows any that is in progress. */
+void vrrp_host_scan_macs(struct vrrp_host *h);
 
 /* host_timer.c: updates the heap and the timer after r->next_us has changed. */
 void vrrp_host_schedule(struct vrrp_host *h, struct vrrp_router *r);

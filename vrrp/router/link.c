@@ -293,6 +293,9 @@ static void on_event(const struct vrrp_nl *m, void *userdata) {
 
         for (struct vrrp_link *l = h->links; l; l = l->next)
                 l->rescan |= may_overtake_job(l, m) || changes_state(l, m);
+        vrrp_macs_update(&h->macs.now, m);
+        if (m->kind == VRRP_NL_LINK && h->macs.job.busy) /* its result may be older than the event */
+                vrrp_host_scan_macs(h);
 }
 
 int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *userdata) {
@@ -305,5 +308,7 @@ int vrrp_link_on_events(sd_event_source *s, int fd, uint32_t revents, void *user
         vrrp_host_wake(h);
         r = vrrp_netlink_read(h->events, on_event, h);
         vrrp_link_scan_all(h, r < 0); /* -ENOBUFS: events were lost, so scan all links */
+        if (r < 0)
+                vrrp_host_scan_macs(h);
         return 0;
 }

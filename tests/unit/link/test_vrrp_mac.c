@@ -111,6 +111,18 @@ static void probed(void **state) {
         }
 }
 
+static void own_card_is_not_an_owner(void **state) {
+        const struct vrrp_ip own = ip("10.9.0.1");
+        uint8_t mac[6];
+
+        (void)state;
+        assert_true(host_enter(0));
+        assert_true(HOST_RUN("ip", "link", "add", "first", "up", "type", "veth", "peer", "name", "second"));
+        assert_true(HOST_RUN("ip", "link", "set", "second", "up"));
+        assert_int_equal(vrrp_neighbour_probe("first", &own, 300, mac), 0);
+        assert_true(HOST_RUN("ip", "link", "delete", "first"));
+}
+
 static void forwarding(void **state) {
         (void)state;
         assert_true(host_enter(0));
@@ -226,6 +238,7 @@ int main(void) {
                 cmocka_unit_test(announced_and_watched),
                 cmocka_unit_test(watching_thousands),
                 cmocka_unit_test(probed),
+                cmocka_unit_test(own_card_is_not_an_owner),
                 cmocka_unit_test(forwarding),
                 cmocka_unit_test(virtual_mac),
                 cmocka_unit_test(foreign_macvlans),

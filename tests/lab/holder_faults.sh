@@ -15,7 +15,7 @@ target_ms=10000
 #   heals   the VIP moves at most once, and the client writes again within the target
 #   stays   the VIP stays, and the client keeps writing
 #   shared  the VIP stays, and `status` says "unavailable"
-#   tries   the same, after the VIP has tried each master once
+#   tries   the same, after the VIP has tried each master once. The next attempt comes after the watched time
 holder_faults=(
         "api-without-etcd      heals   drop output oifname lo tcp dport 2379"
         "api-port              heals   drop input iifname host0 tcp dport 6443"

@@ -8,12 +8,16 @@
 enum claim {
         CLAIM_ONE_HOLDER,
         CLAIM_SERVES,
+        CLAIM_LEAVES_RELAPSES,
+        CLAIM_LEAVES_MINOR,
         CLAIM_NOT_WORSE,
         CLAIM_MOVES_END,
         CLAIM_FEW_MOVES,
         CLAIM_TOLERANCE,
         CLAIM_KEEPS_ROLES,
         CLAIM_PODS_LEAVE,
+        CLAIM_NEXT_LEADER,
+        CLAIM_SLOW_LEADER,
         CLAIMS,
 };
 extern const char *const claim_texts[CLAIMS];
@@ -27,8 +31,10 @@ struct history { /* starts zeroed, with a world that has a holder */
         uint64_t moves_us[2];   /* the last move, and the one before */
         uint64_t can_us[US_MEMBERS],
                 cannot_us[US_MEMBERS]; /* for how long each is visibly able to serve, or not */
-        unsigned tried; /* bits: the masters that a hidden fault has disabled since the VIP last worked */
-        unsigned tried_twice;
+        uint64_t relapsing_us; /* the sum of this holder's needless outages since it last served steadily */
+        uint64_t hopeless_us;  /* for how long no master has been able to serve */
+        uint64_t faultless_us[US_MEMBERS];
+        uint64_t lossy_us[US_MEMBERS]; /* for how long the members have been able to see its packet loss */
         uint64_t sound_us[US_MEMBERS]; /* for how long it and all paths have had no fault that pods would
                                           notice */
 };
@@ -36,7 +42,8 @@ struct history { /* starts zeroed, with a world that has a holder */
 /* Sets or heals a fault of one member, or of all masters with US_NONE. */
 void history_set(struct history *h, size_t member, enum us_fault fault, bool on);
 void history_run(struct history *h, uint64_t duration_us);
-/* Runs until the VIP has stayed in its place for `quiet_us`, and serves if it can. */
+/* Runs until the VIP has stayed in its place for `quiet_us`, and serves if it can. It may keep trying the
+ * masters only while none of them can serve. */
 void history_settle(struct history *h, uint64_t quiet_us);
 void history_violate(struct history *h, enum claim claim);
 bool history_vip_serves(const struct history *h);

@@ -2,12 +2,14 @@
  *
  * - each shared fault and each overload alone, with a limit on the moves;
  * - a hang after several crashes;
+ * - a fault that has followed the VIP for minutes, and then ends on one backup only;
+ * - faults that come and go;
  * - every ordered pair of faults on every placement, for three masters and for two with a witness. The first
  *   fault persists, or has just healed, or has just begun;
- * - random longer histories of five members.
+ * - random longer histories of four and five members.
  *
  *      decision_sim SEED HISTORIES         exit status 0 if the claims hold
- *      decision_sim SEED HISTORIES NAME    prints one history
+ *      decision_sim SEED HISTORIES NAME    prints one history; `PREFIX*` checks some without printing
  *
  * The seed chooses the phases of all timers, and the preemption policy for each first fault. */
 #include "agent/base/util/macros.h"
@@ -36,19 +38,25 @@ static uint64_t pick(struct run *r, uint64_t n) {
         return n ? sim_splitmix(&r->random) % n : 0;
 }
 
+static bool is_traced(const struct run *r) {
+        return r->only && !strchr(r->only, '*');
+}
+
 /* Returns false if no history with this prefix is wanted. The name alone decides the random numbers. */
 static bool begin(struct run *r, const char *name) {
         r->random = r->seed;
         for (const char *c = name; *c; c++)
                 r->random = sim_splitmix(&r->random) + (unsigned char)*c;
+        if (r->only && !is_traced(r))
+                return !strncmp(r->only, name, MIN(strlen(name), strlen(r->only) - 1));
         return !r->only || !strncmp(r->only, name, strlen(name));
 }
 
 static void start_world(struct run *r, size_t n, bool witness, enum vrrp_preempt preempt) {
         r->h = (struct history){
-                .w = { .n = n, .witness = witness, .preempt = preempt, .trace = r->only ? stdout : NULL }
+                .w = { .n = n, .witness = witness, .preempt = preempt, .trace = is_traced(r) ? stdout : NULL }
         };
-        if (r->only)
+        if (is_traced(r))
                 printf("%zu members, preempt %d\n", n, preempt);
         us_start(&r->h.w, &r->random);
         us_run(&r->h.w, US_SEC(15) + pick(r, US_SEC(10)));
@@ -84,11 +92,11 @@ static void run_shared(struct run *r, enum us_fault fault, unsigned most) {
         finish(r, name);
 }
 
-/* No limit is higher than what 0.3.0 needs. */
+/* A VIP that serves nobody keeps trying: each master at most every 30 s, or one every 30 s if they hang. */
 static void run_all_shared(struct run *r) {
         static const unsigned most[US_FAULTS] = {
-                [US_CRASH] = 2,       [US_VIP_FIREWALL] = 2, [US_LOAD_SLOW] = 3,
-                [US_LOAD_STALLS] = 5, [US_LOAD_HANG] = 6,
+                [US_CRASH] = 2,       [US_VIP_FIREWALL] = 20, [US_LOAD_SLOW] = 3,
+                [US_LOAD_STALLS] = 5, [US_LOAD_HANG] = 13,
         };
 
         for (enum us_fault fault = US_ETCD_EXITS; fault < US_FAULTS; fault++)
@@ -110,6 +118,65 @@ static void run_hang_after_crashes(struct run *r) {
         history_set(&r->h, r->h.w.holder, US_HANG, true);
         history_run(&r->h, US_SEC(300));
         finish(r, "hang-after-crashes");
+}
+
+static void run_partial_repair(struct run *r, size_t n, bool witness, enum us_fault fault, size_t backup) {
+        char name[NAME_SIZE];
+
+        snprintf(name, sizeof name, "repair/%zu%s/%s/%zu", n, witness ? "w" : "", history_fault_name(fault),
+                 backup);
+        if (!begin(r, name))
+                return;
+        start_world(r, n, witness, (enum vrrp_preempt)pick(r, 3));
+        history_set(&r->h, US_NONE, fault, true);
+        history_run(&r->h, US_SEC(60) + pick(r, US_SEC(240)));
+        history_set(&r->h, (r->h.w.holder + backup) % (n - witness), fault, false);
+        history_run(&r->h, (n - witness - 1) * US_SEC(35));
+        /* With `preempt: always`, the VIP returns to the other masters after each of their penalties. */
+        if (r->h.w.preempt != VRRP_PREEMPT_ALWAYS) {
+                if (!history_vip_serves(&r->h))
+                        history_violate(&r->h, CLAIM_SERVES);
+                history_settle(&r->h, US_SEC(40));
+        }
+        finish(r, name);
+}
+
+/* The fault lasts for 3 to 4 s, and pauses for 2 s. On all masters at once, it must not move the VIP. */
+static void run_intermittent(struct run *r, size_t n, bool witness, enum us_fault fault, bool shared) {
+        char name[NAME_SIZE];
+        uint64_t duration_us;
+        size_t member;
+
+        snprintf(name, sizeof name, "intermittent/%zu%s/%s@%s", n, witness ? "w" : "",
+                 history_fault_name(fault), shared ? "all" : "holder");
+        if (!begin(r, name))
+                return;
+        start_world(r, n, witness, VRRP_PREEMPT_HEALTH);
+        member = shared ? US_NONE : r->h.w.holder;
+        duration_us = US_SEC(3) + pick(r, 3) * 500000;
+        for (int i = 0; i < 24; i++) {
+                history_set(&r->h, member, fault, true);
+                history_run(&r->h, duration_us);
+                history_set(&r->h, member, fault, false);
+                history_run(&r->h, US_SEC(2));
+        }
+        if (r->h.w.moves > (shared ? 0U : 1U))
+                history_violate(&r->h, CLAIM_FEW_MOVES);
+        finish(r, name);
+}
+
+static void run_changing(struct run *r, size_t n, bool witness) {
+        for (size_t backup = 1; backup < n - witness; backup++) {
+                run_partial_repair(r, n, witness, US_VIP_FIREWALL, backup);
+                run_partial_repair(r, n, witness, US_LOAD_HANG, backup);
+        }
+        for (enum us_fault fault = US_CRASH; fault <= US_VIP_FIREWALL; fault++)
+                run_intermittent(r, n, witness, fault, false);
+        /* Not a firewall: the probes of one master can fall into its pauses, so that this one looks better.
+         */
+        run_intermittent(r, n, witness, US_NO_ETCD, true);
+        run_intermittent(r, n, witness, US_CLIENT_CA, true);
+        run_intermittent(r, n, witness, US_CERTIFICATE, true);
 }
 
 /* ---- pairs ---- */
@@ -138,6 +205,8 @@ static void append_placement(char name[NAME_SIZE], const char *prefix, struct pl
 static uint64_t quiet_us(enum us_fault fault) {
         if (fault == US_KUBELET)
                 return US_SEC(70);
+        if (fault == US_SLOW_DISK)
+                return US_SEC(22);
         return fault >= US_VIP_FIREWALL && fault != US_STANDBY ? US_SEC(40) : US_SEC(15);
 }
 
@@ -203,7 +272,7 @@ static void run_random(struct run *r, unsigned long number) {
         snprintf(name, sizeof name, "random/%06lu", number);
         if (!begin(r, name))
                 return;
-        start_world(r, US_MEMBERS, number % 4 == 0, (enum vrrp_preempt)(number % 3));
+        start_world(r, number % 5 < 2 ? 4 : US_MEMBERS, number % 4 == 0, (enum vrrp_preempt)(number % 3));
         for (int i = 0; i < RANDOM_EVENTS; i++) {
                 struct placement *p = &present[pick(r, RANDOM_FAULTS)];
 
@@ -239,6 +308,9 @@ int main(int argc, char **argv) {
         r.only = argv[3];
         run_all_shared(&r);
         run_hang_after_crashes(&r);
+        run_changing(&r, 3, true);
+        for (size_t n = 3; n <= US_MEMBERS; n++)
+                run_changing(&r, n, false);
         for (enum order order = 0; order < ORDERS; order++) {
                 run_pairs(&r, false, order);
                 run_pairs(&r, true, order);

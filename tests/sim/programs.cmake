@@ -65,9 +65,12 @@ target_link_libraries(loss_sim PRIVATE triarch-agent-nodes)
 add_executable(usability_sim sim/usability_sim.c)
 add_executable(decision_sim sim/decision_sim.c sim/decision_claims.c)
 add_executable(roles_sim sim/roles_sim.c) # a sick master's other roles, in the same world
+add_library(usability-world OBJECT sim/usability_world.c sim/usability_servers.c sim/usability_roles.c
+  ../agent/failover/decision/vip.c ../agent/failover/decision/standing.c ../agent/failover/decision/roles.c)
+target_link_libraries(usability-world PUBLIC triarch-agent-decision)
+target_compile_options(usability-world PRIVATE -UNDEBUG)
 foreach(name usability decision roles)
-  target_sources(${name}_sim PRIVATE sim/usability_world.c sim/usability_servers.c sim/usability_roles.c)
-  target_link_libraries(${name}_sim PRIVATE triarch-agent-decision)
+  target_link_libraries(${name}_sim PRIVATE usability-world)
 endforeach()
 
 target_link_libraries(decision_sim PRIVATE triarch-agent-status) # its claims use the failure tolerance

@@ -1,9 +1,11 @@
 #include "tests/sim/usability_world.h"
 
-enum { LEADER_POLL_US = 500000, ENDPOINT_POLL_US = 900000, ROUND_US = 300000 };
+enum { LEADER_POLL_US = 500000, ENDPOINT_POLL_US = 900000, ROUND_US = 300000, SLOW_DISK_US = 300000 };
 
 uint64_t us_fsync_us(const struct us_world *w, size_t i) {
-        return w->roles[i].fsync_us + (i == w->leader ? w->roles[i].leader_fsync_us : 0);
+        const uint64_t fault_us = us_has(w, i, US_SLOW_DISK) ? SLOW_DISK_US : 0;
+
+        return w->roles[i].fsync_us + fault_us + (i == w->leader ? w->roles[i].leader_fsync_us : 0);
 }
 
 static void trace(const struct us_world *w, size_t i, const char *text) {

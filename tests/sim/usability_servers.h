@@ -13,7 +13,8 @@ enum us_fault {
         US_ETCD_HANGS,
         US_KUBELET,
         US_DISK_SPACE,
-        US_PATH, /* it cannot connect to the API server of the next master */
+        US_SLOW_DISK, /* each fsync takes 300 ms longer */
+        US_PATH,      /* it cannot connect to the API server of the next master */
         /* Of a master: */
         US_CRASH,
         US_HANG,

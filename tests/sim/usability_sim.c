@@ -152,8 +152,20 @@ static bool shared_fault(struct history *h) {
 static bool shared_vip_fault(struct history *h) {
         for (size_t i = 0; i < masters(h); i++)
                 break_vip(h, i, pick_failure(h));
-        us_run(&h->w, US_SEC(LONG_S));
-        return h->w.moves < masters(h) && all_report_outage(h);
+        us_run(&h->w, US_SEC(30));
+        if (h->w.moves >= masters(h))
+                return false;
+        for (int second = 0; second < 150; second++) {
+                us_run(&h->w, US_SEC(1));
+                if (!all_report_outage(h))
+                        return false;
+        }
+        if (h->w.moves > 6 * masters(h))
+                return false;
+        for (size_t i = 0; i < masters(h); i++)
+                break_vip(h, i, TAKEOVER_ANSWER_NONE);
+        us_run(&h->w, US_SEC(35));
+        return all_are_healthy(h);
 }
 
 static bool broken_path(struct history *h) {
@@ -193,12 +205,16 @@ static void break_at_random(struct history *h) {
  * attempt of each master fits into the second period, and is two moves. */
 static bool any_fault(struct history *h) {
         const unsigned allowed = h->w.preempt == VRRP_PREEMPT_ALWAYS ? 2 * ((unsigned)masters(h) - 1) : 0;
+        bool has_served = false;
 
         break_at_random(h);
         us_run(&h->w, US_SEC(LONG_S));
         h->w.moves = 0;
-        us_run(&h->w, US_SEC(LONG_S));
-        return h->w.moves <= allowed;
+        for (int second = 0; second < LONG_S; second++) {
+                us_run(&h->w, US_SEC(1));
+                has_served |= h->w.m[h->w.holder].node.standing.has_served;
+        }
+        return h->w.moves <= (has_served ? allowed : masters(h) * LONG_S / 30);
 }
 
 static const struct claim {
@@ -211,12 +227,13 @@ static const struct claim {
         { blocked_vip_after_repair, "an earlier fault of another kind does not lengthen that wait" },
         { broken_backup, "an unusable backup is not elected while a usable one exists" },
         { shared_fault, "a shared fault moves nothing, and every member reports the outage" },
-        { shared_vip_fault, "if all masters block only the VIP, it tries each at most once" },
+        { shared_vip_fault,
+          "if all masters block only the VIP, it tries each once in 30 s, and no penalty grows" },
         { broken_path, "a broken path between the holder and one backup moves nothing" },
         { overload, "an overloaded holder keeps the VIP" },
-        { any_fault, "the moves end under any constant fault" },
-        { any_fault, "the moves end under any constant fault" },
-        { any_fault, "the moves end under any constant fault" },
+        { any_fault, "the moves end under any constant fault, unless the VIP serves nobody" },
+        { any_fault, "the moves end under any constant fault, unless the VIP serves nobody" },
+        { any_fault, "the moves end under any constant fault, unless the VIP serves nobody" },
 };
 
 /* Returns the violated claim, or NULL. */

@@ -242,7 +242,9 @@ void agent_clients_role_changed(struct agent_group *g) {
  * be reset, and its client would wait for one more timeout. */
 void agent_clients_health_changed(struct agent *a) {
         const struct standing *s = &a->node.standing;
-        const bool urgent = s->facts.rank > RANK_IMPAIRED || s->timeouts >> HEALTH_API_SERVER & 1;
+        const bool hangs = s->failing >> HEALTH_API_SERVER & 1 &&
+                           a->health.item[HEALTH_API_SERVER].last == HEALTH_TIMEOUT;
+        const bool urgent = !rank_serves(s->facts.rank) || hangs;
         struct agent_clients *c = a->clients;
 
         if (!c || urgent == c->urgent)

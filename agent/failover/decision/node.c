@@ -1,5 +1,7 @@
 #include "agent/failover/decision/node.h"
 #include "agent/base/util/macros.h"
+#include "agent/failover/decision/explanation.h"
+#include "agent/failover/decision/since.h"
 #include "agent/failover/health/evidence_clock.h"
 #include <math.h>
 #include <sys/param.h>
@@ -14,14 +16,14 @@ static struct exchange_now now_of(const struct health_node *n, struct health_whe
                                       .correction_ns = n->clock.correction_ns };
 }
 
-static bool owns_any(const uint8_t owns[EXCHANGE_GROUPS / 8]) {
+static bool holds_any(const uint8_t groups[EXCHANGE_GROUPS / 8]) {
         for (size_t i = 0; i < EXCHANGE_GROUPS / 8; i++)
-                if (owns[i] != 0)
+                if (groups[i] != 0)
                         return true;
         return false;
 }
 
-static bool owns(const struct health_node *n, uint32_t group) {
+static bool holds(const struct health_node *n, uint32_t group) {
         return group < EXCHANGE_GROUPS && n->self.owns[group / 8] >> group % 8 & 1;
 }
 
@@ -104,32 +106,35 @@ static void request_checks(struct health_node *n, bool needed, uint64_t now_us) 
 static void explain(struct health_node *n, const struct decision *d, uint64_t now_us) {
         const struct standing *s = &n->standing;
         const bool lasts = s->view.holds && now_us >= s->unusable_since_us + HEALTH_RECOVERY_US;
+        const bool has_recovered =
+                !s->penalty.until_us && has_lasted(s->works_since_us, HEALTH_RECOVERY_US, now_us);
         const char *clients = "";
-        char text[HEALTH_REASON];
+        char text[EXCHANGE_REASON];
 
         if ((d->successor || lasts) && standing_is_unexplained(s, n->health)) {
-                snprintf(text, sizeof text, "clients cannot use this API server%s (%s)",
-                         s->view.holds ? " through the VIP" : "", takeover_failure_text(s->view.own.cause));
+                explanation_clients(n, text);
                 clients = text;
-        } else if (n->health->unusable && !standing_has_recovered(s, now_us)) {
+        } else if (n->health->unusable && !has_recovered) {
                 clients = n->health->clients;
         }
-        health_explain(n->health, clients, decision_stay_text(d->reason), now_us);
+        health_explain(n->health, clients, stay_words[d->reason].holder, now_us);
 }
 
-/* Returns the member to which this holder must hand the VIPs over, or 0. */
-static uint64_t decide(struct health_node *n, uint64_t now_us) {
+/* Returns the member to which this holder must hand the VIPs over, with the reason, or 0. */
+static uint64_t decide(struct health_node *n, uint64_t now_us, char ret_reason[EXCHANGE_REASON]) {
         const enum vrrp_class before = n->health->published;
         struct standing *s = &n->standing;
         struct decision d;
 
         standing_update(s, n->health, &n->exchange, n->nonce, now_us);
         /* The handover is in progress, or the successor has failed to take the VIP. */
-        if (s->lost_us && now_us < s->lost_us + EXCHANGE_EVERY_US)
+        if (is_within(s->lost_us, EXCHANGE_EVERY_US, now_us))
                 return 0;
         d = decision_make(&s->facts, now_us);
         n->deadline_us = d.deadline_us;
         request_checks(n, d.reason == STAY_MEASURING, now_us);
+        if (d.successor)
+                explanation_move(n, d.cause, ret_reason);
         explain(n, &d, now_us);
         if (d.successor && n->health->holds)
                 standing_lost(s, n->health, now_us);
@@ -140,26 +145,36 @@ static uint64_t decide(struct health_node *n, uint64_t now_us) {
         return n->health->holds ? d.successor : 0;
 }
 
+/* Makes a vacant VIP and a preemption follow the ranks and the penalty too. */
+static enum vrrp_class election_class(const struct standing *s, const struct health *h) {
+        if (s->facts.rank >= (h->holds ? RANK_DOWN : RANK_DOUBTFUL))
+                return VRRP_FAILED;
+        if (h->holds)
+                return MIN(h->published, VRRP_DEGRADED);
+        return MAX(h->published, s->penalty.until_us ? VRRP_DEGRADED : VRRP_HEALTHY);
+}
+
 static void update_election(struct health_node *n) {
         const enum vrrp_class before = n->election;
 
-        n->election = decision_election_class(n->standing.facts.rank, n->health->published, n->health->holds);
+        n->election = election_class(&n->standing, n->health);
         if (n->election != before && n->ops.election_changed)
                 n->ops.election_changed(n->userdata);
 }
 
 /* Runs after every event: acts on its consequences, reports to the peers, and sets the next deadline. */
 static void after_event(struct health_node *n, enum vrrp_class from, struct health_when when) {
+        char reason[EXCHANGE_REASON];
         uint64_t successor = 0;
 
         n->deadline_us = VRRP_NEVER;
         if (n->joined)
-                successor = decide(n, when.us);
+                successor = decide(n, when.us, reason);
         if (n->health->published != from)
                 n->ops.published(n->userdata, from, n->health->published, n->health->reason);
         /* First, because a router whose class becomes "failed" chooses a successor by itself. */
         if (successor)
-                n->ops.give_up(n->userdata, 0, successor, n->health->reason);
+                n->ops.give_up(n->userdata, 0, successor, reason);
         update_election(n);
         if (n->joined) {
                 send_report(n, when);
@@ -194,7 +209,7 @@ static enum exchange_moved move_here(struct health_node *n, uint32_t group, uint
                                      uint64_t now_us) {
         const struct candidate *to;
 
-        if (!owns(n, group))
+        if (!holds(n, group))
                 return EXCHANGE_MOVED_NOT_ACTIVE;
         if (member == n->exchange.self)
                 return EXCHANGE_MOVED_DONE;
@@ -227,7 +242,7 @@ void health_node_join(struct health_node *n, uint64_t id, uint64_t seed, struct 
         exchange_init(&n->exchange, id, seed, &ops, n);
         n->joined = true;
         n->report_us = when.us;
-        health_gate(n->health, owns_any(n->self.owns), when.us);
+        health_gate(n->health, holds_any(n->self.owns), when.us);
         after_event(n, from, when);
 }
 
@@ -302,7 +317,7 @@ void health_node_view(struct health_node *n, struct takeover *t, struct health_w
         /* The answers are outdated when a server that was down listens again. */
         if (n->health->item[HEALTH_API_SERVER].last == HEALTH_REFUSED)
                 view.own.unusable = false;
-        standing_view(&n->standing, &view, when.us);
+        standing_view(&n->standing, n->health, &view, when.us);
         after_event(n, n->health->published, when);
 }
 
@@ -322,7 +337,7 @@ static bool is_health_move(const struct health_node *n, bool had, bool has, uint
 }
 
 void health_node_self(struct health_node *n, const struct health_self *self, struct health_when when) {
-        bool had = owns_any(n->self.owns), has = owns_any(self->owns);
+        bool had = holds_any(n->self.owns), has = holds_any(self->owns);
         enum vrrp_class from = n->health->published;
 
         n->self = *self;
@@ -363,7 +378,7 @@ void health_node_tick(struct health_node *n, struct health_when when) {
 
 uint64_t health_node_move(struct health_node *n, uint32_t group, uint64_t member, bool force,
                           struct health_when when, enum exchange_moved *ret) {
-        if (!n->joined || owns(n, group)) {
+        if (!n->joined || holds(n, group)) {
                 *ret = move_here(n, group, member, force, when.us);
                 return 0;
         }

@@ -3,11 +3,15 @@
 #ifndef AGENT_DECISION_SINCE_H
 #define AGENT_DECISION_SINCE_H
 
+#include <assert.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-static inline void track(uint64_t *since_us, bool holds, uint64_t now_us) {
-        if (!holds)
+enum { RECENT_US = 5000000, PENALTY_US = 30000000 };
+
+static inline void track(uint64_t *since_us, bool is_true, uint64_t now_us) {
+        assert(now_us > 0);
+        if (!is_true)
                 *since_us = 0;
         else if (!*since_us)
                 *since_us = now_us;
@@ -19,6 +23,11 @@ static inline bool has_lasted(uint64_t since_us, uint64_t duration_us, uint64_t 
 
 static inline bool is_within(uint64_t at_us, uint64_t duration_us, uint64_t now_us) {
         return at_us && now_us - at_us < duration_us;
+}
+
+/* Returns a wait that is four times as long after each of the first three repetitions. */
+static inline uint64_t backoff_us(uint64_t first_us, unsigned repetitions) {
+        return first_us << 2 * (repetitions < 3 ? repetitions : 3);
 }
 
 #endif

@@ -2,16 +2,17 @@
 #include "agent/failover/decision/since.h"
 #include <sys/param.h>
 
-#define SEC(n)     ((uint64_t)(n)*1000000)
-#define RECENT_US  SEC(5)
-#define PENALTY_US SEC(30) /* four times as long after each further failure */
-enum { STEPS_MAX = 5, BUSY_ANSWERS = 3 /* a single delayed answer may include a TLS handshake */ };
-
-static bool is_recent(uint64_t at_us, uint64_t now_us) {
-        return is_within(at_us, RECENT_US, now_us);
-}
+enum { BUSY_ANSWERS = 3 }; /* a single delayed answer may include a TLS handshake */
 
 /* ---- the local checks ---- */
+
+static bool affects_clients(enum health_check c) {
+        return c == HEALTH_API_SERVER || c == HEALTH_ETCD;
+}
+
+static bool times_out(const struct health *h, enum health_check c) {
+        return h->item[c].last == HEALTH_TIMEOUT;
+}
 
 static bool is_slow(const struct health *h, enum health_check c, uint32_t took_us) {
         return took_us >= h->params.timeout_us[c] / 2;
@@ -22,9 +23,10 @@ void standing_result(struct standing *s, const struct health *h, enum health_che
         const bool works = r->outcome == HEALTH_OK || r->impact != HEALTH_MAJOR;
         const bool answers = works || (c == HEALTH_API_SERVER && r->outcome == HEALTH_ERROR);
 
+        assert(c < HEALTH_CHECKS && r->outcome < HEALTH_OUTCOMES);
         if (r->outcome != HEALTH_OK)
-                s->impact[c] = c > HEALTH_ETCD || r->outcome == HEALTH_UNKNOWN ? HEALTH_MINOR : r->impact;
-        if (answers && c <= HEALTH_ETCD && (is_slow(h, c, r->took_us) || h->item[c].last == HEALTH_TIMEOUT))
+                s->impact[c] = affects_clients(c) && r->outcome != HEALTH_UNKNOWN ? r->impact : HEALTH_MINOR;
+        if (answers && affects_clients(c) && (is_slow(h, c, r->took_us) || times_out(h, c)))
                 s->slow_us = now_us;
         if (c != HEALTH_API_SERVER || r->outcome == HEALTH_TIMEOUT)
                 return;
@@ -35,83 +37,73 @@ void standing_result(struct standing *s, const struct health *h, enum health_che
 }
 
 static bool is_busy(const struct standing *s, const struct health *h) {
-        unsigned n = 0;
-
-        for (uint64_t rest = s->delayed; rest; rest &= rest - 1)
-                n++;
-        return n >= BUSY_ANSWERS && h->item[HEALTH_API_SERVER].last == HEALTH_TIMEOUT;
+        return times_out(h, HEALTH_API_SERVER) && __builtin_popcountll(s->delayed) >= BUSY_ANSWERS;
 }
 
 bool standing_is_overloaded(const struct standing *s, const struct health *h, enum takeover_answer failure,
                             uint64_t now_us) {
-        return failure < TAKEOVER_ANSWER_REFUSED && (is_recent(s->slow_us, now_us) || is_busy(s, h));
+        return takeover_load_can_cause(failure) &&
+               (is_within(s->slow_us, RECENT_US, now_us) || is_busy(s, h));
 }
 
 static bool fails_now(const struct health *h, enum health_check c) {
         return h->params.enabled[c] && h->item[c].last != HEALTH_OK && h->item[c].last != HEALTH_MARGINAL;
 }
 
-bool standing_is_unexplained(const struct standing *s, const struct health *h) {
-        for (enum health_check c = 0; c <= HEALTH_ETCD; c++)
+enum health_check standing_explaining_check(const struct standing *s, const struct health *h) {
+        for (enum health_check c = 0; affects_clients(c); c++)
                 if (fails_now(h, c) && s->impact[c] == HEALTH_MAJOR && !s->view.node_ip.works)
-                        return false;
-        return s->view.own.unusable;
+                        return c;
+        return HEALTH_CHECKS;
+}
+
+bool standing_is_unexplained(const struct standing *s, const struct health *h) {
+        return s->view.own.unusable && standing_explaining_check(s, h) == HEALTH_CHECKS;
 }
 
 /* ---- the clients' view, and the penalty ---- */
 
-static uint64_t penalty_us(uint64_t first_us, unsigned count) {
-        return first_us << 2 * (MIN(MAX(count, 1U), (unsigned)STEPS_MAX) - 1);
+static void review_penalty(struct standing *s, const struct health *h, bool vip_works, uint64_t now_us) {
+        const bool had_load = times_out(h, HEALTH_API_SERVER) || is_within(s->slow_us, RECENT_US, now_us);
+
+        /* A fault that shows on a backup needs no penalty, because its end will show too. */
+        if (!s->view.holds && s->view.own.unusable && !had_load)
+                s->penalty.until_us = 0;
+        if (vip_works && s->penalty.until_us && now_us >= s->penalty.until_us) {
+                s->penalty.until_us = 0;
+                s->penalty.count++;
+        }
+        if (vip_works && s->view.holds)
+                s->penalty.until_us = s->penalty.count = 0;
 }
 
-void standing_view(struct standing *s, const struct takeover_view *view, uint64_t now_us) {
+void standing_view(struct standing *s, const struct health *h, const struct takeover_view *view,
+                   uint64_t now_us) {
+        bool vip_works;
+
+        assert(!view->own.unusable || (!view->own.works && takeover_answer_fails(view->own.cause)));
         if (view->holder != s->view.holder)
                 s->vip_works_since_us = 0;
         if (view->holds != s->view.holds)
                 s->unusable_since_us = s->works_since_us = 0;
         s->view = *view;
-        track(&s->holds_since_us, view->holds, now_us);
         track(&s->unusable_since_us, view->own.unusable, now_us);
         track(&s->works_since_us, view->own.works, now_us);
         track(&s->vip_works_since_us, view->vip_works, now_us);
-        s->has_served = has_lasted(s->holds_since_us, HEALTH_RECOVERY_US, now_us) &&
-                        (s->has_served || view->vip_works);
-
-        /* A fault that shows on a backup needs no penalty, because its end will show too. */
-        if (!view->holds && view->own.unusable && s->suspect && !is_recent(s->slow_us, now_us)) {
-                s->suspect = false;
-                s->failures--;
-        }
-        if (!view->holds && has_lasted(s->unusable_since_us, RECENT_US, now_us))
-                s->fruitless = 0;
-        if (!has_lasted(s->vip_works_since_us, HEALTH_RECOVERY_US, now_us))
-                return;
-        s->fruitless = 0;
-        if (view->holds)
-                s->failures = 0;
-        if (view->holds || has_lasted(s->lost_us, penalty_us(PENALTY_US, s->failures), now_us))
-                s->suspect = false;
+        vip_works = has_lasted(s->vip_works_since_us, HEALTH_RECOVERY_US, now_us);
+        s->has_served = view->holds && (s->has_served || vip_works);
+        review_penalty(s, h, vip_works, now_us);
 }
 
 void standing_lost(struct standing *s, const struct health *h, uint64_t now_us) {
+        const bool load_stops_it = h->repeated && !s->has_served && times_out(h, HEALTH_API_SERVER);
+        const bool has_penalty = s->view.holds && (load_stops_it || standing_is_unexplained(s, h));
+
+        assert(h->holds && s->facts.rank != RANK_GOOD);
         s->lost_us = now_us;
-        if (s->timeouts)
+        if (times_out(h, HEALTH_API_SERVER))
                 s->timed_out_us = now_us;
-        s->suspect = s->view.holds && standing_is_unexplained(s, h);
-        s->failures += s->suspect;
-        s->fruitless += s->view.holds && s->facts.rank < RANK_DOWN && (s->suspect || !s->has_served);
-}
-
-bool standing_has_recovered(const struct standing *s, uint64_t now_us) {
-        return !s->suspect && has_lasted(s->works_since_us, HEALTH_RECOVERY_US, now_us);
-}
-
-/* Tells whether the VIP has already failed here as it now does on its holder. One hang may be a coincidence.
- */
-static bool is_futile(const struct standing *s, uint64_t now_us) {
-        if (s->view.holds || has_lasted(s->lost_us, penalty_us(HEALTH_MOVES_WINDOW_US, s->fruitless), now_us))
-                return false;
-        return s->fruitless > 1 || (s->fruitless && s->suspect && !s->view.holder_fails);
+        s->penalty.until_us = has_penalty ? now_us + backoff_us(PENALTY_US, s->penalty.count) : 0;
 }
 
 /* ---- this master's rank and its causes ---- */
@@ -121,7 +113,7 @@ static enum rank rank_with_fault(const struct standing *s) {
         return s->view.holds || s->view.own.works ? RANK_IMPAIRED : RANK_DOUBTFUL;
 }
 
-static enum rank rank_by_check(const struct standing *s, const struct health *h, enum health_check c) {
+enum rank standing_check_rank(const struct standing *s, const struct health *h, enum health_check c) {
         const struct health_item *i = &h->item[c];
 
         if (!h->params.enabled[c] || i->class == VRRP_HEALTHY)
@@ -134,12 +126,10 @@ static enum rank rank_by_check(const struct standing *s, const struct health *h,
         return c == HEALTH_API_SERVER && s->rejects ? RANK_DOUBTFUL : rank_with_fault(s);
 }
 
-static enum rank rank_by_view(const struct standing *s, const struct health *h, uint64_t now_us) {
-        if (s->view.own.unusable || is_futile(s, now_us))
+static enum rank rank_by_view(const struct standing *s, const struct health *h) {
+        if (s->view.own.unusable)
                 return RANK_NOT_SERVING;
-        if (!h->unusable)
-                return RANK_GOOD;
-        return s->failures > 1 && !s->view.holds ? RANK_DOUBTFUL : rank_with_fault(s);
+        return h->unusable ? rank_with_fault(s) : RANK_GOOD;
 }
 
 static void add_cause(struct decision_facts *f, enum cause cause, uint64_t since_us) {
@@ -151,10 +141,9 @@ static void add_check(struct standing *s, const struct health *h, enum health_ch
         const struct health_item *i = &h->item[c];
 
         /* A successor for a master that may not serve can have the same minor fault. */
-        if (s->impact[c] != HEALTH_MAJOR && s->facts.rank > RANK_IMPAIRED)
+        if (s->impact[c] != HEALTH_MAJOR && !rank_serves(s->facts.rank))
                 return;
         s->failing |= 1U << c;
-        s->timeouts |= (unsigned)(i->last == HEALTH_TIMEOUT) << c;
         if (i->class == VRRP_FAILED) {
                 add_cause(&s->facts, CAUSE_CRASH, i->changed_us);
         } else if (s->impact[c] != HEALTH_MAJOR) {
@@ -163,17 +152,21 @@ static void add_check(struct standing *s, const struct health *h, enum health_ch
                 add_cause(&s->facts, CAUSE_BUSY_HANG, i->bad_since_us);
                 add_cause(&s->facts, CAUSE_STALLS, i->changed_us);
         } else {
-                add_cause(&s->facts, i->last == HEALTH_TIMEOUT ? CAUSE_HANG : CAUSE_ERROR, i->changed_us);
+                add_cause(&s->facts, times_out(h, c) ? CAUSE_HANG : CAUSE_ERROR, i->changed_us);
         }
 }
 
 static void add_view(struct standing *s, const struct health *h, uint64_t now_us) {
         const enum takeover_answer answer = s->view.own.cause;
+        const bool is_overloaded = standing_is_overloaded(s, h, answer, now_us);
         enum cause cause = answer == TAKEOVER_ANSWER_TIMEOUT ? CAUSE_DROPS : CAUSE_REJECTS;
 
-        if (standing_is_overloaded(s, h, answer, now_us))
+        /* Load would cause relapses on one master after another. */
+        if (!(is_overloaded && is_within(s->lost_us, HEALTH_MOVES_WINDOW_US, now_us)))
+                add_cause(&s->facts, CAUSE_RELAPSES, s->unusable_since_us);
+        if (is_overloaded)
                 return;
-        if (answer <= TAKEOVER_ANSWER_NOT_READY && s->view.fails_itself)
+        if (takeover_etcd_can_cause(answer) && s->view.fails_itself)
                 cause = CAUSE_NOT_READY;
         if (h->holds)
                 add_cause(&s->facts, cause, s->unusable_since_us);
@@ -183,44 +176,62 @@ static void add_view(struct standing *s, const struct health *h, uint64_t now_us
 
 static void update_causes(struct standing *s, const struct health *h, uint64_t now_us) {
         struct decision_facts *f = &s->facts;
+        const bool is_steady = has_lasted(s->works_since_us, 2 * (uint64_t)RECENT_US, now_us);
         /* If the holder serves, and has published its fault, vip.preempt and vip.preemptDelay apply. */
-        const bool decides = h->holds && f->rank < RANK_BARRED && (h->withheld || f->rank > RANK_IMPAIRED);
+        const bool decides = h->holds && f->rank != RANK_BARRED && (h->withheld || !rank_serves(f->rank));
 
         for (enum cause cause = 0; cause < CAUSE_LASTING; cause++)
                 f->since_us[cause] = 0;
-        track(&f->since_us[CAUSE_LASTING], decides && f->rank > RANK_IMPAIRED, now_us);
-        s->failing = s->timeouts = 0;
+        track(&f->since_us[CAUSE_LASTING], decides && !rank_serves(f->rank), now_us);
+        s->failing = 0;
         for (enum health_check c = 0; decides && c < HEALTH_CHECKS; c++)
                 if (h->item[c].class != VRRP_HEALTHY && fails_now(h, c))
                         add_check(s, h, c);
         if (s->view.own.unusable)
                 add_view(s, h, now_us);
+        if (!s->view.holds || is_steady || h->item[HEALTH_API_SERVER].fault == HEALTH_TIMEOUT)
+                f->since_us[CAUSE_RELAPSES] = 0; /* for local timeouts, there is CAUSE_STALLS */
 }
 
 /* Tells whether the timeouts have returned with the VIP. Only the members' requests can then move it. */
 static bool load_follows_vip(const struct standing *s, const struct health *h) {
-        return h->repeated && s->view.holds && s->timed_out_us && s->timeouts >> HEALTH_API_SERVER & 1 &&
+        return h->repeated && s->view.holds && s->timed_out_us && times_out(h, HEALTH_API_SERVER) &&
                h->item[HEALTH_API_SERVER].changed_us < s->timed_out_us + HEALTH_MOVES_WINDOW_US;
 }
 
 /* ---- the candidates ---- */
 
-static bool passes_check(const struct exchange_peer *p, enum health_check c) {
-        const struct exchange_check *k = &p->answer.check[c];
-        const bool is_minor =
-                k->last == HEALTH_ERROR && k->class != VRRP_HEALTHY && p->report.rank == RANK_IMPAIRED;
-
-        return k->enabled && k->fresh && (k->last == HEALTH_OK || k->last == HEALTH_MARGINAL || is_minor);
-}
-
 static bool passes(const struct standing *s, const struct health *h, const struct exchange_peer *p) {
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++) {
-                if (s->failing >> c & 1 && !passes_check(p, c))
-                        return false;
-                if (s->timeouts >> c & 1 && is_slow(h, c, p->answer.check[c].took_us))
+                const struct exchange_check *k = &p->answer.check[c];
+                const bool is_minor = k->last == HEALTH_ERROR && k->class != VRRP_HEALTHY &&
+                                      p->report.rank == RANK_IMPAIRED;
+                const bool is_good = k->last == HEALTH_OK || k->last == HEALTH_MARGINAL || is_minor;
+                const bool is_in_time = !times_out(h, c) || !is_slow(h, c, k->took_us);
+
+                if (s->failing >> c & 1 && !(k->enabled && k->fresh && is_good && is_in_time))
                         return false;
         }
         return true;
+}
+
+/* A fault that came with the VIP may follow it. The VIP then tries all masters in turn, at a limited rate. */
+static void plan_retry(const struct standing *s, const struct health *h, uint64_t held_us,
+                       struct candidate *c) {
+        const bool came_with_vip = s->view.holds && !s->has_served && s->view.own.unusable;
+
+        c->tried_us = came_with_vip && h->repeated ? held_us : 0;
+        c->retry_us = 0;
+        if (came_with_vip && times_out(h, HEALTH_API_SERVER))
+                c->retry_us = h->rest_until_us;
+        else if (came_with_vip && held_us && c->class == VRRP_FAILED && !s->view.node_ip.unusable)
+                c->retry_us = held_us + PENALTY_US;
+}
+
+enum rank standing_peer_rank(const struct standing *s, const struct exchange_peer *p, uint64_t now_us) {
+        if (!exchange_fresh(p, now_us) || p->report.standby || p->report.witness)
+                return RANK_BARRED;
+        return MAX(p->report.rank, takeover_view_of(&s->view, p->id).unusable ? RANK_NOT_SERVING : RANK_GOOD);
 }
 
 static void update_candidate(struct standing *s, size_t i, const struct exchange_peer *p, uint64_t now_us) {
@@ -232,34 +243,31 @@ static void update_candidate(struct standing *s, size_t i, const struct exchange
                 *c = (struct candidate){ .id = p->id };
         c->class = p->report.class;
         c->priority = p->report.priority;
-        c->rank = MAX(p->report.rank, votes.unusable ? RANK_NOT_SERVING : RANK_GOOD);
-        if (!exchange_fresh(p, now_us) || p->report.standby || p->report.witness)
-                c->rank = RANK_BARRED;
+        c->rank = standing_peer_rank(s, p, now_us);
         better = c->rank < s->facts.rank;
-        if (votes.works && c->rank < RANK_NOT_SERVING)
+        if (votes.works && rank_may_serve(c->rank))
                 s->worked_us[i] = better ? now_us : 0;
         track(&c->since_us[PROOF_NONE], better, now_us);
         track(&c->since_us[PROOF_CHECKS], better, now_us);
         track(&c->since_us[PROOF_QUICK], better && votes.quick, now_us);
-        track(&c->since_us[PROOF_WORKS], is_recent(s->worked_us[i], now_us), now_us);
+        track(&c->since_us[PROOF_WORKS], is_within(s->worked_us[i], RECENT_US, now_us), now_us);
+        track(&c->since_us[PROOF_STEADY], c->rank == RANK_GOOD && votes.works, now_us);
 }
 
 void standing_update(struct standing *s, const struct health *h, const struct exchange *x, uint64_t nonce,
                      uint64_t now_us) {
         struct decision_facts *f = &s->facts;
 
-        f->rank = rank_by_view(s, h, now_us);
+        f->rank = rank_by_view(s, h);
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
-                f->rank = MAX(f->rank, rank_by_check(s, h, c));
+                f->rank = MAX(f->rank, standing_check_rank(s, h, c));
         update_causes(s, h, now_us);
-        f->repeated = h->repeated;
         f->damped_until_us = h->rest_until_us;
         f->load_follows = load_follows_vip(s, h);
-        f->came_with_vip =
-                s->view.holds && !s->has_served && h->item[HEALTH_API_SERVER].last == HEALTH_TIMEOUT;
         f->n = x->n;
         for (size_t i = 0; i < x->n; i++) {
                 update_candidate(s, i, &x->peer[i], now_us);
+                plan_retry(s, h, x->peer[i].owned_us, &f->candidates[i]);
                 f->candidates[i].checks = CHECKS_AWAITED;
                 if (nonce && x->peer[i].answers == nonce)
                         f->candidates[i].checks = passes(s, h, &x->peer[i]) ? CHECKS_PASS : CHECKS_FAIL;

@@ -1,4 +1,5 @@
 #include "agent/failover/decision/vip.h"
+#include <assert.h>
 #include <sys/param.h>
 
 #define MS(n) ((uint64_t)(n)*1000)
@@ -23,11 +24,14 @@ static const struct rule {
         [CAUSE_DROPS] = { MS(2000), PROOF_QUICK, false },
         [CAUSE_REJECTS] = { MS(2500), PROOF_QUICK, false },
         [CAUSE_UNUSABLE_BACKUP] = { MS(5000), PROOF_QUICK, false },
-        /* Any fault that may stop the service, even under overload: */
+        /* Any fault that may stop the service, even under overload; and one that keeps returning: */
         [CAUSE_LASTING] = { MS(25000), PROOF_WORKS, false },
+        [CAUSE_RELAPSES] = { MS(25000), PROOF_STEADY, true },
 };
 
 static bool ranks_before(const struct candidate *a, const struct candidate *b) {
+        if (a->tried_us != b->tried_us && rank_serves(a->rank) && rank_serves(b->rank))
+                return a->tried_us < b->tried_us;
         if (a->rank != b->rank)
                 return a->rank < b->rank;
         if (a->class != b->class)
@@ -35,21 +39,10 @@ static bool ranks_before(const struct candidate *a, const struct candidate *b) {
         return a->priority != b->priority ? a->priority > b->priority : a->id > b->id;
 }
 
-static bool is_better(const struct decision_facts *f, const struct rule *rule, const struct candidate *c) {
-        return c->rank < f->rank && c->since_us[rule->proof] && (!rule->minor || c->rank == RANK_GOOD);
-}
-
-/* An outage that the members confirm is damped only if the next move is likely to repeat it. */
-static bool is_damped(const struct decision_facts *f, const struct rule *rule, const struct candidate *c) {
-        if (rule->proof == PROOF_NONE)
-                return false;
-        return rule->proof == PROOF_CHECKS || f->came_with_vip || (f->repeated && c->class == VRRP_FAILED);
-}
-
 /* A master that serves is worth waiting for, even if a doubtful one shows its proof first. */
 static bool is_outranked(const struct decision_facts *f, const struct candidate *doubtful) {
         for (const struct candidate *c = f->candidates; c < f->candidates + f->n; c++)
-                if (doubtful->rank >= RANK_DOUBTFUL && c->rank < RANK_DOUBTFUL)
+                if (!rank_serves(doubtful->rank) && rank_serves(c->rank))
                         return true;
         return false;
 }
@@ -69,15 +62,17 @@ static struct decision consider(const struct decision_facts *f, enum cause cause
                                 uint64_t now_us) {
         const struct rule *rule = &rules[cause];
         const uint64_t due_us = MAX(f->since_us[cause], c->since_us[rule->proof]) + rule->delay_us;
+        const uint64_t damped_us = rule->proof == PROOF_CHECKS ? f->damped_until_us : c->retry_us;
+        const bool is_proven = c->since_us[rule->proof] && (!rule->minor || c->rank == RANK_GOOD);
 
-        if (!is_better(f, rule, c) || (cause != CAUSE_LASTING && is_outranked(f, c)))
-                return stay(STAY_NONE_BETTER, VRRP_NEVER);
+        if (!is_proven || (cause != CAUSE_LASTING && is_outranked(f, c)))
+                return stay(STAY_UNPROVEN, VRRP_NEVER);
         if (rule->proof == PROOF_CHECKS && f->load_follows)
                 return stay(STAY_LOAD_FOLLOWS, VRRP_NEVER);
+        if (rule->proof != PROOF_NONE && MAX(now_us, due_us) < damped_us)
+                return stay(STAY_DAMPED, damped_us);
         if (now_us < due_us)
                 return stay(STAY_CONFIRMING, due_us);
-        if (now_us < f->damped_until_us && is_damped(f, rule, c))
-                return stay(STAY_DAMPED, f->damped_until_us);
         if (rule->proof == PROOF_CHECKS && c->checks != CHECKS_PASS)
                 return stay(STAY_MEASURING, VRRP_NEVER);
         if (rule->proof == PROOF_CHECKS && now_us < f->gathered_us && awaits_better(f, c))
@@ -85,36 +80,36 @@ static struct decision consider(const struct decision_facts *f, enum cause cause
         return (struct decision){ .successor = c->id, .cause = cause, .deadline_us = VRRP_NEVER };
 }
 
+static struct decision nearer(struct decision a, struct decision b) {
+        if (a.successor || b.successor)
+                return a.successor ? a : b;
+        return stay(MAX(a.reason, b.reason), MIN(a.deadline_us, b.deadline_us));
+}
+
+struct decision decision_about(const struct decision_facts *f, const struct candidate *c, uint64_t now_us) {
+        struct decision result = stay(STAY_NO_CAUSE, VRRP_NEVER);
+
+        assert(c >= f->candidates && c < f->candidates + f->n && c->rank < RANKS);
+        if (c->rank >= f->rank)
+                return stay(f->rank == RANK_GOOD ? STAY_NO_FAULT : STAY_NONE_BETTER, VRRP_NEVER);
+        for (enum cause cause = 0; cause < CAUSES; cause++)
+                if (f->since_us[cause])
+                        result = nearer(result, consider(f, cause, c, now_us));
+        return result;
+}
+
 struct decision decision_make(const struct decision_facts *f, uint64_t now_us) {
         struct decision result = stay(f->rank == RANK_GOOD ? STAY_NO_FAULT : STAY_NONE_BETTER, VRRP_NEVER);
         const struct candidate *best = NULL;
 
-        for (enum cause cause = 0; cause < CAUSES; cause++)
-                for (size_t i = 0; f->since_us[cause] && i < f->n; i++) {
-                        const struct decision d = consider(f, cause, &f->candidates[i], now_us);
+        for (const struct candidate *c = f->candidates; c < f->candidates + f->n; c++) {
+                const struct decision d = decision_about(f, c, now_us);
 
-                        if (d.successor && (!best || ranks_before(&f->candidates[i], best))) {
-                                best = &f->candidates[i];
-                                result = d;
-                        } else if (!best) {
-                                result = stay(MAX(result.reason, d.reason),
-                                              MIN(result.deadline_us, d.deadline_us));
-                        }
-                }
+                if (d.successor && (!best || ranks_before(c, best)))
+                        best = c;
+                result = best == c ? d : nearer(result, d);
+        }
         return result;
-}
-
-const char *decision_stay_text(enum stay_reason reason) {
-        static const char *const texts[STAY_REASONS] = {
-                [STAY_NO_FAULT] = "the fault has cleared",
-                [STAY_NONE_BETTER] = "no other master is healthier",
-                [STAY_CONFIRMING] = "the VIP moves if this lasts",
-                [STAY_LOAD_FOLLOWS] = "the load follows the VIP",
-                [STAY_DAMPED] = "the VIP has just moved",
-                [STAY_MEASURING] = "no other master does better",
-        };
-
-        return texts[reason];
 }
 
 const struct candidate *decision_target(const struct decision_facts *f, uint64_t id, bool force) {
@@ -128,10 +123,4 @@ const struct candidate *decision_target(const struct decision_facts *f, uint64_t
                         best = c;
         }
         return best;
-}
-
-enum vrrp_class decision_election_class(enum rank rank, enum vrrp_class published, bool holds) {
-        if (rank >= (holds ? RANK_DOWN : RANK_DOUBTFUL))
-                return VRRP_FAILED;
-        return holds ? MIN(published, VRRP_DEGRADED) : published;
 }

@@ -4,6 +4,8 @@
 #ifndef AGENT_HEALTH_RANK_H
 #define AGENT_HEALTH_RANK_H
 
+#include <stdbool.h>
+
 enum rank {
         RANK_GOOD,
         RANK_IMPAIRED,    /* it has a fault, but serves */
@@ -13,5 +15,11 @@ enum rank {
         RANK_BARRED,      /* it cannot or must not hold the VIP */
         RANKS,
 };
+static inline bool rank_serves(enum rank rank) {
+        return rank <= RANK_IMPAIRED;
+}
+static inline bool rank_may_serve(enum rank rank) {
+        return rank <= RANK_DOUBTFUL;
+}
 
 #endif

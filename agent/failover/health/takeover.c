@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 static const char *const kind_names[TAKEOVER_KINDS] = {
         [TAKEOVER_ETCD] = "etcdPort",
@@ -169,10 +170,8 @@ void takeover_view(const struct takeover *t, size_t self, struct takeover_view *
                 ret->ids[i] = t->list.v[i].id;
                 ret->votes[i] = takeover_votes(t, i, TAKEOVER_BY_NODE_IP);
         }
-        if (holder < t->list.n) {
+        if (holder < t->list.n)
                 vip = takeover_votes(t, holder, TAKEOVER_BY_VIP);
-                ret->holder_fails = ret->votes[holder].unusable;
-        }
         ret->vip_works = vip.works;
         ret->node_ip = ret->votes[self];
         ret->own = ret->holds ? vip : ret->node_ip;
@@ -283,21 +282,44 @@ static void judge_pair(struct takeover *t, size_t observer, size_t node) {
         }
 }
 
+/* The VIP may try one master after another. Its problem then stands for a few rounds, until the members have
+ * probed the new holder, or the alert would start again with each move. */
 static void judge_vip(struct takeover *t) {
+        const bool may_stand = t->vip_rounds >= TAKEOVER_VIP_ROUNDS &&
+                               t->vip_rounds < TAKEOVER_VIP_ROUNDS + TAKEOVER_HOLD_ROUNDS;
         const size_t holder = takeover_index(t, t->holder);
         struct takeover_votes votes = { 0 };
 
         if (holder < t->list.n)
                 votes = takeover_votes(t, holder, TAKEOVER_BY_VIP);
-        if (!votes.unusable)
-                t->vip_rounds = 0;
-        else if (t->vip_rounds < TAKEOVER_VIP_ROUNDS)
+        if (votes.unusable) {
+                t->vip_rounds = MIN(t->vip_rounds + 1, TAKEOVER_VIP_ROUNDS);
+        } else if (may_stand && !votes.works) {
                 t->vip_rounds++;
+                t->problems.n = 1; /* it was the first one in the previous round */
+        } else {
+                t->vip_rounds = 0;
+        }
         if (t->vip_rounds == TAKEOVER_VIP_ROUNDS)
                 add_problem(t, votes.observer, holder, TAKEOVER_VIP_UNUSABLE);
 }
 
+/* A slow leader of etcd also delays the member's own requests, which hides the loss. So it is remembered. */
+static bool is_lossy(const struct takeover *t, size_t node) {
+        if (takeover_loses_packets(t, node))
+                return true;
+        for (size_t i = 0; t->members[node].lossy && i < t->list.n; i++) {
+                const enum takeover_answer answer = takeover_answer(t, i, node, TAKEOVER_BY_NODE_IP);
+
+                if (i != node && (takeover_answer_works(answer) || answer == TAKEOVER_ANSWER_NOT_READY))
+                        return false;
+        }
+        return t->members[node].lossy;
+}
+
 void takeover_judge(struct takeover *t) {
+        for (size_t node = 0; node < t->list.n; node++)
+                t->members[node].lossy = is_lossy(t, node);
         t->problems.n = 0;
         judge_vip(t); /* first, so that a full list has it */
         for (size_t node = 0; node < t->list.n; node++)

@@ -96,7 +96,7 @@ struct takeover_view {
         bool holds;
         struct takeover_votes own, node_ip; /* `own` is through the VIP if this master holds it */
         bool fails_itself;                  /* its own request fails */
-        bool vip_works, holder_fails;       /* the latter on its node IP */
+        bool vip_works;
         size_t n;
         uint64_t ids[VRRP_LIST_MEMBERS];
         struct takeover_votes votes[VRRP_LIST_MEMBERS]; /* on the node IPs */

@@ -62,6 +62,12 @@ static inline bool takeover_answer_works(enum takeover_answer a) {
 static inline bool takeover_answer_fails(enum takeover_answer a) {
         return a >= TAKEOVER_ANSWER_TIMEOUT;
 }
+static inline bool takeover_load_can_cause(enum takeover_answer failure) {
+        return failure < TAKEOVER_ANSWER_REFUSED;
+}
+static inline bool takeover_etcd_can_cause(enum takeover_answer failure) {
+        return failure <= TAKEOVER_ANSWER_NOT_READY;
+}
 
 struct takeover_answers {
         bool present; /* false: the sender does not probe, and the other fields are empty */

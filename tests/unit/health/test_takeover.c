@@ -278,7 +278,11 @@ static void test_unusable_vip_is_an_outage(void **state) {
         tolerance_after(&w, 1);
         assert_non_null(strstr(w.verdict.line,
                                "(requests time out). Run `triarch logs --node n0 kube-apiserver etcd`."));
-        w.takeover.holder = 2; /* the answers were about the previous holder */
+        w.takeover.holder = 2; /* the outage stands until a member has used the new holder */
+        tolerance_after(&w, 1);
+        assert_true(w.verdict.unavailable);
+        w.reports[0].answers.holder = 2;
+        w.reports[0].answers.vip = TAKEOVER_ANSWER_READY;
         tolerance_after(&w, 1);
         assert_false(w.verdict.unavailable);
 }

@@ -114,7 +114,7 @@ run_asan() { units asan "$1"; }
 
 # Each seed selects a range of histories of its own.
 run_sim() { # NAME
-	local -A histories=([lease]=30000 [turn]=5000 [leaf]=5000 [key]=500 [rotation]=250 [loss]=1000 [usability]=330 [decision]=200 [roles]=270)
+	local -A histories=([lease]=30000 [turn]=5000 [leaf]=5000 [key]=500 [rotation]=250 [loss]=1000 [usability]=330 [decision]=200 [roles]=330)
 	local count=${histories[$1]:-0} first command=("build/release/tests/$1")
 	! is_full || count=$((count * 10))
 	first=$(((TEST_SEED - 1) % 5000 * count + 1))

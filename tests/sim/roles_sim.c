@@ -1,6 +1,6 @@
 /* Stories about a sick master's other roles (agent/failover/decision/roles.h). Each runs for three masters,
- * for two with a witness, and for five members, with the sick master on the VIP and off it. decision_sim.c
- * adds all pairs of faults.
+ * for two with a witness, and for four and five members, with the sick master on the VIP and off it.
+ * decision_sim.c adds all pairs of faults.
  *
  *      roles_sim SEED HISTORIES            exit status 0 if the claims hold
  *      roles_sim SEED HISTORIES NUMBER     prints one history */
@@ -197,7 +197,80 @@ static void rollout(struct scene *s, unsigned fault) {
         CLAIM(nothing_happens(s, 30));
 }
 
+static void disks_in_turn(struct scene *s, unsigned ms) {
+        for (size_t minute = 0; minute < 6; minute++) {
+                s->w.roles[minute % s->w.n].fsync_us = MS(ms);
+                us_run(&s->w, US_SEC(20));
+                set_disks(s, 2, 2);
+                us_run(&s->w, US_SEC(40));
+        }
+        CLAIM(s->w.moves == 0 && totals(s).aborts == 0);
+}
+
+static void after_burst(struct scene *s, unsigned ms) {
+        set_disks(s, 400, 2);
+        CLAIM(within(s, 20, pods_have_left));
+        set_disks(s, ms, 2);
+        us_run(&s->w, US_SEC(20));
+        CLAIM(s->w.m[s->sick].health.published == VRRP_HEALTHY);
+        expect_return(s);
+}
+
+static void disk_bursts(struct scene *s, unsigned ms) {
+        unsigned with_resets = 0;
+
+        for (int minute = 0; minute < 10; minute++) {
+                const unsigned before = s->its->aborts;
+
+                set_disks(s, ms, 2);
+                us_run(&s->w, US_SEC(18));
+                set_disks(s, 2, 2);
+                us_run(&s->w, US_SEC(42));
+                with_resets += s->its->aborts > before;
+        }
+        CLAIM(with_resets <= 3);
+        set_disks(s, ms, 2);
+        CLAIM(within(s, 80, pods_have_left));
+}
+
+/* One pod stalls whichever API server it uses, and reconnects to the next one after a reset. */
+static void heavy_pod(struct scene *s, unsigned slow_seconds) {
+        const size_t masters = s->w.n - s->w.witness;
+        const uint64_t end_us = s->w.now_us + US_SEC(1200);
+        unsigned visits = 0;
+
+        for (size_t i = s->sick; s->w.now_us < end_us; i = (i + 1) % masters, visits++) {
+                us_set_fault(&s->w, i, US_SLOW, true);
+                us_run(&s->w, US_SEC(slow_seconds));
+                us_set_fault(&s->w, i, US_SLOW, false);
+                us_set_fault(&s->w, i, US_HANG, true);
+                while (!s->w.m[i].roles.aborts && s->w.now_us < end_us)
+                        us_run(&s->w, MS(100));
+                us_set_fault(&s->w, i, US_HANG, false);
+        }
+        if (s->w.trace)
+                printf("%u visits, %u moves of the VIP\n", visits, s->w.moves);
+        CLAIM(visits <= 3 * masters + 1 && s->w.moves <= visits);
+}
+
 /* ---- second faults ---- */
+
+static void others_are_lossy(struct scene *s, unsigned ms) {
+        for (size_t i = 0; i < s->w.n - s->w.witness; i++)
+                us_set_fault(&s->w, i, US_FIREWALL, i != s->sick);
+        us_run(&s->w, US_SEC(16));
+        set_disks(s, ms, 2);
+        us_run(&s->w, US_SEC(60));
+        CLAIM(totals(s).attempts == 0);
+        us_set_fault(&s->w, 1 - s->sick, US_FIREWALL, false);
+        CLAIM(within(s, 20, leader_has_changed) && s->w.leader == 1 - s->sick);
+}
+
+static void lossy_leader_slow_voter(struct scene *s, unsigned ms) {
+        s->w.roles[s->w.n - 1].fsync_us = MS(ms);
+        us_run(&s->w, US_SEC(30));
+        lossy_leader(s, US_FIREWALL);
+}
 
 static void slowness_follows(struct scene *s, unsigned ms) {
         for (size_t i = 0; i < s->w.n; i++)
@@ -288,6 +361,16 @@ static const struct story {
         STORY(defragmentation, 700),
         STORY(rollout, US_CRASH),
         STORY(rollout, US_ETCD_EXITS),
+        STORY(disks_in_turn, 120),
+        STORY(after_burst, 60),
+        STORY(after_burst, 200),
+        STORY(disk_bursts, 300),
+        STORY(heavy_pod, 0),
+        STORY(heavy_pod, 5),
+        STORY(others_are_lossy, 300),
+        STORY(others_are_lossy, 1000),
+        STORY(lossy_leader_slow_voter, 130),
+        STORY(lossy_leader_slow_voter, 300),
         STORY(slowness_follows, 150),
         STORY(no_other_quorum, US_POWER),
         STORY(no_other_quorum, US_ETCD_HANGS),
@@ -301,7 +384,7 @@ static const struct story {
 };
 
 static void set_scene(struct scene *s, uint64_t variant, uint64_t random, bool traced) {
-        *s = (struct scene){ .w = { .n = variant % 3 == 2 ? 5 : 3,
+        *s = (struct scene){ .w = { .n = variant % 3 == 2 ? 4 + (variant + variant / 6) % 2 : 3,
                                     .witness = variant % 3 == 1,
                                     .preempt = VRRP_PREEMPT_HEALTH,
                                     .trace = traced ? stdout : NULL },

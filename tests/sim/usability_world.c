@@ -155,7 +155,7 @@ static void finish_check(struct us_member *m, size_t index) {
         m->n_flights = kept;
         if (done.check == HEALTH_ETCD) {
                 us_read_metrics(m->world, m->index, done.result.took_us);
-                roles_amend(&m->roles, &done.result, text);
+                roles_amend(&m->roles, etcd_disk_fsync_ms(&m->disk, m->world->now_us), &done.result, text);
         }
         health_node_result(&m->node, done.check, &done.result, when(m));
 }

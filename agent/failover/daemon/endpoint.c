@@ -143,7 +143,9 @@ void agent_takeover_amend(const struct agent *a, enum health_check c, struct hea
         if (!a->takeover || !a->exchange)
                 return;
         if (c == HEALTH_ETCD)
-                roles_amend(&a->takeover->roles, r, a->takeover->disk_reason);
+                roles_amend(&a->takeover->roles,
+                            etcd_disk_fsync_ms(agent_roles_disk(a), agent_health_now().us), r,
+                            a->takeover->disk_reason);
         if (r->outcome != HEALTH_OK)
                 return;
         if (c == HEALTH_API_SERVER)

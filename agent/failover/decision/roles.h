@@ -1,5 +1,5 @@
 /* The rule for a master's two other roles: it may lead etcd, and its API server is an endpoint of the
- * `kubernetes` Service. Pure. Times are as in standing.h.
+ * `kubernetes` Service. Pure. Times are as in since.h.
  *
  * As with the VIP, a master gives a role up by itself, and only to members that are better by the same ranks
  * and votes. So a fault that all share changes nothing, and neither does a master without an agent.
@@ -12,20 +12,24 @@
 #include "agent/failover/decision/node.h"
 #include "agent/failover/health/etcd_disk.h"
 
+struct backoff { /* of an action that may only have moved the load to another member */
+        uint64_t until_us;
+        unsigned count;
+};
 struct roles { /* starts zeroed */
         /* The results of roles_step(): */
         uint64_t successor;             /* transfer etcd's leadership to this member; 0: keep it */
         enum role_fault leader_fault;   /* the reason for the last successor */
         enum role_fault endpoint_fault; /* why pods must leave this API server */
         bool aborts;                    /* they can connect elsewhere by now */
-        bool slow_disk, very_slow_disk;
-        uint16_t fsync_ms, usual_fsync_ms;
+        bool very_slow_disk;            /* clients notice it */
+        uint16_t usual_fsync_ms;
 
-        uint64_t slow_since_us, very_slow_since_us, drops_since_us, unusable_since_us, withdrawn_since_us;
+        uint64_t slow_since_us, disk_changed_since_us, drops_since_us, unusable_since_us, withdrawn_since_us;
         uint64_t busy_us, shared_slow_us, other_served_us, withdrew_us; /* the last time of each */
         bool refused, started;                                          /* the API server */
-        uint64_t transferred_us, paused_until_us, failed_successor;
-        unsigned fruitless; /* the recent transfers that have failed, or were not needed */
+        uint64_t transferred_us, failed_successor;
+        struct backoff transfers, resets;
 };
 
 /* Decides. Call it after health_node_view(). `disk` is zeroed without a local etcd. */
@@ -34,7 +38,8 @@ void roles_step(struct roles *r, const struct health_node *n, const struct takeo
 /* Returns this member's part of its TAKEOVER message. */
 struct takeover_roles roles_report(const struct roles *r, const struct etcd_disk *disk, uint64_t now_us);
 /* Adds a slow disk to the result of the etcd check, which then borrows `text`. */
-void roles_amend(const struct roles *r, struct health_result *result, char text[HEALTH_REASON]);
+void roles_amend(const struct roles *r, unsigned fsync_ms, struct health_result *result,
+                 char text[HEALTH_REASON]);
 
 /* Records the result of a transfer to `successor`, and starts the pause before the next one. */
 enum transfer_result { TRANSFER_DONE, TRANSFER_FAILED, TRANSFER_ELECTION_FAILED };

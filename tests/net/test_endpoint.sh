@@ -1,6 +1,7 @@
 #!/bin/bash
 # What the agents observe for the decision about the VIP: an endpoint that is a name, a load balancer on each master, the KMS and the
-# default route. Small servers stand in for the API servers. sim/decision checks the decision itself.
+# default route; and how `vip status` explains the decision.
+# Small servers stand in for the API servers. sim/decision checks the decision itself.
 #
 # usage: test_endpoint.sh [PART...]    (default: all but mixed, in parallel)
 # Level: ci, timed
@@ -12,13 +13,19 @@ needs nft openssl python3 haproxy
 [ "${TEST_CASE:-}" != mixed ] || set -- mixed
 [[ $* != *mixed* ]] || released=$("$here/../lab/released" 6182e61e) || exit
 isolate "$@"
-[ $# != 0 ] || set -- name balancer kms route
+[ $# != 0 ] || set -- name balancer kms route stuck
 [ $# = 1 ] || { side_by_side "$@"; exit; }
 build_hosts 3
 
 status_of() { ctl "$1" status --config "$dir/none"; }
 show_state() { status_of 1; tail -n 15 "$dir"/a?/log; }
 drop() { in_ns "$1" nft "table inet fault { chain in { type filter hook input priority 0; ${*:2} drop; }; }"; } # I MATCH...
+
+# Checks `vip status` on one member, and keeps its output in the log.
+explains() { # I WHAT REGEX
+	check_within 10 "$2" says "$3" ctl "$1" vip status
+	printf 'n%s# triarch vip status\n%s\n' "$1" "$out"
+}
 
 start_masters() { # PORT [LINE_OF_THE_VIP]
 	overlay_etc
@@ -53,10 +60,14 @@ settle_masters() {
 part_name() {
 	for i in $hosts; do drop "$i" ip daddr 10.77.0.100; done
 	start_masters 6443
-	check_within 40 "a VIP that has never worked is an outage" says '^[^:]*unavailable.*through the VIP.*withheld: no other' status_of 1
+	check_within 40 "a VIP that has never worked is an outage" says '^[^:]*unavailable.*through the VIP.*withheld: the VIP has just' status_of 1
 	read -r owner _ <<<"$(owners)"
 	in_ns "$owner" nft 'table inet pages { chain out { type filter hook output priority 0; udp dport 7644 @th,584,8 8 counter; }; }'
 	check_within 10 "the failing holder lists its clients more than once a second" says 'packets [0-9]{3}' in_ns "$owner" nft list table inet pages
+	next=$((owner % 3 + 1))
+	explains "$next" "a backup shows the next attempt and the penalties" \
+		"n$next +impaired +too soon after the last move .[0-9.]+ s left.*penalty  the VIP failed on n$next, [a-z ]* another"
+	check "the move has its cause" grep -q 'active -> backup: apiServer: clients cannot use .* through the VIP' "$dir/a$next/log"
 }
 
 # Every balancer sends its connections to a machine that is down.
@@ -80,9 +91,26 @@ part_kms() {
 	start_masters 6443
 	settle_masters
 	echo - | tee "$dir/a$old/kms" >"$dir/a$next/kms"
+	explains "$old" "the holder shows when the VIP moves" "n$last +good +the holder's fault may be brief .[0-9.]+ s left"
 	check_within 10 "a failing KMS degrades its master" says "^Control plane is degraded.*n$next [^:]*degraded[^:]*: its KMS" status_of "$last"
 	check "the VIP stays while another master may have a cached result" stays "$old" 20
 	check_within 15 "then it moves to the master whose KMS works" owner_is "$last"
+}
+
+part_stuck() {
+	start_masters 6443
+	settle_masters
+	explains "$next" "a healthy holder keeps the VIP" "decision n$old keeps the VIP: it has no fault"
+	must ctl "$last" vip standby on
+	kill "${service[$next]}"
+	check_within 10 "a backup is down" is_class "$next" failed
+	echo 9 >"$dir/a$old/slow"
+	explains "$last" "a backup shows why a hung holder keeps the VIP" 'keeps the VIP: no other master is healthier.*not serving'
+	expect "with each rank and its cause" "n$old +not serving .* no response" "n$next +down +not healthier.*refused" "n$last +not eligible .* in standby"
+	check "and so does the JSON" says '"rank": "notServing",[^}]*"reason": "noneBetter"' ctl "$last" vip status -o json
+	check_within 5 "the holder logs its reason" grep -q 'keeps the VIP: no other master is healthier. Fault: apiServer' "$dir/a$old/log"
+	rm "$dir/a$old/slow"
+	check_within 15 "and its change" says 'is healthier. Fault: apiServer: no resp.*keeps the VIP: it has no fault' cat "$dir/a$old/log"
 }
 
 part_mixed() {

@@ -142,6 +142,8 @@ static inline void snapshot_sealed(struct world *w) {
                                                           .offset_s = -0.25,
                                                           .error_s = 0.001 };
         w->transport.members[1].self = w->transport.members[1].known = true;
+        w->transport.members[1].decision =
+                (struct report_decision){ .present = true, .rank.has_penalty = true };
         w->transport.members[2].witness = true;
         w->report.transports = &w->transport;
         w->report.n_transports = 1;

@@ -126,6 +126,19 @@ static struct status_router read_router(struct status_report *r, const json_t *o
         return x;
 }
 
+static struct status_decision read_decision(const json_t *member) {
+        const json_t *decision = json_object_get(member, "decision");
+
+        return (struct status_decision){
+                .rank = json_text(member, "rank"),
+                .cause = json_text(member, "rankCause"),
+                .message = json_text(decision, "message"),
+                .wait_ms = json_int(decision, "waitMs"),
+                .penalty_ms = json_int(member, "penaltyMs"),
+                .has_penalty = json_is_integer(json_object_get(member, "penaltyMs")),
+        };
+}
+
 static struct status_member read_member(struct status_report *r, const json_t *o) {
         const json_t *offset = json_object_get(o, "clockOffsetSeconds");
 
@@ -145,6 +158,7 @@ static struct status_member read_member(struct status_report *r, const json_t *o
                 .health = read_health(r, o),
                 .components = components_read(json_object_get(o, "components")),
                 .registration = registration_read(json_text(o, "registration")),
+                .decision = read_decision(o),
                 .has_age = json_is_integer(json_object_get(o, "ageMs")),
                 .has_clock_offset = json_is_real(offset),
                 .clock_offset_s = json_real_value(offset),

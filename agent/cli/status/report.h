@@ -36,10 +36,16 @@ struct status_router {
         long long majority, members, generation, lease_ms;
         bool active, majority_election, standby, link_down;
 };
+struct status_decision { /* the texts are "" if the agent does not report them */
+        const char *rank, *cause, *message;
+        long long wait_ms, penalty_ms;
+        bool has_penalty;
+};
 struct status_member {
         const char *name, *address, *role;
         struct status_node_health health;
         long long priority, key_id, generation, age_ms;
+        struct status_decision decision;
         double clock_offset_s;
         bool has_age, has_clock_offset;
         bool self, session, witness, standby, maintenance;

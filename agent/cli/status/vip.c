@@ -1,6 +1,7 @@
 /* The protocol details of the VIPs, for `triarch vip status` and `triarch status -v`. */
 #include "agent/cli/common/table.h"
 #include "agent/cli/status/priv.h"
+#include "agent/failover/decision/explanation.h"
 
 /* Formats a duration: "83 ms", "4.2 s", "12m05s", "3h07m" or "2d04h". */
 static const char *span(long long ms, char out[32]) {
@@ -130,6 +131,66 @@ static void print_members(FILE *f, const struct status_report *r) {
         table_flush(&t, f);
 }
 
+/* A newer agent may report another rank. */
+static const char *rank_text(const char *name) {
+        for (enum rank rank = 0; rank < RANKS; rank++)
+                if (!strcmp(name, rank_words[rank].name))
+                        return rank_words[rank].text;
+        return name;
+}
+
+static void add_rank(struct table *t, const struct status_member *m, bool holds) {
+        const struct status_decision *d = &m->decision;
+        char left[32];
+
+        TABLE_CELLS(t, m->name, rank_text(d->rank));
+        if (holds)
+                TABLE_CELLS(t, "(holds the VIP)");
+        else if (d->wait_ms > 0)
+                table_cell(t, "%s (%s left)", d->message, span(d->wait_ms, left));
+        else
+                TABLE_CELLS(t, d->message);
+        TABLE_CELLS(t, d->cause);
+}
+
+static void print_penalty(FILE *f, const struct status_member *m) {
+        char left[32];
+
+        fprintf(f, "penalty  the VIP failed on %s, so other masters are preferred ", m->name);
+        if (m->decision.penalty_ms > 0)
+                fprintf(f, "for another %s\n", span(m->decision.penalty_ms, left));
+        else
+                fputs("until the VIP works\n", f);
+}
+
+static void print_decision(FILE *f, const struct status_report *r) {
+        const char *holder = r->routers.n ? r->routers.v[0].owner_name : "";
+        struct table t = { .columns = 4, .indent = 2 };
+        const char *reason = "";
+
+        for (size_t i = 0; i < r->members.n; i++) {
+                const struct status_member *m = &r->members.v[i];
+                const bool holds = !strcmp(m->name, holder);
+
+                if (!*m->decision.rank)
+                        continue;
+                if (t.n == 0)
+                        TABLE_CELLS(&t, "NAME", "RANK", "WHY THE VIP DOES NOT GO THERE", "CAUSE OF THE RANK");
+                if (holds)
+                        reason = m->decision.message;
+                add_rank(&t, m, holds);
+        }
+        if (*reason)
+                fprintf(f, "decision %s keeps the VIP: %s\n", holder, reason);
+        else if (t.n > 0)
+                fprintf(f, "decision unknown: %s\n",
+                        *holder ? "the holder has not reported it" : "no holder is known");
+        table_flush(&t, f);
+        for (size_t i = 0; i < r->members.n; i++)
+                if (r->members.v[i].decision.has_penalty)
+                        print_penalty(f, &r->members.v[i]);
+}
+
 /* The counters run since the agent started. Older agents do not report when they last grew. */
 static bool is_recent(const struct status_rejections *x) {
         enum { RECENT_MS = 30000 };
@@ -186,5 +247,6 @@ void status_vip_details(FILE *f, const struct status_report *r) {
 
 void status_text_vip(FILE *f, const struct status_report *r) {
         print_election(f, r);
+        print_decision(f, r);
         status_vip_keys_text(f, r, true);
 }

@@ -178,15 +178,16 @@ const struct command tree_operate[] = {
           .summary = "show the holder of each VIP and all members",
           .usage = "[OPTIONS]",
           .description = "Shows the holder of each VIP and the state of all members, as this machine's agent "
-                         "sees them.",
+                         "sees them. It also shows each master's rank, and why the VIP does not go there.",
           .examples = "# Show which node holds the VIP\ntriarch vip status",
           .options = OPTIONS(SOCKET, OUTPUT) },
         { .path = "vip move",
           .summary = "move the VIP to another node",
           .usage = "[NODE] [OPTIONS]",
-          .description = "Transfers the VIP to NODE, or to the best other node. On a node that does not hold "
-                         "the VIP, the agent sends the request to the holder. Without `--force`, the command "
-                         "refuses to leave the VIP without a holder.",
+          .description =
+                  "Transfers the VIP to NODE, or to the best other node. On a node that does not hold "
+                  "the VIP, the agent sends the request to the holder. Without `--force`, the command "
+                  "refuses a node that ranks worse than the holder, or is down, unreachable or in standby.",
           .examples = "# Move the VIP to cp2\ntriarch vip move cp2",
           .options = OPTIONS(
                   VALUE("group", "N", "virtualRouterID of the group; required if there are several groups"),

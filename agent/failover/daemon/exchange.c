@@ -2,6 +2,7 @@
  * several transports, the first one that runs carries the exchange, because all have the same machines as
  * members. */
 #include "agent/base/common/monotonic.h"
+#include "agent/failover/daemon/explanations.h"
 #include "agent/failover/daemon/priv.h"
 #include <errno.h>
 #include <sys/random.h>
@@ -27,6 +28,7 @@ static void on_message(void *userdata, const struct vrrp_sealed_in *in) {
         agent_clients_receive(a, in->body, in->size);
         agent_overview_receive(a, in->src, in->body, in->size);
         agent_takeover_receive(a, in->src, in->body, in->size);
+        agent_explanations_receive(a, in->src, in->body, in->size);
         agent_balance_changed(a);
         agent_health_arm(a);
 }

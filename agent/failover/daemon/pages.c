@@ -1,4 +1,5 @@
 /* The HTTP endpoints on the agent's control socket and TCP port. */
+#include "agent/failover/daemon/explanations.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/daemon/services.h"
 #include "agent/failover/daemon/takeover_priv.h"
@@ -191,6 +192,8 @@ static void fill_transport(const struct snapshot *s, const struct agent *a, cons
         ret->unauthenticated_us = grown_us(&t->unauthenticated, report_unauthenticated(ret));
         ret->gen_us = grown_us(&t->generation, ret->gen);
         fill_members(s, a, t, ret);
+        if (t == a->exchange)
+                agent_explanations_fill(a, ret);
 }
 
 static void fill_service_address(const struct service_group *g, struct report_service_address *ret) {

@@ -45,6 +45,7 @@ static void follow_list(struct agent_takeover *t, const struct agent_transport *
                 return;
         cancel_probes(t);
         memset(&t->state, 0, sizeof t->state);
+        memset(&t->explanations, 0, sizeof t->explanations);
         t->state.list = transport->list;
         t->state.election_port = transport->vip->port;
 }
@@ -90,7 +91,7 @@ static void start_probes(const struct agent *a, size_t i) {
 /* ---- the clients' view ---- */
 
 /* The first group is that of the control plane. */
-static uint64_t find_holder(const struct agent *a) {
+uint64_t agent_takeover_holder(const struct agent *a) {
         struct vrrp_router_status s;
 
         if (!a->groups->router || !a->groups->transport)
@@ -170,7 +171,7 @@ static void update(struct agent *a) {
 
         if (self == t->state.list.n)
                 return;
-        t->state.holder = find_holder(a);
+        t->state.holder = agent_takeover_holder(a);
         t->state.shuts_down = t->ready[self].shuts_down;
         send_if_changed(a, self, now.us);
         if (t->probing) {
@@ -204,7 +205,7 @@ static void run_round(struct agent *a) {
         follow_list(t, a->exchange);
         endpoint_follow(a);
         t->probing = a->http && *t->endpoint_host && ready_probe_is_enabled(a->config);
-        endpoint_probe(a, find_holder(a));
+        endpoint_probe(a, agent_takeover_holder(a));
         t->report = (struct takeover_report){ .vips = vips_checksum(a->config) };
         t->sent_size = 0;
         for (size_t i = 0; i < t->state.list.n; i++) {
@@ -216,6 +217,7 @@ static void run_round(struct agent *a) {
         }
         update(a);
         takeover_judge(&t->state);
+        agent_explanations_round(a);
 }
 
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {

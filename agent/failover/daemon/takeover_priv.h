@@ -1,7 +1,8 @@
-/* The state that takeover.c, endpoint.c and roles.c share. */
+/* The state that takeover.c, endpoint.c, roles.c and explanations.c share. */
 #ifndef AGENT_DAEMON_TAKEOVER_PRIV_H
 #define AGENT_DAEMON_TAKEOVER_PRIV_H
 
+#include "agent/failover/daemon/explanations.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/decision/roles.h"
 #include "agent/failover/health/probe_kms.h"
@@ -24,12 +25,16 @@ struct agent_takeover {
         int64_t started_s;
         char endpoint_host[NODE_NAME_SIZE];
         uint16_t endpoint_port;
+        struct agent_explanations explanations;
         struct roles roles;
         char disk_reason[HEALTH_REASON];
         uint64_t aborted_us;
         unsigned aborts;                                         /* during this fault */
         bool abort_logged, withdrawal_logged[VRRP_LIST_MEMBERS]; /* once for each fault */
 };
+
+/* Returns the member that holds the control plane's VIP, or 0 if that is unknown. */
+uint64_t agent_takeover_holder(const struct agent *a);
 
 /* Updates endpoint_host and endpoint_port. */
 void endpoint_follow(const struct agent *a);

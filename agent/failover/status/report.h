@@ -5,6 +5,7 @@
 
 #include "agent/base/config/settings.h"
 #include "agent/failover/balance/rules.h"
+#include "agent/failover/decision/explanation.h"
 #include "agent/failover/health/checks.h"
 #include "agent/failover/health/exchange_wire.h"
 #include "agent/failover/health/expiry.h"
@@ -31,6 +32,11 @@ struct report_group { /* one virtual router */
         const char *problem; /* why there is no router yet, or "" */
         uint64_t became_active, lost_active;
 };
+struct report_decision { /* about one member, for the first group's VIP */
+        bool present, holds;
+        struct explanation_rank rank;
+        struct explanation_stay stay;
+};
 struct report_member { /* an entry in the member list of an interface's sealed groups */
         uint64_t id;
         const char *name;
@@ -44,6 +50,7 @@ struct report_member { /* an entry in the member list of an interface's sealed g
         uint16_t sends, accepts[VRRP_KEYS]; /* key IDs that it reports; sends 0: not reported */
         size_t n_accepts;
         uint8_t priority;
+        struct report_decision decision;
         bool known; /* it has reported the next three fields */
         enum vrrp_class class;
         enum health_fault fault;
@@ -66,7 +73,7 @@ struct report_transport { /* the sealed transport of one interface */
         struct report_member members[VRRP_LIST_MEMBERS];
         size_t n_members;
 };
-struct role_actions { /* against sick masters (health/roles.h), since the agent started */
+struct role_actions { /* against sick masters (decision/roles.h), since the agent started */
         uint64_t transfers, withdrawals, aborted;
 };
 struct report { /* all pointers are borrowed */

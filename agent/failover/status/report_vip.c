@@ -211,6 +211,21 @@ static void add_checks(json_t *o, const struct report_member *m) {
         set(o, "checks", a);
 }
 
+static void add_decision(json_t *o, const struct report_decision *d) {
+        const struct stay_words *words;
+
+        set(o, "rank", json_string(rank_words[d->rank.rank].name));
+        set(o, "rankCause", json_string(d->rank.cause));
+        if (d->rank.has_penalty)
+                set(o, "penaltyMs", json_integer(d->rank.penalty_ms));
+        if (d->stay.reason == STAY_REASONS || (d->rank.rank == RANK_BARRED && !d->holds))
+                return;
+        words = &stay_words[d->stay.reason];
+        set(o, "decision",
+            json_pack("{s:s, s:s, s:I}", "reason", words->name, "message",
+                      d->holds ? words->holder : words->candidate, "waitMs", (json_int_t)d->stay.wait_ms));
+}
+
 static json_t *member_json(const struct report *r, const struct report_transport *t,
                            const struct report_member *m) {
         const struct member_info *info = m->self ? r->info : m->info;
@@ -222,6 +237,8 @@ static json_t *member_json(const struct report *r, const struct report_transport
                               m->witness, "standby", m->standby, "upkeep", m->maintenance, "priority",
                               (int)m->priority, "generation", (json_int_t)m->gen, "keyID", (int)m->key_id);
 
+        if (m->decision.present)
+                add_decision(o, &m->decision);
         if (m->sends) {
                 set(o, "sendsWithKey", json_integer(m->sends));
                 set(o, "acceptsKeys", key_ids(m->accepts, m->n_accepts));

@@ -1,0 +1,297 @@
+/* The ranks, the delay and the logged reason of each cause, the penalty, and their explanations. */
+#include "agent/failover/decision/explanation_wire.h"
+#include "tests/unit/decision/members.h"
+
+#define API      w.checks[HEALTH_API_SERVER]
+#define ETCD     w.checks[HEALTH_ETCD]
+#define MOVED    (w.takeover.holder != 1)
+#define UNUSABLE "apiServer: clients cannot use this API server through the VIP"
+
+static struct members w;
+
+/* Returns the explanation as another member receives it. */
+static struct explanation explained(void) {
+        uint8_t message[EXCHANGE_MAX];
+        struct explanation sent, received;
+        size_t size;
+
+        explanation_make(&w.node, w.now_us, &sent);
+        size = explanation_encode(&sent, message);
+        assert_false(explanation_decode(message, size - 1, &received));
+        assert_true(explanation_decode(message, size, &received));
+        return received;
+}
+
+static void fail_check(struct health_result *check, enum health_impact impact) {
+        check->outcome = HEALTH_ERROR;
+        check->impact = impact;
+}
+
+static void answer_slowly(unsigned answers) {
+        API.took_us = CHECK_TIMEOUT_US / 10;
+        run(&w, answers * STEP_MS);
+}
+
+#define EXPECT_RANK(expected, ...)                                                                           \
+        do {                                                                                                 \
+                start(&w, 3, 2);                                                                             \
+                __VA_ARGS__;                                                                                 \
+                run(&w, 4000);                                                                               \
+                assert_int_equal(explained().own.rank, expected);                                            \
+                assert_int_equal(*explained().own.cause != '\0', (expected) != RANK_GOOD);                   \
+        } while (0)
+
+static void test_ranks_of_a_backup(void **state) {
+        (void)state;
+        EXPECT_RANK(RANK_GOOD, w.m[0].others = TAKEOVER_ANSWER_LATE);
+        EXPECT_RANK(RANK_IMPAIRED, fail_check(&API, HEALTH_KMS), w.m[0].others = TAKEOVER_ANSWER_LATE);
+        EXPECT_RANK(RANK_IMPAIRED, API.outcome = HEALTH_UNKNOWN);
+        EXPECT_RANK(RANK_IMPAIRED, API.outcome = HEALTH_TIMEOUT);
+        EXPECT_RANK(RANK_IMPAIRED, ETCD.outcome = HEALTH_ERROR);
+        assert_int_equal(w.node.election, VRRP_DEGRADED);
+        EXPECT_RANK(RANK_DOUBTFUL, ETCD.outcome = HEALTH_ERROR, w.m[0].others = TAKEOVER_ANSWER_LATE);
+        EXPECT_RANK(RANK_DOUBTFUL, API.outcome = HEALTH_ERROR);
+        assert_int_equal(w.node.election, VRRP_FAILED);
+        EXPECT_RANK(RANK_DOWN, API.outcome = HEALTH_REFUSED);
+        EXPECT_RANK(RANK_BARRED, ETCD.outcome = HEALTH_DOWN);
+        EXPECT_RANK(RANK_NOT_SERVING, w.m[0].others = TAKEOVER_ANSWER_BROKEN);
+        EXPECT_AFTER(&w, 1000, w.health.published == VRRP_FAILED);
+        w.m[0].others = TAKEOVER_ANSWER_QUICK;
+        EXPECT_AFTER(&w, 3000, w.health.published == VRRP_HEALTHY);
+}
+
+#define EXPECT_MOVE(ms, reason, ...)                                                                         \
+        do {                                                                                                 \
+                start(&w, 3, 1);                                                                             \
+                __VA_ARGS__;                                                                                 \
+                EXPECT_AFTER(&w, ms, MOVED);                                                                 \
+                assert_string_equal(w.moved_for, reason);                                                    \
+        } while (0)
+
+static void test_moves_for_local_checks(void **state) {
+        (void)state;
+        EXPECT_MOVE(250, "apiServer: the detail", API.outcome = HEALTH_REFUSED,
+                    health_moved(&w.health, w.now_us));
+        EXPECT_MOVE(500, "apiServer: the detail", answer_slowly(2), API.outcome = HEALTH_TIMEOUT);
+        EXPECT_MOVE(5250, "apiServer: the detail", answer_slowly(3), API.outcome = HEALTH_TIMEOUT);
+        EXPECT_MOVE(5250, "apiServer: the detail", answer_slowly(3), set_hang(&w, true));
+        EXPECT_MOVE(3500, "apiServer: the detail", API.outcome = HEALTH_ERROR);
+        EXPECT_MOVE(25500, "apiServer: the detail", fail_check(&API, HEALTH_KMS));
+        EXPECT_MOVE(6250, "etcd: the detail", fail_check(&ETCD, HEALTH_MINOR));
+        assert_false(explained().own.has_penalty);
+}
+
+static void test_moves_for_the_members_requests(void **state) {
+        (void)state;
+        EXPECT_MOVE(2000, UNUSABLE " (requests time out)", w.vip = TAKEOVER_ANSWER_TIMEOUT);
+        EXPECT_MOVE(25000, UNUSABLE " (requests time out)", w.vip = TAKEOVER_ANSWER_TIMEOUT,
+                    ETCD.took_us = 250000);
+        EXPECT_MOVE(2500, UNUSABLE " (the connection is refused)",
+                    set_answers(&w, 0, TAKEOVER_ANSWER_REFUSED), API.took_us = 250000);
+        EXPECT_MOVE(1000, UNUSABLE " (/readyz fails)", set_answers(&w, 0, TAKEOVER_ANSWER_NOT_READY),
+                    fail_check(&API, HEALTH_KMS));
+        EXPECT_MOVE(25000, UNUSABLE " (requests time out)", w.vip = TAKEOVER_ANSWER_TIMEOUT,
+                    w.m[1].others = w.m[2].others = TAKEOVER_ANSWER_READY);
+}
+
+static void test_move_names_a_check_that_is_not_confirmed_yet(void **state) {
+        (void)state;
+        EXPECT_MOVE(1000, "etcd: the detail", ETCD.outcome = HEALTH_REFUSED,
+                    set_answers(&w, 0, TAKEOVER_ANSWER_NOT_READY));
+        assert_int_equal(w.health.class, VRRP_HEALTHY);
+}
+
+/* Each failure is too short to move the VIP. */
+static void fail_repeatedly(unsigned pause_ms, bool everywhere) {
+        const uint64_t end_us = w.now_us + MS(35000);
+
+        w.takeover.holder = 1;
+        while (w.now_us < end_us && !MOVED) {
+                for (size_t i = 0; i < (everywhere ? 3U : 1U); i++)
+                        w.m[i].others = i ? TAKEOVER_ANSWER_LATE : TAKEOVER_ANSWER_TIMEOUT;
+                run(&w, 1000);
+                for (size_t i = 0; i < 3; i++)
+                        w.m[i].others = TAKEOVER_ANSWER_QUICK;
+                run(&w, pause_ms);
+        }
+}
+
+static void test_relapses(void **state) {
+        (void)state;
+        start(&w, 3, 1);
+        fail_repeatedly(9000, false);
+        assert_string_equal(w.moved_for, UNUSABLE " (requests time out), repeatedly");
+        assert_true(w.node.standing.lost_us >= MS(30000));
+        ETCD.took_us = CHECK_TIMEOUT_US / 2;
+        step(&w);
+        fail_repeatedly(9000, false);
+        assert_false(MOVED);
+        start(&w, 3, 1);
+        fail_repeatedly(9000, true);
+        assert_false(MOVED);
+        start(&w, 3, 1);
+        fail_repeatedly(14000, false);
+        assert_false(MOVED);
+}
+
+static void lose_blocked_vip(void) {
+        w.takeover.holder = 1;
+        w.vip = TAKEOVER_ANSWER_TIMEOUT;
+        EXPECT_AFTER(&w, 2000, MOVED);
+        step(&w);
+}
+
+static void test_penalty_grows_until_the_vip_works_here(void **state) {
+        static const unsigned penalties_s[] = { 30, 120, 480, 1920, 1920 };
+
+        (void)state;
+        start(&w, 3, 1);
+        for (size_t i = 0; i < ARRAY_SIZE(penalties_s); i++) {
+                lose_blocked_vip();
+                assert_int_equal(explained().own.rank, RANK_IMPAIRED);
+                assert_int_equal(explained().own.penalty_ms, penalties_s[i] * 1000 - STEP_MS);
+                w.now_us += MS(penalties_s[i] * 1000 - 5000);
+                EXPECT_AFTER(&w, 4500, w.health.published == VRRP_HEALTHY);
+        }
+        w.takeover.holder = 1;
+        run(&w, 4000);
+        lose_blocked_vip();
+        assert_int_equal(explained().own.penalty_ms, 30000 - STEP_MS);
+}
+
+static void test_penalty_lasts_but_does_not_grow_while_the_vip_fails(void **state) {
+        (void)state;
+        start(&w, 3, 1);
+        for (int i = 0; i < 2; i++) {
+                lose_blocked_vip();
+                w.vip = TAKEOVER_ANSWER_TIMEOUT;
+                run(&w, 31000);
+                assert_true(explained().own.has_penalty);
+        }
+        w.vip = TAKEOVER_ANSWER_NONE;
+        EXPECT_AFTER(&w, 3000, !explained().own.has_penalty);
+}
+
+static void test_visible_fault_has_no_penalty(void **state) {
+        (void)state;
+        start(&w, 3, 1);
+        w.m[0].others = TAKEOVER_ANSWER_TIMEOUT;
+        lose_blocked_vip();
+        assert_false(explained().own.has_penalty);
+}
+
+static void take_over_from_failed_master(void) {
+        start(&w, 3, 2);
+        w.m[1].report.class = VRRP_FAILED;
+        w.m[1].report.rank = RANK_IMPAIRED;
+        w.m[2].report.witness = true;
+        w.takeover.holder = 1;
+}
+
+static void test_master_with_a_penalty_is_tried_again(void **state) {
+        (void)state;
+        take_over_from_failed_master();
+        w.vip = TAKEOVER_ANSWER_TIMEOUT;
+        run(&w, 10000);
+        assert_int_equal(explained().stays[1].id, 2);
+        assert_int_equal(explained().stays[1].reason, STAY_DAMPED);
+        assert_int_equal(explained().stays[1].wait_ms, 20000);
+        assert_int_equal(w.node.election, VRRP_HEALTHY);
+        EXPECT_AFTER(&w, 20000 - STEP_MS, MOVED);
+        /* A different fault, or a later one, does not wait. */
+        take_over_from_failed_master();
+        w.m[0].others = TAKEOVER_ANSWER_TIMEOUT;
+        EXPECT_AFTER(&w, 2000, MOVED);
+        take_over_from_failed_master();
+        run(&w, 4000);
+        lose_blocked_vip();
+}
+
+static void test_hang_that_follows_the_vip_tries_all_masters(void **state) {
+        (void)state;
+        start(&w, 3, 2);
+        for (int i = 0; i < 3; i++) {
+                run(&w, 3000);
+                health_moved(&w.health, w.now_us);
+        }
+        w.takeover.holder = 1;
+        set_hang(&w, true);
+        EXPECT_AFTER(&w, 30000 - STEP_MS, MOVED);
+        assert_int_equal(w.takeover.holder, 3);
+        step(&w);
+        w.m[0].own = TAKEOVER_ANSWER_QUICK;
+        API.outcome = HEALTH_OK;
+        run(&w, 1000);
+        set_hang(&w, false);
+        EXPECT_AFTER(&w, 28500, w.node.election == VRRP_HEALTHY);
+}
+
+static void test_slow_server_keeps_the_vip_if_the_load_follows(void **state) {
+        (void)state;
+        start(&w, 3, 1);
+        for (int i = 0; i < 4; i++) {
+                API.outcome = HEALTH_OK;
+                run(&w, 31000);
+                w.takeover.holder = 1;
+                API.outcome = HEALTH_TIMEOUT;
+                run(&w, 2000);
+                assert_int_equal(MOVED, i < 3);
+        }
+        assert_int_equal(explained().stays[0].reason, STAY_LOAD_FOLLOWS);
+        API.outcome = HEALTH_OK;
+        run(&w, 300000);
+        API.outcome = HEALTH_TIMEOUT;
+        EXPECT_AFTER(&w, 500, MOVED);
+}
+
+static void test_reasons_for_staying(void **state) {
+        (void)state;
+        start(&w, 4, 1);
+        assert_int_equal(explained().stays[0].reason, STAY_NO_FAULT);
+        w.vip = w.m[1].others = TAKEOVER_ANSWER_TIMEOUT;
+        w.m[2].others = TAKEOVER_ANSWER_LATE;
+        step(&w);
+        assert_int_equal(explained().stays[0].wait_ms, 2000);
+        assert_int_equal(explained().stays[1].reason, STAY_NONE_BETTER);
+        assert_int_equal(explained().stays[2].reason, STAY_UNPROVEN);
+        assert_int_equal(explained().stays[3].reason, STAY_CONFIRMING);
+        assert_int_equal(explanation_of_peer(&w.node, 2, NULL, w.now_us).rank, RANK_NOT_SERVING);
+
+        EXPECT_RANK(RANK_IMPAIRED, fail_check(&ETCD, HEALTH_MINOR));
+        w.takeover.holder = 1;
+        run(&w, 10000);
+        assert_int_equal(explained().stays[0].reason, STAY_PREEMPTION);
+}
+
+static void test_outage_is_reported_across_a_move(void **state) {
+        (void)state;
+        start(&w, 3, 2);
+        for (int round = 1; round <= 10; round++) {
+                w.takeover.holder = round <= 3 ? 2 : 3;
+                w.vip = round <= 3 ? TAKEOVER_ANSWER_TIMEOUT : TAKEOVER_ANSWER_LATE;
+                step(&w);
+                takeover_judge(&w.takeover);
+                assert_int_equal(takeover_find(&w.takeover.problems, TAKEOVER_VIP_UNUSABLE) != NULL,
+                                 round >= 3 && round <= 8);
+        }
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_ranks_of_a_backup),
+                cmocka_unit_test(test_moves_for_local_checks),
+                cmocka_unit_test(test_moves_for_the_members_requests),
+                cmocka_unit_test(test_move_names_a_check_that_is_not_confirmed_yet),
+                cmocka_unit_test(test_relapses),
+                cmocka_unit_test(test_penalty_grows_until_the_vip_works_here),
+                cmocka_unit_test(test_penalty_lasts_but_does_not_grow_while_the_vip_fails),
+                cmocka_unit_test(test_visible_fault_has_no_penalty),
+                cmocka_unit_test(test_master_with_a_penalty_is_tried_again),
+                cmocka_unit_test(test_hang_that_follows_the_vip_tries_all_masters),
+                cmocka_unit_test(test_slow_server_keeps_the_vip_if_the_load_follows),
+                cmocka_unit_test(test_reasons_for_staying),
+                cmocka_unit_test(test_outage_is_reported_across_a_move),
+        };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

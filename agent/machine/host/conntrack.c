@@ -1,19 +1,15 @@
 #include "agent/machine/host/conntrack.h"
-#include "agent/base/util/macros.h"
+#include "agent/machine/host/netlink.h"
 #include <errno.h>
-#include <libmnl/libmnl.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 
 enum {
-        READ_SIZE = 32768,
         REQUEST_SIZE = 512,
         STATUS_MASK = 26, /* CTA_STATUS_MASK, which the headers before Linux 5.15 lack */
 };
-
-DEFINE_CLEANUP(struct mnl_socket *, mnl_socket_close)
 
 struct sweep {
         enum conntrack_phase phase;
@@ -92,22 +88,6 @@ static struct nlmsghdr *begin_request(void *buf, uint16_t type, uint16_t flags, 
         return h;
 }
 
-static int transact(struct mnl_socket *nl, const struct nlmsghdr *h, mnl_cb_t on_message, void *userdata) {
-        _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
-        int r = MNL_CB_OK;
-
-        if (mnl_socket_sendto(nl, h, h->nlmsg_len) < 0)
-                return -errno;
-        while (r == MNL_CB_OK) {
-                const ssize_t n = mnl_socket_recvfrom(nl, buf, sizeof buf);
-
-                if (n < 0)
-                        return -errno;
-                r = mnl_cb_run(buf, (size_t)n, 0, 0, on_message, userdata);
-        }
-        return r < 0 ? -errno : 0;
-}
-
 static bool copy_attribute(struct nlmsghdr *h, struct payload entry, uint16_t type, uint16_t flags) {
         const struct payload p = child(entry, type);
 
@@ -123,7 +103,7 @@ static int delete_entry(struct mnl_socket *nl, uint8_t family, struct payload en
                 return -EBADMSG;
         copy_attribute(h, entry, CTA_ZONE, 0);
         copy_attribute(h, entry, CTA_ID, 0); /* protects a newer connection from the same port */
-        return transact(nl, h, NULL, NULL);
+        return netlink_transact(nl, h, NULL, NULL);
 }
 
 static int on_entry(const struct nlmsghdr *h, void *userdata) {
@@ -170,6 +150,6 @@ int conntrack_sweep(enum conntrack_phase phase, const struct conntrack_visitor *
         mnl_attr_put_u32(h, CTA_STATUS, htonl(IPS_DST_NAT));
         mnl_attr_put_u32(h, STATUS_MASK,
                          htonl(IPS_DST_NAT | (phase == CONNTRACK_CONNECTING ? IPS_SEEN_REPLY : 0)));
-        r = transact(reader, h, on_entry, &s);
+        r = netlink_transact(reader, h, on_entry, &s);
         return r < 0 ? r : s.deleted;
 }

@@ -1,6 +1,7 @@
 #include "agent/lifecycle/recheck/checks.h"
 #include "agent/base/config/skips.h"
 #include "agent/lifecycle/rollout/core/behind.h"
+#include "agent/machine/host/neighbors.h"
 #include "agent/machine/runtime/verify.h"
 #include "agent/setup/preflight/again.h"
 
@@ -26,6 +27,7 @@ static const struct check {
         { "FileRequired", ON_MASTER | ON_WITNESS | SETTLED, recheck_master_files, NULL },
         { "KernelModule", ON_ALL | SETTLED, host_modules_verify, "host/modules" },
         { "Sysctl", ON_ALL, host_sysctls_verify, "host/sysctls" },
+        { "NeighborTable", ON_ALL, host_neighbors_verify, NULL },
         { "Swap", ON_ALL, host_swap_verify, "host/swap" },
         { "ControlPlaneEndpoint", ON_ALL | SETTLED, host_names_verify, "host/names" },
         { "ResolvConf", ON_ALL, host_dns_verify, "host/dns" },

@@ -12,7 +12,7 @@ enum { GROUPS_MAX = 8 };
 struct config_writer {
         struct yaml_out out;
         const struct config *c;
-        bool shared;
+        bool shared, worker;
         /* The open groups. Those from index n_begun on have not been written yet, because they are still
          * empty. */
         const char *groups[GROUPS_MAX];
@@ -41,10 +41,14 @@ static void group(struct config_writer *w, const struct field *f, const void *ba
         }
 }
 
+static bool is_omitted(const struct config_writer *w, const struct field *f) {
+        return !f->ops || f->once || (f->own && w->shared) || (f->cluster && !w->c->cluster) ||
+               (f->nodes == FIELD_NODES_MASTERS && w->worker);
+}
+
 void config_write_fields(struct config_writer *w, const struct field *table, const void *base) {
         for (; table->key; table++)
-                if (table->ops && !table->once && !(table->own && w->shared) &&
-                    !(table->cluster && !w->c->cluster))
+                if (!is_omitted(w, table))
                         table->ops->write(w, table, (const char *)base + table->offset);
 }
 
@@ -299,12 +303,13 @@ void config_write_endpoint(struct config_writer *w, const struct field *f, const
 }
 
 void config_write_local_port(struct config_writer *w, const struct field *f, const void *target) {
+        const int family = w->worker ? 0 : w->c->metrics_family; /* an older release accepts only loopback */
         char value[32];
 
         snprintf(value, sizeof value, "%s:%u",
-                 w->c->metrics_family == AF_INET6  ? "[::]"
-                 : w->c->metrics_family == AF_INET ? "0.0.0.0"
-                                                   : "127.0.0.1",
+                 family == AF_INET6  ? "[::]"
+                 : family == AF_INET ? "0.0.0.0"
+                                     : "127.0.0.1",
                  *(const uint16_t *)target);
         text(w, f, value);
 }
@@ -328,13 +333,13 @@ static bool is_written(const struct config *c, const struct config_kind *k) {
 }
 
 /* Appends the documents that are passed through unchanged. */
-static int append_texts(const struct config *c, char **text, size_t *size) {
+static int append_texts(const struct config_writer *w, char **text, size_t *size) {
         for (const struct config_kind *k = config_kinds; k->kind; k++) {
-                const char *more = k->text ? *(char *const *)((const char *)c + k->text) : NULL;
+                const char *more = k->text ? *(char *const *)((const char *)w->c + k->text) : NULL;
                 char *grown;
                 int n;
 
-                if (!more)
+                if (!more || (k->masters_only && w->worker))
                         continue;
                 if ((n = asprintf(&grown, "%s---\n%s", *text, more)) < 0)
                         return -ENOMEM;
@@ -345,21 +350,24 @@ static int append_texts(const struct config *c, char **text, size_t *size) {
         return 0;
 }
 
-int config_render(const struct config *c, bool shared, char **ret, size_t *ret_size) {
-        struct config_writer w = { .c = c, .shared = shared };
+static int render(struct config_writer w, char **ret, size_t *ret_size) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
         int k;
 
         yaml_out_begin(&w.out);
         for (const struct config_kind *kind = config_kinds; kind->kind; kind++)
-                if (is_written(c, kind))
+                if (is_written(w.c, kind))
                         document(&w, kind);
-        if ((k = yaml_out_end(&w.out, &text, &size)) < 0 || (k = append_texts(c, &text, &size)) < 0)
+        if ((k = yaml_out_end(&w.out, &text, &size)) < 0 || (k = append_texts(&w, &text, &size)) < 0)
                 return k;
         *ret = TAKE_PTR(text);
         *ret_size = size;
         return 0;
+}
+
+int config_render(const struct config *c, bool shared, char **ret, size_t *ret_size) {
+        return render((struct config_writer){ .c = c, .shared = shared }, ret, ret_size);
 }
 
 int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
@@ -368,19 +376,7 @@ int config_render_worker(const struct config *c, char **ret, size_t *ret_size) {
         if (c->profile == PROFILE_HARDENED &&
             !profile_signs_kubelets(c)) /* it can follow from the API server's flags */
                 less.kubelet_certs = KUBELET_CERTS_UNMANAGED;
-        less.api_server = less.controller_manager = less.scheduler = less.etcd = (struct component){ 0 };
-        less.cert_sans = less.etcd_server_sans = less.etcd_peer_sans = (struct str_list){ 0 };
-        less.kube_proxy_config_text = less.files_dir = NULL;
-        less.encryption_keys = (struct key_ids){ 0 };
-        less.rotation = (struct rotation_texts){ 0 };
-        /* A worker of an older release would reject the following fields. */
-        less.pool.n = less.manifests.n = 0;
-        less.bundle = (struct config_bundle){ 0 };
-        less.service_class_only = less.service_failback = less.api_service_on_vip = false;
-        less.node_failover = NODE_FAILOVER_REPORT;
-        less.etcd_auto_repair = false;
-        less.metrics_family = 0;
-        return config_render(&less, true, ret, ret_size);
+        return render((struct config_writer){ .c = &less, .shared = true, .worker = true }, ret, ret_size);
 }
 
 /* Includes the flag for the encryption of Secrets, so that `kubeadm upgrade` keeps it in the manifest. */

@@ -24,6 +24,15 @@ struct choice {
         int value;
 };
 
+/* What the agent needs after a rollout has changed the field. */
+enum field_agent {
+        FIELD_AGENT_UNSTATED,
+        FIELD_AGENT_RESTART,    /* it reads the configuration only when it starts */
+        FIELD_AGENT_NO_RESTART, /* it does not use the field, learns it otherwise, or no rollout changes it */
+};
+/* The nodes that get the field when they join. A worker of an older release rejects a new field. */
+enum field_nodes { FIELD_NODES_UNSTATED, FIELD_NODES_ALL, FIELD_NODES_MASTERS };
+
 struct field {
         const char *key;
         const struct field_ops *ops; /* NULL: a known but unsupported field */
@@ -40,6 +49,8 @@ struct field {
         bool once;                               /* for one run, or a secret: never written */
         bool if_true;        /* older releases reject it: false, or the choice 0, is not written */
         const char *refused; /* without ops: the reason and the alternative */
+        enum field_agent agent;
+        enum field_nodes nodes;
 };
 
 extern const struct field_ops op_ignore;   /* apiVersion, kind: handled earlier */
@@ -83,6 +94,8 @@ struct config_kind {
         bool cluster;               /* its presence implies a cluster */
         bool old;                   /* an old API version: read, but written as the current one */
         bool join;                  /* applied when joining, otherwise only validated */
+        bool masters_only;          /* workers do not get the text */
+        const char *restart_field;  /* of the text: the agent reads it when it starts; may be NULL */
         size_t text;                /* offset of the char * that receives the whole document; 0: none */
         const char *refused;        /* if unsupported: the reason and the alternative */
 };

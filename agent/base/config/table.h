@@ -7,6 +7,9 @@
 #define AT(member)       .offset = offsetof(struct config, member), .size = sizeof(((struct config *)0)->member)
 #define IN(type, member) .offset = offsetof(struct type, member), .size = sizeof(((struct type *)0)->member)
 #define FROM(member)     .offset = offsetof(struct config, member)
+/* Required in each stored field of a document or GROUP, and valid for all that the field contains: RESTART or
+ * NO_RESTART (enum field_agent), and ALL or MASTERS (enum field_nodes). */
+#define USE(restart, readers) .agent = FIELD_AGENT_##restart, .nodes = FIELD_NODES_##readers
 /* A known field that is rejected, with the reason or the alternative. */
 #define REFUSED(name, why)                                                                                   \
         { .key = (name), .refused = (why) }

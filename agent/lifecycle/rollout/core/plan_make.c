@@ -4,6 +4,7 @@
 #include "agent/base/common/diff.h"
 #include "agent/base/common/differences.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/config/restart.h"
 #include "agent/lifecycle/rollout/core/credentials.h"
 #include "agent/lifecycle/rollout/core/feature.h"
 #include "agent/lifecycle/rollout/core/host.h"
@@ -143,17 +144,12 @@ static int plan_templates(const struct making *m, struct error *e) {
         return r;
 }
 
+static int restarts_agent(void *userdata, const struct field_difference *d) {
+        (void)userdata;
+        return config_field_restarts_agent(d->kind, d->path);
+}
+
 static int plan_settings(const struct making *m, struct error *e) {
-        static const char *const read_once[] = { "vip",
-                                                 "health",
-                                                 "timeSync.maxOffset",
-                                                 "metrics",
-                                                 "apiServerLoadBalancing",
-                                                 "etcd.external",
-                                                 "serviceAddresses",
-                                                 "serviceClassOnly",
-                                                 "serviceFailback",
-                                                 NULL };
         CLEANUP(texts_done) struct texts x = { .path = TRIARCH_CONFIG_FILE, .mode = 0640 };
         CLEANUP(freep) char *now = NULL;
         size_t size;
@@ -169,7 +165,7 @@ static int plan_settings(const struct making *m, struct error *e) {
          * operator is lost. */
         if ((r = add_file(m, PLAN_AGENT, &x, !x.there || strcmp(now, x.there) != 0, e)) < 0)
                 return r;
-        m->plan->parts[PLAN_AGENT].restarts = fields_differ_in(now, x.after, read_once);
+        m->plan->parts[PLAN_AGENT].restarts = fields_differing(now, x.after, restarts_agent, NULL) > 0;
         return 0;
 }
 

@@ -12,10 +12,24 @@ static int print_image(char *out, size_t size, const char *repository, const cha
         return n >= 0 && (size_t)n < size ? 0 : -ENAMETOOLONG;
 }
 
+static int print_default(const struct tmpl_values *v, enum tmpl_tag i, const char *repository,
+                         const char *name, char *out, size_t size) {
+        const struct tmpl_tags tags =
+                tmpl_tags_are_set(&v->tags) ? v->tags : tmpl_tags_default(v->kubernetes_version);
+
+        if (!tmpl_tags_are_set(&tags))
+                return -EOPNOTSUPP;
+        return print_image(out, size, repository, name, tags.of[i]);
+}
+
 const char *tmpl_etcd_tag(const struct tmpl_values *v) {
         const struct tmpl_version *version = tmpl_version_find(v->kubernetes_version);
 
-        return v->etcd_image_tag ? v->etcd_image_tag : version ? version->etcd : "";
+        if (v->etcd_image_tag)
+                return v->etcd_image_tag;
+        if (tmpl_tags_are_set(&v->tags))
+                return v->tags.of[TMPL_TAG_ETCD];
+        return version ? version->etcd : "";
 }
 
 int tmpl_etcd_image(const struct tmpl_values *v, char *out, size_t size) {
@@ -25,31 +39,26 @@ int tmpl_etcd_image(const struct tmpl_values *v, char *out, size_t size) {
 }
 
 int tmpl_pause_image(const struct tmpl_values *v, char *out, size_t size) {
-        const struct tmpl_version *version = tmpl_version_find(v->kubernetes_version);
-
-        return version ? print_image(out, size, v->image_repository, "pause", version->pause) : -EOPNOTSUPP;
+        return print_default(v, TMPL_TAG_PAUSE, v->image_repository, "pause", out, size);
 }
 
 /* Formats the CoreDNS image, which has its own directory in the default registry. Mirrors are flat. */
 static int coredns_image(const struct tmpl_values *v, char *out, size_t size) {
-        const struct tmpl_version *version = tmpl_version_find(v->kubernetes_version);
         const char *repository = v->dns_image_repository ? v->dns_image_repository : v->image_repository;
-        bool ours = !strcmp(repository, DEFAULT_REPOSITORY);
+        const char *name = !strcmp(repository, DEFAULT_REPOSITORY) ? "coredns/coredns" : "coredns";
 
-        if (!version)
-                return -EOPNOTSUPP;
-        return print_image(out, size, repository, ours ? "coredns/coredns" : "coredns",
-                           v->dns_image_tag ? v->dns_image_tag : version->coredns);
+        if (v->dns_image_tag)
+                return print_image(out, size, repository, name, v->dns_image_tag);
+        return print_default(v, TMPL_TAG_COREDNS, repository, name, out, size);
 }
 
-/* All Kubernetes versions use one release of flannel: v0.28.9 (August 2026), with the CNI plugin version
- * from its own manifest. */
 static int flannel_image(const struct tmpl_values *v, char *out, size_t size) {
-        return print_image(out, size, v->flannel_image_repository, "flannel", "v0.28.9");
+        return print_default(v, TMPL_TAG_FLANNEL, v->flannel_image_repository, "flannel", out, size);
 }
 
 static int flannel_cni_image(const struct tmpl_values *v, char *out, size_t size) {
-        return print_image(out, size, v->flannel_image_repository, "flannel-cni-plugin", "v1.9.1-flannel3");
+        return print_default(v, TMPL_TAG_FLANNEL_CNI, v->flannel_image_repository, "flannel-cni-plugin", out,
+                             size);
 }
 
 /* The images in kubeadm's order, followed by flannel's. If `print` is NULL, the tag is the Kubernetes

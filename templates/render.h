@@ -9,6 +9,7 @@
 #define TEMPLATES_RENDER_H
 
 #include "templates/patch.h"
+#include "templates/tags.h"
 #include "templates/versions.h"
 
 struct tmpl_pair {
@@ -42,6 +43,7 @@ struct tmpl_values {
         const char *image_repository;                       /* registry.k8s.io */
         const char *etcd_image_repository, *etcd_image_tag; /* NULL: image_repository, the default tag */
         const char *dns_image_repository, *dns_image_tag;   /* the same for CoreDNS */
+        struct tmpl_tags tags;                              /* the default tags; zeros: tmpl_tags_default() */
         bool dns_disabled, proxy_disabled;
         const char *flannel_image_repository; /* NULL: no flannel */
         const char *node_name, *advertise_address;

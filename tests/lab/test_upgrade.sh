@@ -57,6 +57,7 @@ done
 
 expect "keys, members and CA are as the release has made them" \
         [ "$(on host1 sha256sum /etc/triarch/vip.key /etc/triarch/members.json /etc/kubernetes/pki/ca.crt)" = "$before" ]
+expect "the cluster keeps the release's etcd" grep "/etcd:$(image host1 etcd)\$" <(on host1 triarch config images list)
 expect "the address's key is sealed in etcd now" wait_until 60 keys_sealed
 timed on host2 triarch vip rotate-key
 expect "and can be changed" [ "$status" = 0 ]

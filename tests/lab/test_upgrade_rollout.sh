@@ -50,8 +50,9 @@ upgrade_in_step() { # MASTER
 
 # host2 and host3 begin their steps with the release, from a record that this version wrote.
 upgrade_during_rollout() {
-        local name
+        local name images
 
+        images=$(on host1 triarch config images list)
         mark
         edit host1 'argument("apiServer", "event-ttl", "2h")'
         run host1 config apply -f /root/F --yes --no-wait --settle 10s
@@ -64,6 +65,7 @@ upgrade_during_rollout() {
         expect "so has kubeadm-config" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config event-ttl
         shown=12 run host2 config diff
         expect "this version finds no drift" exited 0 'nothing to change'
+        expect "and keeps the release's images" [ "$(on host1 triarch config images list)" = "$images" ]
         run host2 config undo "${quickly[@]}"
         expect "this version rolls back the release's change" exited 0
         expect "no API server has the flag" lacks_flag kube-apiserver --event-ttl

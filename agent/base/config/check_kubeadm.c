@@ -2,6 +2,7 @@
  * validity periods, bootstrap tokens and registries. */
 #include "agent/base/common/paths.h"
 #include "agent/base/config/fields.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/base/util/text.h"
 #include "templates/command.h"
 #include "templates/gates.h"
@@ -173,7 +174,8 @@ static int check_etcd_version(struct config_reader *r, const char *tag) {
 static int check_components(struct config_reader *r) {
         const struct config *c = r->c;
         const char *version = c->kubernetes_version;
-        const char *etcd = c->etcd_image_tag ? c->etcd_image_tag : tmpl_version_find(version)->etcd;
+        const struct tmpl_tags tags = config_tags(c);
+        const char *etcd = c->etcd_image_tag ? c->etcd_image_tag : tags.of[TMPL_TAG_ETCD];
         const struct arguments kubelet = { "nodeRegistration.kubeletExtraArgs", "kubelet", version,
                                            &c->kubelet_extra_args };
         const struct arguments pods[] = {

@@ -1,6 +1,7 @@
 /* The YAML writer for the configuration. It uses the same tables as the reader. */
 #include "agent/base/common/duration.h"
 #include "agent/base/config/fields.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/base/config/key_state.h"
 #include "agent/base/config/profile.h"
 #include "templates/yaml_out.h"
@@ -332,22 +333,36 @@ static bool is_written(const struct config *c, const struct config_kind *k) {
         return k->fields && !k->old && !k->join && (c->cluster || !k->cluster);
 }
 
-/* Appends the documents that are passed through unchanged. */
+static int append(char **text, size_t *size, const char *separator, const char *more) {
+        char *grown;
+        int n = asprintf(&grown, "%s%s%s", *text, separator, more);
+
+        if (n < 0)
+                return -ENOMEM;
+        free(*text);
+        *text = grown;
+        *size = (size_t)n;
+        return 0;
+}
+
+/* Appends the documents that are passed through unchanged, and the record of the image tags. */
 static int append_texts(const struct config_writer *w, char **text, size_t *size) {
+        const struct config *c = w->c;
+        char line[CONFIG_TAGS_LINE];
+        struct tmpl_tags tags;
+
         for (const struct config_kind *k = config_kinds; k->kind; k++) {
-                const char *more = k->text ? *(char *const *)((const char *)w->c + k->text) : NULL;
-                char *grown;
-                int n;
+                const char *more = k->text ? *(char *const *)((const char *)c + k->text) : NULL;
 
                 if (!more || (k->masters_only && w->worker))
                         continue;
-                if ((n = asprintf(&grown, "%s---\n%s", *text, more)) < 0)
+                if (append(text, size, "---\n", more) < 0)
                         return -ENOMEM;
-                free(*text);
-                *text = grown;
-                *size = (size_t)n;
         }
-        return 0;
+        if (!tmpl_tags_are_set(&c->image_tags))
+                return 0;
+        tags = config_tags(c);
+        return append(text, size, "", config_tags_line(&tags, line));
 }
 
 static int render(struct config_writer w, char **ret, size_t *ret_size) {

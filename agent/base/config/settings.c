@@ -1,6 +1,7 @@
 /* Loading of the configuration struct from text and flags. */
 #include "agent/base/common/paths.h"
 #include "agent/base/config/fields.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
 #include "pki/text.h"
@@ -57,7 +58,13 @@ static int refuse_join(struct config_reader *r, const struct ydocs *docs,
                                    "cluster, use a ClusterConfiguration or an InitConfiguration");
 }
 
-static int read_all(struct config_reader *r, const struct ydocs *docs, const struct config_flags *flags) {
+/* Recognizes the machine's own configuration file, also in a tree under --root. */
+static bool is_standard(const char *file) {
+        return text_has_suffix(file, TRIARCH_CONFIG_FILE);
+}
+
+static int read_all(struct config_reader *r, const char *text, size_t size, const struct ydocs *docs,
+                    const struct config_flags *flags) {
         CLEANUP(freep) const struct config_kind **kinds = calloc(docs->n + 1, sizeof(*kinds));
         int k;
 
@@ -76,6 +83,8 @@ static int read_all(struct config_reader *r, const struct ydocs *docs, const str
                 return 0;
         if ((k = config_read_flags(r, flags)) < 0 || (k = config_derive(r)) < 0)
                 return k;
+        if ((k = config_read_tags(r, text, size, !r->judge || is_standard(r->file))) < 0)
+                return k;
         return config_check(r);
 }
 
@@ -91,7 +100,7 @@ int config_parse_detailed(const char *text, size_t size, const char *name, const
         r.c = calloc(1, sizeof *r.c);
         if (!r.c)
                 return config_no_memory(&r);
-        if ((k = read_all(&r, &docs, flags)) < 0) {
+        if ((k = read_all(&r, text, size, &docs, flags)) < 0) {
                 *ret_needs_cluster = r.needs_cluster;
                 return k;
         }
@@ -104,11 +113,6 @@ int config_parse(const char *text, size_t size, const char *name, const struct c
         bool unused;
 
         return config_parse_detailed(text, size, name, flags, ret, &unused, e);
-}
-
-/* Recognizes the machine's own configuration file, also in a tree under --root. */
-static bool is_standard(const char *file) {
-        return text_has_suffix(file, TRIARCH_CONFIG_FILE);
 }
 
 const char *config_file_name(const char *file) {

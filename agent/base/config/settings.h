@@ -11,6 +11,7 @@
 
 #include "agent/base/common/error.h"
 #include "agent/base/config/pool.h"
+#include "templates/tags.h"
 #include "vrrp/protocol/ip.h"
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -232,7 +233,8 @@ struct config {
         struct feature_gates feature_gates;                         /* as given; all known to this version */
         bool proxy_disabled, dns_disabled;
         char *dns_image_repository,
-                *dns_image_tag; /* NULL: derived from image_repository and kubernetes_version */
+                *dns_image_tag;      /* NULL: derived from image_repository and kubernetes_version */
+        struct tmpl_tags image_tags; /* as recorded; image_tags.h has the values in effect */
         /* Whole documents as YAML text, with the keys in their original order. NULL if absent. */
         char *kubelet_config_text, *kube_proxy_config_text;
         /* InitConfiguration */

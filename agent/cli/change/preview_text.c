@@ -232,6 +232,11 @@ static void print_synced(const struct preview *p, bool brief, FILE *f) {
                         print_group(&p->workers, i, brief ? NAMED_BRIEFLY : NAMED, f);
 }
 
+static void print_images(const struct preview *p, FILE *f) {
+        if (*p->images)
+                clean_line(f, "images: %s", p->images);
+}
+
 static void print_rollback(const struct preview *p, FILE *f) {
         if (*p->rollback)
                 clean_line(f, "rollback: %s", p->rollback);
@@ -251,6 +256,7 @@ static void print_restarts(const struct preview_master *m, FILE *f) {
 
 static void print_change(const struct preview *p, FILE *f) {
         print_route(p, f);
+        print_images(p, f);
         for (size_t i = 0; i < p->n_masters; i++)
                 if (p->masters[i].responded)
                         print_restarts(&p->masters[i], f);
@@ -325,6 +331,7 @@ static void print_upgrade(const struct preview *p, const struct preview_style *s
         fputc('\n', f);
         if (p->n_route > 1)
                 print_route(p, f);
+        print_images(p, f);
         print_synced(p, style->brief, f);
         print_findings(p, FINDING_WARNING, f);
         if (!style->brief)

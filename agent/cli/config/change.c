@@ -1,4 +1,5 @@
 /* `triarch config show | diff | apply | undo | accept`. */
+#include "agent/base/config/image_tags.h"
 #include "agent/cli/change/bundle_preview.h"
 #include "agent/cli/change/summary.h"
 #include "agent/cli/change/workflow.h"
@@ -79,6 +80,17 @@ static bool bundle_is_in_progress(const struct record *rec, const struct bundle_
                 (b->manifests.n && strstr(goal, b->manifests.ref) && !strstr(now, b->manifests.ref)));
 }
 
+/* A bundle that is created from the output must get the running images of an older release's cluster too. */
+static void print_missing_tags(const json_t *generation) {
+        struct tmpl_tags tags = config_tags_recorded(generation_text(generation));
+        char line[CONFIG_TAGS_LINE];
+
+        if (tmpl_tags_are_set(&tags))
+                return;
+        tags = tmpl_tags_unrecorded(preview_versions(generation).kubernetes);
+        fputs(config_tags_line(&tags, line), stdout);
+}
+
 static int show(struct session *s, const struct input *in, struct error *e) {
         const struct record *rec = &s->record;
         const json_t *patches = generation_patches(rec->current_gen);
@@ -102,6 +114,7 @@ static int show(struct session *s, const struct input *in, struct error *e) {
                 puts("# Each master has its own patches. To use the same patches on all masters, set "
                      "patches.directory in the InitConfiguration.");
         fputs(generation_text(rec->current_gen), stdout);
+        print_missing_tags(rec->current_gen);
         return 0;
 }
 

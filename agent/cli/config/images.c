@@ -5,8 +5,10 @@
 #include "agent/base/util/file.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/bundle_keys.h"
+#include "agent/cli/common/next_version.h"
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/parse.h"
+#include "agent/machine/bundle/etcd_images.h"
 #include "agent/machine/bundle/signature.h"
 #include "agent/machine/bundle/source.h"
 #include "agent/machine/bundle/tar.h"
@@ -22,6 +24,7 @@ struct images {
         struct config_flags flags;
         const char *config_file, *auth_file;
         char default_config[PATH_MAX];
+        char upgrade_etcd[CONFIG_TAG_SIZE]; /* see struct next_version */
 };
 
 static int parse(int argc, char **argv, struct images *in, struct error *e) {
@@ -64,6 +67,7 @@ static int find_own_config(struct images *in, const char **ret, struct error *e)
 /* Loads the file given with --config, or else the configuration of this machine's cluster. */
 static int load_config(struct images *in, struct config **ret, struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL, *now = NULL;
+        CLEANUP(next_version_done) struct next_version next = { 0 };
         struct config_flags flags = in->flags;
         const char *file = in->config_file;
         CLEANUP(secret_freep) char *text = NULL;
@@ -83,8 +87,11 @@ static int load_config(struct images *in, struct config **ret, struct error *e) 
                 return r;
         if (!cri_socket_is_given(flags.cri_socket, text))
                 flags.cri_socket = cri_detect(in->common.root, CRI_CONTAINERD);
-        if ((r = config_parse(text ? text : "", size, file ? config_file_name(file) : "", &flags, &c, e)) < 0)
+        if ((r = next_version_parse(text ? text : "", size, file ? config_file_name(file) : "", &flags, &next,
+                                    e)) < 0)
                 return r;
+        c = TAKE_PTR(next.config);
+        memcpy(in->upgrade_etcd, next.etcd, sizeof next.etcd);
         preflight_kubelet_print_fallback(c);
         if (tmpl_version_untested(c->kubernetes_version, untested, sizeof untested))
                 clean_line(stderr, "triarch: warning: %s", untested);
@@ -137,6 +144,14 @@ static int pull(const struct config *c, const struct str_list *images, const cha
         return error_print(&e);
 }
 
+static int list_all(const struct images *in, const struct config *c, struct str_list *ret, struct error *e) {
+        int r = images_list(c, ret, e);
+
+        if (r < 0)
+                return r;
+        return etcd_images_add(ret, in->upgrade_etcd, e);
+}
+
 /* Collects the images named on the command line, starting at argument i. If there are none, returns the
  * cluster's images if or_all is set, and otherwise an empty list. */
 static int take_names(const struct images *in, int i, const struct config *c, bool or_all,
@@ -145,7 +160,7 @@ static int take_names(const struct images *in, int i, const struct config *c, bo
 
         *ret = (struct str_list){ 0 };
         if (i >= in->common.n_args)
-                return or_all ? images_list(c, ret, e) : 0;
+                return or_all ? list_all(in, c, ret, e) : 0;
         if (!(ret->items = calloc((size_t)in->common.n_args + 1, sizeof *ret->items)))
                 return error_memory(e);
         for (; i < in->common.n_args; i++) {

@@ -2,12 +2,14 @@
 #include "agent/base/util/file.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/bundle_keys.h"
+#include "agent/cli/common/next_version.h"
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/common/table.h"
 #include "agent/cli/parse.h"
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/bundle/create.h"
 #include "agent/machine/bundle/digests.h"
+#include "agent/machine/bundle/etcd_images.h"
 #include "agent/machine/bundle/serve.h"
 #include "agent/machine/bundle/tar.h"
 #include "agent/machine/runtime/images.h"
@@ -127,10 +129,23 @@ static void warn_version(const char *version) {
                 clean_line(stderr, "triarch: warning: %s", text);
 }
 
+static int load_target(const struct input *in, struct next_version *ret, struct error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+        size_t size;
+        int r;
+
+        if (!in->config_file)
+                return next_version_parse("", 0, "", &in->flags, ret, e);
+        if ((r = config_read_file(in->config_file, &text, &size, e)) < 0)
+                return r;
+        return next_version_parse(text, size, config_file_name(in->config_file), &in->flags, ret, e);
+}
+
 static int create(struct input *in, const char *file, struct error *e) {
         CLEANUP(content_done) struct content content = { 0 };
         struct bundle_recipe recipe = in->recipe;
-        CLEANUP(config_freep) struct config *c = NULL;
+        CLEANUP(next_version_done) struct next_version target = { 0 };
+        const struct config *c;
         CLEANUP(bundle_done) struct bundle b = { 0 };
         char version[TMPL_VERSION_SIZE], size[24];
         int r;
@@ -141,8 +156,10 @@ static int create(struct input *in, const char *file, struct error *e) {
                 in->flags.kubelet_version = bundle_kubelet_version(in->recipe.from, version);
         recipe.manifests = &content.carried;
         recipe.application = &content.application;
-        if ((r = config_load(in->config_file, &in->flags, &c, e)) < 0)
+        if ((r = load_target(in, &target, e)) < 0)
                 return r;
+        c = target.config;
+        recipe.etcd = *target.etcd ? target.etcd : etcd_images_guess(c);
         warn_version(c->kubernetes_version);
         if ((r = read_content(in, c, &content, e)) < 0 || (r = bundle_create(&recipe, c, file, &b, e)) < 0)
                 return r;
@@ -276,7 +293,9 @@ static int load_config(const struct input *in, const struct bundle *b, struct co
 }
 
 /* Prints as warnings what `init` with the same options would say about the bundle. */
-static void compare_with_config(const struct config *c, const struct bundle *b) {
+static void compare_with_config(struct config *c, const struct bundle *b) {
+        c->image_tags = config_tags(c);
+        bundle_choose_tags(b, &c->image_tags);
         if (strcmp(c->kubernetes_version, b->version) != 0)
                 clean_line(stderr, "triarch: warning: the bundle is for Kubernetes %s, but %s is required",
                            b->version, c->kubernetes_version);

@@ -4,6 +4,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/automation.h"
 #include "agent/base/config/image_policy.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/base/config/node_ip.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/runtime/cri_detect.h"
@@ -101,6 +102,19 @@ static int set_image_policy(const struct init_input *in) {
         return r;
 }
 
+/* Another release may have created the cluster or the bundle. */
+static void choose_tags(const struct init_input *in) {
+        struct config *c = in->config;
+
+        if (stored_cluster(in)) {
+                c->image_tags = in->stored->image_tags;
+                return;
+        }
+        c->image_tags = config_tags(c);
+        if (in->ctx.bundle && in->ctx.bundle->file)
+                bundle_choose_tags(&in->ctx.bundle->bundle, &c->image_tags);
+}
+
 int init_input_parse(struct init_input *in, const char *text, size_t size, const char *name,
                      const struct config_flags *flags, struct error *e) {
         const struct bundle_source *bundle = in->ctx.bundle;
@@ -124,6 +138,7 @@ int init_input_parse(struct init_input *in, const char *text, size_t size, const
                         return r;
         }
         in->ctx.config = in->config;
+        choose_tags(in);
         config_inherit_automation(in->config, stored_cluster(in));
         if (config_inherit_bundle_keys(in->config, in->stored) < 0 || inherit_content(in) < 0 ||
             set_image_policy(in) < 0)

@@ -289,6 +289,18 @@ static void detect_algorithm(struct adopt *a) {
         a->config->alg = algorithms[found];
 }
 
+/* A repeated adoption keeps the record of the first, which another release may have made. */
+static void record_tags(struct adopt *a) {
+        CLEANUP(config_freep) struct config *stored = NULL;
+        char path[PATH_MAX];
+        struct error unused;
+
+        if (root_path(path, a->root, TRIARCH_CONFIG_FILE) == 0)
+                (void)config_load(path, NULL, &stored, &unused);
+        a->config->image_tags =
+                stored ? stored->image_tags : tmpl_tags_default(a->config->kubernetes_version);
+}
+
 static int parse(struct adopt *a, const char *kubeadm, struct error *e) {
         struct config_flags f = flags_of(a);
         CLEANUP(freep) char *vip = NULL, *whole = NULL;
@@ -315,6 +327,7 @@ static int parse(struct adopt *a, const char *kubeadm, struct error *e) {
         }
         if (!is_given(kubeadm, "encryptionAlgorithm") && !config_gate(a->config, "PublicKeysECDSA", false))
                 detect_algorithm(a);
+        record_tags(a);
         return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
+#include "agent/base/config/automation.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/bundle/runtime_update.h"
 #include "agent/machine/images/sync.h"
@@ -51,12 +52,19 @@ static int find_missing(const struct sync *s, const struct sync_plan *p, const s
         return r < 0 ? r : 0;
 }
 
-static bool load_bundle(const struct config *c, struct bundle *ret) {
+/* A new bundle for the running version is known only by its ID until the masters have rolled it out. */
+static const char *bundle_name(const struct sync *s, const struct sync_plan *p, const struct config *c) {
+        if (!(p->changes & NODE_CHANGE_VERSION) && config_changes_runtime(s->journal.applied.config, c))
+                return c->bundle.id;
+        return c->kubernetes_version;
+}
+
+static bool load_bundle(const char *name, const struct config *c, struct bundle *ret) {
         struct error unused;
 
         bundle_done(ret);
-        return store_load(&store, c->kubernetes_version, ret, &unused) == 0 &&
-               !store_missing_bytes(&store, ret) && bundle_verify(ret, &c->bundle_keys, NULL, &unused) == 0;
+        return store_load(&store, name, ret, &unused) == 0 && !store_missing_bytes(&store, ret) &&
+               bundle_verify(ret, &c->bundle_keys, NULL, &unused) == 0;
 }
 
 struct sources {
@@ -145,7 +153,8 @@ static int pull_images(const struct config *c, const struct missing *m, struct e
 static int download(struct sync *s, const struct sync_plan *p, const struct config *c, struct error *e) {
         bool needs_kubelet = p->owns_kubelet && p->changes & NODE_CHANGE_VERSION;
         CLEANUP(bundle_done) struct bundle b = { 0 };
-        bool has_bundle = load_bundle(c, &b);
+        const char *name = bundle_name(s, p, c);
+        bool has_bundle = load_bundle(name, c, &b);
         struct missing m;
         int r = find_missing(s, p, c, &m, e);
 
@@ -156,7 +165,7 @@ static int download(struct sync *s, const struct sync_plan *p, const struct conf
         if ((r = sync_report(s, SYNC_PREPARING, NULL, e)) < 0)
                 return r;
         if (!has_bundle)
-                r = fetch_bundle(s, c->kubernetes_version, &b, e);
+                r = fetch_bundle(s, name, &b, e);
         if (r < 0 && needs_kubelet) /* images can also come from a registry */
                 return r;
         if (r == 0) {

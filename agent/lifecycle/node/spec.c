@@ -1,5 +1,6 @@
 #include "agent/lifecycle/node/spec.h"
 #include "agent/base/config/automation.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/machine/runtime/images.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/values.h"
@@ -89,6 +90,20 @@ static int pick_settings(const struct ydocs *from, bool assumed, char **ret) {
         return fclose(f) != 0 ? -ENOMEM : r;
 }
 
+/* Takes the tags from the spec's images, because this worker's release may have other tables. */
+static void set_tags(struct node_spec *s) {
+        struct tmpl_tags tags = config_tags(s->config);
+
+        for (size_t k = 0; k < json_array_size(s->images); k++)
+                for (enum tmpl_tag i = 0; i < TMPL_TAGS; i++) {
+                        const char *tag = tmpl_tag_in(json_string_value(json_array_get(s->images, k)), i);
+
+                        if (tag)
+                                snprintf(tags.of[i], sizeof tags.of[i], "%s", tag);
+                }
+        s->config->image_tags = tags;
+}
+
 /* Keeps only the shared fields, and validates them as any configuration. The reader does this too, so that no
  * other field can reach a worker's phases. `version` may be NULL. */
 static int set_settings(struct node_spec *s, const char *text, bool assumed, const char *version,
@@ -107,7 +122,10 @@ static int set_settings(struct node_spec *s, const char *text, bool assumed, con
         if ((version && ynode_put(cluster, "kubernetesVersion", ynode_new_text(version)) < 0) ||
             pick_settings(&docs, assumed, &s->settings) < 0)
                 return error_memory(e);
-        return config_parse(s->settings, strlen(s->settings), NAME, &flags, &s->config, e);
+        if ((r = config_parse(s->settings, strlen(s->settings), NAME, &flags, &s->config, e)) < 0)
+                return r;
+        set_tags(s);
+        return 0;
 }
 
 /* ---- the masters' side ---- */
@@ -176,7 +194,7 @@ int node_spec_make(const struct config *c, struct node_spec *ret, struct error *
                 return error_memory(e);
         if (config_vip(c) && vrrp_ip_parse(c->endpoint_host, &unused) < 0)
                 snprintf(ret->vip, sizeof ret->vip, "%.45s", vrrp_ip_text(&config_vip(c)->addresses[0].ip).v);
-        if ((r = set_settings(ret, text, false, NULL, e)) < 0 || (r = set_images(ret, c, e)) < 0 ||
+        if ((r = set_images(ret, c, e)) < 0 || (r = set_settings(ret, text, false, NULL, e)) < 0 ||
             (r = set_kubelet(ret, c, e)) < 0)
                 return r;
         return set_id(ret, e);

@@ -2,9 +2,11 @@
 #include "agent/base/common/program.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/bundle/download.h"
+#include "agent/machine/bundle/etcd_images.h"
 #include "agent/machine/bundle/tar.h"
 #include "agent/machine/runtime/image_archive.h"
 #include "agent/machine/runtime/images.h"
@@ -159,44 +161,6 @@ static int check_programs(const struct assembly *a, struct error *e) {
         return 0;
 }
 
-/* Returns the etcd version that an upgrade from the previous minor version passes through, or NULL. */
-static const char *intermediate_etcd_tag(const struct config *c) {
-        const struct tmpl_version *now = tmpl_version_find(c->kubernetes_version), *before;
-        char previous[32];
-        unsigned from, to;
-
-        snprintf(previous, sizeof previous, "v1.%u.0", tmpl_version_minor(c->kubernetes_version) - 1);
-        before = tmpl_version_find(previous);
-        if (!now || !before || c->etcd_image_tag)
-                return NULL;
-        if (sscanf(before->etcd, "3.%2u", &from) != 1 || sscanf(now->etcd, "3.%2u", &to) != 1)
-                return NULL;
-        return from == to ? NULL : tmpl_etcd_intermediate(from);
-}
-
-static int add_intermediate_etcd(const struct config *c, struct str_list *images, struct error *e) {
-        const char *tag = intermediate_etcd_tag(c);
-        char *name, **items;
-
-        if (!tag)
-                return 0;
-        for (size_t i = 0; i < images->n; i++) {
-                const char *at = strstr(images->items[i], "/etcd:");
-
-                if (!at)
-                        continue;
-                if (!(items = reallocarray(images->items, images->n + 2, sizeof *items)))
-                        return error_memory(e);
-                images->items = items;
-                if (asprintf(&name, "%.*s/etcd:%s", (int)(at - items[i]), items[i], tag) < 0)
-                        return error_memory(e);
-                items[images->n++] = name;
-                items[images->n] = NULL;
-                break;
-        }
-        return 0;
-}
-
 static int add_more_images(const struct str_list *more, struct str_list *images, struct error *e) {
         for (size_t i = 0; more && i < more->n; i++)
                 if (!str_list_has(images, more->items[i]) && str_list_add(images, more->items[i]) < 0)
@@ -258,7 +222,8 @@ static int add_images(struct assembly *a, const struct config *c, struct error *
         char path[PATH_MAX];
         int r;
 
-        if ((r = images_list(c, &images, e)) < 0 || (r = add_intermediate_etcd(c, &images, e)) < 0 ||
+        if ((r = images_list(c, &images, e)) < 0 ||
+            (r = etcd_images_add_upgrade(&images, c, a->recipe->etcd, e)) < 0 ||
             (r = add_more_images(a->recipe->application ? &a->recipe->application->images : NULL, &images,
                                  e)) < 0)
                 return r;
@@ -381,7 +346,7 @@ int bundle_assemble(const struct bundle_recipe *r, const char *root, const struc
         struct assembly a;
         int k;
 
-        *ret = (struct bundle){ .images = json_array() };
+        *ret = (struct bundle){ .tags = config_tags(c), .images = json_array() };
         snprintf(ret->version, sizeof ret->version, "%s", c->kubernetes_version);
         snprintf(ret->arch, sizeof ret->arch, "%s", oci_arch());
         if ((k = read_recipe(r, &mirror, &digests, e)) < 0 || (k = check_version(r, c, e)) < 0 ||

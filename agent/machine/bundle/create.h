@@ -12,6 +12,7 @@ struct bundle_recipe { /* the options of `bundle create`; borrowed, and NULL if 
         const char *mirror, *digests;
         const char *from;                      /* a directory with the programs */
         const char *images;                    /* an image archive */
+        const char *etcd;                      /* its tag after an upgrade: see etcd_images.h */
         const struct manifest_set *manifests;  /* to carry */
         const struct application *application; /* its images are added to the cluster's */
 };

@@ -42,6 +42,24 @@ bool bundle_has_image(const struct bundle *b, const char *name) {
         return false;
 }
 
+static bool has_tag(const struct bundle *b, enum tmpl_tag i, const char *wanted) {
+        for (size_t k = 0; k < json_array_size(b->images); k++) {
+                const char *tag = tmpl_tag_in(json_string_value(json_array_get(b->images, k)), i);
+
+                if (tag && !strcmp(tag, wanted))
+                        return true;
+        }
+        return false;
+}
+
+void bundle_choose_tags(const struct bundle *b, struct tmpl_tags *tags) {
+        const struct tmpl_tags own = tmpl_tags_resolve(&b->tags, b->version);
+
+        for (enum tmpl_tag i = 0; i < TMPL_TAGS; i++)
+                if (!has_tag(b, i, tags->of[i]) && has_tag(b, i, own.of[i]))
+                        memcpy(tags->of[i], own.of[i], sizeof own.of[i]);
+}
+
 uint64_t bundle_size(const struct bundle *b) {
         uint64_t size = 0;
 
@@ -169,12 +187,15 @@ int bundle_parse(const char *text, size_t size, const char *what, struct bundle 
         if ((r = read_manifests(json_object_get(o, "manifests"), what, ret, e)) < 0 ||
             (r = check_contents(ret, what, e)) < 0)
                 return r;
+        if (json_object_get(o, "imageTags") && !tmpl_tags_parse(json_text(o, "imageTags"), &ret->tags))
+                return invalid(what, "field", "imageTags", e);
         ret->text = strndup(text, size);
         return set_id(ret, e);
 }
 
 int bundle_render(struct bundle *b, struct error *e) {
         CLEANUP(jread_decref) json_t *files = json_array(), *o = NULL;
+        char tags[TMPL_TAGS_TEXT];
         int r = check_contents(b, NULL, e);
 
         if (r < 0)
@@ -193,6 +214,9 @@ int bundle_render(struct bundle *b, struct error *e) {
                 return error_memory(e);
         if (json_array_size(b->application_images) &&
             json_object_set(o, "applicationImages", b->application_images) < 0)
+                return error_memory(e);
+        if (tmpl_tags_are_set(&b->tags) &&
+            json_object_set_new(o, "imageTags", json_string(tmpl_tags_format(&b->tags, tags))) < 0)
                 return error_memory(e);
         free(b->text);
         b->text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;

@@ -9,11 +9,13 @@
  * enters a store. A newer release may add fields and components; files of an unknown component are verified
  * and distributed, but not installed. signature.h describes the optional signatures.
  *
- * The optional field "applicationImages" lists those of the images that the application names. Pure. */
+ * The optional field "applicationImages" lists those of the images that the application names.
+ * "imageTags" is the record of templates/tags.h, which releases up to 0.4.0 did not write. Pure. */
 #ifndef AGENT_BUNDLE_MANIFEST_H
 #define AGENT_BUNDLE_MANIFEST_H
 
 #include "agent/machine/runtime/oci.h"
+#include "templates/tags.h"
 #include "templates/versions.h"
 #include <jansson.h>
 
@@ -39,6 +41,7 @@ struct bundle {
         struct bundle_file files[BUNDLE_MAX_FILES];
         size_t n_files;
         struct bundle_file manifests; /* its size is 0 if there are none */
+        struct tmpl_tags tags;        /* as recorded */
         json_t *images;               /* owned; an array of full image names */
         json_t *application_images;   /* the same, or NULL */
         char *text;                   /* owned; the JSON, from bundle_parse() or bundle_render() */
@@ -63,6 +66,9 @@ int bundle_set_manifests(struct bundle *b, const void *data, size_t size, struct
 /* Finds a file. A NULL name matches the component's first file. Returns NULL if there is none. */
 const struct bundle_file *bundle_find(const struct bundle *b, const char *component, const char *name);
 bool bundle_has_image(const struct bundle *b, const char *name);
+/* Replaces each tag whose image the bundle lacks with the tag that the bundle was created with, if it has
+ * that image. */
+void bundle_choose_tags(const struct bundle *b, struct tmpl_tags *tags);
 uint64_t bundle_size(const struct bundle *b);
 
 #endif

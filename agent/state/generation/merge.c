@@ -1,4 +1,5 @@
 #include "agent/state/generation/merge.h"
+#include "agent/base/config/image_tags.h"
 #include <errno.h>
 
 struct three { /* each is NULL if absent */
@@ -141,6 +142,8 @@ static void write_document(struct run *r, FILE *f, const struct ydocs docs[3], c
 
 int merge_texts(const struct merge *m, const char *own, const char *from, const char *to, char **ret) {
         const char *const texts[] = { own, from, to };
+        const struct tmpl_tags tags = config_tags_recorded(to);
+        char line[CONFIG_TAGS_LINE];
         struct ydocs docs[3] = { { 0 } };
         struct run r = { .m = m };
         char *text = NULL;
@@ -159,6 +162,8 @@ int merge_texts(const struct merge *m, const char *own, const char *from, const 
                         if (d == 0 || !fields_document(&docs[0], kind))
                                 write_document(&r, f, docs, kind);
                 }
+        if (f)
+                fputs(config_tags_line(&tags, line), f);
         if (f && (fclose(f) != 0 || r.failed))
                 k = -ENOMEM;
         for (size_t i = 0; i < 3; i++)

@@ -21,8 +21,8 @@ struct merge {
         void *userdata;
 };
 
-/* Merges texts as config_render() writes them. *ret is malloc'ed. Returns -EINVAL for invalid YAML, or
- * -ENOMEM. */
+/* Merges texts as config_render() writes them. The record of the image tags is always that of `to`. *ret is
+ * malloc'ed. Returns -EINVAL for invalid YAML, or -ENOMEM. */
 int merge_texts(const struct merge *m, const char *own, const char *from, const char *to, char **ret);
 
 #endif

@@ -225,6 +225,7 @@ static int combine(const struct config *c, const struct texts *t, bool kubelet, 
                 return error_errno(e, r, NULL, "failed to assemble the cluster's live configuration");
         if ((r = config_parse(text, size, NAME, NULL, ret, e)) < 0)
                 return r;
+        (*ret)->image_tags = c->image_tags;
         keep_v1beta4_fields(c, t, *ret);
         if (t->cluster) {
                 drop_derived_arguments(&(*ret)->api_server.extra_args);

@@ -1,6 +1,7 @@
 #include "agent/state/render/values.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/flannel.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/base/config/key_state.h"
 #include "agent/base/config/patches.h"
 #include "agent/base/config/profile.h"
@@ -292,6 +293,7 @@ static struct tmpl_values scalars(const struct phase_ctx *ctx) {
                         addon_unwanted(c, "flannel") ? NULL : config_flannel_repository(c),
                 .dns_image_repository = c->dns_image_repository,
                 .dns_image_tag = c->dns_image_tag,
+                .tags = config_tags(c),
                 .dns_disabled = c->dns_disabled,
                 .proxy_disabled = c->proxy_disabled,
                 .etcd_ca_file = c->etcd_external.ca_file,

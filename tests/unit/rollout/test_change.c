@@ -206,14 +206,17 @@ static void test_new_address(void **state) {
 static const char *upgrade(const char *from, const char *etcd, const char *to, const char *bridge) {
         static char text[1024];
         char more[128] = "", version[ROUTE_VERSION];
+        struct tmpl_tags goal;
         size_t n = 0;
 
         if (etcd)
                 snprintf(more, sizeof more, "etcd: {local: {imageTag: %s}}\n", etcd);
         CLEANUP(cluster_done) struct cluster c = cluster(from, more);
 
-        if (route_version(to, version, &c.e) < 0 ||
-            route_to_version(&c.d, c.own, version, bridge, &c.route, c.findings, &c.e) < 0)
+        if (route_version(to, version, &c.e) < 0)
+                return memcpy(text, c.e.message, sizeof text);
+        goal = tmpl_tags_default(version);
+        if (route_to_version(&c.d, c.own, &goal, bridge, &c.route, c.findings, &c.e) < 0)
                 return memcpy(text, c.e.message, sizeof text);
         for (size_t i = 0; i < json_array_size(c.route); i++) {
                 CLEANUP(config_freep) struct config *x = NULL;

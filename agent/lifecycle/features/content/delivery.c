@@ -1,7 +1,9 @@
 #include "agent/lifecycle/features/content/delivery.h"
 #include "agent/base/config/automation.h"
-#include "agent/lifecycle/rollout/core/finding.h"
+#include "agent/base/config/image_tags.h"
+#include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/machine/bundle/runtime_update.h"
+#include "agent/state/render/live_config.h"
 
 static const struct store store = { .dir = BUNDLE_STORE };
 
@@ -9,6 +11,30 @@ static const struct bundle *load(const char *version_or_id, struct bundle *b) {
         struct error unused;
 
         return store_load(&store, version_or_id, b, &unused) == 0 ? b : NULL;
+}
+
+struct tmpl_tags delivery_upgrade_tags(const struct bundle_source *source, const char *version) {
+        CLEANUP(bundle_done) struct bundle stored = { 0 };
+        const struct bundle *b = source->file ? &source->bundle : load(version, &stored);
+        struct tmpl_tags tags = tmpl_tags_default(version);
+
+        if (b && !source->download)
+                bundle_choose_tags(b, &tags);
+        return tags;
+}
+
+/* Joining nodes get only the new bundle, so the cluster must run its images. */
+static void follow_tags(const struct bundle *b, struct config *c) {
+        const struct tmpl_tags old = config_tags(c);
+        const char *etcd = old.of[TMPL_TAG_ETCD];
+        struct tmpl_tags new = old;
+
+        bundle_choose_tags(b, &new);
+        if (rendered_minor(new.of[TMPL_TAG_ETCD]) != rendered_minor(etcd) ||
+            live_config_compare(new.of[TMPL_TAG_ETCD], etcd) < 0)
+                memcpy(new.of[TMPL_TAG_ETCD], etcd, TMPL_TAG_SIZE);
+        if (memcmp(&old, &new, sizeof old) != 0)
+                c->image_tags = new;
 }
 
 /* A bundle with the same runtime leaves the field alone, which spares the nodes a restart. But every worker
@@ -31,6 +57,7 @@ static int follow_runtime(const struct bundle *b, const struct config *now, stru
                         findings, FINDING_WARNING,
                         "the bundle replaces %s on each node where triarch installed them. Pods keep running",
                         names);
+        follow_tags(b, c);
         r = config_set_text(&c->bundle.previous, running ? running->id : now->bundle.id);
         return r < 0 ? r : config_set_text(&c->bundle.id, b->id);
 }

@@ -1,12 +1,14 @@
-/* What a bundle changes in a configuration: its manifests, and the container runtime. Calls return 0, or a
- * negative errno with *e. */
+/* What a bundle changes in a configuration: its manifests, image tags and container runtime. Calls return 0,
+ * or a negative errno with *e. */
 #ifndef AGENT_CONTENT_DELIVERY_H
 #define AGENT_CONTENT_DELIVERY_H
 
 #include "agent/base/common/jread.h"
 #include "agent/machine/bundle/source.h"
 
-/* Changes c->bundle for a change from the configuration `now`. Without a file in `source`, uses the stored
+/* Returns the tags for an upgrade: this release's, unless the given or stored bundle has others. */
+struct tmpl_tags delivery_upgrade_tags(const struct bundle_source *source, const char *version);
+/* Changes `c` for a change from the configuration `now`. Without a file in `source`, uses the stored
  * bundle of c's version, if there is one. `findings` may be NULL. */
 int delivery_apply(const struct bundle_source *source, const struct config *now, struct config *c,
                    json_t *findings, struct error *e);

@@ -300,13 +300,15 @@ bool workers_preview_due(const struct session *s, struct preview_workers *ret) {
 }
 
 /* Warns about add-on images: add-ons also run on workers, but the archive is loaded only on masters. */
-static void warn_worker_images(const struct config *to, json_t *findings) {
-        CLEANUP(str_list_done) struct str_list images = { 0 };
+static void warn_worker_images(const struct config *from, const struct config *to, json_t *findings) {
+        CLEANUP(str_list_done) struct str_list images = { 0 }, present = { 0 };
         struct error unused;
 
+        (void)images_list(from, &present, &unused);
         (void)images_list(to, &images, &unused);
         for (size_t i = 0; i < images.n; i++)
-                if (strstr(images.items[i], "/kube-proxy:") || strstr(images.items[i], "/coredns:"))
+                if (strstr(images.items[i], "/kube-proxy:") || strstr(images.items[i], "/coredns:") ||
+                    (strstr(images.items[i], "/flannel") && !str_list_has(&present, images.items[i])))
                         finding_add(findings, FINDING_WARNING,
                                     "the workers will need image %s. If they cannot reach a registry, first "
                                     "run `triarch config images load FILE` on each",
@@ -333,7 +335,7 @@ static void warn(const struct preview_check *c) {
                         "`triarch node enable` on each of them");
         if (q->kind == RECORD_UPGRADE && (manual || !rollout_bundle_is_reference(q->archive)) &&
             (*q->archive || c->to.config->image_pull_policy == IMAGE_PULL_NEVER))
-                warn_worker_images(c->to.config, p->findings);
+                warn_worker_images(c->from.config, c->to.config, p->findings);
 }
 
 void workers_preview_finish(const struct preview_check *c) {

@@ -239,6 +239,7 @@ int plan_make(const struct transition *t, struct plan **ret, struct error *e) {
         if (t->kind == RECORD_ADOPT &&
             !t->own->witness) { /* kubeadm has already applied these on every master */
                 m.before.kubernetes_version = after.config->kubernetes_version;
+                m.before.image_tags = after.config->image_tags;
                 m.before.etcd_image_tag = after.config->etcd_image_tag;
         }
         if (!(m.plan = plan = plan_new()) || !keep_generation(plan, PLAN_OLD, t->from, before.text) ||

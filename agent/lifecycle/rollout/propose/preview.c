@@ -1,10 +1,10 @@
 #include "agent/lifecycle/rollout/propose/preview.h"
 #include "agent/base/clients/unit.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/lifecycle/rollout/core/change_files.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/generation/files.h"
-#include "templates/versions.h"
 #include <assert.h>
 
 enum { START_S = 10 };
@@ -15,14 +15,17 @@ struct preview_generation preview_versions(const json_t *generation) {
         struct preview_generation g = { .number = generation_number(generation) };
         CLEANUP(ydocs_done) struct ydocs docs = { 0 };
         const char *text = generation_text(generation), *version, *etcd;
+        const struct tmpl_tags recorded = config_tags_recorded(text);
         const struct ynode *cluster;
+        struct tmpl_tags tags;
 
         (void)ydocs_parse(text, strlen(text), "", &docs, NULL);
         cluster = fields_document(&docs, "ClusterConfiguration");
         version = field_text(fields_value(cluster, "kubernetesVersion"));
         etcd = field_text(fields_value(cluster, "etcd.local.imageTag"));
-        if (!*etcd && !fields_value(cluster, "etcd.external") && tmpl_version_find(version))
-                etcd = tmpl_version_find(version)->etcd;
+        tags = tmpl_tags_resolve(&recorded, version);
+        if (!*etcd && !fields_value(cluster, "etcd.external"))
+                etcd = tags.of[TMPL_TAG_ETCD];
         snprintf(g.kubernetes, sizeof g.kubernetes, "%s", version);
         snprintf(g.etcd, sizeof g.etcd, "%s", etcd);
         return g;

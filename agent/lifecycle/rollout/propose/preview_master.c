@@ -1,4 +1,5 @@
 /* The checks for conditions on this master that block a change, other than drift in its files. */
+#include "agent/base/config/image_tags.h"
 #include "agent/lifecycle/node/package.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/machine/runtime/cri.h"
@@ -207,6 +208,7 @@ void preview_check_upgrade(const struct transition *t) {
         }
         next = *now.config;
         next.kubernetes_version = version->value;
+        next.image_tags = config_tags_recorded(text);
         next.etcd_image_tag = tag ? tag->value : NULL;
         check_removed(now.config, &next, t->findings);
         check_machine(now.config, &next, t->findings);

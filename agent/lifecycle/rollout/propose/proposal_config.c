@@ -297,6 +297,7 @@ static int read_config(struct reading *x, struct config **ret) {
         if (r < 0)
                 return r;
         keep_addresses(x, c);
+        c->image_tags = x->current_gen->image_tags;
         config_inherit_automation(c, x->current_gen);
         if (strstr(field_text(given(x, "ClusterConfiguration", "apiVersion")),
                    "/v1beta3")) /* which lacks this field */

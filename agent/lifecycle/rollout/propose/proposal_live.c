@@ -1,4 +1,5 @@
 /* `config accept`: turns the changes made by kubeadm or the operator into a generation. */
+#include "agent/base/config/image_tags.h"
 #include "agent/lifecycle/rollout/core/behind.h"
 #include "agent/lifecycle/rollout/core/plan.h"
 #include "agent/lifecycle/rollout/propose/proposal.h"
@@ -149,6 +150,10 @@ static int gather(const json_t *current_gen, const struct config *own, struct co
             (r = config_set_text(&c->patches_dir, own->patches_dir)) < 0 ||
             (r = live_config(c, "", true, &now, e)) < 0)
                 return r;
+        /* kubeadm's new version has the tags of the current table, even if an older release made the cluster.
+         */
+        if (now && strcmp(now->kubernetes_version, c->kubernetes_version) != 0)
+                now->image_tags = config_tags(c);
         if (config_render(c, true, &base, &size) < 0 || config_render(own, true, &mine, &size) < 0 ||
             config_render(now ? now : c, true, &cluster, &size) < 0 ||
             merge_texts(&(struct merge){ .mode = MERGE_COMMON }, base, base, mine, &edited) < 0 ||

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/rollout/propose/route.h"
+#include "agent/base/config/image_tags.h"
 #include "agent/lifecycle/rollout/core/feature.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/state/generation/fields.h"
@@ -8,6 +9,8 @@
 
 int route_add(const struct record *rec, json_t *route, const struct config *c, json_t *patches,
               struct error *e) {
+        const struct tmpl_tags current = config_tags_recorded(generation_text(rec->current_gen));
+        struct config next = *c; /* a shallow copy */
         json_t *g = NULL;
         int r;
 
@@ -15,7 +18,10 @@ int route_add(const struct record *rec, json_t *route, const struct config *c, j
                 return error_set(e, EXIT_INPUT,
                                  "this change needs more than %d generations. Split it into smaller changes",
                                  RECORD_ROUTE);
-        r = generation_new(rec->last + 1 + (int64_t)json_array_size(route), c, patches, &g, e);
+        /* The masters would mistake a rollback without a record for the work of an older release. */
+        if (tmpl_tags_are_set(&current))
+                next.image_tags = config_tags(c);
+        r = generation_new(rec->last + 1 + (int64_t)json_array_size(route), &next, patches, &g, e);
         return r < 0 ? r : json_array_append_new(route, g) < 0 ? error_memory(e) : 0;
 }
 
@@ -186,11 +192,17 @@ static int add_intermediate_versions(const struct record *rec, struct config *c,
         return r;
 }
 
-int route_to_version(const struct record *rec, const struct config *own, const char *version,
+const char *route_etcd_after(const char *now, const struct tmpl_tags *goal) {
+        const char *usual = goal->of[TMPL_TAG_ETCD];
+
+        return live_config_compare(now, usual) > 0 ? now : usual;
+}
+
+int route_to_version(const struct record *rec, const struct config *own, const struct tmpl_tags *goal,
                      const char *intermediate, json_t **ret, json_t *findings, struct error *e) {
         CLEANUP(jread_decref) json_t *route = json_array();
         CLEANUP(config_freep) struct config *c = NULL;
-        const char *usual = tmpl_version_find(version)->etcd, *tag = NULL;
+        const char *version = goal->kubernetes, *usual = goal->of[TMPL_TAG_ETCD], *tag = NULL;
         char now[RENDERED_TAG], untested[256];
         int r;
 
@@ -204,7 +216,7 @@ int route_to_version(const struct record *rec, const struct config *own, const c
                                  "etcd.local.imageTag \"%s\" does not contain a version. Apply a "
                                  "configuration with a versioned tag first",
                                  now);
-        if (*now && live_config_compare(now, usual) > 0) /* never downgrade etcd */
+        if (strcmp(route_etcd_after(now, goal), usual) != 0)
                 tag = now;
         else if (c->etcd_image_tag)
                 finding_add(findings, FINDING_NOTE,
@@ -221,6 +233,7 @@ int route_to_version(const struct record *rec, const struct config *own, const c
                             "has handled 10000 writes (its --snapshot-count)");
         if (*now && !tag && (r = add_intermediate_versions(rec, c, usual, intermediate, route, e)) < 0)
                 return r;
+        c->image_tags = *goal;
         if (config_set_text(&c->etcd_image_tag, tag) < 0 ||
             config_set_text(&c->kubernetes_version, version) < 0)
                 return error_memory(e);

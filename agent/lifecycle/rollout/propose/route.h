@@ -27,9 +27,11 @@ int route_to_config(const struct record *rec, const struct config *own, struct p
  * Errors have EXIT_INPUT. */
 enum { ROUTE_VERSION = 80 };
 int route_version(const char *given, char out[ROUTE_VERSION], struct error *e);
-/* Computes the route to a Kubernetes version, through the intermediate etcd versions. `intermediate` is NULL,
- * or a tag that replaces the default intermediate version for its minor version. */
-int route_to_version(const struct record *rec, const struct config *own, const char *version,
+/* Returns the tag that etcd has after an upgrade: that of the goal, or `now` if it is newer. */
+const char *route_etcd_after(const char *now, const struct tmpl_tags *goal);
+/* Computes the route to a Kubernetes version and its tags, through the intermediate etcd versions.
+ * `intermediate` is NULL, or a tag that replaces the default intermediate version for its minor version. */
+int route_to_version(const struct record *rec, const struct config *own, const struct tmpl_tags *goal,
                      const char *intermediate, json_t **ret, json_t *findings, struct error *e);
 
 /* Gives the last generation of a route, which must have one, another configuration. */

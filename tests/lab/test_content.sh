@@ -116,7 +116,7 @@ part_runtime() {
         changed_programs "$dir"
         product_give host1 1 /root/good.tar "$kube_minor" "$dir"
         shown=40 run host1 config apply --bundle /root/good.tar "${quickly[@]}"
-        exited 0 'replaces containerd, runc, CNI plugins' || give_up "the new runtime is rolled out"
+        exited 0 'replaces .*containerd .*, runc .*, CNI plugins' || give_up "the new runtime is rolled out"
         expect "both nodes have the bundle's programs" [ "$(digests | cut -c1-64)" = "$(cd "$dir" && sha256sum {,}{containerd,runc,cni/loopback} | cut -c1-64)" ]
         expect "and run its containerd" on "$worker" sh -c 'cmp "/proc/$(pgrep -x containerd)/exe" /usr/local/bin/containerd'
         expect "no pod has restarted" [ "$(processes)" = "$running" ]

@@ -3,7 +3,7 @@
 
 # Writes FILE with the images that PROGRAM lists. The variables containerd and runc select the versions of those programs.
 make_bundle() { # PROGRAM FILE KUBERNETES-VERSION [OPTION...]
-	local name images options=(--kubernetes-version "$3" "${@:4}")
+	local name listed options=(--kubernetes-version "$3" "${@:4}")
 	mkdir -p programs/cni
 	for name in kubelet kubectl; do
 		printf '#!/bin/sh\necho Kubernetes %s\n' "$3" >"programs/$name"
@@ -13,8 +13,8 @@ make_bundle() { # PROGRAM FILE KUBERNETES-VERSION [OPTION...]
 	done
 	printf '#!/bin/sh\necho runc version %s\n' "${runc:-7.1.10}" >programs/runc
 	printf '#!/bin/sh\necho CNI loopback plugin v7.2.0 >&2\n' >programs/cni/loopback
-	mapfile -t images < <("$1" config images list --root "$dir/programs" "${options[@]}")
-	must "$here/../lab/images.py" --oci images.tar 1.33 "${images[@]}"
+	mapfile -t listed < <("$1" config images list --root "$dir/programs" "${options[@]}")
+	must "$here/../lab/images.py" --oci images.tar 1.33 "${listed[@]}"
 	rm -f "$2"
 	must "$1" bundle create "$2" --from programs --images images.tar "${options[@]}"
 }

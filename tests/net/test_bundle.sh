@@ -27,9 +27,9 @@ init_refuses() { # WHAT FILE REGEX [ROOT]
         check "and writes no file" [ -z "$(find "${4:-bare}" -type f ! -name triarch.lock)" ]
 }
 
-program() { # FILE
+program() { # FILE [VERSION-LINE]
         mkdir -p "$(dirname "$1")"
-        { printf '#!/bin/sh\necho Kubernetes %s\nexit\n' $version; head -c 100000 /dev/urandom; } >"$1"
+        { printf '#!/bin/sh\necho %s\nexit\n' "${2:-Kubernetes $version}"; head -c 100000 /dev/urandom; } >"$1"
         chmod +x "$1"
 }
 
@@ -49,7 +49,7 @@ make_site() {
         mkdir -p www/github.com/{containerd/containerd/releases/download/v"$containerd",containernetworking/plugins/releases/download/v"$cni"}
         tar -C own -czf "$(echo www/github.com/containerd/*/*/*/*)/containerd-static-$containerd-linux-$arch.tar.gz" bin
         tar -C own/cni -czf "$(echo www/github.com/containernetworking/*/*/*/*)/cni-plugins-linux-$arch-v$cni.tgz" .
-        program "www/github.com/opencontainers/runc/releases/download/v$runc/runc.$arch"
+        program "www/github.com/opencontainers/runc/releases/download/v$runc/runc.$arch" "runc version $runc"
         find www/github.com -type f -exec sha256sum {} + >digests
         mapfile -t images < <("$triarch" config images list --kubernetes-version $version)
         LAYER_BYTES=2000 python3 "$here/registry.py" make registry 1 "${images[@]}"

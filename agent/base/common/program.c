@@ -14,7 +14,7 @@
 extern char **environ;
 
 /* Returns the process ID, or a negative errno. */
-static pid_t start(const char *const argv[], int out) {
+static pid_t start(const char *const argv[], int out, bool errors) {
         posix_spawn_file_actions_t actions;
         pid_t pid = 0;
         int r = posix_spawn_file_actions_init(&actions);
@@ -23,7 +23,8 @@ static pid_t start(const char *const argv[], int out) {
                 return -r;
         if (!(r = posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)) &&
             !(r = posix_spawn_file_actions_adddup2(&actions, out, 1)) &&
-            !(r = posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0)))
+            !(r = errors ? posix_spawn_file_actions_adddup2(&actions, out, 2)
+                         : posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0)))
                 r = posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
         posix_spawn_file_actions_destroy(&actions);
         return r ? -r : pid;
@@ -54,7 +55,7 @@ static int collect(int fd, int64_t end_us, char *out, size_t size) {
         }
 }
 
-int program_output(const char *const argv[], unsigned timeout_ms, char *out, size_t size) {
+static int capture(const char *const argv[], bool errors, unsigned timeout_ms, char *out, size_t size) {
         int64_t end_us = monotonic_us() + timeout_ms * INT64_C(1000);
         int fds[2], r;
         pid_t pid;
@@ -62,7 +63,7 @@ int program_output(const char *const argv[], unsigned timeout_ms, char *out, siz
         *out = '\0';
         if (pipe2(fds, O_CLOEXEC) < 0)
                 return -errno;
-        pid = start(argv, fds[1]);
+        pid = start(argv, fds[1], errors);
         close(fds[1]);
         r = pid > 0 ? collect(fds[0], end_us, out, size) : pid;
         close(fds[0]);
@@ -72,4 +73,12 @@ int program_output(const char *const argv[], unsigned timeout_ms, char *out, siz
         while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
                 ;
         return r;
+}
+
+int program_output(const char *const argv[], unsigned timeout_ms, char *out, size_t size) {
+        return capture(argv, false, timeout_ms, out, size);
+}
+
+int program_all_output(const char *const argv[], unsigned timeout_ms, char *out, size_t size) {
+        return capture(argv, true, timeout_ms, out, size);
 }

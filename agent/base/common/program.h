@@ -9,5 +9,7 @@
  * discarded. Returns 0 at the end of the output, whatever the exit status; -ETIMEDOUT; or -ENOENT or
  * another errno if the program cannot be run. The process never outlives the call. */
 int program_output(const char *const argv[], unsigned timeout_ms, char *out, size_t size);
+/* Does the same, but also keeps its standard error. */
+int program_all_output(const char *const argv[], unsigned timeout_ms, char *out, size_t size);
 
 #endif

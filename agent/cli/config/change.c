@@ -257,6 +257,7 @@ int cmd_config_change(int argc, char **argv) {
         const struct binding table[] = {
                 { "file", &in.file },
                 { "bundle", &in.bundle.file },
+                { "allow-older-runtime", &in.bundle.allow_older_runtime },
                 CHANGE_OPTIONS(f),
                 { 0 },
         };

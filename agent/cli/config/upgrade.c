@@ -131,6 +131,8 @@ static char *next_command(const struct input *in, const char *goal, const char *
                         fprintf(f, " %s ", options[i][0]);
                         print_word(options[i][1], f);
                 }
+        if (in->bundle.allow_older_runtime)
+                fputs(" --allow-older-runtime", f);
         if (*other)
                 fprintf(f, "  # or the patch release %s", other);
         if (!in->version)
@@ -271,6 +273,7 @@ static int run(const struct common *common, struct input *in, struct error *e) {
         in->flags.verbose = common->verbose > 0;
         if ((r = change_open(&s, e)) < 0)
                 return r;
+        in->bundle.refresh = (plans || applies) && !record_desired(&s.record);
         return plans ? plan(&s, in, e) : applies ? apply(&s, in, e) : undo(&s, in, e);
 }
 
@@ -288,6 +291,7 @@ int cmd_upgrade(int argc, char **argv) {
                 { "hold", &f->hold },
                 { "disable-eviction", &f->no_eviction },
                 { "bundle", &in.bundle.file },
+                { "allow-older-runtime", &in.bundle.allow_older_runtime },
                 { "download", &in.bundle.download },
                 { "mirror", &in.bundle.recipe.mirror },
                 { "digests", &in.bundle.recipe.digests },

@@ -10,6 +10,7 @@
 #include "agent/machine/bundle/create.h"
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/bundle/etcd_images.h"
+#include "agent/machine/bundle/runtime_versions.h"
 #include "agent/machine/bundle/serve.h"
 #include "agent/machine/bundle/tar.h"
 #include "agent/machine/runtime/images.h"
@@ -207,7 +208,36 @@ static int sign(const struct input *in, struct error *e) {
         return 0;
 }
 
-static void print_contents(const char *file, const struct bundle *b, const char *signer) {
+/* Returns the bundle whose runtime this master's cluster has, or NULL. */
+static const struct bundle *load_running(struct bundle *ret) {
+        CLEANUP(config_freep) struct config *cluster = NULL;
+        struct error unused;
+
+        (void)bundle_keys_config("", &cluster, &unused);
+        return cluster && runtime_versions_load(cluster, ret) ? ret : NULL;
+}
+
+static void print_runtime(const struct bundle *b, const struct bundle *running) {
+        const struct runtime_change change = runtime_versions_compare(running, b);
+        struct table t = { .columns = running ? 3 : 2 };
+
+        TABLE_CELLS(&t, "PROGRAM", "VERSION");
+        if (running)
+                TABLE_CELLS(&t, "THIS CLUSTER");
+        for (enum runtime_part p = 0; p < RUNTIME_PARTS; p++) {
+                const bool older = change.older & 1U << p && *b->runtime.of[p];
+
+                TABLE_CELLS(&t, runtime_parts[p].title);
+                table_cell(&t, "%s%s", runtime_version_text(b, p), older ? " (older)" : "");
+                if (running)
+                        TABLE_CELLS(&t, runtime_version_text(running, p));
+        }
+        table_flush(&t, stdout);
+        putchar('\n');
+}
+
+static void print_contents(const char *file, const struct bundle *b, const struct bundle *running,
+                           const char *signer) {
         struct table t = { .columns = 3 };
         char size[24];
 
@@ -215,6 +245,7 @@ static void print_contents(const char *file, const struct bundle *b, const char 
                    images_size(bundle_size(b), size));
         printf("ID: %s\nSignature: %s%s\n\n", b->id,
                *signer ? "verified with " : "not verified, because no bundleKeys were found", signer);
+        print_runtime(b, running);
         TABLE_CELLS(&t, "FILE", "SIZE", "DIGEST");
         for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++) {
                 table_cell(&t, "%s/%s", f->component, f->name);
@@ -329,10 +360,11 @@ static int check_signature(const struct config *given, const char *file, const s
 /* A bundle for another architecture is only a warning here, because it may be on its way to other machines.
  */
 static int check(const struct input *in, const char *file, struct error *e) {
-        CLEANUP(bundle_done) struct bundle b = { 0 };
+        CLEANUP(bundle_done) struct bundle b = { 0 }, stored = { 0 };
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(manifest_set_done) struct manifest_set set = { 0 };
         char signer[PKI_ED25519_PUBLIC] = "";
+        const struct bundle *running;
         struct error other;
         json_t *o;
         int r;
@@ -358,8 +390,9 @@ static int check(const struct input *in, const char *file, struct error *e) {
                 clean_line(stderr, "triarch: warning: %s", other.message);
         if (bundle_check_arch(&b, file, &other) < 0)
                 clean_line(stderr, "triarch: warning: %s", other.message);
+        running = load_running(&stored);
         if (!in->common.json) {
-                print_contents(file, &b, signer);
+                print_contents(file, &b, running, signer);
                 print_objects(&set);
                 return 0;
         }
@@ -367,6 +400,8 @@ static int check(const struct input *in, const char *file, struct error *e) {
         json_object_set_new(o, "id", json_string(b.id));
         json_object_set_new(o, "signedBy", *signer ? json_string(signer) : json_null());
         json_object_set_new(o, "objects", objects_json(&set));
+        if (running)
+                json_object_set_new(o, "clusterVersions", runtime_versions_json(&running->runtime));
         return print_json(o, e);
 }
 

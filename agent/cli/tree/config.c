@@ -6,8 +6,11 @@
 // clang-format off
 #define FILE_OPTION { "file", 'f', OPT_STRING, "FILE", "configuration file, or - for standard input" }
 // clang-format on
+#define OLDER_RUNTIME                                                                                        \
+        FLAG("allow-older-runtime", "let the bundle downgrade containerd, runc or the CNI plugins")
 #define NEW_BUNDLE                                                                                           \
-        VALUE("bundle", "FILE", "take the images, manifests and container runtime from this bundle")
+        VALUE("bundle", "FILE", "take the images, manifests and container runtime from this bundle"),        \
+                OLDER_RUNTIME
 #define PREVIEW_OVERWRITE FLAG("overwrite", "preview the change as if drift were overwritten")
 #define IMAGE_OPTIONS                                                                                        \
         VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists"),       \
@@ -15,7 +18,8 @@
 #define ARCHIVE VALUE("images", "FILE", "image archive, which must be at this path on every master")
 #define BUNDLES BUNDLE_OPTIONS("take the kubelet and the images for all nodes")
 #define TARGET_OPTIONS                                                                                       \
-        ARCHIVE, BUNDLES, FLAG("pull", "pull the images now to check that they are available"),              \
+        ARCHIVE, BUNDLES, OLDER_RUNTIME,                                                                     \
+                FLAG("pull", "pull the images now to check that they are available"),                        \
                 VALUE("etcd-bridge", "TAG", "use this later etcd patch release as the intermediate version")
 #define DIFF FLAG("diff", "also show the changes to files and add-ons")
 
@@ -65,6 +69,7 @@ const struct command tree_config[] = {
                   "A change to a field that is immutable in a running cluster is refused (exit status 3).",
           .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml\n# Deliver a new version of "
                       "your application\ntriarch config apply --bundle shop-2.tar",
+          .common = NAMES("file", "bundle", "overwrite", "yes"),
           .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config undo",
           .summary = "roll back the last configuration change",

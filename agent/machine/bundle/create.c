@@ -7,6 +7,7 @@
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/bundle/download.h"
 #include "agent/machine/bundle/etcd_images.h"
+#include "agent/machine/bundle/runtime_versions.h"
 #include "agent/machine/bundle/tar.h"
 #include "agent/machine/runtime/image_archive.h"
 #include "agent/machine/runtime/images.h"
@@ -105,6 +106,13 @@ static const char *best_match(const glob_t *g) {
         return g->gl_pathv[0];
 }
 
+/* The name of a release archive has the version, even if its programs do not run on this machine. */
+static void note_version(struct bundle *b, const char *component, const char *path) {
+        for (enum runtime_part p = 0; p < RUNTIME_PARTS; p++)
+                if (!strcmp(runtime_parts[p].component, component))
+                        runtime_version_find(strrchr(path, '/') + 1, b->runtime.of[p]);
+}
+
 static int add_from_directory(struct assembly *a, const struct program *p, struct error *e) {
         CLEANUP(globfree) glob_t g = { 0 };
         const char *dir = a->recipe->from;
@@ -117,6 +125,7 @@ static int add_from_directory(struct assembly *a, const struct program *p, struc
         if (g.gl_pathc == 1) {
                 if ((r = digests_verify_file(a->download.digests, g.gl_pathv[0], e)) < 0)
                         return r;
+                note_version(a->bundle, p->component, g.gl_pathv[0]);
                 return bundle_tar_unpack(g.gl_pathv[0], p->component, a->download.store, a->bundle, e);
         }
         for (size_t i = 0; i < ARRAY_SIZE(p->files) && p->files[i]; i++)
@@ -294,11 +303,15 @@ static int read_recipe(const struct bundle_recipe *r, struct mirror *mirror, str
         return 0;
 }
 
-int bundle_recipe_check(const struct bundle_recipe *r, struct error *e) {
+int bundle_recipe_check(const struct bundle_recipe *r, struct runtime_versions *ret, struct error *e) {
         CLEANUP(digests_done) struct digests digests = { 0 };
         struct mirror mirror;
+        int k = read_recipe(r, &mirror, &digests, e);
 
-        return read_recipe(r, &mirror, &digests, e);
+        if (k < 0)
+                return k;
+        *ret = runtime_versions_of_download(&digests);
+        return 0;
 }
 
 static int add_programs(struct assembly *a, struct error *e) {
@@ -314,7 +327,13 @@ static int add_programs(struct assembly *a, struct error *e) {
         }
         if ((r = check_programs(a, e)) < 0)
                 return r;
-        return digests_verify_bundle(a->download.digests, a->bundle, e);
+        if ((r = digests_verify_bundle(a->download.digests, a->bundle, e)) < 0)
+                return r;
+        if (a->recipe->from)
+                runtime_versions_probe(a->bundle, a->download.store);
+        else
+                a->bundle->runtime = runtime_versions_of_download(a->download.digests);
+        return 0;
 }
 
 static int add_manifest_set(struct assembly *a, struct error *e) {

@@ -17,8 +17,9 @@ struct bundle_recipe { /* the options of `bundle create`; borrowed, and NULL if 
         const struct application *application; /* its images are added to the cluster's */
 };
 
-/* Validates the options without downloading or writing anything. */
-int bundle_recipe_check(const struct bundle_recipe *r, struct error *e);
+/* Validates the options without downloading or writing anything. *ret has the versions that a download gets.
+ */
+int bundle_recipe_check(const struct bundle_recipe *r, struct runtime_versions *ret, struct error *e);
 /* Returns the version of the kubelet in the directory, without a vendor's suffix, or NULL if it is unknown.
  */
 const char *bundle_kubelet_version(const char *dir, char out[TMPL_VERSION_SIZE]);

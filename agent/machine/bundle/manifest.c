@@ -16,6 +16,26 @@ static const struct {
         { BUNDLE_IMAGES, BUNDLE_IMAGES_TAR },
 };
 
+const struct runtime_names runtime_parts[RUNTIME_PARTS] = {
+        { BUNDLE_CONTAINERD, "containerd", "containerd" },
+        { BUNDLE_RUNC, "runc", "runc" },
+        { BUNDLE_CNI, "CNI plugins", "loopback" },
+};
+
+void runtime_version_find(const char *text, char ret[RUNTIME_VERSION]) {
+        for (const char *word = text; *word && *word != '\n'; word += strspn(word, " -")) {
+                int n = 0;
+
+                word += *word == 'v';
+                (void)sscanf(word, "%*4[0-9].%*4[0-9].%*4[0-9]%n", &n);
+                if (n > 0) {
+                        snprintf(ret, RUNTIME_VERSION, "%.*s", n, word);
+                        return;
+                }
+                word += strcspn(word, " -\n");
+        }
+}
+
 void bundle_done(struct bundle *b) {
         json_decref(TAKE_PTR(b->images));
         json_decref(TAKE_PTR(b->application_images));
@@ -189,8 +209,21 @@ int bundle_parse(const char *text, size_t size, const char *what, struct bundle 
                 return r;
         if (json_object_get(o, "imageTags") && !tmpl_tags_parse(json_text(o, "imageTags"), &ret->tags))
                 return invalid(what, "field", "imageTags", e);
+        for (enum runtime_part p = 0; p < RUNTIME_PARTS; p++)
+                runtime_version_find(json_text(json_object_get(o, "versions"), runtime_parts[p].component),
+                                     ret->runtime.of[p]);
         ret->text = strndup(text, size);
         return set_id(ret, e);
+}
+
+json_t *runtime_versions_json(const struct runtime_versions *v) {
+        CLEANUP(jread_decref) json_t *o = json_object();
+
+        for (enum runtime_part p = 0; p < RUNTIME_PARTS; p++)
+                if (*v->of[p] &&
+                    json_object_set_new(o, runtime_parts[p].component, json_string(v->of[p])) < 0)
+                        return NULL;
+        return TAKE_PTR(o);
 }
 
 int bundle_render(struct bundle *b, struct error *e) {
@@ -217,6 +250,8 @@ int bundle_render(struct bundle *b, struct error *e) {
                 return error_memory(e);
         if (tmpl_tags_are_set(&b->tags) &&
             json_object_set_new(o, "imageTags", json_string(tmpl_tags_format(&b->tags, tags))) < 0)
+                return error_memory(e);
+        if (json_object_set_new(o, "versions", runtime_versions_json(&b->runtime)) < 0)
                 return error_memory(e);
         free(b->text);
         b->text = o ? json_dumps(o, JSON_INDENT(2)) : NULL;

@@ -10,7 +10,8 @@
  * and distributed, but not installed. signature.h describes the optional signatures.
  *
  * The optional field "applicationImages" lists those of the images that the application names.
- * "imageTags" is the record of templates/tags.h, which releases up to 0.4.0 did not write. Pure. */
+ * Releases up to 0.4.0 wrote neither "imageTags", the record of templates/tags.h, nor "versions", which maps
+ * the components of the runtime to their versions, as far as they are known. Pure. */
 #ifndef AGENT_BUNDLE_MANIFEST_H
 #define AGENT_BUNDLE_MANIFEST_H
 
@@ -31,6 +32,23 @@
 #define BUNDLE_MAX_FILE_SIZE (INT64_C(1) << 40)
 enum { BUNDLE_NAME = 64, BUNDLE_MAX_FILES = 96, BUNDLE_MAX_MANIFEST = 256 << 10 };
 
+enum runtime_part { RUNTIME_PART_CONTAINERD, RUNTIME_PART_RUNC, RUNTIME_PART_CNI, RUNTIME_PARTS };
+struct runtime_names {
+        const char *component, *title;
+        const char *program; /* a file of the component that prints its version */
+};
+extern const struct runtime_names runtime_parts[RUNTIME_PARTS];
+
+enum { RUNTIME_VERSION = 24 };
+struct runtime_versions {
+        char of[RUNTIME_PARTS][RUNTIME_VERSION]; /* "2.0.1", or "" if it is unknown */
+};
+/* Finds the first word of the first line that is a version, and drops its "v" and any suffix. Leaves `ret`
+ * unchanged if there is none. */
+void runtime_version_find(const char *text, char ret[RUNTIME_VERSION]);
+/* Returns the field "versions", or NULL if out of memory. */
+json_t *runtime_versions_json(const struct runtime_versions *v);
+
 struct bundle_file {
         char component[BUNDLE_NAME], name[BUNDLE_NAME]; /* see bundle_name_valid() */
         char digest[OCI_DIGEST];
@@ -42,10 +60,11 @@ struct bundle {
         size_t n_files;
         struct bundle_file manifests; /* its size is 0 if there are none */
         struct tmpl_tags tags;        /* as recorded */
-        json_t *images;               /* owned; an array of full image names */
-        json_t *application_images;   /* the same, or NULL */
-        char *text;                   /* owned; the JSON, from bundle_parse() or bundle_render() */
-        char id[OCI_DIGEST];          /* the digest of `text`, which identifies the bundle */
+        struct runtime_versions runtime;
+        json_t *images;             /* owned; an array of full image names */
+        json_t *application_images; /* the same, or NULL */
+        char *text;                 /* owned; the JSON, from bundle_parse() or bundle_render() */
+        char id[OCI_DIGEST];        /* the digest of `text`, which identifies the bundle */
 };
 void bundle_done(struct bundle *b);
 

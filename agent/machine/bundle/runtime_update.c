@@ -1,7 +1,6 @@
 #include "agent/machine/bundle/runtime_update.h"
 #include "agent/base/common/program.h"
 #include "agent/base/common/progress.h"
-#include "agent/base/util/text.h"
 #include "agent/machine/bundle/installed.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/runtime/containerd_config.h"
@@ -9,28 +8,6 @@
 #include <errno.h>
 
 enum { VERIFY_S = 20, RETRY_MS = 2000, PLUGIN_MS = 10000 };
-
-static const struct part {
-        const char *name, *title;
-} components[] = {
-        { BUNDLE_CONTAINERD, "containerd" },
-        { BUNDLE_RUNC, "runc" },
-        { BUNDLE_CNI, "CNI plugins" },
-};
-
-bool runtime_update_between(const struct bundle *a, const struct bundle *b, char out[RUNTIME_NAMES]) {
-        *out = '\0';
-        for (const struct part *c = components; c < components + ARRAY_SIZE(components); c++)
-                for (const struct bundle_file *f = b->files; f < b->files + b->n_files; f++) {
-                        const struct bundle_file *old = a ? bundle_find(a, f->component, f->name) : NULL;
-
-                        if (!strcmp(f->component, c->name) && (!old || strcmp(old->digest, f->digest) != 0)) {
-                                text_append(out, RUNTIME_NAMES, "%s%s", *out ? ", " : "", c->title);
-                                break;
-                        }
-                }
-        return *out;
-}
 
 bool runtime_update_applies(const char *root) {
         CLEANUP(installed_done) struct installed x = { 0 };
@@ -62,11 +39,12 @@ static void update_done(struct update *u) {
 }
 
 /* containerd and its shim must be of one release, so a component is updated completely or not at all. */
-static void select_component(struct update *u, const struct part *c) {
+static void select_component(struct update *u, const struct runtime_names *c) {
         const size_t before = u->n;
 
         for (const struct bundle_file *f = u->bundle.files; f < u->bundle.files + u->bundle.n_files; f++) {
-                const char *path = strcmp(f->component, c->name) ? NULL : installed_path(&u->installed, f);
+                const char *path =
+                        strcmp(f->component, c->component) ? NULL : installed_path(&u->installed, f);
                 int r = path ? installed_is(&u->installed, path, f) : 1;
 
                 if (r < 0) {
@@ -88,8 +66,8 @@ static int update_open(struct update *u, const char *root, const char *id, struc
             (r = bundle_check_arch(&u->bundle, NULL, e)) < 0 ||
             (r = installed_load(root, &u->installed, e)) < 0)
                 return r;
-        for (size_t i = 0; i < ARRAY_SIZE(components); i++)
-                select_component(u, &components[i]);
+        for (size_t i = 0; i < RUNTIME_PARTS; i++)
+                select_component(u, &runtime_parts[i]);
         return 0;
 }
 

@@ -7,10 +7,6 @@
 #include "agent/base/config/context.h"
 #include "agent/machine/bundle/node_fetch.h"
 
-enum { RUNTIME_NAMES = 64 };
-/* Formats the components in which the bundles differ: "containerd, runc". `a` may be NULL. Returns false if
- * there are none. Pure. */
-bool runtime_update_between(const struct bundle *a, const struct bundle *b, char out[RUNTIME_NAMES]);
 /* Tests whether triarch installed any of the components on this machine. */
 bool runtime_update_applies(const char *root);
 

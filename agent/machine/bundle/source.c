@@ -29,7 +29,7 @@ int bundle_source_open(struct bundle_source *s, struct error *e) {
                 return error_set(e, EXIT_INPUT, "%s requires --download",
                                  s->recipe.mirror ? "--mirror" : "--digests");
         if (!s->file)
-                return bundle_recipe_check(&s->recipe, e);
+                return bundle_recipe_check(&s->recipe, &s->bundle.runtime, e);
         if ((r = bundle_tar_manifest(s->file, &s->bundle, e)) < 0 ||
             (r = bundle_check_arch(&s->bundle, s->file, e)) < 0)
                 return r;
@@ -92,6 +92,18 @@ static unsigned used_here(const char *root, const struct config *c) {
         return bundle_install_needs(&ctx) | (runtime_is_containerd(c) ? PHASE_GETS_IMAGES : 0);
 }
 
+bool bundle_source_is_stored(const struct bundle_source *s, const struct store *store, const struct config *c,
+                             struct bundle *ret) {
+        struct error unused;
+
+        if (store_load(store, c->kubernetes_version, ret, &unused) < 0)
+                return false;
+        for (enum runtime_part p = 0; s->refresh && p < RUNTIME_PARTS; p++)
+                if (strverscmp(ret->runtime.of[p], s->bundle.runtime.of[p]) < 0)
+                        return false;
+        return !store_missing_bytes(store, ret) && claims_has_images(ret, c);
+}
+
 int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,
                         struct bundle *ret, struct error *e) {
         struct store store;
@@ -103,8 +115,7 @@ int bundle_source_store(const struct bundle_source *s, const char *root, const s
                 return r;
         store.pending = s->pending;
         if (s->download) {
-                if (store_load(&store, c->kubernetes_version, ret, e) == 0 &&
-                    !store_missing_bytes(&store, ret) && claims_has_images(ret, c))
+                if (bundle_source_is_stored(s, &store, c, ret))
                         return verify_stored(s->recipe.digests, ret, e);
                 bundle_done(ret);
                 return bundle_assemble(&s->recipe, root, c, &store, ret, e);

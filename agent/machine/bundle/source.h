@@ -9,9 +9,12 @@
 struct bundle_source {
         const char *file; /* the options, borrowed */
         bool download;
+        bool allow_older_runtime;
         struct bundle_recipe recipe;
-        bool pending;                  /* see struct store */
-        struct bundle bundle;          /* the file's manifest, after bundle_source_open() */
+        bool refresh; /* a download replaces a stored bundle that has an older runtime */
+        bool pending; /* see struct store */
+        struct bundle
+                bundle; /* the file's manifest, after bundle_source_open(); of a download, only `runtime` */
         struct manifest_set manifests; /* the same for its Kubernetes manifests */
 };
 static inline void bundle_source_done(struct bundle_source *s) {
@@ -30,6 +33,10 @@ int bundle_source_verify(const struct bundle_source *s, const struct config *c, 
 int bundle_source_check(const struct bundle_source *s, const struct config *c, struct error *e);
 /* Warns if the bundle will not supply all images of `c`. */
 void bundle_source_warn(const struct bundle_source *s, const struct config *c);
+/* Loads the stored bundle that makes a download unnecessary. Returns false if there is none. *ret needs
+ * bundle_done() in every case. */
+bool bundle_source_is_stored(const struct bundle_source *s, const struct store *store, const struct config *c,
+                             struct bundle *ret);
 /* Adds the bundle to the machine's store, and loads its manifest from there. A download gets the version and
  * images of `c`. *ret needs bundle_done() in every case. */
 int bundle_source_store(const struct bundle_source *s, const char *root, const struct config *c,

@@ -19,6 +19,13 @@ static int keep(struct config *c, const json_t *generation, const struct config 
         return r < 0 ? r : delivery_roll_back(now, c, e);
 }
 
+static void check_config(const struct preview_check *c) {
+        const struct preview *p = c->preview;
+
+        if (p->request.kind == RECORD_DOWNGRADE || (p->proposal && p->proposal->undoes))
+                delivery_report_rollback(c->from.config, c->to.config, p->findings);
+}
+
 /* Makes joining nodes get the bundle of that direction. A rollback must not depend on the store. */
 static int put(const struct plan *plan, enum plan_direction w, struct error *e) {
         static const struct store store = { .dir = BUNDLE_STORE };
@@ -83,6 +90,7 @@ static void watch(const struct session *s) {
 
 const struct feature content_feature = {
         .keep = keep,
+        .check_config = check_config,
         .check_last = content_preview,
         .mark = "largeManifests",
         .too_old = "runs a triarch release that cannot read manifests of more than 16 MiB, or 1000 KiB after "

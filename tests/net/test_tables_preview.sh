@@ -1,0 +1,98 @@
+#!/bin/bash
+# The previews of a later release with other image tags, and of bundles with an older runtime, with a real API server.
+# In the case "released", 0.4.0 has created the cluster and its bundle.
+# Level: long, untimed
+# Case released: long, untimed
+. "$(dirname "$0")/master.sh"
+. "$here/tables.sh"
+needs containerd
+unrecording=$("$here/../lab/released" ed456746) || exit # the last release that records neither tags nor versions
+isolate "$@"
+cd "$dir" || exit 1
+must dpkg-deb -x "$unrecording" released
+version=v1.33.4 next=v1.33.5 later=$dir/later released=$dir/released/usr/bin/triarch first=$triarch
+! is_case released || first=$released
+must "$here/../later_tables" "$triarch" "$later" $version
+
+create_master() {
+	make_bundle "$first" first.tar $version
+	triarch=$first must init_tree --bundle first.tar
+	mkdir /var/lib/triarch
+	must cp -a "$tree/var/lib/triarch/bundles" /var/lib/triarch/
+}
+
+start_master
+for phase in upload-config addon; do
+	must wait_for 60 "$first" init phase $phase all
+done
+triarch=$later
+start_services
+
+section=tags
+ask_master config diff
+expect "the package changes nothing" 'nothing to change' '!^(note|warning|error)'
+ask_master config diff -f config.yaml
+expect "nor does the operator's first file" 'nothing to change' '!^error'
+ask_master config accept --yes
+expect "there is no drift to accept" 'nothing to change'
+"$later" config show >now.yaml
+make_bundle "$later" same.tar $version --config now.yaml
+ask_master config diff -f now.yaml --bundle same.tar
+expect "a bundle from the export has the running images" 'nothing to change' '!does not contain'
+
+make_bundle "$later" next.tar $next --config now.yaml
+ask_master upgrade plan --bundle next.tar --diff
+expect "the upgrade can start" 'can start' '!does not contain|externally|matches no'
+for image in etcd coredns pause flannel flannel-cni-plugin; do
+	old=$(default_tag "$first" $image $version) new=$(default_tag "$later" $image $next)
+	expect "it names and updates $image" "^images:.* $image $old -> $new" "^ *-.*/$image:$old" "^ *\+.*/$image:$new"
+done
+make_bundle "$first" earlier.tar $next
+ask_master upgrade plan --bundle earlier.tar
+expect "the first release's bundle brings its own tags" 'can start' '!^images:|does not contain'
+runc=7.1.11 make_bundle "$later" same.tar $version
+ask_master config diff --bundle same.tar
+expect "so does a bundle that joining nodes will get" '^images:.* flannel ' '!does not contain'
+
+section=runtime
+expect "an update names both versions" 'replaces .*: runc 7.1.10 -> 7.1.11\. ' 'status 0'
+containerd=7.0.9 make_bundle "$later" older.tar $next
+invoke bundle check older.tar
+expect "bundle check compares the versions" '^containerd +7.0.9 \(older\) +7.0.10' '^CNI plugins +7.2.0 +7.2.0'
+ask_master upgrade plan --bundle older.tar
+expect "a downgrade blocks an upgrade" '^error: .*containerd 7.0.10 -> 7.0.9 \(older\)' 'status 2'
+ask_master upgrade plan --bundle older.tar --allow-older-runtime
+expect "unless the operator allows it" '^next: .*--allow-older-runtime' 'replaces .*7.0.9 \(older\)' 'status 0'
+mkdir other
+must "$later" init phase install --root other --bundle older.tar
+must cp -a other/var/lib/triarch/bundles /var/lib/triarch/
+ask_master upgrade plan $next
+expect "a stored bundle is refused too" '^error: .*\(older\)'
+ask_master upgrade plan v1.33.6 --download
+expect "a download is compared before it begins" '^error: .*runc 7.1.10 -> [0-9.]+ \(older\).*--digests'
+arch=$(dpkg --print-architecture)
+printf "$(printf %064d 0)  %s\n" "containerd-static-7.0.11-linux-$arch.tar.gz" "cni-plugins-linux-$arch-v7.2.0.tgz" \
+	"https://github.com/opencontainers/runc/releases/download/v7.1.10/runc.$arch" >digests
+ask_master upgrade plan $next --download --digests digests
+expect "with newer releases, it replaces the stored bundle" ': containerd 7.0.10 -> 7.0.11\. ' 'status 0'
+runc=7.1.9 make_bundle "$released" older.tar $next
+ask_master upgrade plan --bundle older.tar
+expect "a bundle without versions is not taken to be newer" '^error: .*runc 7.1.10 -> unknown \(probably older\)'
+runc=7.1.9 make_bundle "$later" older.tar $version --config now.yaml
+ask_master config diff --bundle older.tar
+expect "an application's bundle leaves the runtime alone" 'nodes keep .*7.1.9 \(older\)' 'nothing to change' 'status 0'
+ask_master config diff --bundle older.tar --allow-older-runtime
+expect "unless the operator asks" 'generation 1 -> 2' 'replaces .*7.1.9 \(older\)'
+
+section="mixed releases"
+check "the older release reads the new bundle" "$released" bundle check next.tar
+start_watch "$released"
+ask_master upgrade plan --bundle next.tar
+expect "its master blocks other tags" '^error: n1 runs a triarch release that would use other versions'
+sed '/^kind: AgentConfiguration/a allowNetworkOverlap: true' now.yaml >changed.yaml
+ask_master config diff -f changed.yaml
+expect "but no other change" 'generation 1 -> 2' 'status 0'
+sed -n '$s/ flannel=[^ ]*/ flannel=v9.9.9/p' now.yaml >>/etc/triarch/config.yaml
+start_watch
+triarch=$released ask_master config diff -f changed.yaml
+expect "its command cannot drop the record" "^error: .*does not know the cluster's version of flannel"

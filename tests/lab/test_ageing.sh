@@ -68,6 +68,7 @@ change Service-kubelet 'systemctl -q disable kubelet'
 change Service-containerd 'systemctl -q mask containerd'
 change Service-triarch-agent 'systemctl -q disable triarch-agent'
 change KubeletFiles ': >/var/lib/kubelet/config.yaml'
+change FileRequired 'rm /etc/kubernetes/pki/apiserver-kubelet-client.key'
 if grep -q ^/ /proc/swaps; then
         say "  skipped: swap in /etc/fstab, because the remedy would turn off the host's swap"
 else

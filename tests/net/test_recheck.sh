@@ -1,7 +1,9 @@
 #!/bin/bash
 # The checks that a node repeats: each change of the machine gives a finding, which reaches status, the metrics, the status page and
 # the Node. etcd, the API server, the agent and the watcher are real. lab/ageing runs the remedies that need systemd.
+# CI makes two changes, and the case "full" all of them.
 # Level: ci, untimed
+# Case full: long, untimed
 # shellcheck disable=SC2016 # in patterns and commands
 . "$(dirname "$0")/master.sh"
 isolate "$@"
@@ -82,6 +84,28 @@ sed -i s/sw\ /noauto\ / /etc/fstab
 eventually "swap that a boot does not enable is no finding" lacks 'n1.*Swap'
 eventually "and the Node is clean again" prints '' published
 
+section="restored disk"
+cp -p /etc/triarch/config.yaml "$dir/first.yaml"
+is_current() { timeout 20 "$triarch" upkeep run; "$triarch" rollout status | grep "generation $1 is current"; } # GENERATION
+"$triarch" config show | sed 's/^nodeFailover: enabled/nodeFailover: report/' >"$dir/new.yaml"
+ask_master config apply -f "$dir/new.yaml" --yes --no-wait --settle 1s
+eventually "a rollout" is_current 2
+cp "$dir/first.yaml" /etc/triarch/config.yaml
+ask_master config diff
+expect "an edit can be accepted" 'config accept' '!older than'
+cp -p "$dir/first.yaml" /etc/triarch/config.yaml
+rm /var/lib/triarch/upkeep/plan.json
+eventually "status names the old configuration" prints_line 'Generation.*older than generation 2.*nodeFailover' warnings
+ask_master config diff
+expect "config diff does not advise to accept it" 'config apply --overwrite' '!config accept'
+ask_master config accept --yes --overwrite
+expect "config accept refuses" 'older than generation 2' '^status 1'
+ask_master config apply --overwrite --yes --no-wait --settle 1s
+eventually "the remedy" is_current 3
+check "restores the value" omits 'nodeFailover: enabled' cat /etc/triarch/config.yaml
+eventually "and clears the finding" lacks Generation
+is_case full || exit 0
+
 section=changes
 edit 'ContainerdConfig.*disables CRI' /etc/containerd/config.toml "echo 'disabled_plugins = [\"cri\"]' >"
 edit 'ContainerdConfig.*cgroup driver' /etc/containerd/config.toml 'sed -i /SystemdCgroup/s/true/false/'
@@ -102,10 +126,11 @@ change 'triarch-agent.service is disabled' 'unit triarch-agent' 'enable triarch-
 change 'containerd.service is masked' "ln -s /dev/null $units/containerd.service" "rm $units/containerd.service"
 change 'Service-chrony' 'unit chrony' 'enable chrony'
 change 'CNIConfig' 'touch /etc/cni/net.d/05-other.conflist'
-change 'KubeletFlags' 'echo KUBELET_EXTRA_ARGS=--network-plugin=cni >/etc/default/kubelet' 'rm /etc/default/kubelet'
+change 'KubeletFlags' 'echo KUBELET_EXTRA_ARGS=--network-plugin=cni >/etc/default/kubelet'
 change 'KubeletState' 'echo {} >/var/lib/kubelet/cpu_manager_state' 'rm /var/lib/kubelet/cpu_manager_state'
 edit 'KubeletFiles.*config.yaml' /var/lib/kubelet/config.yaml 'echo "a: [" >>'
 edit 'FileRequired.*sa.pub' /etc/kubernetes/pki/sa.pub rm
+edit 'init phase certs etcd-peer$' /etc/kubernetes/pki/etcd/peer.key rm
 edit 'FileRequired.*vip.key' /etc/triarch/vip.key rm
 change 'ReadOnly.*/var/lib/kubelet' 'mount -o remount,bind,ro /var/lib/kubelet' 'mount -o remount,bind,rw /var/lib/kubelet'
 echo n1.example.org >/etc/hostname
@@ -123,23 +148,3 @@ for script in '/^ *ignorePreflightErrors/,+1s/all/swap/' 's,addon/coredns,host/s
 	check_within 30 "$script" lacks 'n1.*Swap'
 	cp -p "$dir/first.yaml" /etc/triarch/config.yaml
 done
-
-section="restored disk"
-is_current() { timeout 20 "$triarch" upkeep run; "$triarch" rollout status | grep "generation $1 is current"; } # GENERATION
-"$triarch" config show | sed 's/^nodeFailover: enabled/nodeFailover: report/' >"$dir/new.yaml"
-ask_master config apply -f "$dir/new.yaml" --yes --no-wait --settle 1s
-eventually "a rollout" is_current 2
-cp "$dir/first.yaml" /etc/triarch/config.yaml
-ask_master config diff
-expect "an edit can be accepted" 'config accept' '!older than'
-cp -p "$dir/first.yaml" /etc/triarch/config.yaml
-rm /var/lib/triarch/upkeep/plan.json
-eventually "status names the old configuration" prints_line 'Generation.*older than generation 2.*nodeFailover' warnings
-ask_master config diff
-expect "config diff does not advise to accept it" 'config apply --overwrite' '!config accept'
-ask_master config accept --yes --overwrite
-expect "config accept refuses" 'older than generation 2' '^status 1'
-ask_master config apply --overwrite --yes --no-wait --settle 1s
-eventually "the remedy" is_current 3
-check "restores the value" grep 'nodeFailover: report' /etc/triarch/config.yaml
-eventually "and clears the finding" lacks Generation

@@ -126,14 +126,34 @@ void recheck_kubelet_files(const struct phase_ctx *ctx, struct node_findings *ou
 
 /* ---- the control plane ---- */
 
+/* Finds the sub-phase that creates a certificate or key again. A new CA or service account key would not be
+ * the cluster's. */
+static bool find_leaf(const struct config *c, const char *file, char out[64]) {
+        const size_t n = strlen(c->cert_dir);
+        const char *name;
+
+        if (strncmp(file, c->cert_dir, n) != 0 || sscanf(file + n, "/%63[^.]", out) != 1)
+                return false;
+        for (char *s = out; (s = strchr(s, '/'));)
+                *s = '-';
+        for (size_t i = 0; (name = pki_certs_name(i)); i++)
+                if (!strcmp(name, out))
+                        return !text_has_suffix(name, "ca") && strcmp(name, "sa") != 0;
+        return false;
+}
+
 static void check_credential(const struct phase_ctx *ctx, const char *program, const char *file,
                              struct node_findings *out) {
-        if (is_lost(ctx->root, file))
-                node_findings_add(
-                        out,
-                        "%s is missing or empty, so %s fails at its next start. Restore the file, or "
-                        "replace this master",
-                        file, program);
+        char leaf[64];
+        const bool renewable = find_leaf(ctx->config, file, leaf);
+
+        if (!is_lost(ctx->root, file))
+                return;
+        node_findings_add(out, "%s is missing or empty, so %s fails at its next start%s", file, program,
+                          renewable ? "" : ". Restore the file, or replace this master");
+        if (renewable)
+                node_findings_remedy(out, "rm -f %s && triarch init phase certs %s", shell_word(file).v,
+                                     leaf);
 }
 
 /* named_files.h leaves out the files that triarch creates. */

@@ -224,7 +224,8 @@ static int off_all(struct phase_ctx *ctx, bool warned, bool *ret_changed, struct
 #define EFFECT   "enables swap at each boot, and the kubelet then fails to start"
 #define OR_ALLOW ", or set failSwapOn: false in a KubeletConfiguration"
 
-static bool unit_enables_swap(const char *root, const char *unit) {
+/* Reading the program of each service takes long. `quick` spares the packages' units with unrelated names. */
+static bool unit_enables_swap(const char *root, const char *unit, bool quick) {
         static const char *const known[] = { "zramswap.service",     "zram-config.service",
                                              "zram-swap.service",    "armbian-zram-config.service",
                                              "nvzramconfig.service", "dphys-swapfile.service",
@@ -234,6 +235,8 @@ static bool unit_enables_swap(const char *root, const char *unit) {
         for (size_t i = 0; i < ARRAY_SIZE(known); i++)
                 if (!strcmp(unit, known[i]))
                         return true;
+        if (quick && !strstr(unit, "swap") && !root_has_below(root, UNITS, unit))
+                return false;
         software_service_load(root, unit, &s);
         return root_grep(root, s.unit_file, "^\\[Swap]|^ExecStart.*" SWAPON) ||
                root_grep(root, s.program_file, "^ExecStart.*" SWAPON) || root_grep(root, s.program, SWAPON);
@@ -247,7 +250,7 @@ static unsigned warn_of_units(const char *root, struct node_findings *out) {
         for (size_t i = 0; i < g.gl_pathc; i++) {
                 const char *unit = basename(g.gl_pathv[i]);
 
-                if (!unit_enables_swap(root, unit) || !software_service_enabled(root, unit))
+                if (!unit_enables_swap(root, unit, out != NULL) || !software_service_enabled(root, unit))
                         continue;
                 if (out) {
                         node_findings_add(out, "%s " EFFECT, unit);

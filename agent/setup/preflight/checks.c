@@ -89,7 +89,7 @@ static const struct preflight_check checks[] = {
         { "AgentUser", BOTH | AGAIN, E, preflight_agent_user, 0, NULL },
         { "TimeSync", ALL, E, preflight_time, 0, NULL },
         { "Service-chrony", HOST | AGAIN, W, preflight_chrony_service, 0, NULL },
-        { "ControlPlaneEndpoint", PREFLIGHT_INIT | PREFLIGHT_JOINED, E, preflight_endpoint, 0, NULL },
+        { "ControlPlaneEndpoint", PREFLIGHT_INIT | PREFLIGHT_JOINED | AGAIN, E, preflight_endpoint, 0, NULL },
         { "VIPInterface", BOTH, E, preflight_vip_interface, 0, NULL },
         { "VIPSubnet", PREFLIGHT_JOINED, W, preflight_vip_subnet, 0, NULL }, /* init: with its input */
         { "VIPAvailable", PREFLIGHT_INIT, E, preflight_vip, 0, NULL },

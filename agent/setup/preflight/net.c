@@ -2,6 +2,8 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/config/node_ip.h"
 #include "agent/failover/services/availability.h"
+#include "agent/machine/host/managed.h"
+#include "agent/machine/host/parts.h"
 #include "agent/setup/preflight/checks.h"
 #include "agent/state/render/addon.h"
 #include "vrrp/link/neighbour.h"
@@ -258,6 +260,9 @@ void preflight_endpoint(struct preflight *p, const struct preflight_check *c) {
         struct addrinfo *list = NULL;
         struct vrrp_ip ip;
 
+        /* A worker knows only one VIP, and an adopted master may always have had a proxy in front of it. */
+        if (p->again && (p->ctx->worker || !managed_noted("", "file", HOST_SYSCTL_FILE)))
+                return;
         if (!v || !config->endpoint_host || vrrp_ip_parse(config->endpoint_host, &ip) == 0 ||
             getaddrinfo(config->endpoint_host, NULL, &hints, &list) != 0)
                 return;

@@ -41,12 +41,14 @@ static void check_kubelet_location(struct preflight *p, enum preflight_level lev
         char path[PATH_MAX], first[PATH_MAX], packaged[PATH_MAX];
         bool found = software_find(root, "kubelet", path);
 
-        if (defect && (found || !software_defect(root, s->program)))
+        if (defect && (found || !software_defect(root, s->program))) {
                 preflight_add(p, level, name,
                               "the kubelet is at %s, but kubelet.service will start " PACKAGED_KUBELET
                               ", which %s. Run `ln -sf %s " PACKAGED_KUBELET "`",
                               found ? path : s->program, defect, found ? path : s->program);
-        else if (defect && (*s->unit_file || root_has_entry(root, PACKAGED_KUBELET)))
+                node_findings_remedy(p->again, "ln -sf %s " PACKAGED_KUBELET,
+                                     shell_word(found ? path : s->program).v);
+        } else if (defect && (*s->unit_file || root_has_entry(root, PACKAGED_KUBELET)))
                 preflight_add(p, PREFLIGHT_WARNING, name,
                               PACKAGED_KUBELET " %s. Install the kubelet, or use a bundle", defect);
         else if (!p->again && found && root_resolve(root, path, first) == 0 &&
@@ -92,11 +94,18 @@ static void check_flags(struct preflight *p, const struct preflight_check *c, co
 
         for (char *rest = text, *line; (line = strsep(&rest, "\n")); number++) {
                 line[strcspn(line, "#")] = '\0';
-                for (const char *s = line; (s = strstr(s, "--")); s += 2)
-                        if (sscanf(s, "--%63[a-z0-9-]", flag) == 1 &&
-                            tmpl_removed_arg("kubelet", p->ctx->config->kubernetes_version, flag, "", why,
-                                             sizeof why))
-                                preflight_add(p, c->level, c->name, "%s:%u: %s", file, number, why);
+                for (const char *s = line; (s = strstr(s, "--")); s += 2) {
+                        if (sscanf(s, "--%63[a-z0-9-]", flag) != 1 ||
+                            !tmpl_removed_arg("kubelet", p->ctx->config->kubernetes_version, flag, "", why,
+                                              sizeof why))
+                                continue;
+                        preflight_add(p, c->level, c->name, "%s:%u: %s", file, number, why);
+                        if (s[2 + strlen(flag)] == '=')
+                                node_findings_remedy(
+                                        p->again,
+                                        "sed -i --follow-symlinks '%us/--%s=[[:alnum:]:,._/=-]*//' %s",
+                                        number, flag, shell_word(file).v);
+                }
         }
 }
 

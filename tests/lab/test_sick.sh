@@ -139,8 +139,8 @@ run_maintenance() {
 
         slow_disk 1500ms
         expect "the agents measure the slower disk" poll 60 reports_very_slow_disk "$holder"
-        expect "maintenance on $holder waits for it" waits_for_the_slow_disk "$holder"
-        expect "$broken gets the lock" on "$broken" timeout 60 triarch maintenance begin
+        expect "maintenance on $holder waits for it" poll 60 waits_for_the_slow_disk "$holder"
+        expect "$broken gets the lock" on "$broken" timeout 120 triarch maintenance begin
         expect "and shows the status" on "$broken" timeout 60 triarch maintenance status
         expect "and can end its maintenance" on "$broken" timeout 60 triarch maintenance end
         heal

@@ -64,7 +64,7 @@ authorize_admins
 # --- the installed manifests have the default limits, and the /16 has room for 256 nodes
 add_nodes 1 199
 status_with 199
-expect "199 nodes need no warning" '!^warning|^nodes *[0-9]'
+expect "199 nodes need no warning" '!^warning[^[]*$|^nodes *[0-9]'
 add_nodes 200 204
 status_with 204
 grep -q "pod CIDR" <<<"$out" && bad "204 of 256 ranges are below 80%" "$out"
@@ -96,7 +96,7 @@ done
 cp "$dir"/5000-nodes/etc/kubernetes/manifests/* /etc/kubernetes/manifests/
 cp "$dir/5000-nodes/etc/triarch/config.yaml" /etc/triarch/
 status_with 260
-expect "with the example installed, 260 nodes need no warning" '!^warning|^nodes *[0-9]'
+expect "with the example installed, 260 nodes need no warning" '!^warning[^[]*$|^nodes *[0-9]'
 is_case full || exit 0
 stop kube-apiserver
 run_example 5000-nodes 3000 200

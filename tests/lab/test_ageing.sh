@@ -100,4 +100,5 @@ for name in $aged "$worker"; do
                 --pod-running-timeout 2m --overrides "{\"spec\": {\"nodeName\": \"$name\"}}" --command -- true
 done
 expect_no_findings
+LAB_HAS_CLUSTER=1 "$lab_dir/steps" clone || fail "a clone does no harm"
 finish

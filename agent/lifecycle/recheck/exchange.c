@@ -2,9 +2,9 @@
 #include "agent/base/clients/kube_query.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/paths.h"
-#include "agent/base/config/local_addresses.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
+#include "agent/state/members/self.h"
 
 #define MASTER_LABEL "node-role.kubernetes.io/control-plane"
 
@@ -26,13 +26,9 @@ void findings_exchange_done(struct findings_exchange *x) {
 }
 
 void findings_exchange_begin(struct findings_exchange *x, const struct config *c) {
-        CLEANUP(local_addresses_done) struct local_addresses all = { 0 };
-        struct vrrp_ip ip;
-
         node_findings_done(&x->own);
         snprintf(x->node, sizeof x->node, "%s", c->node_name);
-        x->has_node_ip = vrrp_ip_parse(c->advertise_address ?: "", &ip) < 0 ||
-                         (local_addresses_read(&all) == 0 && local_addresses_find(&all, &ip));
+        x->has_node_ip = !self_facts_of(c->node_name, c->advertise_address).node_ip_missing;
 }
 
 /* Renders both lists into *text. Returns true if that has changed it. */

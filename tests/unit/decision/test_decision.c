@@ -83,6 +83,9 @@ static void test_the_best_candidate_gets_time_to_answer(void **state) {
         h.exchange.peer[1].answers = 0;
         assert_int_equal(decide(&h, NOW).deadline_us, NOW + MS(50));
         assert_int_equal(decide(&h, NOW + MS(50)).successor, 2);
+        h.exchange.peer[1].answers = NONCE;
+        h.exchange.peer[1].answer.check->last = HEALTH_ERROR;
+        assert_int_equal(decide(&h, NOW).successor, 2);
 }
 
 static void test_older_release_is_ranked_by_its_checks(void **state) {

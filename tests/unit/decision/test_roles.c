@@ -323,6 +323,35 @@ static void test_withdrawal_of_another_master(void **state) {
         EXPECT_AFTER(&w, 4000, !roles_withdraws(&w.roles, &w.takeover, 1));
 }
 
+static void test_transfer_is_canceled_with_its_fault(void **state) {
+        (void)state;
+        EXPECT(successor, 2, 3, slow_disk, );
+        w.m[2].roles.fsync_ms = 300; /* one reading does not end a confirmed fault */
+        step(&w);
+        assert_int_equal(w.roles.successor, 2);
+        w.m[0].roles.fsync_ms = 2;
+        step(&w);
+        assert_int_equal(w.roles.successor, 0);
+        EXPECT(successor, 2, 5, slow_disk, w.node.exchange.n--); /* the last member has never reported */
+}
+
+static void test_only_a_reset_that_ended_load_starts_a_pause(void **state) {
+        (void)state;
+        EXPECT(resets.count, 0, 3, slow_disk, w.m[1].roles.withdrew = true, run(&w, 5000));
+        EXPECT(resets.count, 0, 3, not_ready, w.m[1].roles.withdrew = true, end_hang_after(7000));
+        EXPECT(resets.count, 0, 3, not_ready, w.m[1].roles.withdrew = true, set_hang(&w, true),
+               end_hang_after(5000));
+        /* Either the local check or the members may be the first to see the end. */
+        EXPECT(aborts, true, 3, not_ready, w.m[1].roles.withdrew = true, set_hang(&w, true));
+        w.checks[HEALTH_API_SERVER].outcome = HEALTH_OK;
+        run(&w, 2000);
+        assert_int_equal(w.roles.resets.count, 1);
+        EXPECT(aborts, true, 3, not_ready, w.m[1].roles.withdrew = true, set_hang(&w, true));
+        set_answers(&w, 0, TAKEOVER_ANSWER_READY);
+        step(&w);
+        assert_int_equal(w.roles.resets.count, 1);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_disk_limits),
@@ -343,6 +372,8 @@ int main(void) {
                 cmocka_unit_test(test_resets_back_off_if_the_hang_ends_with_them),
                 cmocka_unit_test(test_resets_back_off_after_a_burst_of_the_disk),
                 cmocka_unit_test(test_withdrawal_of_another_master),
+                cmocka_unit_test(test_transfer_is_canceled_with_its_fault),
+                cmocka_unit_test(test_only_a_reset_that_ended_load_starts_a_pause),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,6 +32,11 @@ static void answer_slowly(unsigned answers) {
         run(&w, answers * STEP_MS);
 }
 
+static void enable_kubelet(void) {
+        w.health.params.enabled[HEALTH_KUBELET] = true;
+        step(&w);
+}
+
 #define EXPECT_RANK(expected, ...)                                                                           \
         do {                                                                                                 \
                 start(&w, 3, 2);                                                                             \
@@ -122,10 +127,15 @@ static void test_relapses(void **state) {
         fail_repeatedly(9000, false);
         assert_string_equal(w.moved_for, UNUSABLE " (requests time out), repeatedly");
         assert_true(w.node.standing.lost_us >= MS(30000));
+        fail_repeatedly(9000, false);
+        assert_true(MOVED);
         ETCD.took_us = CHECK_TIMEOUT_US / 2;
         step(&w);
         fail_repeatedly(9000, false);
         assert_false(MOVED);
+        run(&w, 300000);
+        fail_repeatedly(9000, false);
+        assert_true(MOVED);
         start(&w, 3, 1);
         fail_repeatedly(9000, true);
         assert_false(MOVED);
@@ -200,21 +210,27 @@ static void test_master_with_a_penalty_is_tried_again(void **state) {
         EXPECT_AFTER(&w, 20000 - STEP_MS, MOVED);
         /* A different fault, or a later one, does not wait. */
         take_over_from_failed_master();
+        w.vip = TAKEOVER_ANSWER_TIMEOUT;
+        run(&w, 1000);
         w.m[0].others = TAKEOVER_ANSWER_TIMEOUT;
-        EXPECT_AFTER(&w, 2000, MOVED);
+        EXPECT_AFTER(&w, 1000, MOVED);
         take_over_from_failed_master();
         run(&w, 4000);
         lose_blocked_vip();
 }
 
-static void test_hang_that_follows_the_vip_tries_all_masters(void **state) {
-        (void)state;
+static void take_over_after_moves(int moves) {
         start(&w, 3, 2);
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < moves; i++) {
                 run(&w, 3000);
                 health_moved(&w.health, w.now_us);
         }
         w.takeover.holder = 1;
+}
+
+static void test_hang_that_follows_the_vip_tries_all_masters(void **state) {
+        (void)state;
+        take_over_after_moves(3);
         set_hang(&w, true);
         EXPECT_AFTER(&w, 30000 - STEP_MS, MOVED);
         assert_int_equal(w.takeover.holder, 3);
@@ -226,8 +242,7 @@ static void test_hang_that_follows_the_vip_tries_all_masters(void **state) {
         EXPECT_AFTER(&w, 28500, w.node.election == VRRP_HEALTHY);
 }
 
-static void test_slow_server_keeps_the_vip_if_the_load_follows(void **state) {
-        (void)state;
+static void let_load_follow(void) {
         start(&w, 3, 1);
         for (int i = 0; i < 4; i++) {
                 API.outcome = HEALTH_OK;
@@ -238,6 +253,21 @@ static void test_slow_server_keeps_the_vip_if_the_load_follows(void **state) {
                 assert_int_equal(MOVED, i < 3);
         }
         assert_int_equal(explained().stays[0].reason, STAY_LOAD_FOLLOWS);
+}
+
+static void test_slow_server_keeps_the_vip_if_the_load_follows(void **state) {
+        (void)state;
+        let_load_follow();
+        API.outcome = HEALTH_ERROR;
+        EXPECT_AFTER(&w, 1500, MOVED);
+        let_load_follow();
+        set_hang(&w, true);
+        run(&w, 5000);
+        assert_true(MOVED);
+        let_load_follow();
+        w.vip = TAKEOVER_ANSWER_LATE;
+        step(&w);
+        assert_int_equal(explained().own.rank, RANK_IMPAIRED);
         API.outcome = HEALTH_OK;
         run(&w, 300000);
         API.outcome = HEALTH_TIMEOUT;
@@ -276,6 +306,96 @@ static void test_outage_is_reported_across_a_move(void **state) {
         }
 }
 
+static void test_only_the_servers_answers_show_overload(void **state) {
+        const struct health_result slow_error = { .outcome = HEALTH_ERROR,
+                                                  .detail = "the detail",
+                                                  .took_us = 400000 };
+
+        (void)state;
+        EXPECT_MOVE(2000, UNUSABLE " (requests time out)", w.vip = TAKEOVER_ANSWER_TIMEOUT,
+                    ETCD = slow_error);
+        EXPECT_MOVE(3500, "apiServer: the detail", w.vip = TAKEOVER_ANSWER_TIMEOUT, API = slow_error);
+        EXPECT_MOVE(2000, UNUSABLE " (requests time out)", enable_kubelet(), w.vip = TAKEOVER_ANSWER_TIMEOUT);
+        EXPECT_MOVE(3250, "apiServer: the detail; etcd: the detail", answer_slowly(3),
+                    API.outcome = ETCD.outcome = HEALTH_TIMEOUT);
+}
+
+static void test_backup_publishes_only_an_unexplained_outage(void **state) {
+        (void)state;
+        EXPECT_RANK(RANK_NOT_SERVING, set_hang(&w, true));
+        assert_int_equal(w.node.standing.facts.since_us[CAUSE_UNUSABLE_BACKUP], 0);
+        EXPECT_RANK(RANK_IMPAIRED, enable_kubelet(), w.checks[HEALTH_KUBELET].outcome = HEALTH_REFUSED,
+                    run(&w, 60000), w.m[0].others = TAKEOVER_ANSWER_LATE);
+}
+
+static void test_successor_may_have_a_minor_fault_of_the_same_check(void **state) {
+        static const struct {
+                enum health_outcome last;
+                enum vrrp_class class;
+                bool moves;
+        } cases[] = {
+                { HEALTH_ERROR, VRRP_DEGRADED, true },
+                { HEALTH_MARGINAL, VRRP_HEALTHY, true },
+                { HEALTH_ERROR, VRRP_HEALTHY, false }, /* its rank does not include this fault yet */
+                { HEALTH_TIMEOUT, VRRP_DEGRADED, false },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                start(&w, 2, 1);
+                w.m[1].report.rank = RANK_IMPAIRED;
+                w.m[1].report.check->last = cases[i].last;
+                w.m[1].report.check->class = cases[i].class;
+                API.outcome = HEALTH_ERROR;
+                run(&w, 5000);
+                assert_int_equal(MOVED, cases[i].moves);
+                API.outcome = HEALTH_OK;
+                step(&w);
+                assert_int_equal(w.node.standing.failing, 0);
+        }
+}
+
+static void test_doubtful_master_is_the_last_choice(void **state) {
+        (void)state;
+        EXPECT_MOVE(2000, UNUSABLE " (requests time out)", w.vip = TAKEOVER_ANSWER_TIMEOUT,
+                    w.m[1].report.rank = RANK_DOUBTFUL, w.m[2].silent = true);
+        EXPECT_MOVE(25000, UNUSABLE " (requests time out)", w.vip = TAKEOVER_ANSWER_TIMEOUT,
+                    w.m[1].report.rank = RANK_DOUBTFUL, w.m[2].others = TAKEOVER_ANSWER_LATE);
+        take_over_after_moves(3);
+        w.m[2].report.rank = RANK_DOUBTFUL;
+        set_hang(&w, true);
+        run(&w, 31000);
+        assert_int_equal(w.takeover.holder, 2);
+}
+
+static void test_unrelated_moves_do_not_change_the_rules(void **state) {
+        (void)state;
+        take_over_after_moves(1);
+        set_hang(&w, true);
+        EXPECT_AFTER(&w, 10000 - STEP_MS, w.takeover.holder == 2);
+        assert_int_equal(w.node.standing.penalty.until_us, 0);
+        take_over_after_moves(1);
+        lose_blocked_vip();
+        assert_int_equal(w.takeover.holder, 2);
+        take_over_after_moves(3);
+        API.outcome = HEALTH_REFUSED;
+        EXPECT_AFTER(&w, 250, w.takeover.holder == 2);
+        assert_int_equal(w.node.standing.penalty.until_us, 0);
+        take_over_after_moves(3);
+        run(&w, 4000);
+        set_hang(&w, true);
+        EXPECT_AFTER(&w, 1000, w.takeover.holder == 2);
+        assert_int_equal(w.node.standing.penalty.until_us, 0);
+}
+
+static void test_operator_gets_the_best_master(void **state) {
+        (void)state;
+        start(&w, 3, 1);
+        w.m[2].report.priority = 255;
+        step(&w);
+        assert_int_equal(decision_target(&w.node.standing.facts, 0, false)->id, 3);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_ranks_of_a_backup),
@@ -291,6 +411,12 @@ int main(void) {
                 cmocka_unit_test(test_slow_server_keeps_the_vip_if_the_load_follows),
                 cmocka_unit_test(test_reasons_for_staying),
                 cmocka_unit_test(test_outage_is_reported_across_a_move),
+                cmocka_unit_test(test_only_the_servers_answers_show_overload),
+                cmocka_unit_test(test_backup_publishes_only_an_unexplained_outage),
+                cmocka_unit_test(test_successor_may_have_a_minor_fault_of_the_same_check),
+                cmocka_unit_test(test_doubtful_master_is_the_last_choice),
+                cmocka_unit_test(test_unrelated_moves_do_not_change_the_rules),
+                cmocka_unit_test(test_operator_gets_the_best_master),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -83,6 +83,9 @@ static const struct gates removed[] = {
               "ResilientWatchCacheInitialization RetryGenerateName SchedulerQueueingHints SidecarContainers "
               "StreamingCollectionEncodingToJSON StreamingCollectionEncodingToProtobuf "
               "StructuredAuthenticationConfiguration WorkloadAwarePreemption" },
+        { 38, "AggregatedDiscoveryRemoveBetaType CRDValidationRatcheting CustomResourceFieldSelectors "
+              "DynamicResourceAllocation KubeletTracing MatchLabelKeysInPodAffinity PodSchedulingReadiness "
+              "SeparateTaintEvictionController ServiceAccountTokenPodNodeInfo WindowsHostNetwork" },
 };
 
 static const struct gates locked_on[] = {
@@ -136,6 +139,7 @@ static const struct gates locked_on[] = {
               "InPlacePodVerticalScalingInitContainers NodeDeclaredFeatures PLEGOnDemandRelist "
               "PodReadyToStartContainersCondition RelaxedServiceNameValidation "
               "WatchCacheInitializationPostStartHook" },
+        { 38, "DRADeviceTaintRules DRADeviceTaints EnvFiles HPAGeneration" },
 };
 
 static const struct gates locked_off[] = {

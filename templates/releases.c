@@ -19,6 +19,7 @@ static const struct series {
         { .minor = 35, .newest_patch = 11, .end_of_life = "2027-02-28" },
         { .minor = 36, .newest_patch = 7, .end_of_life = "2027-06-28" },
         { .minor = 37, .newest_patch = 4, .end_of_life = "2027-10-28" },
+        { .minor = 38, .newest_patch = 0, .end_of_life = "2028-02-28" },
 };
 
 static const struct series *find_series(unsigned minor) {

@@ -52,6 +52,7 @@ static void test_refused_but_still_loaded_when_stored(void **state) {
                 { "v1.33.4", PROXY "featureGates: {NFTablesProxyMode: false}\n", "is locked to true" },
                 { "v1.36.4", KUBELET "featureGates: {ImageVolume: false}\n", "is locked to true" },
                 { "v1.36.4", KUBELET "featureGates: {GitRepoVolumeDriver: true}\n", "is locked to false" },
+                { "v1.38.0", KUBELET "featureGates: {KubeletTracing: true}\n", "was removed in" },
                 { "v1.37.0", KUBELET "featureGates: {HostnameOverride: false}\n", "is locked to true" },
                 { "v1.34.3", API(ARG("anonymous-auth", "False")), "anonymous-auth is False, but" },
                 { "v1.34.3", API(ARG("anonymous-auth", "0")), "anonymous-auth is 0, but" },

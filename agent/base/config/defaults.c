@@ -250,7 +250,7 @@ static const char defaults[] =
         "caCertificateValidityPeriod: 87600h\n"
         "# The kubeadm feature gates of this Kubernetes version.\n"
         "#featureGates:\n"
-        "#  NodeLocalCRISocket: true\n"
+        "#  RootlessControlPlane: false\n"
         "networking:\n"
         "  # The service network: IPv4 (prefix 12 to 28), IPv6 (108 to 124), or both, separated by a\n"
         "  # comma. The first network must have the family of the API server's address.\n"

@@ -2,10 +2,12 @@
 #include "agent/base/config/migrate.h"
 #include "tests/unit/config_text.h"
 
+#define V1_36 "kubernetesVersion: v1.36.2\n" /* the last minor version with PublicKeysECDSA */
+
 /* ---- v1beta3 ---- */
 
 static const char v1beta3[] =
-        OLD "ClusterConfiguration\ncontrolPlaneEndpoint: api.example:6443\n"
+        OLD "ClusterConfiguration\ncontrolPlaneEndpoint: api.example:6443\n" V1_36
             "apiServer:\n  timeoutForControlPlane: 6m0s\n  certSANs: [a.example]\n"
             "  extraArgs: {v: '2', audit-log-maxage: '3'}\n"
             "controllerManager: {extraArgs: {v: '4'}}\nscheduler: {extraArgs: {v: '5'}}\n"
@@ -15,8 +17,7 @@ static const char v1beta3[] =
             "localAPIEndpoint: {advertiseAddress: 10.0.0.1}\n";
 
 static const char v1beta4[] =
-        CLUSTER "controlPlaneEndpoint: api.example:6443\n"
-                "apiServer:\n  certSANs: [a.example]\n"
+        CLUSTER "controlPlaneEndpoint: api.example:6443\n" V1_36 "apiServer:\n  certSANs: [a.example]\n"
                 "  extraArgs: [{name: audit-log-maxage, value: '3'}, {name: v, value: '2'}]\n"
                 "controllerManager: {extraArgs: [{name: v, value: '4'}]}\n"
                 "scheduler: {extraArgs: [{name: v, value: '5'}]}\n"
@@ -65,14 +66,14 @@ static void test_migrate(void **state) {
 static void test_migrate_moves_and_keeps(void **state) {
         CLEANUP(freep)
         char *out = migrate(
-                "# gone\n" OLD "ClusterConfiguration\napiServer: {timeoutForControlPlane: 6m}\n"
+                "# gone\n" OLD "ClusterConfiguration\n" V1_36 "apiServer: {timeoutForControlPlane: 6m}\n"
                 "featureGates: {PublicKeysECDSA: true, RootlessControlPlane: false}\n---\n" OLD
                 "JoinConfiguration\ndiscovery: {timeout: 3m, bootstrapToken: {token: " TOKEN "}}\n---\n"
                 "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nmaxPods: 50\n");
 
         (void)state;
         assert_string_equal(
-                out, "---\n" CLUSTER "apiServer: {}\nfeatureGates:\n  RootlessControlPlane: false\n"
+                out, "---\n" CLUSTER V1_36 "apiServer: {}\nfeatureGates:\n  RootlessControlPlane: false\n"
                      "encryptionAlgorithm: ECDSA-P256\n---\n" JOIN
                      "discovery:\n  bootstrapToken:\n    token: " TOKEN "\ntimeouts:\n  discovery: 3m\n---\n"
                      "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
@@ -100,9 +101,9 @@ static void test_gates(void **state) {
                                          "featureGates: {NodeLocalCRISocket: false, PublicKeysECDSA: true}\n",
                                  NULL);
         static const struct wrong t[] = {
-                { VIP "---\n" CLUSTER "featureGates: {Bogus: true}\n", 10, 16,
+                { VIP "---\n" CLUSTER "featureGates: {Bogus: true}\n" V1_36, 10, 16,
                   "kubeadm 1.36 does not have the feature gate \"Bogus\"" },
-                { VIP "---\n" CLUSTER "featureGates: {NodeLocalCRISocket: false}\n", 10, 36,
+                { VIP "---\n" CLUSTER "featureGates: {NodeLocalCRISocket: false}\n" V1_36, 10, 36,
                   "cannot be false in Kubernetes 1.36" },
                 { VIP "---\n" CLUSTER "featureGates: {EtcdLearnerMode: true}\n", 10, 16,
                   "does not have the feature gate" },
@@ -127,7 +128,7 @@ static void test_gates(void **state) {
                 { VIP "---\n" CLUSTER "kubernetesVersion: 1.37.0\nfeatureGates: {NodeLocalCRISocket: true}\n",
                   11, 16, "kubeadm 1.37 does not have the feature gate" },
                 { VIP "---\n" CLUSTER
-                      "encryptionAlgorithm: RSA-2048\nfeatureGates: {PublicKeysECDSA: true}\n",
+                      "encryptionAlgorithm: RSA-2048\nfeatureGates: {PublicKeysECDSA: true}\n" V1_36,
                   10, 22, "Remove the gate" },
                 { VIP "---\n" CLUSTER "featureGates: {PublicKeysECDSA: 'true'}\n", 10, 33,
                   "must be true or false" },

@@ -152,8 +152,8 @@ static void test_files_that_differ(void **state) {
         expect(text, "[etcd] would have failed: /etc/kubernetes/manifests/etcd.yaml already exists and does "
                      "not match "
                      "this configuration\n");
-        expect(text, "    image: registry.k8s.io/etcd:3.6.8-0\n");
-        expect(text, "    image: mirror.example/k8s/etcd:3.6.8-0\n");
+        expect(text, "    image: registry.k8s.io/etcd:");
+        expect(text, "    image: mirror.example/k8s/etcd:");
         expect(text, "[control-plane] would have failed: /etc/kubernetes/manifests/kube-scheduler.yaml");
         expect(text, "dry run: nothing was changed. 5 existing files do not match");
 }

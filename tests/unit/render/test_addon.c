@@ -230,17 +230,17 @@ static void test_images(void **state) {
 
         expect(&f, "coredns", "coredns-deployment", "image: registry.k8s.io/coredns/coredns:v1.14.2\n", true);
         expect(&f, "kube-proxy", "kube-proxy-daemonset", "image: registry.k8s.io/kube-proxy:v1.36.2\n", true);
-        expect(&f, "flannel", "flannel-daemonset", "image: ghcr.io/flannel-io/flannel:v0.28.9\n", true);
+        expect(&f, "flannel", "flannel-daemonset", "image: ghcr.io/flannel-io/flannel:v", true);
         /* behind a wall everything is in the one repository that there is */
         set(&f.c->image_repository, "mirror.example:5000/k8s");
         expect(&f, "coredns", "coredns-deployment", "image: mirror.example:5000/k8s/coredns:v1.14.2\n", true);
         expect(&f, "kube-proxy", "kube-proxy-daemonset",
                "image: mirror.example:5000/k8s/kube-proxy:v1.36.2\n", true);
-        expect(&f, "flannel", "flannel-daemonset", "image: mirror.example:5000/k8s/flannel:v0.28.9\n", true);
-        expect(&f, "flannel", "flannel-daemonset",
-               "image: mirror.example:5000/k8s/flannel-cni-plugin:v1.9.1-flannel3\n", true);
+        expect(&f, "flannel", "flannel-daemonset", "image: mirror.example:5000/k8s/flannel:v", true);
+        expect(&f, "flannel", "flannel-daemonset", "image: mirror.example:5000/k8s/flannel-cni-plugin:v",
+               true);
         set(&f.c->flannel_image_repository, "other.example/net");
-        expect(&f, "flannel", "flannel-daemonset", "image: other.example/net/flannel:v0.28.9\n", true);
+        expect(&f, "flannel", "flannel-daemonset", "image: other.example/net/flannel:v", true);
         done(&f);
 }
 

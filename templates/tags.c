@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* All Kubernetes versions use one release of flannel, with the CNI plugin from its own manifest. */
-#define FLANNEL_TAG     "v0.28.9"
+#define FLANNEL_TAG     "v0.28.10"
 #define FLANNEL_CNI_TAG "v1.9.1-flannel3"
 
 #define MAJOR       "v1."

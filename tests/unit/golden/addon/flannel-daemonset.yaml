@@ -58,7 +58,7 @@ spec:
         - name: cni-plugin-other
           mountPath: /opt/cni/bin
       - name: install-cni
-        image: ghcr.io/flannel-io/flannel:v0.28.9
+        image: ghcr.io/flannel-io/flannel:v0.28.10
         imagePullPolicy: IfNotPresent
         command:
         - /opt/bin/install-conf
@@ -72,7 +72,7 @@ spec:
           mountPath: /etc/kube-flannel/
       containers:
       - name: kube-flannel
-        image: ghcr.io/flannel-io/flannel:v0.28.9
+        image: ghcr.io/flannel-io/flannel:v0.28.10
         imagePullPolicy: IfNotPresent
         command:
         - /opt/bin/flanneld

@@ -61,7 +61,7 @@ overlay_etc() {
 	must mount -t overlay -o lowerdir=/etc,upperdir=/run/etc/upper,workdir=/run/etc/work etc /etc
 }
 
-# Creates a directory with its own file system. Daily snapshots keep 20% of theirs free, which the host's disk may not have.
+# Creates a directory with its own file system. Daily snapshots need free space that the host's disk may not have.
 mkdir_tmpfs() { # DIRECTORY
 	must mkdir -p "$1"
 	must mount -t tmpfs -o size=2g,mode=755 disk "$1"

@@ -109,8 +109,8 @@ expect "the mode of its directory" '^700$'
 sleep 1 # the name has the second
 must mount -o "remount,size=$(($(df -k --output=used "$root" | tail -n 1) * 100 / 85))k" "$root"
 snapshot save --daily --root "$root"
-exits "a daily snapshot is refused on a disk that is 85% full" 1
-expect "the message names the reserve" '20% of the file system must remain free'
+exits "a daily snapshot is refused if etcd needs the space" 1
+expect "the message names the reserve" '1[5-9][0-9] MiB must remain free'
 snapshot check "$state"/*.tar.zst
 exits "the previous snapshot is kept" 0
 must mount -o remount,size=2g "$root"
@@ -125,6 +125,28 @@ snapshot save --daily --root "$root"
 exits "copied" 0
 snapshot check "$root"/share/host1-*.tar.zst.sealed --key "$dir/key"
 exits "... the copy is sealed, and whole" 0
+
+# A crowded disk, and a share that is unmounted. The kubelet evicts pods below 45 MiB.
+count() { find "$1" -name 'host1-*' | wc -l; } # DIRECTORY
+daily_with_free() { # MIB
+	rm -f "$state/images" "$root"/share/*
+	must fallocate -l $(($(df -m --output=avail "$state" | tail -n 1) - $1))M "$state/images"
+	sleep 1
+	snapshot save --daily --root "$root"
+}
+prefix=$(find "$state" -name 'host1-*' | sed 's/-[0-9TZ]*.tar.zst$//; q')
+must mount -t tmpfs -o size=300m disk "$state"
+must mount -t tmpfs share "$root/share"
+for day in 1 2 3 4; do must fallocate -l 1M "$prefix-2020010${day}T000000Z.tar.zst"; done
+daily_with_free $((44 + $(du -m "$dir/a" | cut -f 1)))
+is "old snapshots make room on a disk that is over 80% full" "$status $(count "$state") $(count "$root/share")" "0 2 1"
+daily_with_free 46
+is "a snapshot that would cause evictions goes only to the share" "$status $(count "$state") $(count "$root/share")" "1 2 1"
+snapshot check "$root"/share/host1-*.tar.zst.sealed --key "$dir/key"
+exits "that copy is complete" 0
+must umount "$state" "$root/share"
+snapshot save --daily --root "$root"
+expect "the empty mount point does not get the copy" 'share is no longer mounted'
 mv "$root/etc/kubernetes/manifests/etcd.yaml" "$dir/"
 snapshot save --daily --root "$root"
 exits "no etcd here" 0

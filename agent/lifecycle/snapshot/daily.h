@@ -8,8 +8,6 @@
 enum {
         SNAPSHOT_KEPT = 7,
         SNAPSHOT_KEPT_SHUTDOWN = 2,
-        SNAPSHOT_FREE = 20,     /* % of the file system; the kubelet evicts images and pods below 15% */
-        SNAPSHOT_FREE_COPY = 5, /* the same for the directory of the copies */
 };
 
 /* The result of a run. A path is "" if that file was not written. */
@@ -19,7 +17,7 @@ struct snapshot_day {
 };
 /* Takes the daily snapshot and copies it. Returns 1 on success, 0 with the reason in *ret_why if this
  * machine takes no snapshots, or a negative errno with *e. After an error, ret->file is set if the
- * snapshot itself was saved. */
+ * snapshot itself was saved, and ret->copy if the copy was. Records the outcome (outcome.h). */
 int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
                    const char **ret_why, struct error *e);
 /* Does the same in a separate series, so that a day of power failures does not replace a week of snapshots.

@@ -7,16 +7,16 @@ enum { SPACE_CHECK_BYTES = 8 << 20 };
 
 static const int exit_signals[] = { SIGINT, SIGTERM, SIGHUP };
 
-static int64_t available_bytes(const struct statvfs *v, unsigned free_percent) {
-        return ((int64_t)v->f_bavail - (int64_t)(v->f_blocks / 100 * free_percent)) * (int64_t)v->f_frsize;
+static int64_t available_bytes(const struct statvfs *v, uint64_t reserve) {
+        return (int64_t)v->f_bavail * (int64_t)v->f_frsize - (int64_t)reserve;
 }
 
-int snapshot_out_room(const char *dir, unsigned free_percent, int64_t *ret) {
+int snapshot_out_room(const char *dir, uint64_t reserve, int64_t *ret) {
         struct statvfs v;
 
         if (statvfs(dir, &v) < 0)
                 return -errno;
-        *ret = available_bytes(&v, free_percent);
+        *ret = available_bytes(&v, reserve);
         return 0;
 }
 
@@ -34,10 +34,10 @@ static bool exit_signal_pending(void) {
 static int check_free_space(struct snapshot_out *o) {
         struct statvfs v;
 
-        if (!o->to->free_percent || o->written < o->looked_at + SPACE_CHECK_BYTES)
+        if (!o->to->reserve || o->written < o->looked_at + SPACE_CHECK_BYTES)
                 return 0;
         o->looked_at = o->written;
-        if (fstatvfs(o->part.fd, &v) == 0 && available_bytes(&v, o->to->free_percent) <= 0)
+        if (fstatvfs(o->part.fd, &v) == 0 && available_bytes(&v, o->to->reserve) <= 0)
                 o->crowded = true;
         return o->crowded ? -ENOSPC : 0;
 }
@@ -49,6 +49,10 @@ static int put(void *userdata, const void *data, size_t size) {
 
         if (exit_signal_pending())
                 return -EINTR;
+        if (o->to->ret_size) {
+                *o->to->ret_size += size;
+                return 0;
+        }
         r = check_free_space(o);
         while (size > 0 && r == 0) {
                 ssize_t n = write(o->part.fd, from, size);
@@ -86,9 +90,8 @@ int snapshot_out_error(const struct snapshot_out *o, struct error *e) {
         if (r == -EINTR)
                 return error_file(e, r, path, "interrupted while writing; no partial file was left behind");
         if (o->crowded)
-                return error_file(e, r, path,
-                                  "failed to write: less than %u%% of the file system would remain free",
-                                  o->to->free_percent);
+                return error_file(e, r, path, "failed to write: less than %llu MiB would remain free",
+                                  (unsigned long long)o->to->reserve >> 20);
         return error_file(e, r, path, "failed to write: %s; no partial file was left behind%s",
                           file_strerror(r, o->to->path, why),
                           r == -ENOSPC ? ". Free some disk space or choose another location" : "");
@@ -117,6 +120,8 @@ int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, stru
         if (r < 0)
                 return r;
         block_signals(o);
+        if (to->ret_size)
+                return 0;
         if (strcmp(to->path, "-") != 0)
                 o->failed = file_begin(&o->part, to->path, 0600, to->replace ? 0 : FILE_EXCL);
         else if ((o->part.fd = dup(STDOUT_FILENO)) < 0)

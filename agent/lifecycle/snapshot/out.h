@@ -13,7 +13,8 @@ struct snapshot_to {
         const char *path;       /* "-" for standard output */
         const uint8_t *seal_to; /* public key to encrypt to (pki/seal.h), or NULL */
         bool replace;           /* replace an existing regular file */
-        unsigned free_percent;  /* share of the file system that must stay free */
+        uint64_t reserve;       /* bytes that must stay free on the file system */
+        uint64_t *ret_size;     /* if set, nothing is written, and the bytes are added up here */
 };
 
 struct snapshot_out { /* zero-initialize; the fields are private */
@@ -34,8 +35,8 @@ int snapshot_out_end(struct snapshot_out *o, struct error *e);
 /* Releases the stream. Removes the file unless snapshot_out_end() has completed it. */
 void snapshot_out_done(struct snapshot_out *o);
 
-/* Computes how many bytes can be written under `dir` before only `free_percent` of its file system is
- * free. *ret is negative if less than that is already free. Returns 0 or a negative errno. */
-int snapshot_out_room(const char *dir, unsigned free_percent, int64_t *ret);
+/* Computes how many bytes can be written under `dir` before only `reserve` bytes are free.
+ * *ret is negative if less than that is already free. Returns 0 or a negative errno. */
+int snapshot_out_room(const char *dir, uint64_t reserve, int64_t *ret);
 
 #endif

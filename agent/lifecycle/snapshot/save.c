@@ -203,8 +203,8 @@ static int save(struct save *s, const struct snapshot_files *files, struct error
         if ((r = snapshot_pack_new(&out, &s->pack, e)) == 0)
                 r = write_all(s, files, e);
         snapshot_pack_free(s->pack);
-        if (r < 0)
-                return r;
+        if (r < 0) /* etcd's stream hides the errno of a failed write */
+                return out.failed < 0 ? out.failed : r;
         return snapshot_out_end(&out, e);
 }
 

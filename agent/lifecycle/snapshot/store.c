@@ -106,7 +106,7 @@ int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, stru
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
         int64_t room, could;
         size_t stay;
-        int r = snapshot_out_room(s->dir, s->free_percent, &room);
+        int r = snapshot_out_room(s->dir, s->reserve, &room);
 
         if (r < 0)
                 return error_errno(e, r, s->dir, "failed to determine the free space for a snapshot");
@@ -116,11 +116,12 @@ int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, stru
                 could += (int64_t)l.v[stay - 1].size;
         if (could < (int64_t)need)
                 return error_file(e, -ENOSPC, s->dir,
-                                  "not enough space for another snapshot: it may need %llu MiB, but only "
-                                  "%llu MiB are available because %u%% of the file system must remain free. "
+                                  "not enough space for another snapshot: it needs %llu MiB, but only "
+                                  "%llu MiB are available because %llu MiB must remain free. "
                                   "No old snapshot was deleted",
-                                  (unsigned long long)need >> 20,
-                                  (unsigned long long)(room > 0 ? room : 0) >> 20, s->free_percent);
+                                  (unsigned long long)(need >> 20) + 1,
+                                  (unsigned long long)(room > 0 ? room : 0) >> 20,
+                                  (unsigned long long)s->reserve >> 20);
         while (l.n > stay)
                 if ((r = remove_one(s, &l.v[--l.n], e)) < 0)
                         return r;
@@ -135,6 +136,19 @@ int snapshot_store_prune(const struct snapshot_store *s, size_t keep, const char
                 if (strcmp(l.v[--l.n].name, spared) != 0)
                         r = remove_one(s, &l.v[l.n], e);
         return r;
+}
+
+size_t snapshot_list_affordable(const struct snapshot_list *l, int64_t excess, uint64_t allowance) {
+        uint64_t total = 0;
+        size_t n;
+
+        for (n = 0; n < l->n; n++)
+                total += l->v[n].size;
+        for (; n > 2 && excess > 0 && total > allowance; n--) {
+                excess -= (int64_t)l->v[n - 1].size;
+                total -= l->v[n - 1].size;
+        }
+        return n;
 }
 
 /* A running writer holds a lock on its temporary file (agent/base/util/file.h). Network file systems grant

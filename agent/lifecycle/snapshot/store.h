@@ -11,8 +11,8 @@ struct snapshot_store {
         const char *dir;    /* includes the root */
         const char *prefix; /* "NODE-CLUSTER", with 8 digits of the cluster ID */
         bool sealed;
-        unsigned free_percent; /* share of the file system that must stay free */
-        size_t kept;           /* how many snapshots daily.h keeps */
+        uint64_t reserve; /* bytes that must stay free on the file system */
+        size_t kept;      /* how many snapshots daily.h keeps */
 };
 struct snapshot_entry {
         char name[NAME_MAX + 1];
@@ -36,6 +36,9 @@ int snapshot_store_make_room(const struct snapshot_store *s, uint64_t need, stru
 /* Deletes all but the newest `keep` snapshots. The file named `spared` stays too: a snapshot that was just
  * saved looks older than those that were taken while the clock was ahead. */
 int snapshot_store_prune(const struct snapshot_store *s, size_t keep, const char *spared, struct error *e);
+/* Returns how many snapshots to keep so that `excess` bytes become free. That is at least two, and all that
+ * fit into `allowance` bytes, because deleting small ones gains nothing. Pure. */
+size_t snapshot_list_affordable(const struct snapshot_list *l, int64_t excess, uint64_t allowance);
 /* Removes the temporary files that killed writers have left behind. */
 void snapshot_store_sweep(const struct snapshot_store *s);
 

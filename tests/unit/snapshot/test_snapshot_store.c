@@ -1,6 +1,7 @@
 /* The directory of the daily snapshots: which files are its own, which go and when, and that no part of one
  * ever has its name. */
 #include "agent/lifecycle/snapshot/out.h"
+#include "agent/lifecycle/snapshot/space.h"
 #include "agent/lifecycle/snapshot/store.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
@@ -75,8 +76,8 @@ static void test_the_newest_are_kept(void **state) {
 
 /* Three that say that they have 1 GiB each. Others use the same disk meanwhile. */
 static void test_room(void **state) {
-        const struct snapshot_store s = { .dir = *state, .prefix = "host1", .free_percent = 1 };
-        const struct snapshot_store crowded = { .dir = *state, .prefix = "host1", .free_percent = 100 };
+        const struct snapshot_store s = { .dir = *state, .prefix = "host1", .reserve = 1 };
+        const struct snapshot_store crowded = { .dir = *state, .prefix = "host1", .reserve = INT64_MAX };
         const int64_t gib = INT64_C(1) << 30, slack = gib / 4;
         char path[PATH_MAX];
         struct error e = { 0 };
@@ -172,7 +173,7 @@ static void test_interrupted(void **state) {
 
 static void test_little_room(void **state) {
         char path[PATH_MAX];
-        const struct snapshot_to to = { .path = tmp_path(*state, "a", path), .free_percent = 100 };
+        const struct snapshot_to to = { .path = tmp_path(*state, "a", path), .reserve = INT64_MAX };
         static const char block[1 << 20];
         struct snapshot_out out = { 0 };
         struct error e = { 0 };
@@ -187,11 +188,57 @@ static void test_little_room(void **state) {
         assert_int_equal(tmp_count(*state), 0);
 }
 
+static void test_limits(void **state) {
+        static const struct {
+                uint64_t available, etcd_needs, reserve, comfortable; /* GiB of 100 */
+                const char *kubelet;
+        } rows[] = {
+                { 18, 1, 15, 20, NULL },
+                { 14, 1, 10, 20, "" },
+                { 9, 1, 5, 20, "[" },
+                { 9, 8, 8, 20, NULL },
+                { 2, 0, 5, 20, NULL },
+                { 30, 0, 25, 30, "evictionSoft: {nodefs.available: 25%}" },
+                { 30, 0, 20, 25, "evictionHard: {imagefs.available: 20480Mi}" },
+                { 30, 0, 6, 11, "evictionHard: {imagefs.available: 100%, nodefs.available: 6Gi}" },
+                { 30, 0, 5, 10, "evictionHard: {imagefs.available: nan, nodefs.available: -1e99T}" },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                const struct snapshot_disk disk = { UINT64_C(100) << 30, rows[i].available << 30,
+                                                    rows[i].etcd_needs << 30 };
+                const struct snapshot_limits limits = snapshot_limits(&disk, rows[i].kubelet);
+
+                assert_int_equal(limits.reserve, rows[i].reserve << 30);
+                assert_int_equal(limits.comfortable, rows[i].comfortable << 30);
+        }
+}
+
+static void test_a_crowded_disk_keeps_fewer(void **state) {
+        struct snapshot_entry week[7];
+        const struct snapshot_list l = { week, ARRAY_SIZE(week) };
+
+        (void)state;
+        for (size_t i = 0; i < l.n; i++)
+                week[i] = (struct snapshot_entry){ .size = 10 };
+        assert_int_equal(snapshot_list_affordable(&l, -1, 0), 7);
+        assert_int_equal(snapshot_list_affordable(&l, 15, 0), 5);
+        assert_int_equal(snapshot_list_affordable(&l, 1000, 40), 4);
+        assert_int_equal(snapshot_list_affordable(&l, 1000, 0), 2);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
-                tmp_test(test_names),       tmp_test(test_the_newest_are_kept),  tmp_test(test_room),
-                tmp_test(test_sweep),       tmp_test(test_no_part_has_the_name), tmp_test(test_interrupted),
+                tmp_test(test_names),
+                tmp_test(test_the_newest_are_kept),
+                tmp_test(test_room),
+                tmp_test(test_sweep),
+                tmp_test(test_no_part_has_the_name),
+                tmp_test(test_interrupted),
                 tmp_test(test_little_room),
+                cmocka_unit_test(test_limits),
+                cmocka_unit_test(test_a_crowded_disk_keeps_fewer),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,26 @@
+#include "agent/lifecycle/snapshot/outcome.h"
+#include "agent/base/common/jread.h"
+#include "agent/base/common/state_file.h"
+#include "agent/base/util/macros.h"
+
+void snapshot_outcome_load(const char *root, const char *copies, struct snapshot_outcome *ret) {
+        CLEANUP(jread_decref) json_t *o = state_file_load(root, SNAPSHOT_OUTCOME_FILE);
+
+        *ret = (struct snapshot_outcome){ 0 };
+        snprintf(ret->disk_error, sizeof ret->disk_error, "%s", json_text(o, "diskError"));
+        snprintf(ret->directory, sizeof ret->directory, "%s", copies ? copies : "");
+        if (!copies || strcmp(copies, json_text(o, "directory")) != 0)
+                return;
+        snprintf(ret->copy_error, sizeof ret->copy_error, "%s", json_text(o, "copyError"));
+        snprintf(ret->mount, sizeof ret->mount, "%s", json_text(o, "mount"));
+        ret->copying_s = json_int(o, "copyingSince");
+}
+
+void snapshot_outcome_store(const char *root, const struct snapshot_outcome *o) {
+        CLEANUP(jread_decref)
+        json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:I}", "diskError", o->disk_error, "directory",
+                                 o->directory, "copyError", o->copy_error, "mount", o->mount, "copyingSince",
+                                 (json_int_t)o->copying_s);
+
+        (void)state_file_store(root, SNAPSHOT_OUTCOME_FILE, json);
+}

@@ -143,7 +143,6 @@ start_agent $owner
 settled 20
 wait_for 15 targets_are 3
 in_ns $owner sysctl -qw net.ipv4.ip_forward=0
-stop_agent $((owner % 3 + 1))
 wait_for 15 targets_are 0 || bad "forwarding" "$(field $owner 's["loadBalancing"]')"
 spreads_over "the machine does not forward: it serves alone" 5 "lost=0 n$owner=5"
 field $owner 's["loadBalancing"]["problem"]' | grep -q ip_forward && ok "and says why" "$(field $owner 's["loadBalancing"]["problem"]')" || bad "forwarding" "$(field $owner 's["loadBalancing"]')"

@@ -19,6 +19,7 @@ overlay_etc
 mkdir -p /etc/triarch
 members_json 1 n 10.77.0. 3 >/etc/triarch/members.json
 for i in 1 2 3; do
+	must in_ns "$i" sysctl net.ipv{4,6}.conf.all.forwarding=1
 	configure_default "$i" <<-END
 		health: { apiServer: { enabled: false }, etcd: { enabled: false }, kubelet: { enabled: false }, clock: { enabled: false } }
 		stateDir: $dir/a$i

@@ -161,6 +161,18 @@ if is_case full; then
 	eventually "and the address returns" owner_is 1 $a
 fi
 
+# --- without IP forwarding
+has_moved() { one_owner "$1" && ! owner_is "$owner" "$1"; } # ADDRESS
+for pair in "$a net.ipv4.ip_forward" "$a net/ipv4/conf/eth0/forwarding" "$six net.ipv6.conf.all.forwarding"; do
+	read -r ip key <<<"$pair"
+	must wait_for 60 one_owner "$ip"
+	owner=$(owner_of "$ip")
+	must in_ns "$owner" sysctl -w "$key=0"
+	eventually "$ip leaves a master with $key=0" has_moved "$ip"
+	eventually "which prints the remedy" prints_line "sysctl -w $key=1" ctl "$owner" status
+	must in_ns "$owner" sysctl -w "$key=1"
+done
+
 # --- without kube-proxy. Its rules stay, and forward like a replacement that has no health port.
 class_is() { field_is "$1" "[a['class'] + ': ' + a['classReason'] for a in $pool_field][0].startswith('$2')" True; } # I TEXT
 must k -n kube-system delete daemonset kube-proxy
@@ -168,9 +180,8 @@ kill "${proxy[@]}"
 for i in 1 2 3; do eventually "n$i is healthy without kube-proxy" class_is $i "healthy: the cluster has no kube-proxy"; done
 must wait_for 60 one_owner $a
 owner=$(owner_of $a)
-has_left() { one_owner "$a" && ! owner_is "$owner" "$a"; }
 must k cordon "n$owner"
-eventually "and a drain still moves an address" has_left
+eventually "and a drain still moves an address" has_moved $a
 must k uncordon "n$owner"
 create_proxy_daemon_set
 for i in 1 2 3; do eventually "with the DaemonSet, n$i misses kube-proxy" field_is $i "all(a['class'] != 'healthy' for a in $pool_field)" True; done

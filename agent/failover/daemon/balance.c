@@ -1,26 +1,29 @@
 /* Load balancing of the API server. The owner of the control plane's VIP distributes new connections among
  * the reachable, healthy masters. The loop selects the targets. The worker applies them, because that may
  * block. */
+#include "agent/base/config/follow.h"
 #include "agent/failover/balance/rules.h"
 #include "agent/failover/daemon/priv.h"
+#include "agent/machine/host/forwarding.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
-#include <fcntl.h>
 
 enum { TICK_US = 100000, RETRY_TICKS = 50, TICK_ACCURACY_US = 10000, REACHABLE_INTERVALS = 5 };
+enum { FORWARDING_TICKS = 10 };
 
 struct agent_balance {
         struct agent *agent;
         sd_event_source *timer;
         struct balance_kernel *kernel; /* used only by the worker */
         struct balance wanted, given;  /* given: last passed to the worker */
-        bool busy;
+        bool busy, checking_forwarding;
         unsigned ticks; /* ticks since the last attempt */
         char problem[BALANCE_ERROR];
 };
 struct job {
         struct agent_balance *b;
         struct balance want;
+        char interface[IF_NAMESIZE];
         char why[BALANCE_ERROR];
 };
 
@@ -92,26 +95,16 @@ static void decide(const struct agent *a, struct balance *ret) {
 
 /* ---- in the worker ---- */
 
-static bool forwards(uint8_t family) {
-        const char *path = family == AF_INET6 ? "/proc/sys/net/ipv6/conf/all/forwarding"
-                                              : "/proc/sys/net/ipv4/ip_forward";
-        CLEANUP(closep) int fd = open(path, O_RDONLY | O_CLOEXEC);
-        char c = '1';
-
-        return fd < 0 || read(fd, &c, 1) != 1 || c != '0';
-}
-
 static int work(void *arg) {
         struct job *j = arg;
         struct agent_balance *b = j->b;
+        char sysctl[HOST_FORWARDING_KEY];
         int r;
 
-        if (balance_spreads(&j->want) && !forwards(j->want.self.family)) {
+        if (balance_spreads(&j->want) && !host_forwards(j->want.self.family, j->interface, sysctl)) {
                 j->want.n_targets = 0; /* forwarded packets would be dropped */
                 snprintf(j->why, sizeof j->why,
-                         "IP forwarding is disabled on this machine. Set sysctl %s to 1",
-                         j->want.self.family == AF_INET6 ? "net.ipv6.conf.all.forwarding"
-                                                         : "net.ipv4.ip_forward");
+                         "IP forwarding is disabled on this machine. Set sysctl %s to 1", sysctl);
         }
         if (!b->kernel && !balance_spreads(&j->want))
                 return *j->why ? -EHOSTUNREACH : 0;
@@ -160,13 +153,24 @@ static void drop(void *arg) {
         free(arg);
 }
 
+static struct job *job_new(struct agent_balance *b) {
+        const struct agent_group *g = group_of(b->agent);
+        struct job *j = calloc(1, sizeof *j);
+
+        if (!j)
+                return NULL;
+        *j = (struct job){ .b = b, .want = b->wanted };
+        if (g)
+                config_interface_name(g->vip, j->interface);
+        return j;
+}
+
 static void update(struct agent_balance *b) {
         struct job *j;
 
         decide(b->agent, &b->wanted);
-        if (b->busy || balance_equal(&b->wanted, &b->given) || !(j = calloc(1, sizeof *j)))
+        if (b->busy || balance_equal(&b->wanted, &b->given) || !(j = job_new(b)))
                 return;
-        *j = (struct job){ .b = b, .want = b->wanted };
         if (worker_run(b->agent->worker, &(struct worker_job){ work, done, drop, j }) < 0) {
                 free(j);
                 return;
@@ -175,12 +179,45 @@ static void update(struct agent_balance *b) {
         b->given = b->wanted;
 }
 
+static int read_forwarding(void *arg) {
+        const struct job *j = arg;
+        char unused[HOST_FORWARDING_KEY];
+
+        return host_forwards(j->want.self.family, j->interface, unused) ? 0 : -EHOSTUNREACH;
+}
+
 /* ---- in the loop ---- */
+
+static void forwarding_read(void *arg, int r) {
+        CLEANUP(freep) struct job *j = arg;
+
+        j->b->checking_forwarding = false;
+        if (r == 0 || j->b->busy || !balance_spreads(&j->b->given))
+                return;
+        j->b->given = (struct balance){ 0 }; /* work() then removes the rules */
+        update(j->b);
+}
+
+/* Forwarding can be turned off while the rules are in place. */
+static void check_forwarding(struct agent_balance *b) {
+        struct job *j = b->checking_forwarding ? NULL : job_new(b);
+
+        if (!j)
+                return;
+        b->checking_forwarding =
+                worker_run(b->agent->worker,
+                           &(struct worker_job){ read_forwarding, forwarding_read, drop, j }) == 0;
+        if (!b->checking_forwarding)
+                free(j);
+}
 
 static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         struct agent_balance *b = userdata;
 
-        if (*b->problem && ++b->ticks >= RETRY_TICKS && !b->busy)
+        b->ticks++;
+        if (!*b->problem && balance_spreads(&b->wanted) && b->ticks % FORWARDING_TICKS == 0)
+                check_forwarding(b);
+        if (*b->problem && b->ticks >= RETRY_TICKS && !b->busy)
                 b->given = (struct balance){ 0 }; /* retry: the cause may have been fixed */
         update(b);
         sd_event_source_set_time(s, usec + TICK_US);

@@ -65,6 +65,12 @@ static bool expects_answer(const struct agent_services *s, const struct proxy_pr
         return s->table.proxy == TABLE_PROXY_INSTALLED;
 }
 
+static const char *missing_sysctl(const struct service_group *g) {
+        const struct forwarding_off *off = &g->services->forwarding_off;
+
+        return g->ip->family == AF_INET6 ? off->ipv6 : off->ipv4;
+}
+
 static enum placement_health health_of(const struct service_group *g) {
         const struct agent_services *s = g->services;
         const struct proxy_probe *probe = g->probe.local ? &g->probe : &s->proxy;
@@ -74,6 +80,7 @@ static enum placement_health health_of(const struct service_group *g) {
                 .unlisted = s->unlisted,
                 .other_cluster = identity_is_fault(s->agent->identity.state),
                 .filtered = s->filtered,
+                .no_forwarding = *missing_sysctl(g) != '\0',
                 .has_table = s->has_table,
                 .cordoned = s->table.cordoned,
                 .leaving = s->standby || s->maintenance,
@@ -126,6 +133,9 @@ void services_place(struct agent_services *s) {
 
                 if (g->router && !*s->obstacle)
                         vrrp_router_obstacle(g->router, s->obstacle, sizeof s->obstacle);
+                if (g->assigned && *missing_sysctl(g) && !*s->obstacle)
+                        snprintf(s->obstacle, sizeof s->obstacle,
+                                 "IP forwarding is disabled. Run `sysctl -w %s=1`", missing_sysctl(g));
                 if (g->router && health != g->health)
                         set_health(g, health);
                 if (g->active)

@@ -8,6 +8,7 @@
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/health/http.h"
 #include "agent/failover/status/report_services.h"
+#include "agent/machine/host/forwarding.h"
 
 /* Queries kube-proxy's health port, or the healthCheckNodePort of one Service. */
 struct proxy_probe {
@@ -32,6 +33,11 @@ struct service_group {
         uint64_t outranked_us; /* since when a peer that is just as healthy has a higher priority; 0: none */
 };
 
+/* The sysctl that keeps this master from forwarding each address family, or "". */
+struct forwarding_off {
+        char ipv4[HOST_FORWARDING_KEY], ipv6[HOST_FORWARDING_KEY];
+};
+
 struct agent_services {
         struct agent *agent;
         struct agent_transport *transport; /* NULL: the first VIP group has not started yet */
@@ -51,6 +57,8 @@ struct agent_services {
         uint64_t proxy_changed_us;    /* when that value last changed or was unknown */
         bool had_kube_proxy;          /* a table has reported it since the agent started */
         bool health_port_served;      /* a program has answered there, and is expected to answer again */
+        struct forwarding_off forwarding_off;
+        bool reading_forwarding;
         sd_event_source *timer;
 };
 

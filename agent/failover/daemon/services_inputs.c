@@ -1,9 +1,10 @@
-/* The inputs for the placement of Service addresses: the allocator's table, kube-proxy's answers, and whether
- * the packet filter is installed. */
+/* The inputs for the placement of Service addresses: the allocator's table, kube-proxy's answers, whether
+ * the packet filter is installed, and whether the kernel forwards. */
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/yaml.h"
 #include "agent/base/config/fields.h"
+#include "agent/base/config/follow.h"
 #include "agent/base/util/file.h"
 #include "agent/failover/daemon/services.h"
 #include "agent/failover/services/filter.h"
@@ -237,6 +238,48 @@ static void ensure_filter(struct agent_services *s) {
                 installation_free(x);
 }
 
+/* ---- IP forwarding ---- */
+
+struct forwarding_query {
+        struct agent_services *services;
+        char interface[IF_NAMESIZE];
+        struct forwarding_off off;
+};
+
+static int read_forwarding(void *arg) {
+        struct forwarding_query *x = arg;
+
+        host_forwards(AF_INET, x->interface, x->off.ipv4);
+        host_forwards(AF_INET6, x->interface, x->off.ipv6);
+        return 0;
+}
+
+static void forwarding_read(void *arg, int r) {
+        CLEANUP(freep) struct forwarding_query *x = arg;
+        struct agent_services *s = x->services;
+
+        (void)r;
+        s->reading_forwarding = false;
+        if (!memcmp(&s->forwarding_off, &x->off, sizeof x->off))
+                return;
+        s->forwarding_off = x->off;
+        services_place(s);
+}
+
+static void check_forwarding(struct agent_services *s) {
+        struct forwarding_query *x = s->reading_forwarding ? NULL : calloc(1, sizeof *x);
+
+        if (!x)
+                return;
+        x->services = s;
+        config_interface_name(s->agent->groups[0].vip, x->interface);
+        s->reading_forwarding =
+                worker_run(s->agent->worker,
+                           &(struct worker_job){ read_forwarding, forwarding_read, free, x }) == 0;
+        if (!s->reading_forwarding)
+                free(x);
+}
+
 /* ---- the timer ---- */
 
 static int on_tick(sd_event_source *source, uint64_t usec, void *userdata) {
@@ -249,6 +292,7 @@ static int on_tick(sd_event_source *source, uint64_t usec, void *userdata) {
         for (size_t i = 0; i < s->n; i++)
                 quick |= probe_is_starting(&s->groups[i].probe);
         sd_event_source_set_time(source, agent_now_us(s->agent) + (quick ? QUICK_TICK_US : TICK_US));
+        check_forwarding(s); /* first, because the filter makes this master eligible */
         ensure_filter(s);
         services_place(s);
         return 0;

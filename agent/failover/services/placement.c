@@ -10,6 +10,7 @@ enum {
 enum { RETURN_US = 30000000, RETURN_UNASSIGNED_US = 500000 };
 enum { PRIORITY_STEP = 20, PRIORITY_LEAST = 10, REACHABLE_INTERVALS = 2 };
 enum { LOWERED_PREFERRED = 8 }; /* the highest of the lowered priorities, which are below PRIORITY_LEAST */
+enum { LOWERED_LEAST = 1 };
 
 /* ---- this master's health ---- */
 
@@ -67,6 +68,8 @@ enum placement_health placement_health(const struct placement_facts *f) {
                 return PLACEMENT_UNLISTED;
         if (!f->filtered)
                 return PLACEMENT_NO_FILTER;
+        if (f->no_forwarding && proxy != PLACEMENT_NO_POD)
+                return PLACEMENT_NO_FORWARDING;
         if (!f->has_table)
                 return PLACEMENT_NO_TABLE;
         if (placement_class(proxy) != VRRP_HEALTHY)
@@ -85,6 +88,7 @@ const char *placement_health_text(enum placement_health h) {
                 [PLACEMENT_UNLISTED] = "this master is not in the member list",
                 [PLACEMENT_NO_FILTER] = "the packet filter is not installed",
                 [PLACEMENT_NO_POD] = "this master has no ready pod of the Service",
+                [PLACEMENT_NO_FORWARDING] = "IP forwarding is disabled on this master",
                 [PLACEMENT_NO_TABLE] = "the allocator has not reported yet",
                 [PLACEMENT_NO_PROXY] = "kube-proxy or its replacement is not healthy on this master",
                 [PLACEMENT_NO_ANSWER_YET] = "waiting for the first answer from kube-proxy on this master",
@@ -125,13 +129,15 @@ static bool may_miss_rules(enum placement_health h) {
 uint8_t placement_effective_priority(uint8_t priority, enum placement_health h) {
         const int distance = (PLACEMENT_PREFERRED - priority) / PRIORITY_STEP;
 
+        if (h == PLACEMENT_NO_FORWARDING)
+                return LOWERED_LEAST;
         if (!may_miss_rules(h))
                 return priority;
-        return (uint8_t)(distance < LOWERED_PREFERRED ? LOWERED_PREFERRED - distance : 1);
+        return (uint8_t)(distance < LOWERED_PREFERRED ? LOWERED_PREFERRED - distance : LOWERED_LEAST);
 }
 
 bool placement_is_urgent(const struct vrrp_peer *better, enum placement_health own) {
-        return better->class < placement_class(own) ||
+        return better->class < placement_class(own) || own == PLACEMENT_NO_FORWARDING ||
                (may_miss_rules(own) && better->priority >= PRIORITY_LEAST);
 }
 

@@ -42,6 +42,7 @@ enum placement_health {
         PLACEMENT_UNLISTED,
         PLACEMENT_NO_FILTER,
         PLACEMENT_NO_POD,
+        PLACEMENT_NO_FORWARDING, /* only pods on this master's host network are reachable */
         PLACEMENT_NO_TABLE,
         PLACEMENT_NO_PROXY,
         PLACEMENT_NO_ANSWER_YET, /* kube-proxy opens the port of a new Service at its next sync */
@@ -51,7 +52,7 @@ enum placement_health {
         PLACEMENT_HEALTHY,
 };
 struct placement_facts {
-        bool witness, other_cluster, unlisted, filtered, has_table, cordoned;
+        bool witness, other_cluster, unlisted, filtered, no_forwarding, has_table, cordoned;
         bool leaving;                      /* in standby, or under maintenance that may stop the machine */
         const struct proxy_answers *proxy; /* NULL: no program is expected to answer */
         uint64_t asked_since_us;           /* when the requests for these answers began */

@@ -591,6 +591,19 @@ static void test_a_master_without_rules_hands_over_at_once(void **state) {
         assert_false(placement_is_urgent(&peer, PLACEMENT_NO_PROXY));
 }
 
+static void test_a_master_that_does_not_forward_is_the_last_choice(void **state) {
+        const struct placement_facts f = { .filtered = true, .has_table = true, .no_forwarding = true };
+        const enum placement_health own = placement_health(&f);
+        /* The rules of a kube-proxy that has stopped still work. */
+        const struct vrrp_peer peer = { .class = placement_class(PLACEMENT_NO_PROXY),
+                                        .priority = placement_effective_priority(170, PLACEMENT_NO_PROXY) };
+
+        (void)state;
+        assert_int_equal(placement_class(own), peer.class);
+        assert_true(placement_effective_priority(PLACEMENT_PREFERRED, own) < peer.priority);
+        assert_true(placement_is_urgent(&peer, own));
+}
+
 static void test_the_address_of_a_service_returns_only_with_failback(void **state) {
         const uint64_t second = 1000000;
 
@@ -676,6 +689,7 @@ int main(void) {
                 cmocka_unit_test(test_syncs_of_kube_proxy),
                 cmocka_unit_test(test_a_port_is_queried_when_its_answer_may_have_changed),
                 cmocka_unit_test(test_a_master_without_rules_hands_over_at_once),
+                cmocka_unit_test(test_a_master_that_does_not_forward_is_the_last_choice),
                 cmocka_unit_test(test_the_address_of_a_service_returns_only_with_failback),
                 cmocka_unit_test(test_addresses_are_spread),
                 cmocka_unit_test(test_better_peer),

@@ -184,7 +184,7 @@ static int copy_tls_files(struct agent *a) {
 
         if (!a->http)
                 return 0;
-        if ((r = copies_new(a->worker, &a->copies)) < 0)
+        if ((r = copies_new(a->worker, a->config->state_dir, &a->copies)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(files); i++)
                 copies_preload(a->copies, files[i]);

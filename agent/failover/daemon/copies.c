@@ -1,6 +1,7 @@
 #include "agent/failover/daemon/copies.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/util/file.h"
+#include "agent/failover/health/spare.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,6 +30,7 @@ struct copy {
 
 struct copies {
         struct worker *worker;
+        const char *state_dir;
         struct copy v[FILES];
         size_t n, n_updating; /* the latter is 0 while the worker has no job */
         int64_t updated_us;
@@ -41,33 +43,40 @@ static bool is_same_file(const struct stat *a, const struct stat *b) {
                a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-static int fill(int fd, const char *original, struct stat *ret_stat) {
+static int fill(const struct copies *c, struct copy *f, const char *source) {
         CLEANUP(freep) char *text = NULL;
         size_t size;
-        int r = file_read_stat(original, FILE_MAX, &text, &size, ret_stat);
+        int r = file_read_stat(source, FILE_MAX, &text, &size, &f->seen);
 
         if (r < 0)
                 return r;
-        r = write(fd, text, size) == (ssize_t)size ? 0 : -ENOMEM;
+        r = write(f->next_fd, text, size) == (ssize_t)size ? 0 : -ENOMEM;
+        spare_keep(c->state_dir, f->original, text);
         explicit_bzero(text, size);
         return r;
 }
 
-static void read_original(struct copy *f) {
+static void read_original(const struct copies *c, struct copy *f) {
+        const bool denied = access(f->original, R_OK) < 0 && errno == EACCES;
+        char spare[PATH_MAX];
+        const bool has_spare = denied && spare_find(c->state_dir, f->original, spare);
+        const char *source = has_spare ? spare : f->original;
         struct stat now;
-        const int error = stat(f->original, &now) < 0 ? -errno : 0;
+        const int error = stat(source, &now) < 0 ? -errno : 0;
 
+        if (denied && !has_spare && f->next_error == 0) /* the copy in memory still works */
+                return;
         if (error == f->next_error && (error < 0 || is_same_file(&now, &f->seen)))
                 return;
         f->next_fd = memfd_create("triarch-tls", MFD_CLOEXEC);
-        f->next_error = f->next_fd < 0 ? -errno : fill(f->next_fd, f->original, &f->seen);
+        f->next_error = f->next_fd < 0 ? -errno : fill(c, f, source);
 }
 
 static int update(void *arg) {
         struct copies *c = arg;
 
         for (size_t i = 0; i < c->n_updating; i++)
-                read_original(&c->v[i]);
+                read_original(c, &c->v[i]);
         return 0;
 }
 
@@ -133,7 +142,7 @@ void copies_preload(struct copies *c, const char *path) {
 
         if (!f)
                 return;
-        read_original(f);
+        read_original(c, f);
         replace(f);
 }
 
@@ -167,10 +176,11 @@ struct http_copies copies_for_http(struct copies *c) {
         return (struct http_copies){ .find = find, .explain = explain, .userdata = c };
 }
 
-int copies_new(struct worker *w, struct copies **ret) {
+int copies_new(struct worker *w, const char *state_dir, struct copies **ret) {
         if (!(*ret = calloc(1, sizeof **ret)))
                 return -ENOMEM;
         (*ret)->worker = w;
+        (*ret)->state_dir = state_dir;
         return 0;
 }
 

@@ -26,7 +26,7 @@ static int setup(void **state) {
         snprintf(w.original, sizeof w.original, "%s/ca.crt", w.dir);
         assert_int_equal(sd_event_new(&w.loop), 0);
         assert_int_equal(worker_new(w.loop, &w.worker), 0);
-        assert_int_equal(copies_new(w.worker, &w.copies), 0);
+        assert_int_equal(copies_new(w.worker, NULL, &w.copies), 0);
         w.http = copies_for_http(w.copies);
         return 0;
 }

@@ -10,6 +10,7 @@
 #include "agent/failover/health/expiry.h"
 #include "agent/failover/health/identity_probe.h"
 #include "agent/failover/health/kubelet_probe.h"
+#include "agent/failover/health/spare.h"
 #include "agent/failover/health/summary.h"
 #include "agent/lifecycle/maintenance/node_state.h"
 #include "agent/lifecycle/recheck/service.h"
@@ -149,6 +150,7 @@ struct resting {
 
 static void begin_period(struct resting *x) {
         x->period = wait_begin(PROBE_MS * UINT64_C(1000), 0);
+        spare_publish(&x->session->own->health.api_server);
         publish_summary(x->session, true, &x->probing->summary);
         probe_if_due(x->probing);
 }
@@ -243,6 +245,7 @@ int watch_run(struct error *e) {
 
                 if (r < 0 || !s.own->cluster)
                         return r;
+                spare_publish(&s.own->health.api_server); /* also while etcd is down */
                 if (!identity && (r = identity_probe_start(&identity, e)) < 0)
                         return r;
                 if (!probing.recheck && (r = recheck_start(RECHECK_MASTER, &probing.recheck, e)) < 0)

@@ -4,7 +4,9 @@
  * cripod SOCKET run NAME NODE IMAGE COMMAND...    prints the container's id
  * cripod SOCKET find NAME NODE                    "ID MICROSECONDS", or "none"
  * cripod SOCKET exec ID COMMAND...                "status N"
+ * cripod SOCKET compare ID MANIFEST               the difference from its container "main", or "same"
  * cripod SOCKET stop ID SECONDS */
+#include "agent/machine/runtime/cri_compare.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/machine/runtime/cri_priv.h"
 #include <errno.h>
@@ -97,6 +99,18 @@ static int exec(struct cri *c, char **args, struct error *e) {
         return r;
 }
 
+static int compare(struct cri *c, char **args, struct error *e) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        char difference[CRI_DIFFERENCE_SIZE];
+        int r;
+
+        if ((r = static_pod_parse(args[1], strlen(args[1]), "", &pod, e)) < 0 ||
+            (r = cri_compare(c, args[0], &pod, "main", difference, e)) < 0)
+                return r;
+        puts(*difference ? difference : "same");
+        return 0;
+}
+
 int main(int argc, char **argv) {
         CLEANUP(cri_freep) struct cri *c = NULL;
         struct error e = { .message = "usage" };
@@ -105,6 +119,7 @@ int main(int argc, char **argv) {
         if (argc >= 5 && (r = cri_new(argv[1], &c, &e)) == 0)
                 r = !strcmp(argv[2], "run") && argc > 6 ? run(c, argv + 3, &e)
                     : !strcmp(argv[2], "find")          ? find(c, argv + 3, &e)
+                    : !strcmp(argv[2], "compare")       ? compare(c, argv + 3, &e)
                     : !strcmp(argv[2], "exec")          ? exec(c, argv + 3, &e)
                     : !strcmp(argv[2], "stop") ? cri_container_stop(c, argv[3], (unsigned)atoi(argv[4]), &e)
                                                : -EINVAL;

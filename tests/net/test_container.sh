@@ -30,8 +30,10 @@ python3 - "$dir" <<-'END' || exit 1
 	config = json.dumps({"architecture": "amd64", "os": "linux", "config": {"Cmd": ["/wait"]},
 	                     "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}}).encode()
 	manifest = [{"Config": "config.json", "RepoTags": ["example.org/wait:1"], "Layers": ["layer.tar"]}]
+	manifest[0]["RepoTags"].append("example.org/alias:1")
+	manifest.append({"Config": "newer.json", "RepoTags": ["example.org/wait:2"], "Layers": ["layer.tar"]})
 	open(directory + "/image.tar", "wb").write(
-	    tar({"config.json": config, "layer.tar": layer, "manifest.json": json.dumps(manifest).encode()}))
+	    tar({"config.json": config, "newer.json": config + b" ", "layer.tar": layer, "manifest.json": json.dumps(manifest).encode()}))
 END
 start_containerd node 'sandbox_image = "example.org/wait:1"' 'restrict_oom_score_adj = true' 'containerd.snapshotter = "native"'
 must in_containerd node images import --snapshotter native "$dir/image.tar"
@@ -46,6 +48,20 @@ out=$(pod find kube-apiserver host1 2>&1)
 expect "it is found among its neighbours" "^$first [0-9]+$"
 started=${out#* }
 [ "$started" -ge "$before" ] && [ "$started" -le "$(date +%s%6N)" ] && ok "with the time of its start" || bad "the time of its start" "$started"
+flagged=$(pod run etcd host1 example.org/wait:1 /wait --a=1 --b=2)
+while IFS='|' read -r image fields wanted; do
+	is "compared with $image, $fields" \
+		"$(pod compare "$flagged" "spec: {containers: [{name: sidecar}, {name: main, image: 'example.org/$image', $fields}]}" 2>&1)" "$wanted"
+done <<-'END'
+	wait:1|command: [/wait, --a=1, --b=2]|same
+	alias:1|command: [/wait, --a=$(A)], args: [--b=2]|same
+	wait:1|args: [--a=1, --b=2]|same
+	wait:1|command: [/wait, --a=secret, --b=2]|its command line differs near --a
+	wait:1|command: [/wait, --a=1, --b=2, --c=3]|its command line differs near --c
+	wait:1|command: [/wait, --b=2]|its command line differs
+	wait:2|command: [/wait, --a=1, --b=2]|its image is not example.org/wait:2
+	absent:1|command: [/wait, --a=1, --b=2]|its image is not example.org/absent:1
+END
 for status in 0 3; do
 	out=$(pod exec "$first" /wait $status 2>&1)
 	expect "an exec probe that exits with $status" "^status $status$"

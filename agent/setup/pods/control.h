@@ -13,6 +13,9 @@
  *  3. asks the API server before it starts a pod, so a local API server without etcd delays etcd's start;
  *  4. cannot start a pod while the previous one terminates, and tries again only after 10 to 15 seconds.
  *
+ * control_pod_hide(), _park() and _retire() also hide the operator's copies of the manifest, permanently
+ * (agent/state/render/manifest_copy.h).
+ *
  * Calls block. An int result is 0, or a negative errno with *e. Every call may be repeated, and a missing
  * manifest is not an error unless a function says so. */
 #ifndef AGENT_PODS_CONTROL_H

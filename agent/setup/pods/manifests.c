@@ -1,10 +1,12 @@
 /* The moves of a manifest between the kubelet's directory and the three places in control.h. */
+#include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
 #include "agent/base/common/yaml.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/pods/control.h"
 #include "agent/state/render/hidden_manifest.h"
+#include "agent/state/render/manifest_copy.h"
 #include "agent/state/render/static_pod.h"
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -52,6 +54,39 @@ void control_pod_find_etcd(const char *root, char out[PATH_MAX]) {
                         snprintf(out, PATH_MAX, "%s", paths[i]);
 }
 
+/* ---- the operator's copies ---- */
+
+static int hide_copy(const char *root, const struct manifest_copy *copy) {
+        char name[sizeof copy->path], from[PATH_MAX], to[PATH_MAX];
+        unsigned n = 0;
+
+        do
+                snprintf(name, sizeof name, KUBE_MANIFESTS_DIR "/.%.200s.%u", basename(copy->path), ++n);
+        while (root_has(root, name));
+        if (root_path(from, root, copy->path) < 0 || root_path(to, root, name) < 0)
+                return -ENAMETOOLONG;
+        if (rename(from, to) < 0)
+                return -errno;
+        clean_line(stderr, "triarch: warning: renamed %s to %s, because the kubelet would start %s from it",
+                   copy->path, name, copy->pod);
+        return 0;
+}
+
+/* Keeps the kubelet from starting the pod from a backup, possibly while etcd's data is being replaced. */
+static int hide_copies(const char *root, enum control_pod p, struct error *e) {
+        const struct places at = places_of(p);
+        struct manifest_copy copy;
+        int r;
+
+        if (!root_has(root, at.shown) && !root_has(root, at.hidden) && !root_has(root, at.parked))
+                return 0;
+        while (manifest_copy_find(root, pods[p].name, &copy))
+                if ((r = hide_copy(root, &copy)) < 0)
+                        return error_errno(e, r, copy.path, "failed to rename this second manifest of %s",
+                                           copy.pod);
+        return 0;
+}
+
 /* ---- hidden ---- */
 
 int control_pod_hide_existing(enum control_pod p, struct error *e) {
@@ -61,8 +96,11 @@ int control_pod_hide_existing(enum control_pod p, struct error *e) {
 }
 
 int control_pod_hide(enum control_pod p, struct error *e) {
-        int r = control_pod_hide_existing(p, e);
+        int r = hide_copies("", p, e);
 
+        if (r < 0)
+                return r;
+        r = control_pod_hide_existing(p, e);
         return r == -ENOENT ? 0 : r;
 }
 
@@ -145,6 +183,8 @@ int control_pod_park(const char *root, enum control_pod p, struct error *e) {
         char hidden[PATH_MAX];
         int r;
 
+        if ((r = hide_copies(root, p, e)) < 0)
+                return r;
         /* Showing it first would let the kubelet start the pod. */
         if (hidden_manifest_find(root, pods[p].name, hidden))
                 return move(root, p, hidden, POD_PARKED_DIR, REPLACE_TARGET, e);
@@ -188,6 +228,8 @@ int control_pod_retire(const char *root, enum control_pod p, struct error *e) {
         const struct places at = places_of(p);
         int r;
 
+        if ((r = hide_copies(root, p, e)) < 0)
+                return r;
         /* An interrupted rollout would put a hidden manifest back later. */
         if ((r = control_pod_show(root, p, e)) < 0)
                 return r;

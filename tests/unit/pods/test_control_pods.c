@@ -70,12 +70,30 @@ static void test_retiring_keeps_an_earlier_copy(void **state) {
         expect_only(*state, RETIRED ".1", "new");
 }
 
+static void test_no_backup_starts_a_stopped_pod(void **state) {
+        static const char pod[] = "{kind: Pod, metadata: {name: etcd, namespace: kube-system}}";
+
+        tree_put(*state, SHOWN, pod);
+        tree_put(*state, SHOWN ".bak", pod);
+        tree_put(*state, SHOWN "~", pod);
+        assert_int_equal(control_pod_park(*state, POD_ETCD, NULL), 0);
+        assert_false(root_has(*state, SHOWN ".bak") || root_has(*state, SHOWN "~"));
+        assert_int_equal(control_pod_unpark(*state, POD_ETCD, NULL), 0);
+
+        tree_put(*state, SHOWN ".bak", pod);
+        assert_int_equal(control_pod_retire(*state, POD_ETCD, NULL), 0);
+        assert_false(root_has(*state, SHOWN ".bak"));
+        expect_only(*state, "/etc/kubernetes/manifests/.etcd.yaml.bak.1", pod);
+        expect_only(*state, "/etc/kubernetes/manifests/.etcd.yaml.bak.2", pod);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_etcd_is_found_in_each_place),
                 tmp_test(test_a_hidden_manifest_is_parked_and_comes_back),
                 tmp_test(test_the_operators_manifest_wins),
                 tmp_test(test_retiring_keeps_an_earlier_copy),
+                tmp_test(test_no_backup_starts_a_stopped_pod),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

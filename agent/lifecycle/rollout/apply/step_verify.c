@@ -10,9 +10,11 @@
 #include "agent/lifecycle/rollout/core/host.h"
 #include "agent/lifecycle/rollout/core/no_return.h"
 #include "agent/lifecycle/rollout/core/rollout_bundle.h"
+#include "agent/machine/runtime/cri_compare.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/machine/runtime/log_tail.h"
 #include "agent/machine/runtime/pod_reason.h"
+#include "agent/state/render/manifest_copy.h"
 #include <assert.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -155,9 +157,36 @@ static enum lock_check verify_probes(struct verifying *x, struct cri *cri) {
                                                    : pending(x, "become ready", r.probe.why);
 }
 
+/* A kubelet that has not read the new manifest yet may start the old container once more, so only a lasting
+ * difference fails the step. */
+static enum lock_check verify_container(struct verifying *x, struct cri *cri,
+                                        const struct cri_container *runs) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+        const char *name = plan_part_name(x->part);
+        char difference[CRI_DIFFERENCE_SIZE];
+
+        if (x->back && runs->started_us < x->step.began_us) /* the step never replaced it */
+                return LOCK_CHECK_PASSED;
+        /* A rollback may restore the operator's file, with YAML that only the kubelet accepts. */
+        if (static_pod_load("", name, &pod, NULL) < 0)
+                return x->back || x->step.way == PLAN_OLD ? LOCK_CHECK_PASSED
+                                                          : pending(x, "have a valid manifest", "");
+        if (cri_compare(cri, runs->id, &pod, name, difference, &x->watch->missing) < 0)
+                return LOCK_CHECK_PENDING;
+        if (!*difference)
+                return LOCK_CHECK_PASSED;
+        if (x->back || !x->facts->healthy || step_wall_us() - runs->started_us < OVERDUE_US)
+                return pending(x, "restart", difference);
+        return fail(x,
+                    "the running %s does not match its manifest: %s. Check that the kubelet "
+                    "reads " KUBE_MANIFESTS_DIR,
+                    name, difference);
+}
+
 static enum lock_check verify_pod(struct verifying *x, struct cri *cri) {
         struct pod_watch *w = &x->watch->pods[x->part];
         struct cri_container runs;
+        enum lock_check check;
         bool same;
         int r = cri_container_find(cri, plan_part_name(x->part), x->config->node_name, &runs,
                                    &x->watch->missing);
@@ -167,6 +196,10 @@ static enum lock_check verify_pod(struct verifying *x, struct cri *cri) {
         /* The kubelet may never have seen the manifest that was rolled back. */
         if (r == 0 || (runs.started_us < written_us(x) && !(x->back && runs.started_us < x->step.began_us)))
                 return verify_absent(x, cri);
+        if (strcmp(w->container, runs.id) != 0) {
+                if ((check = verify_container(x, cri, &runs)) != LOCK_CHECK_PASSED)
+                        return check;
+        }
         same = !*w->container || !strcmp(w->container, runs.id);
         if (!*w->container || !same)
                 w->failing_us = 0;
@@ -181,6 +214,7 @@ static enum lock_check verify_pod(struct verifying *x, struct cri *cri) {
 static enum lock_check verify_pods(struct verifying *x) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
         enum lock_check check = LOCK_CHECK_PASSED;
+        struct manifest_copy copy;
 
         if (cri_new(x->config->cri_socket, &cri, &x->watch->missing) < 0)
                 return LOCK_CHECK_PENDING;
@@ -188,6 +222,9 @@ static enum lock_check verify_pods(struct verifying *x) {
                 if (!(x->step.parts & PACE_PART(p)))
                         continue;
                 x->part = p;
+                /* Even if the right pod runs now, the kubelet may choose the copy at its next scan. */
+                if (!x->back && manifest_copy_find("", plan_part_name(p), &copy) && !copy.identical)
+                        return fail(x, MANIFEST_COPY_FORMAT, copy.path, copy.pod);
                 if (x->watch->pods[p].base_us == 0)
                         x->watch->pods[p].base_us = step_wall_us();
                 check = verify_pod(x, cri);

@@ -11,6 +11,7 @@
 #include "agent/state/generation/fields.h"
 #include "agent/state/generation/files.h"
 #include "agent/state/render/live_config.h"
+#include "agent/state/render/manifest_copy.h"
 
 enum { LINES = 1500 };
 
@@ -223,6 +224,19 @@ static void check_election(const struct making *m) {
                             "configuration");
 }
 
+/* A second manifest blocks only the changes that it could defeat. */
+static void check_manifest_copies(const struct making *m) {
+        enum finding_level level = FINDING_WARNING;
+        struct manifest_copy copy;
+
+        if (!manifest_copy_find_any("", &copy))
+                return;
+        for (enum plan_part p = PLAN_CREDENTIALS; p <= PLAN_KUBELET; p++)
+                if (plan_part(m->plan, p))
+                        level = FINDING_ERROR;
+        finding_add(m->transition->findings, level, MANIFEST_COPY_FORMAT, copy.path, copy.pod);
+}
+
 int plan_make(const struct transition *t, struct plan **ret, struct error *e) {
         CLEANUP(rendered_done) struct rendered before = { 0 }, after = { 0 };
         CLEANUP(plan_freep) struct plan *plan = NULL;
@@ -255,6 +269,7 @@ int plan_make(const struct transition *t, struct plan **ret, struct error *e) {
         check_fixed(&m, &before);
         check_election(&m);
         FEATURE_CALL(plan, before.config, after.config, plan);
+        check_manifest_copies(&m);
         *ret = TAKE_PTR(plan);
         return 0;
 }

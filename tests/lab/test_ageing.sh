@@ -6,6 +6,7 @@
 # shellcheck source=tests/lab/changes.sh disable=SC2016 # for the machines' shells
 source "$(dirname "$0")/changes.sh"
 source "$lab_dir/findings.sh"
+source "$lab_dir/lapses.sh"
 lab_enter "$@"
 
 aged=host2
@@ -78,6 +79,10 @@ serve_sandbox_image || fail "a registry starts"
 change ImagePull "ctr -n k8s.io images remove $pause"
 rename $aged
 change Hostname "sed -i 's/--hostname-override=$aged //' /var/lib/kubelet/kubeadm-flags.env # as older releases wrote it"
+
+for lapse in $(compgen -A function lapse_); do
+        "$lapse" $aged
+done
 
 run_remedy "$worker" ContainerdConfig
 run_remedy "$worker" Sysctl

@@ -53,3 +53,14 @@ expect "and does not call that healthy" '!No action is needed' '!Control plane i
 start_watch
 expect_health "the watcher supplies the current certificates" '^healthy all'
 check "and no key" prints '' grep -rl 'PRIVATE KEY' /run/triarch-watch
+
+section=findings
+has_finding() { prints_line "AgentFiles.*$1" "$triarch" status; } # REGEX
+must chmod 700 /etc/triarch
+check_within 60 "a directory that the running agent needs" has_finding 'may not read /etc/triarch,'
+must chmod 755 /etc/triarch
+must install -m 600 /etc/triarch/vip.key /run/own.key
+must sed -i 's,/etc/triarch/vip.key,/run/own.key,' /etc/triarch/config.yaml
+check_within 60 "the operator's own key file" has_finding 'may not read /run/own.key'
+must eval "$(sed -n '/warning.*AgentFiles/{n;s/^ *Run on n1: //p}' <<<"$out")"
+check_within 60 "the remedy clears it" eval '! has_finding .'

@@ -6,6 +6,7 @@
 # Case full: long, untimed
 # shellcheck disable=SC2016 # in patterns and commands
 . "$(dirname "$0")/master.sh"
+needs iptables
 isolate "$@"
 units=/etc/systemd/system
 flags=/var/lib/kubelet/kubeadm-flags.env
@@ -115,6 +116,27 @@ edit 'ResolvConf.*loop' /etc/resolv.conf 'echo nameserver 127.0.0.1 >'
 change 'ResolvConf.*broken link' 'ln -sfb /nowhere /etc/resolv.conf' 'mv /etc/resolv.conf~ /etc/resolv.conf'
 edit 'NetworkOverlap.*DNS server' /etc/resolv.conf 'echo nameserver 10.96.7.7 >'
 change 'Sysctl.*ip_forward is 0' 'sysctl net.ipv4.ip_forward=0'
+change 'Sysctl.*eth0/forwarding is 0' 'sysctl net.ipv4.conf.eth0.forwarding=0'
+change 'ManifestCopy.*etcd.yaml~' 'cp /etc/kubernetes/manifests/etcd.yaml{,~}' 'rm /etc/kubernetes/manifests/etcd.yaml~'
+mkdir_tmpfs /var/lib/triarch/snapshots
+daily() { sleep 1; "$triarch" snapshot save --daily; } # the name has the second
+change 'Snapshot.*two days' 'touch -d "-3 days" /etc/triarch/members.json' daily
+change 'Snapshot.*not saved' 'mount -o remount,ro /var/lib/triarch/snapshots; ! daily' 'mount -o remount,rw /var/lib/triarch/snapshots; daily'
+cp -p /etc/triarch/config.yaml "$dir/without-copies.yaml"
+key=$("$triarch" snapshot new-key | grep -Eom 1 "seal-[0-9a-f]{8,}")
+sed -i "/^kind: AgentConfiguration/a snapshotCopies: {directory: /run/share, sealTo: $key}" /etc/triarch/config.yaml
+change 'SnapshotCopy.*/run/share' '! daily' 'mkdir /run/share; daily'
+cp -p "$dir/without-copies.yaml" /etc/triarch/config.yaml
+start_proxy() {
+	stop proxy
+	spawn proxy kube-proxy --kubeconfig "$KUBECONFIG" --hostname-override n1 --oom-score-adj 0 --conntrack-max-per-core 0 \
+		--conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
+	wait_for 120 timeout 0.5 bash -c ': </dev/tcp/10.96.0.1/443'
+}
+must ip route add default dev eth0
+must start_proxy
+change 'ServiceRules.*10.96.0.1' 'iptables -t nat -F' start_proxy
+stop proxy
 change 'Sysctl.*zz' "echo net.ipv4.ip_forward=0 >\"/etc/sysctl.d/zz it's.conf\""
 edit 'Sysctl.*has lost' /etc/sysctl.d/99-triarch.conf rm
 edit 'Swap.*in use' "$dir/swaps" 'echo /swap file 1 0 -2 >'

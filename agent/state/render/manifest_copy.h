@@ -21,6 +21,7 @@ bool manifest_copy_find_any(const char *root, struct manifest_copy *ret);
 
 /* The text of an error. Its arguments are the path and the pod. */
 #define MANIFEST_COPY_FORMAT                                                                                 \
-        "%s is a second manifest of %s, and the kubelet may run it instead. Move it out of that directory"
+        "%s is a second manifest of %s, and the kubelet may run it instead. Move it out of that directory: " \
+        "`triarch status` prints the command"
 
 #endif

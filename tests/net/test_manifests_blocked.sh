@@ -8,6 +8,7 @@ isolate "$@"
 
 must dpkg-deb -x "$released" "$dir/released"
 old=$dir/released/usr/bin/triarch
+create_master() { triarch=$old must init_tree; }
 start_site
 
 # ---- the older release

@@ -72,12 +72,24 @@ static void test_logs_knows_each_service(void **state) {
                         fail_msg("%s is missing from log_components", u->name);
 }
 
+/* Pods have -997 or more. With -1000, a service would hang at its own MemoryMax instead of being killed. */
+static void test_kernel_kills_pods_before_services(void **state) {
+        (void)state;
+        for (const struct unit_row *u = unit_table; u->name; u++) {
+                CLEANUP(freep) char *text = unit_file(u->name);
+
+                if (text_has_suffix(u->name, ".service"))
+                        assert_contains(text, "\nOOMScoreAdjust=-999\n");
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_each_file_has_one_row),
                 cmocka_unit_test(test_positions_are_consecutive),
                 cmocka_unit_test(test_units_that_a_move_stops_obey_its_hold),
                 cmocka_unit_test(test_started_units_can_be_enabled),
+                cmocka_unit_test(test_kernel_kills_pods_before_services),
                 cmocka_unit_test(test_logs_knows_each_service),
         };
 

@@ -1,6 +1,7 @@
 #include "templates/component.h"
 #include "templates/check.h"
 #include "templates/path.h"
+#include "templates/reserve.h"
 #include <errno.h>
 
 struct merge {
@@ -118,9 +119,32 @@ static int apply_patches(const struct tmpl_values *v, struct ynode **config, str
         return tmpl_doc_parse(text, size, "kubeletconfiguration", config, e);
 }
 
+/* A witness runs no applications, and may have little memory. A node's own reserve must not be increased:
+ * with reservedMemory, the kubelet would refuse to start. */
+static bool omits_default_reserve(const struct tmpl_values *v, const struct ynode *config) {
+        CLEANUP(ynode_freep) struct ynode *own = NULL;
+        struct tmpl_error unused;
+
+        if (!tmpl_reserve_is_default(config))
+                return false;
+        if (v->witness || v->small_worker)
+                return true;
+        for (size_t i = 0; i < v->n_kubelet_extra_args; i++)
+                if (tmpl_reserve_is_flag(v->kubelet_extra_args[i].name, v->kubelet_extra_args[i].value))
+                        return true;
+        if (!v->n_patches || !(own = ynode_copy(config)))
+                return false;
+        tmpl_reserve_remove(own);
+        if (tmpl_reserve_is_set(own))
+                return false;
+        return apply_patches(v, &own, &unused) == 0 && tmpl_reserve_is_set(own);
+}
+
 int tmpl_kubelet_finish(const struct tmpl_values *v, struct ynode **config, struct tmpl_error *e) {
         int r = 0;
 
+        if (omits_default_reserve(v, *config))
+                tmpl_reserve_remove(*config);
         if (v->resolv_conf && !ynode_get(*config, "resolvConf"))
                 r = ynode_put(*config, "resolvConf", ynode_new_text(v->resolv_conf));
         if (r == 0 && v->n_patches)

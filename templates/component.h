@@ -19,7 +19,8 @@ struct tmpl_component_texts {
 int tmpl_component_merge(const struct tmpl_component_texts *c, struct ynode **ret, struct tmpl_error *e);
 
 /* Adds the node-specific parts of the kubelet's configuration, in this order: resolvConf unless it is set,
- * the patches, and the CRI socket in the versions that have it in this file. */
+ * the patches, and the CRI socket in the versions that have it in this file. Removes the default reserve
+ * (reserve.h) from a witness, a small worker, and a node whose flags or patches have their own. */
 int tmpl_kubelet_finish(const struct tmpl_values *v, struct ynode **config, struct tmpl_error *e);
 
 #endif

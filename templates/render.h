@@ -65,6 +65,7 @@ struct tmpl_values {
         const char *host_name;            /* decides whether --hostname-override is needed */
         bool pin_node_name;               /* it is needed in any case */
         bool witness;                     /* only etcd's static pod, and no images for the others */
+        bool small_worker;                /* it cannot spare the default reserve (reserve.h) */
         const char *register_taints;      /* "KEY=VALUE:EFFECT,..." of a worker or witness; NULL: none */
         const struct tmpl_pair *kubelet_extra_args;
         size_t n_kubelet_extra_args;

@@ -16,6 +16,6 @@ nodeRegistration:
 ---
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
-systemReserved: # keeps applications from using all of a master's resources
+systemReserved: # replaces the default reserve
   cpu: 500m
   memory: 1Gi

@@ -22,6 +22,10 @@ import sys, yaml
 text = sys.stdin.read()
 docs = list(yaml.safe_load_all(text))
 agent, cluster, init = docs[:3]
+def kubelet(**fields):
+    if all(d["kind"] != "KubeletConfiguration" for d in docs):
+        docs.append({"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"})
+    next(d for d in docs if d["kind"] == "KubeletConfiguration").update(fields)
 def argument(part, name, value):
     cluster.setdefault(part, {}).setdefault("extraArgs", []).append({"name": name, "value": value})
 exec(sys.argv[1])

@@ -197,6 +197,13 @@ lab_make() {
         export TRIARCH_DEB
 }
 
+# Downloads what vm.sh needs. Inside the lab, no mirror is reachable.
+vm_prepare() {
+        [ "$(lab_hypervisor)" = uml ] || install_missing qemu-system-x86
+        "$lab_dir/tree-vm"
+        "$lab_dir/../containerd" sid
+} >/dev/null
+
 # Exits with 77 if the lab cannot run here. Call it before any download.
 lab_check_machine() {
         local reason

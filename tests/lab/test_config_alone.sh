@@ -48,7 +48,7 @@ run host1 config apply -f /root/F "${quickly[@]}"
 expect "refuted, and each file is as it was" eval '[ $status = 1 ] && said "etcd exited with status.*no-such-flag" && [ "$(files_of host1)" = "$files" ]'
 
 say "  a person restarts the kubelet, and repeats a command"
-edit host1 "docs.append({'apiVersion': 'kubelet.config.k8s.io/v1beta1', 'kind': 'KubeletConfiguration', 'maxPods': 99})"
+edit host1 "kubelet(maxPods=99)"
 run host1 config apply -f /root/F --yes --settle 8s --no-wait
 wait_until 60 in_step host1 kubelet proving || fail "the kubelet's step does not come"
 on host1 systemctl restart kubelet
@@ -63,7 +63,7 @@ run host1 config undo
 expect "a second undo follows the first" eval '[ $status = 0 ] && [ "$(files_of host1)" = "$files" ]'
 
 say "  a person edits a file in its step"
-edit host1 "argument('scheduler', 'v', '3'); docs.append({'apiVersion': 'kubelet.config.k8s.io/v1beta1', 'kind': 'KubeletConfiguration', 'maxPods': 99})"
+edit host1 "argument('scheduler', 'v', '3'); kubelet(maxPods=99)"
 run host1 config apply -f /root/F --yes --settle 8s --no-wait --overwrite
 edits_in kube-scheduler $manifests/kube-scheduler.yaml --v=3 --v=4
 run host1 config apply -f /root/F --overwrite --no-wait

@@ -38,7 +38,7 @@ say "  settings of all kinds, and back"
 files=$(files_of "${machines[@]}")
 edit host1 "argument('controllerManager', 'v', '2'); cluster['etcd']['local']['extraArgs'] = [{'name': 'snapshot-count', 'value': '9000'}]
 agent['health']['apiServer']['fall'] = 3; agent['timeSync']['servers'] = ['$server_address']
-docs.append({'apiVersion': 'kubelet.config.k8s.io/v1beta1', 'kind': 'KubeletConfiguration', 'maxPods': 99})"
+kubelet(maxPods=99)"
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "it said what restarts" said 'host2: restarts chronyd, etcd, kube-controller-manager, kubelet, triarch-agent'
 expect "etcd and the controller-manager" eval 'has_flag etcd --snapshot-count=9000 && has_flag kube-controller-manager --v=2'

@@ -8,6 +8,8 @@
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/bundles.sh
 source "$lab_dir/bundles.sh"
+# shellcheck source=tests/lab/findings.sh
+source "$lab_dir/findings.sh"
 lab_enter "$@"
 
 step() { # WORD...
@@ -106,4 +108,10 @@ expect_images "a bundle with a new runtime brings its images" "$same_images"
 step config undo "${quickly[@]}"
 expect "undo names the runtime too" said 'replaces .*: runc [0-9.]+ -> [0-9.]+'
 expect_images "and restores the images" "$first_images"
+
+say "the release set no memory reserve, which matters once the master accepts applications"
+expect_no_findings host1
+k taint node host1 node-role.kubernetes.io/control-plane:NoSchedule-
+expect_cured host1 MemoryReserve
+expect "the workers have the reserve too" on "$worker" grep -q ^kubeReserved: /var/lib/kubelet/config.yaml
 finish

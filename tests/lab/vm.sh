@@ -13,6 +13,7 @@ source "$lab_dir/vm_bundle.sh"
 
 vm_tree=$("$lab_dir/tree-vm")
 hypervisor=$(lab_hypervisor)
+vm_memory=4G
 few_cpus=()
 [ "$hypervisor" != uml ] || few_cpus=(--ignore-preflight-errors=NumCPU)
 
@@ -69,12 +70,12 @@ vm_exec_uml() { # MACHINE MAC KERNEL-ARGUMENT...
                 mount -t tmpfs uml "$0/root/dev/shm"
                 mount --bind "$0/disk" "$0/root/disk"
                 chroot "$0/root" "$@" & wait' "$dir" env -i HOME=/dev/shm taskset -c "$core" /boot/linux.uml \
-                mem=4G ubd0=/disk root=/dev/ubda "eth0=tuntap,vb-$1,$2" highres=off con=null con0=null,fd:1 "${@:3}"
+                "mem=$vm_memory" ubd0=/disk root=/dev/ubda "eth0=tuntap,vb-$1,$2" highres=off con=null con0=null,fd:1 "${@:3}"
 }
 
 # The kernel has NVMe and ext4 built in, and so needs no initramfs.
 vm_exec_qemu() { # MACHINE MAC KERNEL-ARGUMENT...
-        exec setsid unshare --pid --fork --kill-child qemu-system-x86_64 -accel "$hypervisor" -smp 2 -m 4G \
+        exec setsid unshare --pid --fork --kill-child qemu-system-x86_64 -accel "$hypervisor" -smp 2 -m "$vm_memory" \
                 -cpu "$([ "$hypervisor" = kvm ] && echo host || echo Nehalem)" -nodefaults -display none -serial stdio -no-reboot \
                 -drive "file=$lab_state/$1/disk,format=raw,if=none,id=disk" -device nvme,drive=disk,serial=lab -device virtio-rng \
                 -nic "tap,ifname=vb-$1,script=no,downscript=no,model=virtio,mac=$2" \

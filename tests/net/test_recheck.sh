@@ -161,6 +161,15 @@ edit 'KernelModule.*overlay' /etc/triarch/ignored-checks 'echo blacklist overlay
 edit 'Configuration.*config.yaml:' /etc/triarch/config.yaml 'echo "unknown: 1" >>'
 start_watch # it may have seen that file
 
+section=reserve
+cp -p /var/lib/kubelet/config.yaml "$dir/kubelet.yaml"
+sed -i '/Reserved:$/,+1d' /var/lib/kubelet/config.yaml
+eventually "a master without a taint needs one" prints_line 'Run on n1: triarch config apply --reserve-memory$' warnings
+echo KUBELET_EXTRA_ARGS=--system-reserved=cpu=1,memory=1Gi >/etc/default/kubelet
+eventually "a flag counts" lacks MemoryReserve
+rm /etc/default/kubelet
+cp -p "$dir/kubelet.yaml" /var/lib/kubelet/config.yaml
+
 section=quiet
 cp -p /etc/triarch/config.yaml "$dir/first.yaml"
 echo '/dev/sdz none swap sw 0 0' >/etc/fstab

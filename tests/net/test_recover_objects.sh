@@ -49,8 +49,8 @@ objects
 expect "a move keeps the operator's edit of a ConfigMap" 'maxPods: 76'
 
 set_version v1.33.4 $config
-printf '%s\n' --- '{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, maxPods: 77}' \
-	--- '{apiVersion: kubeproxy.config.k8s.io/v1alpha1, kind: KubeProxyConfiguration, mode: nftables}' >>$config
+sed -i 's/^kind: KubeletConfiguration$/&\nmaxPods: 77/' $config
+printf '%s\n' --- '{apiVersion: kubeproxy.config.k8s.io/v1alpha1, kind: KubeProxyConfiguration, mode: nftables}' >>$config
 catch_up first
 expect "older objects are updated" 'updating .* from Kubernetes v1.32.3' '!warning'
 objects

@@ -6,10 +6,7 @@ etcd_put() { etcd_ctl put "$1" >/dev/null; } # KEY: the value is on standard inp
 # generation NUMBER SED_SCRIPT [KUBELET_SETTING]: records that the masters have rolled out the first generation with these changes.
 generation() {
 	[ -e "$dir/first.yaml" ] || "$triarch" config show | tail -n +2 >"$dir/first.yaml"
-	{
-		sed "$2" "$dir/first.yaml"
-		[ -z "${3:-}" ] || printf '%s\n' --- 'apiVersion: kubelet.config.k8s.io/v1beta1' 'kind: KubeletConfiguration' "$3"
-	} | python3 -c '
+	sed -e "$2" -e '/^kind: KubeletConfiguration$/r /dev/stdin' "$dir/first.yaml" < <(grep . <<<"${3:-}") | python3 -c '
 import json, sys
 number = int(sys.argv[1])
 record = dict.fromkeys("overwrite noEviction hold firstLeg back alone published passed".split(), False)

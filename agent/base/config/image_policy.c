@@ -1,6 +1,6 @@
 #include "agent/base/config/image_policy.h"
+#include "agent/base/config/kubelet_document.h"
 #include "templates/command.h"
-#include "templates/manifest.h"
 #include "templates/versions.h"
 #include <errno.h>
 
@@ -8,13 +8,6 @@
 #define NEVER_VERIFY "NeverVerify"
 
 enum { GATE_ON_FROM_MINOR = 35 };
-
-static int parse_kubelet(const struct config *c, struct ynode **ret) {
-        static const char empty[] = "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n";
-        const char *text = c->kubelet_config_text ? c->kubelet_config_text : empty;
-
-        return tmpl_doc_parse(text, strlen(text), "", ret, NULL);
-}
 
 /* The kubelet's flags override its file, and the last flag wins. */
 static bool gate_is_on(const struct config *c, const struct ynode *gates) {
@@ -46,19 +39,15 @@ static int put_policy(struct ynode *kubelet) {
 
 int image_policy_add(struct config *c, bool *ret_added) {
         CLEANUP(ynode_freep) struct ynode *kubelet = NULL;
-        char *text;
-        size_t size;
-        int r = parse_kubelet(c, &kubelet);
+        int r = kubelet_document_parse(c->kubelet_config_text, &kubelet);
 
         *ret_added = false;
         if (r < 0)
                 return r;
         if (*ynode_text(kubelet, IMAGE_POLICY_FIELD) || !gate_is_on(c, ynode_get(kubelet, "featureGates")))
                 return 0;
-        if ((r = put_policy(kubelet)) < 0 || (r = ynode_render(kubelet, &text, &size)) < 0)
+        if ((r = put_policy(kubelet)) < 0 || (r = kubelet_document_store(c, kubelet)) < 0)
                 return r;
-        free(c->kubelet_config_text);
-        c->kubelet_config_text = text;
         *ret_added = true;
         return 0;
 }
@@ -66,7 +55,7 @@ int image_policy_add(struct config *c, bool *ret_added) {
 int image_policy_inherit(struct config *c, const struct config *current) {
         CLEANUP(ynode_freep) struct ynode *kubelet = NULL;
         bool added;
-        int r = parse_kubelet(current, &kubelet);
+        int r = kubelet_document_parse(current->kubelet_config_text, &kubelet);
 
         if (r < 0 || strcmp(ynode_text(kubelet, IMAGE_POLICY_FIELD), NEVER_VERIFY) != 0)
                 return r;

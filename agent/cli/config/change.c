@@ -1,5 +1,6 @@
 /* `triarch config show | diff | apply | undo | accept`. */
 #include "agent/base/config/image_tags.h"
+#include "agent/base/config/reserve.h"
 #include "agent/cli/change/bundle_preview.h"
 #include "agent/cli/change/summary.h"
 #include "agent/cli/change/workflow.h"
@@ -13,6 +14,7 @@
 struct input {
         struct change_flags flags;
         const char *file;
+        bool reserve_memory;
         struct bundle_source bundle;
         char *reference; /* backs flags.bundle */
 };
@@ -62,8 +64,11 @@ static int propose(const struct session *s, const struct input *in, const struct
             (r = file->text ? proposal_config_parse(file->text, file->name, current_gen, s->own, pc,
                                                     p->findings, e)
                             : proposal_read_generation(s, current_gen, pc, e)) < 0 ||
-            (in->bundle.file && (r = take_bundle(s, in, pc->config, p, e)) < 0) ||
-            (r = proposal_route(s, in->flags.overwrite, pc, p, e)) < 0)
+            (in->bundle.file && (r = take_bundle(s, in, pc->config, p, e)) < 0))
+                return r;
+        if (in->reserve_memory && reserve_add(pc->config) < 0)
+                return error_memory(e);
+        if ((r = proposal_route(s, in->flags.overwrite, pc, p, e)) < 0)
                 return r;
         if ((r = offer_bundle(s, in, pc->config, p, share, e)) < 0)
                 return r;
@@ -134,7 +139,7 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         CLEANUP(proposal_done) struct proposal p = { .findings = json_array() };
         CLEANUP(proposal_config_done) struct proposal_config pc = { 0 };
         CLEANUP(proposal_file_done) struct proposal_file file = { 0 };
-        const bool only_file = in->file && !in->bundle.file;
+        const bool only_file = in->file && !in->bundle.file && !in->reserve_memory;
         int r = in->file ? proposal_file_read(in->file, &file, e) : 0;
 
         if (r < 0)
@@ -226,7 +231,7 @@ static int run(const struct verb *v, const struct common *common, struct input *
         if (r < 0)
                 return r;
         if (common->n_args > 0 || ((in->file || in->bundle.file) && !v->takes_file) ||
-            (!in->file && !in->bundle.file && !f->overwrite && v->run == apply))
+            (!in->file && !in->bundle.file && !f->overwrite && !in->reserve_memory && v->run == apply))
                 return error_set(e, EXIT_INPUT, "config %s %s", v->name,
                                  v->takes_file ? "expects its file as -f FILE, and takes no other arguments"
                                                : "takes no file or other arguments");
@@ -256,6 +261,7 @@ int cmd_config_change(int argc, char **argv) {
         char path[32];
         const struct binding table[] = {
                 { "file", &in.file },
+                { "reserve-memory", &in.reserve_memory },
                 { "bundle", &in.bundle.file },
                 { "allow-older-runtime", &in.bundle.allow_older_runtime },
                 CHANGE_OPTIONS(f),

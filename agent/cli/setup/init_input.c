@@ -1,11 +1,13 @@
 #include "agent/cli/setup/init_input.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
+#include "agent/base/common/root_file.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/automation.h"
 #include "agent/base/config/image_policy.h"
 #include "agent/base/config/image_tags.h"
 #include "agent/base/config/node_ip.h"
+#include "agent/base/config/reserve.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/runtime/cri_detect.h"
 #include "agent/setup/init/phase_kube.h"
@@ -115,6 +117,20 @@ static void choose_tags(const struct init_input *in) {
                 bundle_choose_tags(&in->ctx.bundle->bundle, &c->image_tags);
 }
 
+/* Only a new cluster gets the reserve. Without a stored configuration, the kubelet's file can still be there:
+ * from kubeadm, from a single phase, or from an init that was interrupted. */
+static int set_reserve(const struct init_input *in) {
+        CLEANUP(freep) char *written = root_read(in->ctx.root, tmpl_path("kubelet-config", NULL));
+
+        if (stored_cluster(in))
+                return reserve_inherit(in->config, in->stored->kubelet_config_text);
+        if (written)
+                return reserve_inherit(in->config, written);
+        if (!reserve_fits(in->ctx.root))
+                return 0;
+        return reserve_add(in->config);
+}
+
 int init_input_parse(struct init_input *in, const char *text, size_t size, const char *name,
                      const struct config_flags *flags, struct error *e) {
         const struct bundle_source *bundle = in->ctx.bundle;
@@ -141,7 +157,7 @@ int init_input_parse(struct init_input *in, const char *text, size_t size, const
         choose_tags(in);
         config_inherit_automation(in->config, stored_cluster(in));
         if (config_inherit_bundle_keys(in->config, in->stored) < 0 || inherit_content(in) < 0 ||
-            set_image_policy(in) < 0)
+            set_reserve(in) < 0 || set_image_policy(in) < 0)
                 return error_memory(e);
         return 0;
 }

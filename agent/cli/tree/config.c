@@ -11,6 +11,7 @@
 #define NEW_BUNDLE                                                                                           \
         VALUE("bundle", "FILE", "take the images, manifests and container runtime from this bundle"),        \
                 OLDER_RUNTIME
+#define RESERVE           FLAG("reserve-memory", "add the default memory reserve, unless the kubelets have one")
 #define PREVIEW_OVERWRITE FLAG("overwrite", "preview the change as if drift were overwritten")
 #define IMAGE_OPTIONS                                                                                        \
         VALUE("config", "FILE", "configuration file; default: " TRIARCH_CONFIG_FILE ", if it exists"),       \
@@ -51,10 +52,11 @@ const struct command tree_config[] = {
                          "changes that were made outside triarch.",
           .examples = "# Preview a change\ntriarch config diff -f cluster.yaml\n# Find files that were "
                       "edited manually\ntriarch config diff",
-          .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, PREVIEW_OVERWRITE, OUTPUT) },
+          .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, RESERVE, PREVIEW_OVERWRITE, OUTPUT) },
         { .path = "config apply",
           .summary = "roll out a configuration file to the masters, then the workers",
-          .usage = "-f FILE [OPTIONS]\n--bundle FILE [OPTIONS]\n--overwrite [OPTIONS]",
+          .usage = "-f FILE [OPTIONS]\n--bundle FILE [OPTIONS]\n--overwrite [OPTIONS]\n--reserve-memory "
+                   "[OPTIONS]",
           .description =
                   "Shows the diff, the steps and their expected duration, asks for confirmation, and rolls "
                   "out the change to one master at a time. "
@@ -70,7 +72,7 @@ const struct command tree_config[] = {
           .examples = "# Roll out a change\ntriarch config apply -f cluster.yaml\n# Deliver a new version of "
                       "your application\ntriarch config apply --bundle shop-2.tar",
           .common = NAMES("file", "bundle", "overwrite", "yes"),
-          .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
+          .options = OPTIONS(FILE_OPTION, NEW_BUNDLE, RESERVE, WORKER_OPTIONS, ROLLOUT_OPTIONS) },
         { .path = "config undo",
           .summary = "roll back the last configuration change",
           .usage = "[OPTIONS]",

@@ -78,6 +78,7 @@ void recheck_run(const struct phase_ctx *ctx, const struct recheck_cluster *clus
                 if (applies(&checks[i], ctx, cluster->in_rollout))
                         checks[i].run(ctx, &all);
         }
+        recheck_reserve(ctx, cluster->scheduling, &all);
         for (size_t i = 0; i < all.n; i++)
                 if (!preflight_is_silenced(ctx, all.v[i].check))
                         node_findings_copy(out, &all.v[i]);

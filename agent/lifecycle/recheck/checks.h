@@ -6,10 +6,12 @@
 
 #include "agent/base/common/node_findings.h"
 #include "agent/base/config/context.h"
+#include "agent/lifecycle/recheck/reserve.h"
 
 struct recheck_cluster {
         bool in_rollout;
-        json_t *current; /* the current generation; NULL: unknown, or on a worker */
+        json_t *current;                 /* the current generation; NULL: unknown, or on a worker */
+        enum node_scheduling scheduling; /* of a master */
 };
 /* Adds this node's findings, except those that the operator has ignored or skipped. Blocks. */
 void recheck_run(const struct phase_ctx *ctx, const struct recheck_cluster *cluster,

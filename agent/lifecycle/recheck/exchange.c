@@ -129,6 +129,16 @@ static int on_node(void *userdata, const json_t *node, bool deleted) {
         return 0;
 }
 
+static void read_scheduling(struct findings_exchange *x, struct kube *k) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        struct error e;
+
+        if (!*x->node || !recheck_lacks_reserve(""))
+                return;
+        if (kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, x->node }, &node, &e) == 0)
+                x->scheduling = recheck_scheduling(node);
+}
+
 void findings_exchange_collect(struct findings_exchange *x, const struct config *master) {
         static const struct kube_query query = {
                 .ref = { "v1", "Node", NULL, NULL },
@@ -147,6 +157,7 @@ void findings_exchange_collect(struct findings_exchange *x, const struct config 
                 for (size_t i = 0; i < c.workers.n; i++)
                         node_findings_copy(&x->others, &c.workers.v[i]);
                 x->collected_us = monotonic_us();
+                read_scheduling(x, k);
         } else {
                 node_findings_done(&c.masters);
                 kube_free(TAKE_PTR(x->kube));

@@ -6,14 +6,16 @@
 
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/node_findings.h"
+#include "agent/lifecycle/recheck/reserve.h"
 
 struct findings_exchange { /* starts as zeros, except `worker`; all pointers are owned */
         bool worker;
         char node[NODE_NAME_SIZE]; /* "" before the first round */
         bool has_node_ip;          /* a clone lacks it, and must not speak for the original */
         struct node_findings own, others;
-        char *published, *stored; /* the last texts for the Node and for the file */
-        int64_t publish_us;       /* when the Node is compared again */
+        enum node_scheduling scheduling; /* of this node, if it lacks a memory reserve */
+        char *published, *stored;        /* the last texts for the Node and for the file */
+        int64_t publish_us;              /* when the Node is compared again */
         int64_t collected_us;
         struct kube *kube;
         int64_t opened_us;
@@ -26,7 +28,7 @@ void findings_exchange_begin(struct findings_exchange *x, const struct config *c
 void findings_exchange_store(struct findings_exchange *x);
 /* Puts `own` on this node's Node. `master` is NULL on a worker. */
 void findings_exchange_publish(struct findings_exchange *x, const struct config *master);
-/* Reads `others` and stores them, unless `master` is NULL. */
+/* Reads `scheduling` and `others`, and stores the latter, unless `master` is NULL. */
 void findings_exchange_collect(struct findings_exchange *x, const struct config *master);
 
 #endif

@@ -53,7 +53,8 @@ static int check_node(struct phase_ctx *ctx, void *userdata, struct error *e) {
 
         (void)e;
         pthread_mutex_lock(&r->mutex);
-        cluster = (struct recheck_cluster){ r->cluster.in_rollout, json_deep_copy(r->cluster.current) };
+        cluster = (struct recheck_cluster){ r->cluster.in_rollout, json_deep_copy(r->cluster.current),
+                                            r->exchange.scheduling };
         pthread_mutex_unlock(&r->mutex);
         cluster.in_rollout |= !ctx->worker && checkpoint_exists(""); /* etcd may not have answered yet */
         findings_exchange_begin(&r->exchange, ctx->config);
@@ -174,8 +175,8 @@ void recheck_stop(struct recheck *r) {
 void recheck_set_record(struct recheck *r, const struct record *rec) {
         pthread_mutex_lock(&r->mutex);
         json_decref(r->cluster.current);
-        r->cluster =
-                (struct recheck_cluster){ record_desired(rec) != NULL, json_deep_copy(rec->current_gen) };
+        r->cluster = (struct recheck_cluster){ .in_rollout = record_desired(rec) != NULL,
+                                               .current = json_deep_copy(rec->current_gen) };
         pthread_mutex_unlock(&r->mutex);
 }
 

@@ -1,6 +1,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/config/reserve.h"
 #include "agent/base/util/file.h"
 #include "agent/machine/host/parts.h"
 #include "agent/setup/preflight/checks.h"
@@ -13,7 +14,7 @@
 #include <sys/un.h>
 #include <sys/utsname.h>
 
-enum { MIN_CPUS = 2, MIN_MEMORY_MB = 1700 }; /* the same limits as kubeadm */
+enum { MIN_CPUS = 2 }; /* the same limit as kubeadm */
 /* On a 512 MiB machine, the kernel and firmware reserve up to a fifth of the memory. */
 enum { WITNESS_MEMORY_MB = 400 };
 
@@ -35,7 +36,7 @@ void preflight_cpus(struct preflight *p, const struct preflight_check *c) {
 }
 
 void preflight_memory(struct preflight *p, const struct preflight_check *c) {
-        unsigned least = p->ctx->config->witness ? WITNESS_MEMORY_MB : MIN_MEMORY_MB;
+        unsigned least = p->ctx->config->witness ? WITNESS_MEMORY_MB : MASTER_MEMORY_MB;
         struct sysinfo info;
         unsigned long long mb;
 

@@ -5,6 +5,7 @@
 #include "agent/base/config/key_state.h"
 #include "agent/base/config/patches.h"
 #include "agent/base/config/profile.h"
+#include "agent/base/config/reserve.h"
 #include "agent/state/render/addon.h"
 #include "agent/state/render/file_set.h"
 #include "agent/state/render/host_name.h"
@@ -338,6 +339,7 @@ int render_values_new(const struct phase_ctx *ctx, struct render_values **ret, s
         c = &v->profiled.config;
         v->v = scalars(ctx);
         v->v.kubelet_config = c->kubelet_config_text;
+        v->v.small_worker = ctx->worker && !reserve_fits(ctx->root);
         find_host_name(ctx, v);
         find_ca_dirs(ctx, v);
         if ((r = copy_component(&c->api_server, &v->v.apiserver)) < 0 ||

@@ -2,6 +2,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/config/automation.h"
 #include "agent/base/config/image_policy.h"
+#include "agent/base/config/reserve.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/rollout/core/rendered.h"
 #include "agent/lifecycle/rollout/propose/origin.h"
@@ -303,6 +304,7 @@ static int read_config(struct reading *x, struct config **ret) {
                    "/v1beta3")) /* which lacks this field */
                 c->certificate_validity_s = x->current_gen->certificate_validity_s;
         if (config_inherit_bundle_keys(c, x->current_gen) < 0 ||
+            reserve_inherit(c, x->current_gen->kubelet_config_text) < 0 ||
             image_policy_inherit(c, x->current_gen) < 0 || config_inherit_content(c, x->current_gen) < 0 ||
             config_render(c, true, &text, &size) < 0)
                 return error_memory(x->e);

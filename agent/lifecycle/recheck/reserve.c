@@ -1,0 +1,61 @@
+#include "agent/lifecycle/recheck/reserve.h"
+#include "agent/base/common/root_file.h"
+#include "agent/base/config/kubelet_document.h"
+#include "agent/base/config/reserve.h"
+#include "agent/machine/host/verify.h"
+#include "templates/render.h"
+#include "templates/reserve.h"
+
+/* Kubernetes and triarch set their own taints only for a while, as during a drain. */
+static bool keeps_applications_away(const char *key, const char *effect) {
+        return strcmp(effect, "PreferNoSchedule") != 0 && !strstr(key, "node.kubernetes.io/") &&
+               !strstr(key, "triarch.dev/");
+}
+
+enum node_scheduling recheck_scheduling(const json_t *node) {
+        const json_t *taints = json_at(node, "spec", "taints"), *taint;
+
+        if (!json_object_get(node, "spec"))
+                return SCHEDULING_UNKNOWN;
+        for (size_t i = 0; (taint = json_array_get(taints, i)); i++)
+                if (keeps_applications_away(json_text(taint, "key"), json_text(taint, "effect")))
+                        return SCHEDULING_TAINTED;
+        return SCHEDULING_OPEN;
+}
+
+static enum node_scheduling configured_scheduling(const struct config *c) {
+        const struct taints *taints = config_taints(c, false);
+
+        for (size_t i = 0; i < taints->n; i++)
+                if (keeps_applications_away(taints->items[i].key, taints->items[i].effect))
+                        return SCHEDULING_TAINTED;
+        return SCHEDULING_OPEN;
+}
+
+/* Another check reports a file that is missing or not valid. */
+bool recheck_lacks_reserve(const char *root) {
+        CLEANUP(freep) char *text = root_read(root, tmpl_path("kubelet-config", NULL));
+        CLEANUP(ynode_freep) struct ynode *kubelet = NULL;
+        char value[PATH_MAX];
+
+        if (!text || kubelet_document_parse(text, &kubelet) < 0 || tmpl_reserve_is_set(kubelet))
+                return false;
+        for (const char *const *flag = tmpl_reserve_flags; *flag; flag++)
+                if (host_kubelet_setting(root, *flag, NULL, value) && tmpl_reserve_is_flag(*flag, value))
+                        return false;
+        return reserve_fits(root);
+}
+
+void recheck_reserve(const struct phase_ctx *ctx, enum node_scheduling scheduling,
+                     struct node_findings *out) {
+        if (ctx->worker || ctx->config->witness)
+                return;
+        if (scheduling == SCHEDULING_UNKNOWN)
+                scheduling = configured_scheduling(ctx->config);
+        if (scheduling != SCHEDULING_OPEN || !recheck_lacks_reserve(ctx->root))
+                return;
+        out->check = "MemoryReserve";
+        node_findings_add(out, "the kubelet accepts applications but reserves no memory, so a pod that leaks "
+                               "can stall the control plane. The remedy changes all nodes, so run it once");
+        node_findings_remedy(out, "triarch config apply --reserve-memory");
+}

@@ -1,0 +1,74 @@
+#include "templates/reserve.h"
+#include <errno.h>
+
+/* Clusters store these values, and are recognized by them. tests/bench/pressure measures their effect. */
+static const struct {
+        const char *field, *memory;
+} defaults[] = {
+        { "kubeReserved", "320Mi" },
+        { "systemReserved", "192Mi" },
+};
+
+const char *const tmpl_reserve_flags[] = { "kube-reserved", "system-reserved", "reserved-memory",
+                                           "eviction-hard", "eviction-soft",   NULL };
+
+bool tmpl_reserve_is_flag(const char *name, const char *value) {
+        for (const char *const *flag = tmpl_reserve_flags; *flag; flag++)
+                if (!strcmp(name, *flag))
+                        return strstr(value, "memory") != NULL;
+        return false;
+}
+
+static const char *value_of(const struct ynode *kubelet, const char *field, const char *key) {
+        return ynode_text(ynode_get(kubelet, field), key);
+}
+
+bool tmpl_reserve_is_set(const struct ynode *kubelet) {
+        return *value_of(kubelet, "kubeReserved", "memory") ||
+               *value_of(kubelet, "systemReserved", "memory") ||
+               *value_of(kubelet, "evictionHard", "memory.available") ||
+               *value_of(kubelet, "evictionSoft", "memory.available") ||
+               ynode_item(ynode_get(kubelet, "reservedMemory"), 0);
+}
+
+bool tmpl_reserve_is_default(const struct ynode *kubelet) {
+        for (size_t i = 0; i < ARRAY_SIZE(defaults); i++)
+                if (strcmp(value_of(kubelet, defaults[i].field, "memory"), defaults[i].memory) != 0)
+                        return false;
+        return true;
+}
+
+/* The kubelet reports a field of the wrong type. */
+static bool has_wrong_type(const struct ynode *kubelet) {
+        for (size_t i = 0; i < ARRAY_SIZE(defaults); i++) {
+                const struct ynode *map = ynode_get(kubelet, defaults[i].field);
+
+                if (map && map->kind != YNODE_MAP && !ynode_is_null(map))
+                        return true;
+        }
+        return false;
+}
+
+int tmpl_reserve_add(struct ynode *kubelet) {
+        if (tmpl_reserve_is_set(kubelet) || has_wrong_type(kubelet))
+                return 0;
+        for (size_t i = 0; i < ARRAY_SIZE(defaults); i++) {
+                struct ynode *map = ynode_map_below(kubelet, defaults[i].field);
+
+                if (!map || ynode_put(map, "memory", ynode_new_text(defaults[i].memory)) < 0)
+                        return -ENOMEM;
+        }
+        return 0;
+}
+
+void tmpl_reserve_remove(struct ynode *kubelet) {
+        if (!tmpl_reserve_is_default(kubelet))
+                return;
+        for (size_t i = 0; i < ARRAY_SIZE(defaults); i++) {
+                struct ynode *map = ynode_get(kubelet, defaults[i].field);
+
+                ynode_free(ynode_take(map, "memory"));
+                if (map->n == 0)
+                        ynode_free(ynode_take(kubelet, defaults[i].field));
+        }
+}

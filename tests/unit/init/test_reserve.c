@@ -1,0 +1,185 @@
+/* The default memory reserve: which clusters and nodes get it, and when its absence is a finding. */
+#include "agent/base/config/reserve.h"
+#include "agent/lifecycle/recheck/reserve.h"
+#include "agent/state/render/values.h"
+#include "tests/unit/program.h"
+#include "tests/unit/tree_file.h"
+
+#define KUBELET      "---\napiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
+#define INIT         "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\n"
+#define OWN_FLAG     "nodeRegistration: {kubeletExtraArgs: [{name: system-reserved, value: memory=1Gi}]}\n"
+#define KUBELET_FILE "/var/lib/kubelet/config.yaml"
+#define SMALL        "MemTotal:         980000 kB\n"
+#define LARGE        "MemTotal:        1990000 kB\n"
+
+static bool has_default(const char *text) {
+        return text && strstr(text, "  memory: 320Mi\n") && strstr(text, "  memory: 192Mi\n");
+}
+
+static struct config *parse(const char *text, const char *patches) {
+        const struct config_flags flags = { .cluster = true,
+                                            .vip = "192.0.2.100/24",
+                                            .node_name = "n1",
+                                            .advertise_address = "192.0.2.11",
+                                            .patches = patches };
+        struct config *c = NULL;
+        struct error e;
+
+        if (config_parse(text, strlen(text), "test.yaml", &flags, &c, &e) < 0)
+                fail_msg("%s", e.message);
+        return c;
+}
+
+static void test_own_values_win(void **state) {
+        static const struct {
+                const char *text;
+                bool added;
+        } rows[] = {
+                { INIT, true },
+                { KUBELET "systemReserved: {cpu: 500m}\n", true },
+                { KUBELET "kubeReserved:\nevictionHard: {nodefs.available: 5%}\n", true },
+                { KUBELET "systemReserved: {memory: '0'}\n", false },
+                { KUBELET "kubeReserved: {memory: 1Gi}\n", false },
+                { KUBELET "evictionHard: {memory.available: 5%}\n", false },
+                { KUBELET "reservedMemory: [{numaNode: 0, limits: {memory: 100Mi}}]\n", false },
+                { INIT OWN_FLAG, false },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(config_freep) struct config *c = parse(rows[i].text, NULL);
+
+                assert_int_equal(reserve_add(c), 0);
+                if (has_default(c->kubelet_config_text) != rows[i].added)
+                        fail_msg("wrong result for:\n%s", rows[i].text);
+                if (strstr(rows[i].text, "cpu"))
+                        assert_contains(c->kubelet_config_text, "cpu: 500m\n");
+        }
+}
+
+static void test_omitted_reserve_is_inherited(void **state) {
+        CLEANUP(config_freep) struct config *now = parse(INIT, NULL);
+        CLEANUP(config_freep) struct config *c = parse(KUBELET "maxPods: 7\n", NULL);
+
+        (void)state;
+        assert_int_equal(reserve_inherit(c, now->kubelet_config_text), 0);
+        assert_false(has_default(c->kubelet_config_text));
+        assert_int_equal(reserve_add(now), 0);
+        assert_int_equal(reserve_inherit(c, now->kubelet_config_text), 0);
+        assert_true(has_default(c->kubelet_config_text));
+}
+
+static bool init_reserves(void *root) {
+        static char out[1 << 16];
+        const char *words[] = { "triarch",
+                                "init",
+                                "--root",
+                                root,
+                                "--vip=192.0.2.100/24",
+                                "--interface=eth0",
+                                "--node-name=n1",
+                                "--apiserver-advertise-address=192.0.2.11",
+                                NULL };
+        CLEANUP(freep) char *text = NULL;
+
+        if (program_run(words, out, sizeof out) != 0)
+                fail_msg("%s", out);
+        text = tree_get(root, KUBELET_FILE);
+        return has_default(text);
+}
+
+/* Repeats init, also as after an interruption before it stored the configuration. */
+static void expect_stable(void *root, bool reserves) {
+        char path[PATH_MAX];
+
+        assert_int_equal(init_reserves(root), reserves);
+        assert_int_equal(unlink(tmp_path(root, "/etc/triarch/config.yaml", path)), 0);
+        assert_int_equal(init_reserves(root), reserves);
+}
+
+static void test_new_cluster_gets_the_reserve(void **state) {
+        assert_true(init_reserves(*state));
+        expect_stable(*state, true);
+}
+
+static void test_existing_cluster_does_not_change(void **state) {
+        tree_put(*state, "/proc/meminfo", SMALL);
+        assert_false(init_reserves(*state));
+        tree_put(*state, "/proc/meminfo", LARGE);
+        expect_stable(*state, false);
+}
+
+static bool renders_default(const struct phase_ctx *ctx, const char *name) {
+        CLEANUP(render_values_freep) struct render_values *v = NULL;
+        CLEANUP(freep) char *text = NULL;
+        struct error e;
+        size_t size;
+
+        assert_int_equal(render_values_new(ctx, &v, &e), 0);
+        assert_int_equal(render_template(v, name, &text, &size, &e), 0);
+        return has_default(text);
+}
+
+static void test_nodes_that_omit_the_reserve(void **state) {
+        static const struct {
+                const char *memory, *patch;
+                bool worker, witness, reserves;
+        } rows[] = {
+                { LARGE, "maxPods: 7", true, false, true },
+                { SMALL, "maxPods: 7", true, false, false },
+                { LARGE, "maxPods: 7", false, true, false },
+                { LARGE, "evictionHard: {memory.available: 1Gi}", false, false, false },
+        };
+
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(config_freep) struct config *c = NULL;
+                struct phase_ctx ctx = { .root = *state, .worker = rows[i].worker };
+                char patches[PATH_MAX];
+
+                tree_put(*state, "/proc/meminfo", rows[i].memory);
+                tree_put(*state, "/patches/kubeletconfiguration.yaml", rows[i].patch);
+                ctx.config = c = parse(INIT, tmp_path(*state, "/patches", patches));
+                c->witness = rows[i].witness;
+                assert_int_equal(reserve_add(c), 0);
+                assert_int_equal(renders_default(&ctx, "kubelet-config"), rows[i].reserves);
+                assert_true(renders_default(&ctx, "kubelet-config-shared"));
+        }
+}
+
+/* Without a taint, the Node is unknown. */
+static size_t findings(void *root, const char *text, const char *taint) {
+        CLEANUP(config_freep) struct config *c = parse(text, NULL);
+        CLEANUP(node_findings_done) struct node_findings all = { .node = "n1" };
+        CLEANUP(jread_decref) json_t *node = NULL;
+
+        if (taint)
+                node = json_pack("{s:{s:[{s:s,s:s}]}}", "spec", "taints", "key", taint, "effect",
+                                 "NoSchedule");
+        recheck_reserve(&(struct phase_ctx){ .config = c, .root = root }, recheck_scheduling(node), &all);
+        return all.n;
+}
+
+static void test_finding_needs_applications(void **state) {
+        static const char untainted[] = INIT "nodeRegistration: {taints: []}\n";
+
+        tree_put(*state, KUBELET_FILE, KUBELET);
+        assert_int_equal(findings(*state, INIT, NULL), 0);
+        assert_int_equal(findings(*state, untainted, NULL), 1);
+        assert_int_equal(findings(*state, untainted, "node-role.kubernetes.io/control-plane"), 0);
+        assert_int_equal(findings(*state, INIT, "node.kubernetes.io/unschedulable"), 1);
+        tree_put(*state, KUBELET_FILE, KUBELET "kubeReserved: {memory: 1Gi}\n");
+        assert_int_equal(findings(*state, untainted, NULL), 0);
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_own_values_win),
+                cmocka_unit_test(test_omitted_reserve_is_inherited),
+                tmp_test(test_new_cluster_gets_the_reserve),
+                tmp_test(test_existing_cluster_does_not_change),
+                tmp_test(test_nodes_that_omit_the_reserve),
+                tmp_test(test_finding_needs_applications),
+        };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -56,7 +56,7 @@ static int save(const struct args *a, struct error *e) {
         uint8_t key[PKI_X25519_SIZE];
         struct snapshot_job job = {
                 .root = a->common.root,
-                .to = { a->common.args[1], a->seal_to ? key : NULL, a->force, 0 },
+                .to = { a->common.args[1], a->seal_to ? key : NULL, a->force, 0, NULL },
                 .warn = on_warning,
         };
         int r;

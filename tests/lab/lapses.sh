@@ -31,6 +31,9 @@ lapse_interface_forwarding() { # MASTER
 
 lapse_flushed_rules() { # MASTER
         expect "the API's cluster IP answers" poll 60 reaches_cluster_ip "$1"
+        # A node's first finding labels its Node, and kube-proxy then writes all rules again. So this one must be the second.
+        on "$1" systemctl -q disable kubelet
+        expect "the Node has the label" poll 90 eval "has_finding $1 Service-kubelet && k get nodes -l triarch.dev/findings | grep -w $1"
         # A change of endpoints can make kube-proxy write all rules again.
         for _ in 1 2 3; do
                 on "$1" iptables -t nat -F
@@ -38,6 +41,7 @@ lapse_flushed_rules() { # MASTER
         done
         expect_cured "$1" ServiceRules
         expect "the cluster IP answers again" poll 60 reaches_cluster_ip "$1"
+        expect_cured "$1" Service-kubelet
 }
 
 reaches_cluster_ip() { # MASTER

@@ -92,13 +92,13 @@ on $aged tar -cPf /root/before.tar /etc/kubernetes/manifests /etc/triarch/config
 edit host1 'argument("scheduler", "v", "1")'
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "the remedies have left no drift that blocks a rollout" exited 0
-change Generation 'tar -xPf /root/before.tar; rm /var/lib/triarch/upkeep/plan.json; sleep 5'
-expect "all masters run with the new flag" has_flag kube-scheduler --v=1
+on $aged sh -ec 'systemctl stop kubelet; tar -xPf /root/before.tar; rm /var/lib/triarch/upkeep/plan.json'
 
 say "both nodes reboot"
-expect_no_findings
 reboot_nodes $aged "$worker"
 cluster_settle 180
+expect_cured $aged Generation
+expect "all masters run with the new flag" has_flag kube-scheduler --v=1
 expect "all Nodes keep their names, and are ready" poll 120 nodes_ready "${machines[@]}" "$worker"
 for name in $aged "$worker"; do
         expect "a new pod runs on $name" k run "on-$name" --image lab.invalid/workload:1 --restart Never --rm --attach --quiet \

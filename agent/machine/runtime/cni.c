@@ -1,5 +1,6 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/machine/host/managed.h"
 #include "agent/machine/host/software.h"
 #include "agent/machine/runtime/containerd_config.h"
 #include "agent/machine/runtime/cri.h"
@@ -17,11 +18,11 @@ const char *runtime_cni_plugin(size_t i) {
 }
 
 enum { MAX_DIRS = 8 };
+static const struct runtime_setting one = { false, { "cni", "bin_dir" }, { 0 } };
 
 /* Reads the CNI directories from one file: a list since containerd 2.1, and a single directory before
  * that. */
 static void dirs_of_file(const struct runtime_file *f, char out[PATH_MAX]) {
-        static const struct runtime_setting one = { false, { "cni", "bin_dir" }, { 0 } };
         static const struct runtime_setting many = { false, { "cni", "bin_dirs" }, { 0 } };
         const char *path[TOML_MAX_DEPTH + 1];
         char *dirs[MAX_DIRS] = { 0 };
@@ -129,4 +130,23 @@ bool runtime_cni_missing(const struct phase_ctx *ctx, char out[RUNTIME_MISSING_S
                  "/opt/cni/bin)",
                  dirs);
         return true;
+}
+
+int runtime_cni_dir_restore(const char *root, struct runtime_files *f, unsigned major, struct error *e) {
+        struct runtime_file *home = runtime_effective(f, major).v;
+        const char *path[TOML_MAX_DEPTH + 1];
+        struct toml_error why = { 0 };
+        char dirs[PATH_MAX] = "";
+        int r;
+
+        for (size_t i = 0; i < f->n; i++)
+                dirs_of_file(&f->v[i], dirs);
+        if (*dirs || root_has(root, CNI_BIN_DIR "/loopback") ||
+            !root_has(root, CNI_BIN_DIR_DEBIAN "/loopback") ||
+            !root_grep_files(root, MANAGED_DIR "/*.before", "^bin_dirs? *=.*" CNI_BIN_DIR_DEBIAN, NULL))
+                return 0;
+        runtime_path(home->version, &one, path);
+        r = toml_set(&home->text, &home->size, path, "\"" CNI_BIN_DIR_DEBIAN "\"", &why);
+        r = runtime_outcome(home, r, &why, "bin_dir", e);
+        return r < 0 ? r : 1;
 }

@@ -54,6 +54,10 @@ struct runtime_group {
 };
 struct runtime_group runtime_effective(struct runtime_files *f, unsigned major);
 
+/* Sets Debian's directory of CNI plugins again, if the plugins are only there and a replaced config.toml has
+ * lost it. Call it after runtime_format(). Returns 1 if it did, 0, or a negative errno with *e. */
+int runtime_cni_dir_restore(const char *root, struct runtime_files *f, unsigned major, struct error *e);
+
 /* A CRI setting. Format version 3 splits the CRI plugin into an images plugin and a runtime plugin. */
 struct runtime_setting {
         bool images;                         /* in version 3: belongs to the images plugin */

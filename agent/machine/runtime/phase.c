@@ -183,7 +183,8 @@ static int put_config(struct phase_ctx *ctx, const struct runtime_wants *w, unsi
                       struct runtime_files *f, char certs[PATH_MAX], struct error *e) {
         int r;
 
-        if ((r = runtime_files_load(ctx, f, e)) < 0 || (r = runtime_edit(f, major, w, certs, e)) < 0)
+        if ((r = runtime_files_load(ctx, f, e)) < 0 || (r = runtime_edit(f, major, w, certs, e)) < 0 ||
+            (r = runtime_cni_dir_restore(ctx->root, f, major, e)) < 0)
                 return r;
         if (*certs) {
                 if ((r = put_hosts(ctx, certs, e)) < 0)

@@ -41,6 +41,14 @@ static bool lacks_sandbox(const struct phase_ctx *ctx, const char *image) {
                has_image(ctx, image) != 1;
 }
 
+static bool lacks_cni_dir(const struct phase_ctx *ctx, unsigned major) {
+        CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
+        struct error e;
+
+        return runtime_files_load(ctx, &f, &e) == 0 && runtime_format(&f, &e) == 0 &&
+               runtime_cni_dir_restore(ctx->root, &f, major, &e) > 0;
+}
+
 static const char *find_problem(const struct phase_ctx *ctx, const struct runtime_settings *s,
                                 unsigned major) {
         const bool managed = managed_noted(ctx->root, "file", RUNTIME_CONFIG);
@@ -54,6 +62,8 @@ static const char *find_problem(const struct phase_ctx *ctx, const struct runtim
                 return "does not set the kubelet's cgroup driver (SystemdCgroup), so pods keep restarting";
         if (managed && lacks_sandbox(ctx, s->sandbox_image))
                 return "does not set the cluster's sandbox image, so pods may not start";
+        if (managed && lacks_cni_dir(ctx, major))
+                return "has lost the directory of the CNI plugins (bin_dir), so pods get no network";
         if (managed && lacks_hosts(ctx, s->certs))
                 return "or its directory certs.d lacks the cluster's registry settings, so image pulls may "
                        "fail";

@@ -140,14 +140,20 @@ stop proxy
 change 'Sysctl.*zz' "echo net.ipv4.ip_forward=0 >\"/etc/sysctl.d/zz it's.conf\""
 edit 'Sysctl.*has lost' /etc/sysctl.d/99-triarch.conf rm
 edit 'Swap.*in use' "$dir/swaps" 'echo /swap file 1 0 -2 >'
-change 'Swap.*own.service' 'enable own "/sbin/swapon -a"' "rm $units/own.service"
+change 'Swap.*own.service' 'enable own "/sbin/swapon -a"' 'unit own "/sbin/swapon --show"'
+mkdir -p /etc/kubelet.d && echo 'cpuManagerPolicy: static' >/etc/kubelet.d/cpu.conf
+change 'KubeletState' 'echo "{\"policyName\": \"static\"}" >/var/lib/kubelet/cpu_manager_state' \
+	'echo KUBELET_EXTRA_ARGS=--config-dir=/etc/kubelet.d >/etc/default/kubelet'
+rm /var/lib/kubelet/cpu_manager_state /etc/default/kubelet
 change 'OtherKubernetes' 'enable k3s' "rm $units/k3s.service"
 change 'Firewall.*firewalld' 'enable firewalld' "rm $units/firewalld.service"
 change 'Firewall.*ufw' 'enable ufw; echo ENABLED=yes >/etc/ufw/ufw.conf' 'echo "-A x --dports 6443,10250 -j ACCEPT" >/etc/ufw/user.rules'
+change 'Firewall.*ufw' 'echo "-A x -i lo -j ACCEPT" >/etc/ufw/user.rules' 'echo "-A x -i eth1 -j ACCEPT" >/etc/ufw/user.rules'
 change 'triarch-agent.service is disabled' 'unit triarch-agent' 'enable triarch-agent'
 change 'containerd.service is masked' "ln -s /dev/null $units/containerd.service" "rm $units/containerd.service"
 change 'Service-chrony' 'unit chrony' 'enable chrony'
-change 'CNIConfig' 'touch /etc/cni/net.d/05-other.conflist'
+touch /etc/cni/net.d/05-other.conflist # without flannel's file, it is the only network
+change 'CNIConfig' 'touch /etc/cni/net.d/10-flannel.conflist' 'rm /etc/cni/net.d/05-other.conflist'
 change 'KubeletFlags' 'echo KUBELET_EXTRA_ARGS=--network-plugin=cni >/etc/default/kubelet'
 change 'KubeletState' 'echo {} >/var/lib/kubelet/cpu_manager_state' 'rm /var/lib/kubelet/cpu_manager_state'
 edit 'KubeletFiles.*config.yaml' /var/lib/kubelet/config.yaml 'echo "a: [" >>'

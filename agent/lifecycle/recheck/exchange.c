@@ -4,7 +4,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
-#include "agent/state/members/self.h"
+#include "agent/setup/journal/installed.h"
 
 #define MASTER_LABEL "node-role.kubernetes.io/control-plane"
 
@@ -25,10 +25,19 @@ void findings_exchange_done(struct findings_exchange *x) {
         kube_free(x->kube);
 }
 
+static bool worker_is_genuine(void) {
+        CLEANUP(installed_node_done) struct installed_node node;
+
+        installed_node_read(TRIARCH_CONFIG_FILE, &node);
+        return self_decide(&node.facts, NULL) == SELF_GENUINE;
+}
+
 void findings_exchange_begin(struct findings_exchange *x, const struct config *c) {
+        struct error unused;
+
         node_findings_done(&x->own);
         snprintf(x->node, sizeof x->node, "%s", c->node_name);
-        x->has_node_ip = !self_facts_of(c->node_name, c->advertise_address).node_ip_missing;
+        x->genuine = x->worker ? worker_is_genuine() : self_require(c, &unused) == 0;
 }
 
 /* Renders both lists into *text. Returns true if that has changed it. */
@@ -98,7 +107,7 @@ static bool put_through_endpoint(const struct findings_exchange *x) {
 void findings_exchange_publish(struct findings_exchange *x, const struct config *master) {
         bool changed, done;
 
-        if (!x->has_node_ip)
+        if (!x->genuine)
                 return;
         changed = render(&x->own, &(struct node_findings){ 0 }, &x->published);
         if (!changed && monotonic_us() < x->publish_us)

@@ -11,7 +11,7 @@
 struct findings_exchange { /* starts as zeros, except `worker`; all pointers are owned */
         bool worker;
         char node[NODE_NAME_SIZE]; /* "" before the first round */
-        bool has_node_ip;          /* a clone lacks it, and must not speak for the original */
+        bool genuine;              /* a clone must not speak for the original */
         struct node_findings own, others;
         enum node_scheduling scheduling; /* of this node, if it lacks a memory reserve */
         char *published, *stored;        /* the last texts for the Node and for the file */

@@ -33,13 +33,23 @@ static enum node_scheduling configured_scheduling(const struct config *c) {
 }
 
 /* Another check reports a file that is missing or not valid. */
-bool recheck_lacks_reserve(const char *root) {
-        CLEANUP(freep) char *text = root_read(root, tmpl_path("kubelet-config", NULL));
+static bool file_lacks_reserve(const char *root, const char *file) {
+        CLEANUP(freep) char *text = root_read(root, file);
         CLEANUP(ynode_freep) struct ynode *kubelet = NULL;
+
+        return text && kubelet_document_parse(text, &kubelet) == 0 && !tmpl_reserve_is_set(kubelet);
+}
+
+bool recheck_lacks_reserve(const char *root) {
+        CLEANUP(globfree) glob_t drop_ins = { 0 };
         char value[PATH_MAX];
 
-        if (!text || kubelet_document_parse(text, &kubelet) < 0 || tmpl_reserve_is_set(kubelet))
+        if (!file_lacks_reserve(root, tmpl_path("kubelet-config", NULL)))
                 return false;
+        host_kubelet_drop_ins(root, &drop_ins);
+        for (size_t i = 0; i < drop_ins.gl_pathc; i++)
+                if (!file_lacks_reserve(root, drop_ins.gl_pathv[i]))
+                        return false;
         for (const char *const *flag = tmpl_reserve_flags; *flag; flag++)
                 if (host_kubelet_setting(root, *flag, NULL, value) && tmpl_reserve_is_flag(*flag, value))
                         return false;

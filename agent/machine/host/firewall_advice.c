@@ -140,10 +140,12 @@ void host_firewall_advise_policy(const struct phase_ctx *ctx, const char *zone) 
 
 /* ---- the repeated check ---- */
 
-/* Rules are not evaluated. Those that name the kubelet's port or accept a whole source are taken as
- * deliberate. */
-#define ALLOWS_NODES "10250|\"kube|<source |target=\"ACCEPT|saddr .*accept|-s [^ ]+ -j ACCEPT|^include "
-#define BLOCKS       "has no rule for the cluster's ports, so it blocks the other nodes now or after the next boot"
+/* Rules are not evaluated. Those that name the kubelet's port or accept a whole source or interface are taken
+ * as deliberate. */
+#define ALLOWS_NODES                                                                                         \
+        "10250|\"kube|<source |target=\"ACCEPT|saddr .*accept|-s [^ ]+ (-m comment .*)?-j ACCEPT|^include |" \
+        "-i [^l][^ ]* -j ACCEPT|iif(name)? \"?[^l\"][^ ]* accept|102[0-4][0-9][:-]10"
+#define BLOCKS "has no rule for the cluster's ports, so it blocks the other nodes now or after the next boot"
 
 void host_firewall_verify(const struct phase_ctx *ctx, struct node_findings *out) {
         const char *root = ctx->root;

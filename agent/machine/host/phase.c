@@ -95,10 +95,9 @@ static bool find_flag(const char *root, const char *file, const char *flag, char
         return found;
 }
 
-const char *host_kubelet_setting(const char *root, const char *flag, const char *field, char out[PATH_MAX]) {
-        CLEANUP(freep) char *config = field ? root_read(root, tmpl_path("kubelet-config", NULL)) : NULL;
+static bool read_flag(const char *root, const char *flag, char out[PATH_MAX]) {
         CLEANUP(globfree) glob_t g = { 0 };
-        bool found = config && strstr(config, field) && top_value(config, field, out, PATH_MAX);
+        bool found = false;
 
         root_glob(root,
                   "/{var/lib/kubelet/kubeadm-flags.env,etc/systemd/system/kubelet.service{,.d/*.conf},"
@@ -106,7 +105,36 @@ const char *host_kubelet_setting(const char *root, const char *flag, const char 
                   &g);
         for (size_t i = 0; i < g.gl_pathc; i++)
                 found |= find_flag(root, g.gl_pathv[i], flag, out);
-        return found ? out : NULL;
+        return found;
+}
+
+static bool read_field(const char *root, const char *file, const char *field, char out[PATH_MAX]) {
+        CLEANUP(freep) char *text = root_read(root, file);
+
+        return text && strstr(text, field) && top_value(text, field, out, PATH_MAX);
+}
+
+void host_kubelet_drop_ins(const char *root, glob_t *ret) {
+        char dir[PATH_MAX], pattern[PATH_MAX + 8];
+
+        if (!read_flag(root, "config-dir", dir) || *dir != '/')
+                return;
+        snprintf(pattern, sizeof pattern, "%s/*.conf", dir);
+        root_glob(root, pattern, ret);
+}
+
+const char *host_kubelet_setting(const char *root, const char *flag, const char *field, char out[PATH_MAX]) {
+        CLEANUP(globfree) glob_t g = { 0 };
+
+        if (read_flag(root, flag, out))
+                return out;
+        if (!field)
+                return NULL;
+        host_kubelet_drop_ins(root, &g);
+        for (size_t i = g.gl_pathc; i-- > 0;)
+                if (read_field(root, g.gl_pathv[i], field, out))
+                        return out;
+        return read_field(root, tmpl_path("kubelet-config", NULL), field, out) ? out : NULL;
 }
 
 void host_remedy_line(struct node_findings *out, const char *file, unsigned line) {

@@ -220,7 +220,8 @@ static int off_all(struct phase_ctx *ctx, bool warned, bool *ret_changed, struct
 /* The search for services and scripts that enable swap at boot. They are reported and not disabled, because
  * they may have other tasks too. */
 
-#define SWAPON   "(^|[^[:alnum:]_])swapon[[:space:]]"
+/* `swapon -s`, `--show` and `--summary` only print. */
+#define SWAPON   "(^|[^[:alnum:]_])swapon[[:space:]]+([^-|[:space:]]|-[^-s]|--[^s])"
 #define EFFECT   "enables swap at each boot, and the kubelet then fails to start"
 #define OR_ALLOW ", or set failSwapOn: false in a KubeletConfiguration"
 
@@ -254,7 +255,8 @@ static unsigned warn_of_units(const char *root, struct node_findings *out) {
                         continue;
                 if (out) {
                         node_findings_add(out, "%s " EFFECT, unit);
-                        node_findings_remedy(out, "systemctl disable %s", shell_word(unit).v);
+                        if (strstr(unit, "swap") || strstr(unit, "zram"))
+                                node_findings_remedy(out, "systemctl disable %s", shell_word(unit).v);
                 } else {
                         host_warn("%s " EFFECT ". Run `systemctl disable %s`" OR_ALLOW, unit, unit);
                 }
@@ -274,7 +276,9 @@ static unsigned warn_of_files(const char *root, const char *pattern, const char 
 
                 if (line && out) {
                         node_findings_add(out, "%s:%u " EFFECT, g.gl_pathv[i], line);
-                        host_remedy_line(out, g.gl_pathv[i], line);
+                        if (!strstr(g.gl_pathv[i],
+                                    "rc.local")) /* a script may need the line for its syntax */
+                                host_remedy_line(out, g.gl_pathv[i], line);
                 } else if (line) {
                         host_warn("%s:%u " EFFECT ". Remove that line" OR_ALLOW, g.gl_pathv[i], line);
                 }

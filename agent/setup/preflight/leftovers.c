@@ -114,6 +114,9 @@ void preflight_cni_config(struct preflight *p, const struct preflight_check *c) 
 
         if (addon_unwanted(p->ctx->config, "flannel"))
                 return;
+        /* A node that joined does not know whether init skipped flannel. */
+        if (p->again && !root_has(p->ctx->root, "/etc/cni/net.d/" FLANNEL_CONFIG))
+                return;
         root_glob(p->ctx->root, "/etc/cni/net.d/*.{conf,conflist,json}", &g);
         for (size_t i = 0; i < g.gl_pathc; i++) {
                 int order = strcmp(basename(g.gl_pathv[i]), FLANNEL_CONFIG);
@@ -121,15 +124,13 @@ void preflight_cni_config(struct preflight *p, const struct preflight_check *c) 
                 if (p->again &&
                     (strstr(g.gl_pathv[i], "multus") || !host_needs_bridge_filter(p->ctx->config)))
                         continue;
-                if (order < 0 || (order > 0 && !p->rerun)) {
+                /* No command is safe, because the operator may have migrated to the other network. */
+                if (order < 0 || (order > 0 && !p->rerun))
                         preflight_add(p, c->level, c->name,
                                       "%s configures another pod network, which pods will use %s. Move the "
                                       "file away, or set cni: none to keep that network",
                                       g.gl_pathv[i],
                                       order < 0 ? "instead of flannel" : "until flannel has started");
-                        node_findings_remedy(p->again, "mv %s %s.disabled", shell_word(g.gl_pathv[i]).v,
-                                             shell_word(g.gl_pathv[i]).v);
-                }
         }
         for (size_t i = 0; i < ARRAY_SIZE(interfaces) && !p->rerun && !is_offline_root(p->ctx->root); i++)
                 if (if_nametoindex(interfaces[i]))

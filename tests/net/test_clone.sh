@@ -53,6 +53,6 @@ must ip -n h3 address del 10.77.0.2/32 dev eth0
 echo 00000000000000aa >"$copy/etc/triarch/master.id"
 expect_spared "a predecessor with the same name and address" 2 'n2 at .* is a different machine'
 
-# The kernel now answers ARP for the whole network.
-must ip -n h3 route add local 10.77.0.0/24 dev lo
+# The kernel now answers ARP for a small subnet.
+must ip -n h3 route add local 10.77.0.0/28 dev lo
 check "the real master leaves, also beside an ARP proxy" says 'removed etcd member n2' in_ns 2 "$client" reset "$dir/a2"

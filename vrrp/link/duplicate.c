@@ -169,6 +169,6 @@ int vrrp_duplicate_of_own(const char *interface, const struct vrrp_ip *address) 
         struct in_addr unrelated = vrrp_ip_in(address);
         uint8_t mac[ETH_ALEN];
 
-        unrelated.s_addr ^= htonl(0x55); /* nearby, but not the next one, which is often a VIP */
+        unrelated.s_addr ^= htonl(5); /* within a /29, but not the next address, which is often a VIP */
         return find(interface, address, vrrp_ip_v4(unrelated), mac);
 }

@@ -174,6 +174,13 @@ static int reset_run(const struct common *common, const char *cert_dir, bool yes
                 return k;
         if (live)
                 reset_identify(&r, NULL);
+        /* This may be the original, whose member would stay listed without data, and could cost the quorum.
+         */
+        if (r.self == SELF_SHARED_NODE_IP && !r.worker && !r.keep_kubernetes)
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "%s. Disconnect the machine that should not have it, and run this command again",
+                        r.not_self.message);
         if (!yes) {
                 if ((k = confirm(&r, e)) < 0)
                         return k;

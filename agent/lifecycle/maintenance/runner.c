@@ -31,6 +31,10 @@ static void choose_member(struct runner *r) {
         const struct lock_journal *j = &r->lock_state.journal;
 
         detour_choose(r->config, is_operator_work(lock_in_step(j) ? j->due.step : r->request.step), &r->etcd);
+        /* An automatic step on a sick master would fail its verification, and keep the lock from the others.
+         */
+        if (!lock_in_step(j) && r->request.step == LOCK_STEP_NONE && !r->probe.healthy)
+                *r->etcd.detour = '\0';
 }
 
 static bool load_state(struct runner *r, struct error *e) {

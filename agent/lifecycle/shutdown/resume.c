@@ -111,7 +111,7 @@ struct untainting {
         const json_t *nodes;
         json_t *refused; /* receives the Nodes that fail without a conflict; NULL: stop at the first failure
                           */
-        size_t released, timed_out;
+        size_t released, conflicts, timed_out;
         int result;
         struct error *error;
 };
@@ -123,14 +123,16 @@ static bool untaint(struct kube *k, size_t index, void *userdata) {
         struct error e;
         int r;
 
-        /* A webhook that does not respond would cost a timeout for each node. */
+        /* A webhook that does not respond would cost a timeout for each node. It may guard only some, so the
+         * skipped ones come first in the next attempt. */
         if (u->released == 0 && u->timed_out >= KUBE_PARALLEL_MIN)
-                return json_array_append(u->refused, object) == 0;
+                return json_array_insert(u->refused, 0, object) == 0;
         if ((r = shutdown_node_taint(k, &node, NULL, &e)) == 0) {
                 u->released++;
                 return true;
         }
         u->timed_out += kube_response_timed_out(k);
+        u->conflicts += r == -EBUSY;
         u->result = r;
         *u->error = e;
         return r == -EBUSY || (u->refused && json_array_append(u->refused, object) == 0);
@@ -157,7 +159,9 @@ static int untaint_nodes(struct kube *k, const json_t *nodes, struct error *e) {
         kube_parallel(k, json_array_size(nodes), untaint, &u);
         if (json_array_size(refused) == 0)
                 return u.result;
-        if (u.released > 0) /* one timeout of a busy API server is not a reason to change all pods */
+        /* One timeout of a busy API server is not a reason to change all pods. Conflicts show that another
+         * master is ahead. */
+        if (u.released > 0 || u.conflicts > json_array_size(refused))
                 return -EBUSY;
         if ((r = write_pods(&p, is_unscheduled, e)) < 0 || (r = untaint_patiently(k, refused, e)) < 0)
                 return r;

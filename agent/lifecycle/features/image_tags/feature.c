@@ -30,11 +30,11 @@ static bool needs_mark(const struct preview *p) {
 static void check_machine(const struct transition *t) {
         const struct tmpl_tags next = config_tags_recorded(generation_text(t->to));
 
-        if (tmpl_tags_are_set(&next) || t->overwrite)
+        if (tmpl_tags_are_set(&next))
                 return;
         for (enum tmpl_tag i = 0; i < TMPL_TAGS; i++)
                 if (config_tag_needs_record(t->own, i))
-                        finding_add(t->findings, FINDING_ERROR,
+                        finding_add(t->findings, t->overwrite ? FINDING_WARNING : FINDING_ERROR,
                                     "the change comes from a master that does not know the cluster's version "
                                     "of %s. Run the command on %s instead",
                                     tmpl_tag_name(i), t->own->node_name);

@@ -4,20 +4,13 @@
 #include "templates/reserve.h"
 #include <errno.h>
 
-static bool has_own_flag(const struct name_values *args) {
-        for (size_t i = 0; i < args->n; i++)
-                if (tmpl_reserve_is_flag(args->items[i].name, args->items[i].value))
-                        return true;
-        return false;
-}
-
 int reserve_add(struct config *c) {
         CLEANUP(ynode_freep) struct ynode *kubelet = NULL;
         int r = kubelet_document_parse(c->kubelet_config_text, &kubelet);
 
         if (r < 0)
                 return r;
-        if (tmpl_reserve_is_set(kubelet) || has_own_flag(&c->kubelet_extra_args))
+        if (tmpl_reserve_is_set(kubelet))
                 return 0;
         if ((r = tmpl_reserve_add(kubelet)) < 0)
                 return r;

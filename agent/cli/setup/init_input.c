@@ -131,6 +131,17 @@ static int set_reserve(const struct init_input *in) {
         return reserve_add(in->config);
 }
 
+/* The inherited settings may have been added to the cluster in another order. */
+static int keep_kubelet_order(const struct init_input *in) {
+        const char *stored = stored_cluster(in) ? in->stored->kubelet_config_text : NULL;
+        const char *given = in->config->kubelet_config_text;
+        struct tmpl_error unused;
+
+        if (!stored || !given || tmpl_equal(stored, strlen(stored), given, strlen(given), &unused) <= 0)
+                return 0;
+        return config_set_text(&in->config->kubelet_config_text, stored);
+}
+
 int init_input_parse(struct init_input *in, const char *text, size_t size, const char *name,
                      const struct config_flags *flags, struct error *e) {
         const struct bundle_source *bundle = in->ctx.bundle;
@@ -157,7 +168,7 @@ int init_input_parse(struct init_input *in, const char *text, size_t size, const
         choose_tags(in);
         config_inherit_automation(in->config, stored_cluster(in));
         if (config_inherit_bundle_keys(in->config, in->stored) < 0 || inherit_content(in) < 0 ||
-            set_reserve(in) < 0 || set_image_policy(in) < 0)
+            set_reserve(in) < 0 || set_image_policy(in) < 0 || keep_kubelet_order(in) < 0)
                 return error_memory(e);
         return 0;
 }

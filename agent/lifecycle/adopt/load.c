@@ -3,10 +3,13 @@
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
+#include "agent/base/common/root_file.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/yaml.h"
+#include "agent/base/config/reserve.h"
 #include "agent/lifecycle/adopt/master.h"
 #include "agent/state/render/proxy_config.h"
+#include "templates/render.h"
 #include <errno.h>
 #include <ifaddrs.h>
 
@@ -301,6 +304,13 @@ static void record_tags(struct adopt *a) {
                 stored ? stored->image_tags : tmpl_tags_default(a->config->kubernetes_version);
 }
 
+/* `triarch init` may have created the master, and added the reserve to what the operator's file has. */
+static int keep_reserve(struct adopt *a) {
+        CLEANUP(freep) char *written = root_read(a->root, tmpl_path("kubelet-config", NULL));
+
+        return reserve_inherit(a->config, written);
+}
+
 static int parse(struct adopt *a, const char *kubeadm, struct error *e) {
         struct config_flags f = flags_of(a);
         CLEANUP(freep) char *vip = NULL, *whole = NULL;
@@ -328,6 +338,8 @@ static int parse(struct adopt *a, const char *kubeadm, struct error *e) {
         if (!is_given(kubeadm, "encryptionAlgorithm") && !config_gate(a->config, "PublicKeysECDSA", false))
                 detect_algorithm(a);
         record_tags(a);
+        if (keep_reserve(a) < 0)
+                return error_memory(e);
         return 0;
 }
 

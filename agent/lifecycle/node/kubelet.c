@@ -3,6 +3,7 @@
 #include "agent/base/util/text.h"
 #include "agent/state/generation/fields.h"
 #include "templates/removed.h"
+#include "templates/reserve.h"
 #include <errno.h>
 
 /* kubeadm writes "0s" for a duration that is not set. */
@@ -80,8 +81,28 @@ static int parse_map(const char *text, const char *name, struct ydocs *ret, stru
         return r;
 }
 
+static bool has_reserve_flag(const char *flags) {
+        char name[32], value[256];
+
+        for (const char *s = flags ?: ""; (s = strstr(s, "--")); s += 2)
+                if (sscanf(s, "--%31[^= ]=%255s", name, value) == 2 && tmpl_reserve_is_flag(name, value))
+                        return true;
+        return false;
+}
+
+/* The same workers go without the default reserve as at a join (templates/component.h). */
+static bool omits_default_reserve(const struct kubelet_merge *m, const struct ynode *old,
+                                  const struct ynode *live) {
+        const bool cluster_had_another = tmpl_reserve_is_set(old) && !tmpl_reserve_is_default(old);
+
+        if (tmpl_reserve_is_default(live))
+                return false;
+        return m->small || has_reserve_flag(m->flags) || (tmpl_reserve_is_set(live) && !cluster_had_another);
+}
+
 int kubelet_config_merge(struct kubelet_merge *m, char **ret, struct error *e) {
         CLEANUP(ydocs_done) struct ydocs old = { 0 }, new = { 0 }, live = { 0 };
+        struct ynode *before;
         size_t size;
         int r;
 
@@ -94,7 +115,12 @@ int kubelet_config_merge(struct kubelet_merge *m, char **ret, struct error *e) {
         if ((r = parse_map(m->new, "the cluster's kubelet configuration", &new, e)) < 0 ||
             (r = parse_map(m->live, KUBELET_CONFIG_FILE, &live, e)) < 0)
                 return r;
-        r = merge_map(m, m->old ? old.items[0] : NULL, new.items[0], live.items[0]);
+        before = m->old ? old.items[0] : NULL;
+        if (omits_default_reserve(m, before, live.items[0])) {
+                tmpl_reserve_remove(before);
+                tmpl_reserve_remove(new.items[0]);
+        }
+        r = merge_map(m, before, new.items[0], live.items[0]);
         if (r > 0) /* a value has changed */
                 r = ynode_render_as_kubeadm(live.items[0], ret, &size);
         return r < 0 ? error_memory(e) : 0;

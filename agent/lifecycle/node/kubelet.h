@@ -12,6 +12,8 @@ enum { KUBELET_KEPT = 200 };
 struct kubelet_merge {
         const char *old, *new;   /* the cluster's KubeletConfiguration; `old` is NULL if it is unknown */
         const char *live;        /* the worker's file */
+        const char *flags;       /* its kubeadm-flags.env; may be NULL */
+        bool small;              /* it cannot spare the default memory reserve */
         char kept[KUBELET_KEPT]; /* output: the fields in which the worker's own value overrides a change */
 };
 /* Applies the differences between `old` and `new` wherever the file still has the old value, or none.

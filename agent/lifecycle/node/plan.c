@@ -1,6 +1,7 @@
 /* The comparison of the desired spec with what this worker has. */
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
+#include "agent/base/config/reserve.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/machine/bundle/install.h"
@@ -105,6 +106,8 @@ static int plan_kubelet(const struct sync *s, struct sync_plan *p, struct error 
                 return 0;
         if (!(m.live = p->old_config))
                 return error_errno(e, -ENOENT, path, "failed to read");
+        m.flags = p->old_flags;
+        m.small = !reserve_fits(s->root);
         if ((r = kubelet_config_merge(&m, &p->new_config, e)) < 0)
                 return r;
         if (!p->new_config && !is_unverified(s, NODE_CHANGE_KUBELET))

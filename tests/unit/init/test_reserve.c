@@ -1,5 +1,6 @@
 /* The default memory reserve: which clusters and nodes get it, and when its absence is a finding. */
 #include "agent/base/config/reserve.h"
+#include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/recheck/reserve.h"
 #include "agent/state/render/values.h"
 #include "tests/unit/program.h"
@@ -42,7 +43,6 @@ static void test_own_values_win(void **state) {
                 { KUBELET "kubeReserved: {memory: 1Gi}\n", false },
                 { KUBELET "evictionHard: {memory.available: 5%}\n", false },
                 { KUBELET "reservedMemory: [{numaNode: 0, limits: {memory: 100Mi}}]\n", false },
-                { INIT OWN_FLAG, false },
         };
 
         (void)state;
@@ -146,6 +146,37 @@ static void test_nodes_that_omit_the_reserve(void **state) {
         }
 }
 
+static void test_flag_exempts_only_its_node(void **state) {
+        CLEANUP(config_freep) struct config *c = parse(INIT OWN_FLAG, NULL);
+        const struct phase_ctx ctx = { .config = c, .root = *state };
+
+        assert_int_equal(reserve_add(c), 0);
+        assert_false(renders_default(&ctx, "kubelet-config"));
+        assert_true(renders_default(&ctx, "kubelet-config-shared"));
+}
+
+static bool worker_changes(struct kubelet_merge m) {
+        CLEANUP(config_freep) struct config *c = parse(INIT, NULL);
+        CLEANUP(freep) char *text = NULL;
+        struct error e;
+
+        assert_int_equal(reserve_add(c), 0);
+        m.old = KUBELET;
+        m.new = c->kubelet_config_text;
+        assert_int_equal(kubelet_config_merge(&m, &text, &e), 0);
+        return text != NULL;
+}
+
+static void test_existing_workers_that_omit_the_reserve(void **state) {
+        (void)state;
+        assert_true(
+                worker_changes((struct kubelet_merge){ .live = "{}", .flags = "A=--kube-reserved=cpu=1" }));
+        assert_false(worker_changes(
+                (struct kubelet_merge){ .live = "{}", .flags = "A=--kube-reserved=memory=1Gi" }));
+        assert_false(worker_changes((struct kubelet_merge){ .live = "{}", .small = true }));
+        assert_false(worker_changes((struct kubelet_merge){ .live = "systemReserved: {memory: 1Gi}" }));
+}
+
 /* Without a taint, the Node is unknown. */
 static size_t findings(void *root, const char *text, const char *taint) {
         CLEANUP(config_freep) struct config *c = parse(text, NULL);
@@ -178,6 +209,8 @@ int main(void) {
                 tmp_test(test_new_cluster_gets_the_reserve),
                 tmp_test(test_existing_cluster_does_not_change),
                 tmp_test(test_nodes_that_omit_the_reserve),
+                tmp_test(test_flag_exempts_only_its_node),
+                cmocka_unit_test(test_existing_workers_that_omit_the_reserve),
                 tmp_test(test_finding_needs_applications),
         };
 

@@ -106,4 +106,7 @@ for name in $aged "$worker"; do
 done
 expect_no_findings
 LAB_HAS_CLUSTER=1 "$lab_dir/steps" clone || fail "a clone does no harm"
+on "$worker" ip address add "${machine_address[host3]}/32" dev lo
+run host3 reset --yes
+expect "reset refuses while another machine has the node IP" exited 2 'another machine also has the node IP'
 finish

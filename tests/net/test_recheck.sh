@@ -164,7 +164,7 @@ change 'ReadOnly.*/var/lib/kubelet' 'mount -o remount,bind,ro /var/lib/kubelet' 
 echo n1.example.org >/etc/hostname
 edit 'Hostname.*n1.example.org' $flags 'sed -i s/--hostname-override=n1//'
 edit 'KernelModule.*overlay' /etc/triarch/ignored-checks 'echo blacklist overlay >/etc/modprobe.d/cis.conf; sed -i /KernelModule/d'
-edit 'Configuration.*config.yaml:' /etc/triarch/config.yaml 'echo "unknown: 1" >>'
+edit 'Configuration.*config.yaml:' /etc/triarch/config.yaml "sed -i '/^kind: AgentConfiguration/a unknown: 1'"
 start_watch # it may have seen that file
 
 section=reserve

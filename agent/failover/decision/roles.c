@@ -6,8 +6,7 @@
 #define MS(n) ((uint64_t)(n)*1000)
 
 enum {
-        SLOW_MS = 100,      /* etcd's heartbeat interval */
-        VERY_SLOW_MS = 250, /* each write through that master then takes half a second */
+        SLOW_MS = 100, /* etcd's heartbeat interval */
         SLOW_FACTOR = 4,
         FAST_MS = SLOW_MS / SLOW_FACTOR,
 };

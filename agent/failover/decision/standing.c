@@ -237,6 +237,8 @@ enum rank standing_peer_rank(const struct standing *s, const struct exchange_pee
 static void update_candidate(struct standing *s, size_t i, const struct exchange_peer *p, uint64_t now_us) {
         const struct takeover_votes votes = takeover_view_of(&s->view, p->id);
         struct candidate *c = &s->facts.candidates[i];
+        /* A slow leader may pass a check by chance, although it causes this master's fault. */
+        const bool is_cause = p->id == s->view.slow_leader && s->failing & 1U << HEALTH_ETCD;
         bool better;
 
         if (c->id != p->id)
@@ -248,8 +250,8 @@ static void update_candidate(struct standing *s, size_t i, const struct exchange
         if (votes.works && rank_may_serve(c->rank))
                 s->worked_us[i] = better ? now_us : 0;
         track(&c->since_us[PROOF_NONE], better, now_us);
-        track(&c->since_us[PROOF_CHECKS], better, now_us);
-        track(&c->since_us[PROOF_QUICK], better && votes.quick, now_us);
+        track(&c->since_us[PROOF_CHECKS], better && !is_cause, now_us);
+        track(&c->since_us[PROOF_QUICK], better && !is_cause && votes.quick, now_us);
         track(&c->since_us[PROOF_WORKS], is_within(s->worked_us[i], RECENT_US, now_us), now_us);
         track(&c->since_us[PROOF_STEADY], c->rank == RANK_GOOD && votes.works, now_us);
 }

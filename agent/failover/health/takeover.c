@@ -167,6 +167,10 @@ void takeover_view(const struct takeover *t, size_t self, struct takeover_view *
 
         *ret = (struct takeover_view){ .holder = t->holder, .holds = holder == self, .n = t->list.n };
         for (size_t i = 0; i < t->list.n; i++) {
+                const struct takeover_roles *roles = &t->members[i].report.roles;
+
+                if (t->members[i].reachable && roles->leads && roles->fsync_ms >= VERY_SLOW_MS)
+                        ret->slow_leader = t->list.v[i].id;
                 ret->ids[i] = t->list.v[i].id;
                 ret->votes[i] = takeover_votes(t, i, TAKEOVER_BY_NODE_IP);
         }

@@ -90,6 +90,7 @@ struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum
 /* Tells whether the network loses a member's large packets: its API server works locally and accepts the
  * others' connections, but their requests time out. */
 bool takeover_loses_packets(const struct takeover *t, size_t node);
+enum { VERY_SLOW_MS = 250 }; /* an fsync; each write through that master then takes half a second */
 /* The clients' view for one master. Zeroed: the members do not probe. */
 struct takeover_view {
         uint64_t holder;
@@ -97,6 +98,7 @@ struct takeover_view {
         struct takeover_votes own, node_ip; /* `own` is through the VIP if this master holds it */
         bool fails_itself;                  /* its own request fails */
         bool vip_works;
+        uint64_t slow_leader; /* etcd's leader, if its disk is very slow */
         size_t n;
         uint64_t ids[VRRP_LIST_MEMBERS];
         struct takeover_votes votes[VRRP_LIST_MEMBERS]; /* on the node IPs */

@@ -86,6 +86,18 @@ static void test_moves_for_local_checks(void **state) {
         assert_false(explained().own.has_penalty);
 }
 
+static void test_slow_leader_is_not_a_successor(void **state) {
+        (void)state;
+        for (size_t leader = 1; leader <= 2; leader++) {
+                start(&w, 3, 1);
+                w.m[0].roles.leads = false;
+                w.m[leader].roles = (struct takeover_roles){ .leads = true, .fsync_ms = 700 };
+                ETCD.outcome = HEALTH_TIMEOUT;
+                run(&w, 10000);
+                assert_int_equal(w.takeover.holder, leader == 1 ? 3 : 2);
+        }
+}
+
 static void test_moves_for_the_members_requests(void **state) {
         (void)state;
         EXPECT_MOVE(2000, UNUSABLE " (requests time out)", w.vip = TAKEOVER_ANSWER_TIMEOUT);
@@ -414,6 +426,7 @@ int main(void) {
                 cmocka_unit_test(test_only_the_servers_answers_show_overload),
                 cmocka_unit_test(test_backup_publishes_only_an_unexplained_outage),
                 cmocka_unit_test(test_successor_may_have_a_minor_fault_of_the_same_check),
+                cmocka_unit_test(test_slow_leader_is_not_a_successor),
                 cmocka_unit_test(test_doubtful_master_is_the_last_choice),
                 cmocka_unit_test(test_unrelated_moves_do_not_change_the_rules),
                 cmocka_unit_test(test_operator_gets_the_best_master),

@@ -52,7 +52,7 @@ for i in 1 2 3; do kill -HUP ${agent[1]} && pause 0.3; done
 [ -n "$before" ] && [ "$(told)" = "$before" ] && ok "the same keys read again are no event" || bad "the same keys read again" "$before, then $(told) events"
 observe 10.77.0.100 $hosts
 wait_for 5 grep -q " add $active\$" "$dir/observer" || bad "the observer" "does not see who has the address"
-since=$(field $active "s['vip']['since']")
+states=$(grep ' state: ' "$dir/a$active/log")
 
 refused "no new key yet: nothing to send with" 1 --send "already sends with key 1, the newest key. Use --new to create another key"
 refused "one key: nothing to drop" 1 --drop-old "key 1 is the only key"
@@ -74,8 +74,8 @@ for i in $hosts; do done_so "n$i drops the old one" $i --drop-old; done
 wait_for 15 all_say 2 '[2]' || bad "the old one is gone" "$(members_keys 1)"
 [ "$(keys 1)$(keys 2)$(keys 3)" = "send 2;send 2;send 2;" ] && ! grep -q $first "$dir"/a?/vip.key &&
 	[ "$(stat -c %a "$dir"/a?/vip.key | sort -u)" = 640 ] && ok "one new key on all" "$(members_keys 2)" || bad "one new key on all" "$(keys 1) $(keys 2) $(keys 3)"
-owner_is $active && ! grep -q ' del ' "$dir/observer" && field_is $active "s['vip']['since']" "$since" &&
-	ok "the address never left" "on n$active since $since" || bad "the address never left" "owners $(owners), $(grep del "$dir/observer")"
+owner_is $active && ! grep -q ' del ' "$dir/observer" && [ "$(grep ' state: ' "$dir/a$active/log")" = "$states" ] &&
+	ok "the address never left" "on n$active" || bad "the address never left" "owners $(owners), $(grep del "$dir/observer")"
 
 # A member that is down has not said that it accepts anything.
 done_so "another key" 1 --new

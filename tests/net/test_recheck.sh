@@ -134,9 +134,14 @@ start_proxy() {
 	wait_for 120 timeout 0.5 bash -c ': </dev/tcp/10.96.0.1/443'
 }
 must ip route add default dev eth0
+# kube-proxy writes all rules again when its Node's labels change. Another finding keeps the label in place.
+echo '/dev/sdz none swap sw 0 0' >/etc/fstab
+must wait_for 60 prints_line Swap warnings
+must wait_for 60 prints_line fstab published
 must start_proxy
 change 'ServiceRules.*10.96.0.1' 'iptables -t nat -F' start_proxy
 stop proxy
+: >/etc/fstab
 change 'Sysctl.*zz' "echo net.ipv4.ip_forward=0 >\"/etc/sysctl.d/zz it's.conf\""
 edit 'Sysctl.*has lost' /etc/sysctl.d/99-triarch.conf rm
 edit 'Swap.*in use' "$dir/swaps" 'echo /swap file 1 0 -2 >'

@@ -9,7 +9,7 @@ import math
 import re
 
 MASTERS = 3
-FROZEN_VIP_S, FROZEN_SEVERAL_S = 2.6, 3.6  # docs/lease.md
+FROZEN_VIP_S = 2.6                         # docs/lease.md
 PROBE_VALID_S = 15                         # rule 6 of the maintenance lock
 EXIT_S = 30                                # a static pod's grace period
 WITHDRAW_S = 15                            # three times the target, because the lab is busy
@@ -72,9 +72,7 @@ def one_owner(events):
     for span in spans:
         if len(span["nodes"]) < 2:
             continue
-        several = len({other["address"] for other in spans if other["t"] <= span["t"]}) > 1
-        limit = FROZEN_SEVERAL_S if several else FROZEN_VIP_S
-        frozen = {node for fault in freezes if fault["began"] <= span["t"] and span["until"] <= fault["t"] + limit for node in fault["nodes"]}
+        frozen = {node for fault in freezes if fault["began"] <= span["t"] and span["until"] <= fault["t"] + FROZEN_VIP_S for node in fault["nodes"]}
         if len(set(span["nodes"]) - frozen) > 1:
             yield span["t"], f"{' and '.join(span['nodes'])} answered for {span['address']} in {span['samples']} consecutive samples"
 

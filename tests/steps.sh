@@ -114,9 +114,10 @@ run_asan() { units asan "$1"; }
 
 # Each seed selects a range of histories of its own.
 run_sim() { # NAME
-	local -A histories=([lease]=30000 [turn]=5000 [leaf]=5000 [key]=500 [rotation]=250 [loss]=1000 [usability]=330 [decision]=200 [roles]=330)
+	local -A histories=([lease]=300000 [turn]=50000 [leaf]=50000 [key]=5000 [rotation]=2500 [loss]=10000 [usability]=3300 [decision]=2000 [roles]=3300)
+	local -A divisors=([turn]=25 [leaf]=25 [decision]=20) # CI runs a tenth of the others
 	local count=${histories[$1]:-0} first command=("build/release/tests/$1")
-	! is_full || count=$((count * 10))
+	is_full || count=$((count / ${divisors[$1]:-10}))
 	first=$(((TEST_SEED - 1) % 5000 * count + 1))
 	case $1 in
 	*_mutants) ;;

@@ -44,8 +44,15 @@ vital_processes() {
                 for unit in agent watch reconcile dns; do echo triarch-$unit $(systemctl show --value -p MainPID triarch-$unit); done' | sort
 }
 
-has_no_pressure() { [ -z "$(k --request-timeout 10s get node host1 -o 'jsonpath={.spec.taints}' 2>&1)" ]; }
-has_started() { [[ $(k --request-timeout 10s get pod "$1" -o 'jsonpath={.status.phase}') =~ Running|Failed ]]; } # POD
+# A condition has no taint while the controller manager restarts, but the kubelet rejects pods all the same.
+has_no_pressure() {
+        [ "$(k --request-timeout 10s get node host1 -o 'jsonpath={.spec.taints}{.status.conditions[?(@.status=="True")].type}' 2>&1)" = Ready ]
+}
+
+# A pod that the kubelet has rejected is also "Failed", but has no container.
+has_started() { # POD
+        [[ $(k --request-timeout 10s get pod "$1" -o 'jsonpath={.status.phase} {.status.containerStatuses[0].name}') == @(Running|Failed)\ main ]]
+}
 
 # Runs a pod under a client that writes once a second. Sets failed_writes, restarted, outcome, and row, which has all figures.
 pressure_measure() { # POD

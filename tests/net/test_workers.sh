@@ -33,6 +33,8 @@ await "workers that have the configuration are not changed" '^w3 +worker +Ready 
 expect "a worker without the timer is manual" '^w4 +worker +Ready +v1.33.4 +- +- +manual$'
 out=$(kubectl --kubeconfig "$dir/w1/etc/kubernetes/kubelet.conf" -n kube-system label configmap triarch-workers a=b 2>&1)
 expect "a worker cannot write the ConfigMap" 'Forbidden'
+flock "$dir/w1/var/lib/triarch/node" sh -c 'sleep 2 &' # the child inherits the lock
+check "a manual sync waits for the timer's run" sync_now w1
 
 # --- the watch on the list of images holds a lock while there is no list
 lock=$dir/w1/run/triarch-node-images/none.lock

@@ -2,6 +2,7 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
+#include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/sync_priv.h"
@@ -12,7 +13,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
-enum { CALL_MS = 5000, ROOT_MAX = PATH_MAX / 2 };
+enum { CALL_MS = 5000, LOCK_US = 10000000, LOCK_PAUSE_MS = 100, ROOT_MAX = PATH_MAX / 2 };
 
 void sync_done(struct sync *s) {
         kube_free(s->kube);
@@ -85,7 +86,9 @@ static int read_name(struct sync *s, struct error *e) {
                           "the kubelet has no client certificate for a node. Check `journalctl -u kubelet`");
 }
 
+/* Outlasts a routine run of the timer, which can coincide with the operator's command. */
 static int lock(struct sync *s, struct error *e) {
+        struct waiting w = wait_begin(LOCK_US, LOCK_PAUSE_MS);
         char dir[PATH_MAX];
         int r;
 
@@ -94,7 +97,9 @@ static int lock(struct sync *s, struct error *e) {
                 return error_errno(e, r, dir, "failed to create");
         if ((s->lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
                 return error_errno(e, -errno, dir, "failed to open");
-        if (flock(s->lock, LOCK_EX | LOCK_NB) < 0)
+        while ((r = flock(s->lock, LOCK_EX | LOCK_NB)) < 0 && wait_more(&w))
+                ;
+        if (r < 0)
                 return error_file(
                         e, -EBUSY, NULL,
                         "`triarch node sync` is already running. See `journalctl -u triarch-node-sync`");

@@ -22,7 +22,7 @@ enum sync_mode {
 struct config;
 int node_identity(char ret_name[NODE_NAME_SIZE], struct config **ret_joined, struct error *e);
 
-/* Returns -EBUSY if another process is running it. */
+/* Returns -EBUSY if another process is still running it after ten seconds. */
 int node_sync(const char *root, enum sync_mode mode, struct error *e);
 
 /* Watches the cluster's list of images and its lost nodes, and follows each change at once. It outlasts

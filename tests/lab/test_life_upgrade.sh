@@ -49,7 +49,8 @@ return_to_packages() {
         on host3 rm /usr/local/bin/kubelet /etc/systemd/system/kubelet.service.d/10-triarch-bundle.conf
         on host3 systemctl daemon-reload
         for name in "${machines[@]}"; do
-                on "$name" rm -rf /var/lib/triarch/{bundles,installed.json} /root/bundle.tar
+                on "$name" mv /var/lib/triarch/bundles{,.old} # triarch fetches missing images again, even while rm runs
+                on "$name" rm -rf /var/lib/triarch/{bundles.old,installed.json} /root/bundle.tar
                 on "$name" systemctl -q disable --now triarch-bundle.socket
         done
         rm -r "$lab_state/bundles"

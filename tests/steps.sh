@@ -72,7 +72,7 @@ download() {
 
 # Prepares what later scenarios would otherwise wait for. If this fails, they try again and report it.
 prefetch() {
-	! wants '^lab/lifecycle ' || tests/lab/released oldest
+	! wants '^lab/lifecycle[ -]' || tests/lab/released oldest
 	! wants '^lab/vm_' || tests/lab/tree-vm
 } >"$TRIARCH_LOG/prefetch.log" 2>&1
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # adopt compares keepalived.conf with what the real keepalived sends, on this machine and on another one.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/master.sh"
 needs keepalived
 isolate "$@"

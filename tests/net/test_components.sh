@@ -1,7 +1,7 @@
 #!/bin/bash
 # What `triarch status` and the metrics say about the scheduler, the controller manager and the master's Node. The control plane, the
 # agent and its services are real, and the profile is hardened. The cases add the other faults, and a restart and patches.
-# Level: ci, untimed
+# Level: long, untimed
 # Case faults: long, untimed
 # Case no_alarms: long, untimed
 # shellcheck disable=SC2016 # in patterns

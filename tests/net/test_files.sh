@@ -1,7 +1,7 @@
 #!/bin/bash
 # Files that flags name, between machines: `config diff` with two masters and a real etcd, and a third machine that joins.
 # A master is a tree whose directories are mounted over /etc in a mount namespace. No kubelet runs, so nothing is rolled out.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/fixture.sh"
 needs etcd etcdctl
 isolate "$@"

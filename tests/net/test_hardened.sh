@@ -2,7 +2,7 @@
 # The hardened profile with a real etcd, API server and controller manager, started with the commands of triarch's manifests:
 # the preview of the switch, Pod Security, the audit log, and the approval of kubelet serving certificates. The test sends
 # the requests in place of a kubelet.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/master.sh"
 isolate "$@"
 

@@ -2,7 +2,7 @@
 # The images of a cluster by way of Debian's containerd: pulled through mirrors (one that is not there, one with another
 # CA, one that wants credentials), saved to an archive, loaded where there is no registry. The registry is a stand-in of
 # ours (registry.py) with small images under the real names. In a network namespace of its own.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/containerd.sh"
 needs openssl
 isolate "$@"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # For each keepalived.conf in keepalived_cases.py, adopt must accept the file, and must derive the version, interval, priority and
 # password that the real keepalived sends.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/fixture.sh"
 needs keepalived
 isolate "$@"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # What the operator sees of a failed node, and `triarch node out-of-service`: the real service, agent and control plane, with one
 # master (n1) and two workers. test_dns.sh covers the verdicts themselves.
-# Level: ci, untimed
+# Level: long, untimed
 # shellcheck disable=SC2016 # for the inner shell, and in patterns
 . "$(dirname "$0")/node_loss.sh"
 isolate "$@"

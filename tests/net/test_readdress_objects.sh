@@ -1,6 +1,6 @@
 #!/bin/bash
 # A move with a real API server: what the dry run finds at both sites, and the change of the objects while webhooks are down.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/workers.sh"
 isolate "$@"
 

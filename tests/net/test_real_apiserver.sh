@@ -1,7 +1,7 @@
 #!/bin/bash
 # A real kube-apiserver and etcd, started with the commands of triarch's manifests: the kubelet's probes in verification
 # and in the health status, a drain of pods that are large or contain a NUL character, and the wait for add-ons.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/master.sh"
 isolate "$@"
 manifest=/etc/kubernetes/manifests/kube-apiserver.yaml

@@ -2,7 +2,7 @@
 # A master that `kubeadm upgrade` moved on, while /etc/triarch/config.yaml has what init was given: who joins gets the
 # version, images, arguments and names that are in force, as the ConfigMaps say, or the static pods while the API server is
 # down; a second init puts nothing back. Runs the real etcd and kube-apiserver.
-# Level: ci, untimed
+# Level: long, untimed
 minor=1.34
 . "$(dirname "$0")/master.sh"
 isolate "$@"

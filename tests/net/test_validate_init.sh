@@ -1,6 +1,6 @@
 #!/bin/bash
 # `config validate` and `init` agree on the files of validate_init.py, on a machine with the address 192.0.2.11/24.
-# Level: ci, untimed
+# Level: long, untimed
 . "$(dirname "$0")/fixture.sh"
 needs ip python3
 isolate "$@"

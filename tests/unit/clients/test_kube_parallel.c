@@ -55,7 +55,7 @@ static void test_items_begin_in_order_within_the_bound(void **state) {
         assert_int_equal(h.peak, KUBE_PARALLEL_MAX);
 
         h = run(*state, KUBE_PARALLEL_MAX, true);
-        assert_in_range(h.peak, 1, KUBE_PARALLEL_MIN);
+        assert_uint_in_range(h.peak, 1, KUBE_PARALLEL_MIN);
         assert_int_equal(h.begun, KUBE_PARALLEL_MAX + 1);
         assert_int_equal(h.waiting, 0);
 }

@@ -40,17 +40,18 @@ give_ca() { # MACHINE...
         done
 }
 
-# Only the masters have the file that the setting names.
+# Only the masters have the file that the setting names. host3 is the canary, so the two masters with CoreDNS follow each other.
+# Half of the settle time must exceed the period of CoreDNS's readiness probe.
 bad_setting() {
         local before untouched
 
         before=$(on "$worker" cat $config) untouched=$(kubelet_of "$second")
         give_ca "${machines[@]}"
-        edit host1 'kubelet = next((d for d in docs if d["kind"] == "KubeletConfiguration"), None)
+        edit host3 'kubelet = next((d for d in docs if d["kind"] == "KubeletConfiguration"), None)
 if not kubelet:
     docs.append(kubelet := {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"})
 kubelet.setdefault("authentication", {})["x509"] = {"clientCAFile": "/etc/kubernetes/clients.crt"}'
-        shown=10 run host1 config apply -f /root/F "${quickly[@]}"
+        shown=10 run host3 config apply -f /root/F --yes --settle 30s
         expect "the preview names the workers" said "^workers: $worker, $second will be updated \(kubelet configuration\), one at a time"
         expect "the rollout halts with the kubelet's reason" exited 1 "rollout failed on worker $worker: the kubelet exited: .*clients.crt"
         expect "$worker has restored its file" [ "$(on "$worker" cat $config)" = "$before" ]
@@ -61,7 +62,7 @@ kubelet.setdefault("authentication", {})["x509"] = {"clientCAFile": "/etc/kubern
         expect "node list shows the failure" exited 0 "^$worker .* failed$" "^$second .* prepared$" "^$worker: the kubelet exited"
         expect "so does status" grep "failed on worker $worker" <(on host3 triarch status)
         expect "with the next command" grep 'triarch rollout retry' <(on host3 triarch status)
-        run host1 config apply -f /root/F "${quickly[@]}"
+        run host3 config apply -f /root/F --yes --settle 30s
         expect "the same command does not retry" exited 1 'rollout retry'
 }
 

@@ -33,7 +33,19 @@ static void test_one_flag(void **state) {
         assert_string_equal(trace(canary, PART(APISERVER)), "kube-apiserver/full ");
         assert_string_equal(trace(other, PART(APISERVER)), "kube-apiserver/brief+observed ");
         assert_string_equal(trace(canary, PART(KUBELET)), "kubelet/full ");
-        assert_string_equal(trace(other, PART(KUBELET)), "kubelet/brief+observed ");
+}
+
+static void test_kubelets_with_pods_restart_apart(void **state) {
+        const struct record rec = { .kind = RECORD_UPGRADE, .stage = RECORD_KUBELETS };
+        struct pace_work upgrade = pace_work_of(&rec, PART(KUBELET), PACE_PODS | PART(KUBELET));
+
+        (void)state;
+        assert_string_equal(trace(other, PART(KUBELET)), "kubelet/half ");
+        assert_string_equal(trace(other, PART(CREDENTIALS) | PART(KUBELET)),
+                            "credentials/brief kubelet/half ");
+        assert_int_equal(pace_next(&upgrade).settle, LOCK_SETTLE_HALF);
+        upgrade.drains = true;
+        assert_int_equal(pace_next(&upgrade).settle, LOCK_SETTLE_BRIEF);
 }
 
 static void test_members_of_a_majority_keep_the_lock(void **state) {
@@ -81,6 +93,7 @@ static void test_durations(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_one_flag),
+                cmocka_unit_test(test_kubelets_with_pods_restart_apart),
                 cmocka_unit_test(test_members_of_a_majority_keep_the_lock),
                 cmocka_unit_test(test_the_canary_waits_once),
                 cmocka_unit_test(test_upgrades),

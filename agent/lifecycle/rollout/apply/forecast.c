@@ -73,6 +73,7 @@ static int64_t work_seconds(struct record *rec, const char *node, unsigned work)
                           (work & FORECAST_UNKNOWN ? UNKNOWN_S + wait_seconds_of(rec, LOCK_SETTLE_FULL) : 0);
 
         w.etcd_minor = work & FORECAST_ETCD_MINOR;
+        w.drains = work & FORECAST_DRAIN;
         for (; w.parts; w.parts &= ~s.parts) {
                 s = pace_next(&w);
                 seconds += parts[s.lead].seconds + wait_seconds_of(rec, s.settle);

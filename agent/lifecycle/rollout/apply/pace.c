@@ -20,6 +20,7 @@ struct pace_work pace_work_of(const struct record *rec, unsigned parts, unsigned
         struct pace_work w = { .parts = parts,
                                .all = all,
                                .upgrade = rec->kind >= RECORD_UPGRADE,
+                               .late = rec->stage == RECORD_KUBELETS,
                                .back = rec->back,
                                .descends = progress_descends(rec) };
 
@@ -61,6 +62,13 @@ static bool is_followed(const struct pace_work *w, unsigned parts) {
         return parts & PROGRAMS && (w->parts != parts || (w->upgrade && parts & PACE_PODS));
 }
 
+/* A restarted kubelet may report its pods as not ready until their next probes. If the next master's kubelet
+ * restarted meanwhile, a Service could lose all endpoints. A step for the static pods already keeps them
+ * apart. */
+static bool waits_for_probes(const struct pace_work *w, unsigned parts) {
+        return parts & PACE_PART(PLAN_KUBELET) && !w->drains && (w->late || !(w->all & PACE_PODS));
+}
+
 struct pace_step pace_next(const struct pace_work *w) {
         struct pace_step s = { .parts = next_parts(w), .settle = LOCK_SETTLE_BRIEF };
 
@@ -69,7 +77,7 @@ struct pace_step pace_next(const struct pace_work *w) {
                 s.settle = pace_rollback(s.parts);
         else if (is_canary_step(w, s.parts))
                 s.settle = LOCK_SETTLE_FULL;
-        else if (s.parts & VOTERS || is_followed(w, s.parts))
+        else if (s.parts & VOTERS || is_followed(w, s.parts) || waits_for_probes(w, s.parts))
                 s.settle = LOCK_SETTLE_HALF;
         else
                 s.observed = s.parts & PROGRAMS && !w->descends;

@@ -22,6 +22,8 @@ struct pace_work {
         bool canary;     /* no master has run one of `all` for the whole settle time */
         bool upgrade;    /* versions change, so a new kubelet may follow and prevent a rollback */
         bool etcd_minor; /* etcd has a point of no return, which no other component may share */
+        bool drains;     /* the master is drained before its kubelet restarts */
+        bool late;       /* only kubelets are left: the pods in `all` had their step in an earlier stage */
         bool back;       /* the rollout is being rolled back, to files that have worked before */
         bool descends;   /* the parts are applied in reverse order */
 };
@@ -31,7 +33,7 @@ struct pace_step {
         enum lock_settle settle;
         bool observed; /* after the step, the master watches for a late failure (driver.c) */
 };
-/* Describes the work in the record's current stage, without `etcd_minor`. */
+/* Describes the work in the record's current stage, without `etcd_minor` and `drains`. */
 struct pace_work pace_work_of(const struct record *rec, unsigned parts, unsigned all);
 /* Notes in the record that a master has completed its work, whose last step may be `observed`. */
 void pace_record(struct record *rec, const char *node, const struct pace_work *w, bool observed);

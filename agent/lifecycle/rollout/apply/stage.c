@@ -192,6 +192,7 @@ static struct pace_work work_of(const struct stage *x) {
                 }
         w = pace_work_of(x->record, parts, all);
         w.etcd_minor = plan->etcd_minor;
+        w.drains = plan->drains;
         return w;
 }
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The tarball's install and uninstall scripts, in a tree of the lab, and the portable release's check of symbol versions.
 # The tarball is packed from build/release. lab/portable runs the portable one.
-# Level: ci, untimed
+# Level: long, untimed
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/lib.sh"
 [ "$(id -u)" = 0 ] || { echo "needs root"; exit 77; }

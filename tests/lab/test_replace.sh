@@ -92,6 +92,14 @@ replaces() { # NEW OLD MASTER...
         expect "$1 has a Node" api GET "/api/v1/nodes/$1"
 }
 
+# Takes the quorum of two masters away for longer than a request's timeout, as a leader does that blocks on a dead member.
+stall_etcd() { # MACHINE: where the removal runs
+        on host2 pkill -STOP -x etcd
+        sleep 12
+        expect "the removal waits for etcd" on "$1" pgrep -f '^triarch master remove'
+        on host2 pkill -CONT -x etcd
+}
+
 cluster_ensure
 capture_start
 probe_start $((${REPLACE_AFTER_S:-0} ? 20 : 100))
@@ -153,7 +161,8 @@ wait_until 60 on host2 triarch master remove host4 --dry-run || fail "host4 cann
 expect "a dry run leaves it" [ "$(members host2)" = "host2 host3 host4" ]
 interrupt 'removing host4; maintenance' triarch_kill host2 master remove host4 || fail "the removal: $reached"
 expect "the list shows the unfinished removal" grep 'triarch master remove host4' <(on host3 triarch master list 2>&1)
-expect "another master finishes it" on host3 triarch master remove HOST4
+interrupt 'is no longer a member' stall_etcd host3 master remove HOST4 || fail "the second removal: $reached"
+expect "another master finishes it: $reached" [ "$reached" = "host4 was removed." ]
 expect "host4 has left etcd" [ "$(members host2)" = "host2 host3" ]
 expect "and the VIP's members" all_list host2 host3
 expect "the VIP key is new" [ "$(vip_key)" != "$key" ]

@@ -140,35 +140,42 @@ static void hand_over(const struct removal *r, const struct membership_master *o
                         return;
 }
 
-/* Returns 1 when done, or 0 if it must be retried. */
-static int try_remove(struct removal *r, const struct master_ref *old, struct error *e) {
+/* Repeats a step for as long as it returns -EAGAIN, up to LIMIT_S. A removal can itself make etcd unavailable
+ * for several seconds, because the leader blocks while it closes its connections to a dead member. */
+static int retry(int (*step)(struct removal *, const struct master_ref *, struct error *), struct removal *r,
+                 const struct master_ref *old, struct error *e) {
+        struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
+        int k;
+
+        w.told_us = w.begun_us;
+        while ((k = step(r, old, e)) == -EAGAIN && wait_more(&w))
+                if (wait_should_report(&w))
+                        say("waiting up to %u s more: %s", wait_left_s(&w), e->message);
+        return k;
+}
+
+static int remove_from_lists(struct removal *r, const struct master_ref *old, struct error *e) {
         int k = reconcile_expel(&r->x, old->id, e);
 
-        if (k > 0 && (k = masters_remove(r->x.config, &r->x.client, old->id, e)) == 0)
-                return 1;
-        return k == -EAGAIN ? 0 : k;
+        if (k <= 0)
+                return k < 0 ? k : -EAGAIN;
+        return masters_remove(r->x.config, &r->x.client, old->id, e);
 }
 
 int removal_remove_member(struct removal *r, const struct master_ref *old, struct error *e) {
         const struct membership_master *m = membership_by_id(&r->members, old->id);
-        struct waiting w;
         int k;
 
         if (!m)
                 return 0;
-        if ((k = removal_acquire_lock(r, old, REMOVAL_STEP, e)) < 0 || (k = mark(r, old, e)) < 0)
+        if ((k = removal_acquire_lock(r, old, REMOVAL_STEP, e)) < 0 || (k = retry(mark, r, old, e)) < 0)
                 return k;
         say("removing %s; maintenance on the other masters is blocked until this finishes", old->name);
         if (m->answers && !r->x.config->dns_disabled)
                 dns_evacuate_removed(old->name, "[remove]");
         hand_over(r, m);
-        w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
-        w.told_us = w.begun_us;
-        while ((k = try_remove(r, old, e)) == 0 && wait_more(&w))
-                if (wait_should_report(&w))
-                        say("waiting up to %u s more: %s", wait_left_s(&w), e->message);
-        if (k <= 0)
-                return k < 0 ? k : -ETIMEDOUT;
+        if ((k = retry(remove_from_lists, r, old, e)) < 0)
+                return k == -EAGAIN ? -ETIMEDOUT : k;
         say("%s is no longer a member", old->name);
         return 0;
 }
@@ -193,11 +200,16 @@ static int remove_node(const char *name, struct error *e) {
         return k;
 }
 
+static int remove_endpoint(struct removal *r, const struct master_ref *old, struct error *e) {
+        if (is_taken_over(r, old, old->address))
+                return 0;
+        return traces_remove_endpoint(r->x.config, &r->x.client, old->address, e);
+}
+
 int removal_clean(struct removal *r, const struct master_ref *old, struct error *e) {
         int k;
 
-        if (!is_taken_over(r, old, old->address) &&
-            (k = traces_remove_endpoint(r->x.config, &r->x.client, old->address, e)) < 0)
+        if ((k = retry(remove_endpoint, r, old, e)) < 0)
                 return k;
         if (is_taken_over(r, old, old->name))
                 return 0;
@@ -266,13 +278,17 @@ static int clean_or_warn(struct removal *r, const struct master_ref *old, struct
         return 0;
 }
 
-int removal_finish(struct removal *r, const struct master_ref *old, struct error *e) {
+static int mark_finished(struct removal *r, const struct master_ref *old, struct error *e) {
         char key[KEY_SIZE];
+
+        return etcd_delete(&r->x.client, key_of(REMOVAL_PREFIX, old, key), e);
+}
+
+int removal_finish(struct removal *r, const struct master_ref *old, struct error *e) {
         int k;
 
-        if ((k = rotate_key(r, old, e)) < 0 || (k = clean_or_warn(r, old, e)) < 0 ||
-            (k = release_lock(r, old, e)) < 0 ||
-            (k = etcd_delete(&r->x.client, key_of(REMOVAL_PREFIX, old, key), e)) < 0)
+        if ((k = retry(rotate_key, r, old, e)) < 0 || (k = clean_or_warn(r, old, e)) < 0 ||
+            (k = retry(release_lock, r, old, e)) < 0 || (k = retry(mark_finished, r, old, e)) < 0)
                 return k;
         if (!old->destroyed)
                 say("the disk of %s still contains the CA keys and all Secrets. Wipe it, or run `triarch "

@@ -72,21 +72,25 @@ leave_out() { # CHECK
 	selection=$kept
 }
 
-# Prints the Debian packages of the selected tests.
+can_install() { [ "$(id -u)" = 0 ] && has_program apt-get; }
+
+# Some of these exist only in Debian 12. The release build needs none of them, so they are installed while it runs.
+installs_ci_packages() { can_install && is_debian12 && wants ' (ci|long) '; }
+
+# Prints the other Debian packages of the selected tests.
 selected_packages() {
 	wants . || return 0
 	printf '%s\n' "${build_packages[@]}" "${unit_packages[@]}"
 	! wants_only '^(unit/|sim/|net/demo )' || return 0
 	printf '%s\n' "${default_packages[@]}"
-	! is_debian12 || ! wants ' (ci|long) ' || printf '%s\n' "${ci_packages[@]}" # some exist only there
 }
 
 fit_selection_to_machine() {
 	local packages
 	leave_out check_machine
-	if [ "$(id -u)" = 0 ] && has_program apt-get; then
+	if can_install; then
 		mapfile -t packages < <(selected_packages)
 		install_missing "${packages[@]}" || return
 	fi
-	leave_out check_programs
+	installs_ci_packages || leave_out check_programs
 }

@@ -34,7 +34,6 @@ build_release() {
 	local target=all
 	! wants_only '^(unit/|net/demo )' || target=triarch
 	build release $target || return
-	! wants '^net/threads ' || build tsan triarch || return
 	! wants '^lab/' || (cd build/release && rm -f ./*.deb && cpack -G DEB)
 }
 

@@ -1,9 +1,7 @@
 #!/bin/bash
 # The warnings of `triarch status` about the pod network and default limits, with a real API server and hundreds of Node objects.
 # The four real programs run with the limits of each example for large clusters, and `config diff` plans that change.
-# Only the full case runs the largest example.
-# Level: ci, untimed
-# Case full: long, untimed
+# Level: long, untimed
 . "$(dirname "$0")/master.sh"
 examples=$(dirname "$0")/../../docs/examples
 isolate "$@"
@@ -97,6 +95,5 @@ cp "$dir"/5000-nodes/etc/kubernetes/manifests/* /etc/kubernetes/manifests/
 cp "$dir/5000-nodes/etc/triarch/config.yaml" /etc/triarch/
 status_with 260
 expect "with the example installed, 260 nodes need no warning" '!^warning[^[]*$|^nodes *[0-9]'
-is_case full || exit 0
 stop kube-apiserver
 run_example 5000-nodes 3000 200

@@ -8,7 +8,8 @@ foreach(unit triarch-agent.service triarch-enroll.service triarch-reconcile.serv
              triarch-readdress.service triarch-content.service triarch-node-images.service triarch-etcd-guard.service
              triarch-upkeep.service triarch-retire.service triarch-watch.service triarch-dns.service
              triarch-repair.service triarch-workers.service triarch-node-sync.service triarch-clock.service
-             triarch-services.service triarch-approver.service triarch-bundle@.service triarch-logs@.service)
+             triarch-services.service triarch-approver.service triarch-bundle@.service triarch-logs@.service
+             triarch-node-shutdown.service)
   configure_file(packaging/systemd/${unit}.in ${units}/${unit} @ONLY)
   install(FILES ${units}/${unit} DESTINATION lib/systemd/system)
 endforeach()
@@ -21,7 +22,8 @@ set(timers triarch-certs.timer triarch-snapshot.timer triarch-upkeep.timer triar
 list(TRANSFORM timers PREPEND packaging/systemd/ OUTPUT_VARIABLE files)
 install(FILES ${files} DESTINATION lib/systemd/system)
 list(TRANSFORM timers PREPEND timers.target/)
-foreach(wanted kubelet.service/triarch-certs.service kubelet.service/triarch-clock.service kubelet.service/triarch-etcd-guard.service ${timers})
+foreach(wanted kubelet.service/triarch-certs.service kubelet.service/triarch-clock.service kubelet.service/triarch-etcd-guard.service
+               kubelet.service/triarch-node-shutdown.service ${timers})
   get_filename_component(by ${wanted} DIRECTORY)
   get_filename_component(unit ${wanted} NAME)
   file(MAKE_DIRECTORY ${units}/${by}.wants)
@@ -30,6 +32,9 @@ foreach(wanted kubelet.service/triarch-certs.service kubelet.service/triarch-clo
 endforeach()
 configure_file(packaging/triarch-kubelet.conf.in ${units}/20-triarch-clone-guard.conf @ONLY)
 install(FILES ${units}/20-triarch-clone-guard.conf DESTINATION lib/systemd/system/kubelet.service.d)
+foreach(runtime cri-containerd crio docker)
+  install(FILES packaging/triarch-container.conf DESTINATION lib/systemd/system/${runtime}-.scope.d RENAME 20-triarch-node-shutdown.conf)
+endforeach()
 install(FILES packaging/triarch.sysusers DESTINATION lib/sysusers.d RENAME triarch.conf)
 install(FILES packaging/triarch.tmpfiles DESTINATION lib/tmpfiles.d RENAME triarch.conf)
 install(FILES packaging/triarch-vmac.network DESTINATION lib/systemd/network RENAME 00-triarch-vmac.network)

@@ -31,20 +31,27 @@ static int open_private(sd_bus **ret) {
         return 0;
 }
 
-int shutdown_pending(struct error *e) {
+int shutdown_in_progress(struct error *e) {
         CLEANUP(sd_bus_flush_close_unrefp) sd_bus *bus = NULL;
         CLEANUP(freep) char *state = NULL;
         int r = open_private(&bus);
 
-        if (access(SCHEDULED, F_OK) == 0)
-                return 1;
         if (r == 0)
                 r = sd_bus_get_property_string(bus, "org.freedesktop.systemd1", "/org/freedesktop/systemd1",
                                                "org.freedesktop.systemd1.Manager", "SystemState", NULL,
                                                &state);
         if (r < 0)
                 return error_errno(e, r, NULL, "failed to ask systemd whether this node is shutting down");
-        return !strcmp(state, "stopping") || is_preparing();
+        return !strcmp(state, "stopping");
+}
+
+int shutdown_pending(struct error *e) {
+        int r;
+
+        if (access(SCHEDULED, F_OK) == 0)
+                return 1;
+        r = shutdown_in_progress(e);
+        return r == 0 ? is_preparing() : r;
 }
 
 int boot_id(char out[BOOT_ID_SIZE]) {

@@ -8,6 +8,8 @@
 /* Returns 1 if a halt, reboot or kexec has begun or a shutdown is scheduled, 0 if not, or a negative errno
  * with *e if systemd does not respond. */
 int shutdown_pending(struct error *e);
+/* Does the same, but returns 1 only if systemd is already stopping the units. */
+int shutdown_in_progress(struct error *e);
 
 enum { BOOT_ID_SIZE = 37 };
 /* Reads the boot ID, which changes on every boot. Returns 0 or a negative errno. */

@@ -36,6 +36,7 @@ const struct unit_row unit_table[] = {
         { .name = "triarch-clock.service" },
         { .name = "triarch-clock.timer" },
         { .name = "triarch-logs@.service" },
+        { .name = "triarch-node-shutdown.service" },
         { .name = "triarch-snapshot.service" },
         { .name = "triarch-snapshot.timer" },
         { .name = "triarch-time.path" },

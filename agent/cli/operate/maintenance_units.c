@@ -8,6 +8,7 @@
 #include "agent/failover/nodes/service.h"
 #include "agent/lifecycle/features/content/service.h"
 #include "agent/lifecycle/maintenance/loop.h"
+#include "agent/lifecycle/node/halt/run.h"
 #include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/lifecycle/repair/guard.h"
 #include "agent/lifecycle/rollout/control/watch.h"
@@ -59,6 +60,8 @@ static int run_unit(const char *name, struct error *e) {
                 return run_clock(e);
         if (!strcmp(name, "clone-guard"))
                 return installed_refuse_clone(NETWORK_WAIT_S, e);
+        if (!strcmp(name, "node-shutdown"))
+                return halt_run(e);
         if (!strcmp(name, "etcd-guard"))
                 return etcd_guard_run(e);
         if ((r = maintenance_config(&c, e)) == -ENOENT) /* the unit is installed on every machine */

@@ -405,6 +405,12 @@ const struct command tree_operate[] = {
           .usage = "",
           .description = "Exits with status 2 on a clone of a running node. kubelet.service runs it before "
                          "each start." },
+        { .path = "upkeep node-shutdown",
+          .internal = true,
+          .usage = "",
+          .description =
+                  "Takes this node out of its Services, and stops its pods in order. It does nothing unless "
+                  "the machine is shutting down. triarch-node-shutdown.service runs it." },
         { .path = "upkeep clock",
           .internal = true,
           .usage = "",

@@ -23,6 +23,7 @@ const struct log_component log_components[] = {
         { .name = "triarch-content" },
         { .name = "triarch-node-sync" },
         { .name = "triarch-node-images" },
+        { .name = "triarch-node-shutdown" },
         { .name = "triarch-approver" },
         { .name = "triarch-adopt" },
         { .name = "triarch-readdress" },

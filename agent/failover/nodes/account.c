@@ -12,7 +12,7 @@ const struct kube_ref loss_fallback_ref = { "coordination.k8s.io/v1", "Lease", "
 const struct kube_ref loss_notice_ref = { "coordination.k8s.io/v1", "Lease", "kube-system", NOTICE };
 const struct kube_ref loss_ballots_ref = { "v1", "ConfigMap", "kube-system", LOSS_OBJECT };
 
-/* Workers of older releases learn the mode from the next two. This is an empty ConfigMap that exists only
+/* Workers learn the mode from the next two. This is an empty ConfigMap that exists only
  * with LOSS_ACCESS_ACT. It serves the first workers of a cluster, whose own ConfigMap does not exist yet. */
 #define ENABLED LOSS_OBJECT "-enabled"
 /* An annotation of the workers' ConfigMap: "true" or "false". Its data would not do: that changes only in a
@@ -120,6 +120,17 @@ int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e) {
                 return 0;
         patch = json_pack("{s:{s:{s:s}}}", "metadata", "annotations", ENABLED_NOTE, note);
         return patch ? kube_patch(admin, &ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
+}
+
+int loss_read_enabled(struct kube *k, const json_t *workers_map, bool *ret, struct error *e) {
+        int r;
+
+        *ret = !strcmp(note_of(workers_map), "true");
+        if (*note_of(workers_map))
+                return 0;
+        r = kube_get(k, &(struct kube_ref){ "v1", "ConfigMap", "kube-system", ENABLED }, NULL, e);
+        *ret = r == 0;
+        return r == -ENOENT ? 0 : r;
 }
 
 int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e) {

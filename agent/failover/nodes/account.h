@@ -16,8 +16,10 @@ extern const struct kube_ref loss_notice_ref;                     /* see notice.
 /* Grants this access, revokes any wider one, and requests a token. *ret_token is malloc'ed and secret. Errors
  * are as in agent/base/clients/kube.h. */
 int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e);
-/* Notes in the workers' ConfigMap, if that exists, whether nodeFailover is enabled. Only older releases read
- * it. */
+/* Notes in the workers' ConfigMap, if that exists, whether nodeFailover is enabled. */
 int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e);
+/* Reads that note with a kubelet's credentials. Sends a request only if `workers_map` is NULL or has no note.
+ */
+int loss_read_enabled(struct kube *k, const json_t *workers_map, bool *ret, struct error *e);
 
 #endif

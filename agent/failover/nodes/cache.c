@@ -1,5 +1,6 @@
 #include "agent/failover/nodes/cache.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/common/time_text.h"
 #include "agent/base/config/settings.h"
 #include "agent/failover/dns/pods.h"
 #include "agent/failover/nodes/out_of_service.h"
@@ -12,7 +13,7 @@ enum { KEY_SIZE = 2 * NODE_NAME_SIZE, TABLE_STEP = 256 };
 #define SERVICE_NAME       "kubernetes.io/service-name"
 
 const char cache_node_fields[] =
-        "metadata{name uid resourceVersion annotations{" LOSS_RECORD " " LOSS_OPT_OUT "} "
+        "metadata{name uid resourceVersion annotations{" LOSS_RECORD " " LOSS_OPT_OUT " " LOSS_DEPARTURE "} "
         "labels{" CONTROL_PLANE_ROLE " " CONFIG_WITNESS_ROLE " " LOSS_OPT_OUT "}} "
         "spec{taints{key value}} "
         "status{addresses nodeInfo{bootID} conditions{type status reason lastTransitionTime}}";
@@ -146,6 +147,7 @@ static void read_state(struct cached_node *n, const json_t *object) {
         snprintf(n->version, sizeof n->version, "%s", json_text(meta, "resourceVersion"));
         if (update_id(n->record, json_text(notes, LOSS_RECORD)) && *n->record) /* new marks to check */
                 n->evidence.lease.alive_ms = 0;
+        n->departure = time_text_seconds(json_text(notes, LOSS_DEPARTURE));
         n->member =
                 json_object_get(labels, CONTROL_PLANE_ROLE) || json_object_get(labels, CONFIG_WITNESS_ROLE);
         n->evidence.exempt = opts_out(labels) || opts_out(notes);

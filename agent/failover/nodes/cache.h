@@ -12,7 +12,9 @@
 #define LOSS_RECORD "triarch.dev/withdrawn"
 /* The label or annotation with which a Node opts out. Any value but "enabled" does, so a typo is harmless. */
 #define LOSS_OPT_OUT "triarch.dev/node-failover"
-#define API_SLICE    "default/kubernetes"
+/* The annotation with which a node announces its shutdown (departure.h). */
+#define LOSS_DEPARTURE "triarch.dev/shutting-down"
+#define API_SLICE      "default/kubernetes"
 
 enum { LOSS_MAX_NODES = 5000, LOSS_MAX_ENDPOINTS = 200000, LOSS_ID_SIZE = 40, LOSS_SLICE_PORTS = 8 };
 
@@ -23,6 +25,7 @@ struct cached_node {
         char uid[LOSS_ID_SIZE], boot_id[LOSS_ID_SIZE], record[LOSS_ID_SIZE], version[KUBE_VERSION_SIZE];
         struct vrrp_ip ip; /* the first InternalIP; may be unset */
         time_t ready_since;
+        time_t departure; /* the value of LOSS_DEPARTURE, or 0 */
         bool member, ready, disk_pressure;
         bool marked; /* triarch has set the Ready condition */
         bool out_of_service, tainted_by_triarch;
@@ -38,7 +41,8 @@ struct cached_node {
                 time_t since;
                 unsigned votes;
                 int64_t blocked_ms; /* since when the withdrawal fails, or 0 */
-                bool confirmed;     /* by a missed renewal of the Lease */
+                bool confirmed;     /* by a missed renewal of the Lease, or by the node itself */
+                bool departed;      /* its endpoints are withdrawn at its own request */
                 bool slices_changed, recorded, pods_marked, has_master_lease;
         } progress;
         bool all_marked; /* even its last endpoints */

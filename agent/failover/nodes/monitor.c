@@ -7,6 +7,7 @@
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/nodes/ballot.h"
+#include "agent/failover/nodes/departure.h"
 #include "agent/failover/nodes/notice.h"
 #include "agent/failover/nodes/restore.h"
 #include "agent/failover/nodes/withdraw.h"
@@ -191,6 +192,7 @@ bool monitor_assess(struct monitor *m) {
                 struct evidence *e = &n->evidence;
 
                 evidence_crowd(e, suspects, m->cache.nodes.n);
+                evidence_announcement(e, n->departure, now_ms());
                 /* Among many workers, some probe is lost in every round. */
                 urgent |= e->answered && !e->exempt && e->silent >= (n->member ? 1 : LOSS_SUSPECT_ROUNDS) &&
                           now_ms() - e->silent_ms < URGENT_MS;
@@ -256,7 +258,7 @@ static bool exchange_ballots(struct monitor *m, unsigned timeout_ms) {
 }
 
 static int read_lease(struct kube *k, struct cached_node *n) {
-        const struct kube_ref ref = { "coordination.k8s.io/v1", "Lease", "kube-node-lease", n->name };
+        const struct kube_ref ref = node_lease_ref(n->name);
         CLEANUP(jread_decref) json_t *lease = NULL;
         const json_t *spec;
         struct error e;
@@ -326,7 +328,7 @@ static enum loss_action perform(struct monitor *m, struct cached_node *n, struct
 
         if (m->config->witness || (w.only && (!v.dns || m->config->dns_disabled)))
                 return achieved(&w, v.action, 0);
-        n->progress.confirmed = v.action == LOSS_NOT_READY;
+        n->progress.confirmed = v.action == LOSS_NOT_READY || n->progress.departed;
         r = withdraw_node(&w, &m->cache, &e);
         if (!w.blocked || w.only)
                 n->progress.blocked_ms = 0;
@@ -378,11 +380,45 @@ static void judge(struct monitor *m, bool has_quorum, unsigned timeout_ms) {
         }
 }
 
+/* ---- nodes that shut down ---- */
+
+/* Runs in each round, because an API server adds itself to its Service again until it stops. */
+static void withdraw_departing(struct monitor *m, struct cached_node *n, unsigned timeout_ms) {
+        struct withdrawal w = { .kube = m->kube, .config = m->config, .timeout_ms = timeout_ms, .node = n };
+        struct error e;
+
+        (void)read_lease(m->kube, n);
+        if (!evidence_is_departing(&n->evidence, now_ms()))
+                return;
+        n->progress.confirmed = true;
+        if (check(m, withdraw_node(&w, &m->cache, &e), "withdraw the endpoints of a node that shuts down",
+                  &e) < 0)
+                return;
+        if (!n->progress.departed)
+                announce(m, n, "Normal", "NodeShuttingDown", "is shutting down. Its endpoints are withdrawn");
+        n->progress.departed = true;
+}
+
+static void serve_departures(struct monitor *m, unsigned timeout_ms) {
+        const int64_t end_ms = now_ms() + LOSS_ROUND_MS;
+
+        if (m->config->witness || m->access != LOSS_ACCESS_ACT || m->cache.too_large)
+                return;
+        for (size_t i = 0; i < m->cache.nodes.n && now_ms() < end_ms; i++) {
+                struct cached_node *n = m->cache.nodes.v[m->next_departing++ % m->cache.nodes.n];
+
+                if (!n->evidence.lost && evidence_may_be_departing(&n->evidence, now_ms()))
+                        withdraw_departing(m, n, timeout_ms);
+        }
+}
+
 /* ---- after a verdict ---- */
 
 static void close_verdict(struct monitor *m, struct cached_node *n) {
         const struct evidence *e = &n->evidence;
 
+        if (evidence_may_be_departing(e, now_ms()))
+                return;
         if (e->silent && (!e->lease.renewed_ms || evidence_is_stale(e) || e->lost))
                 return;
         if (n->progress.action != LOSS_NONE)
@@ -437,6 +473,7 @@ void monitor_act(struct monitor *m, bool urgent) {
         else if (!has_suspect && m->voted)
                 exchange_ballots(m, timeout_ms); /* if this fails, the old ballot expires */
         m->voted = has_suspect;
+        serve_departures(m, timeout_ms);
         notify_nodes(m);
         end_ms = now_ms() + LOSS_ROUND_MS;
         for (size_t i = 0; i < m->cache.nodes.n && now_ms() < end_ms; i++)

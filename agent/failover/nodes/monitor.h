@@ -27,6 +27,7 @@ struct monitor {
         bool voted;                         /* the stored ballot may name a node */
         int64_t notified_ms, notice_due_ms; /* the last notice; the next one, or 0 */
         size_t next_followed;               /* where the follow-up continues if a round has run out of time */
+        size_t next_departing;              /* likewise for the nodes that shut down */
         char logged[sizeof((struct error){ 0 }).message];
 };
 

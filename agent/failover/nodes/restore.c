@@ -73,8 +73,8 @@ int restore_pods(struct kube *k, const struct cached_node *node, struct error *e
 
         if (r < 0 || u.failure < 0)
                 return r < 0 ? r : u.failure;
-        patch = json_pack("{s:{s:s, s:{s:n}}}", "metadata", "resourceVersion", node->version, "annotations",
-                          LOSS_RECORD);
+        patch = json_pack("{s:{s:s, s:{s:n, s:n}}}", "metadata", "resourceVersion", node->version,
+                          "annotations", LOSS_RECORD, LOSS_DEPARTURE);
         r = patch ? kube_patch_status(k, &(struct kube_ref){ "v1", "Node", NULL, node->name }, patch, e)
                   : error_memory(e);
         return r < 0 ? r : u.changed;

@@ -5,9 +5,9 @@
 
 #include "agent/failover/nodes/cache.h"
 
-/* Recomputes the Ready condition of each pod that is still marked, and then removes the Node's record. The
- * kubelet normally corrects the pods first, but it can miss one (kubernetes/kubernetes#84931). Returns the
- * number of changed pods. */
+/* Recomputes the Ready condition of each pod that is still marked, and then removes the Node's annotations.
+ * The kubelet normally corrects the pods first, but it can miss one (kubernetes/kubernetes#84931). Returns
+ * the number of changed pods. */
 int restore_pods(struct kube *k, const struct cached_node *node, struct error *e);
 
 /* Removes the out-of-service taint that triarch has set, if no pod of the node is still terminating and the

@@ -56,6 +56,7 @@ void evidence_lease(struct evidence *e, int64_t stamp, int64_t period_ms, int64_
                 if (LOSS_GUARD(RENEWAL))
                         undo_verdict(e, now_ms);
         }
+        e->departure.over |= stamp != e->departure.stamp;
         l->stamp = stamp;
         l->period_ms = period_ms;
         l->read_ms = now_ms;
@@ -65,6 +66,11 @@ void evidence_crowd(struct evidence *e, size_t suspects, size_t nodes) {
         bool too_many = LOSS_GUARD(LIMIT) && suspects > 1 && suspects * 100 > nodes * LIMIT_PERCENT;
 
         e->crowded = e->silent && (too_many || (LOSS_GUARD(LATCH) && e->crowded));
+}
+
+void evidence_announcement(struct evidence *e, int64_t stamp, int64_t now_ms) {
+        if (stamp != e->departure.stamp)
+                e->departure = (struct departure_evidence){ .stamp = stamp, .seen_ms = now_ms };
 }
 
 void evidence_reboot(struct evidence *e) {
@@ -86,6 +92,17 @@ bool evidence_is_back(const struct evidence *e, int64_t now_ms) {
                 return !e->silent;
         return e->lease.alive_ms && e->lease.renewed_ms - e->lease.alive_ms >= SETTLE_MS &&
                now_ms - e->lease.renewed_ms < LOSS_ROUND_MS;
+}
+
+bool evidence_may_be_departing(const struct evidence *e, int64_t now_ms) {
+        const struct departure_evidence *d = &e->departure;
+
+        return !e->exempt && d->stamp && !d->over && now_ms - d->seen_ms < LOSS_DEPARTURE_MS;
+}
+
+bool evidence_is_departing(const struct evidence *e, int64_t now_ms) {
+        return evidence_may_be_departing(e, now_ms) && e->lease.stamp == e->departure.stamp &&
+               now_ms - e->lease.read_ms < READ_GAP_MS;
 }
 
 bool ballot_observe(struct ballot_age *b, uint64_t serial, int64_t previous_read_ms, int64_t now_ms) {

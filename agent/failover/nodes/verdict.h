@@ -7,6 +7,8 @@
  * Neither step grants anything exclusive, so a wrong verdict costs capacity, but never data. After
  * LOSS_WINDOW_MS of silence, Kubernetes has made its own decision, and the node is left to it.
  *
+ * A node that announces its own shutdown needs no vote (departure.h).
+ *
  * tests/sim/loss_sim.c checks that each guard below is needed. */
 #ifndef AGENT_NODES_VERDICT_H
 #define AGENT_NODES_VERDICT_H
@@ -52,6 +54,8 @@ enum {
         LOSS_VOTE_ROUNDS = 5,    /* until this member votes against the node */
         LOSS_LATE_MS = 10000,    /* until the answer to a probe no longer counts */
         LOSS_WINDOW_MS = 90000,
+        LOSS_DEPARTURE_MS =
+                320000, /* the limits of triarch-node-shutdown.service and of systemd's final stop */
 };
 
 /* One member's observations of one node. Initialize it with zeros. */
@@ -71,6 +75,10 @@ struct evidence {
                         unchanged_ms;         /* the last read; the first one of the series with this stamp */
                 int64_t renewed_ms, alive_ms; /* the last renewal; the first one of an unbroken series */
         } lease;
+        struct departure_evidence {
+                int64_t stamp, seen_ms; /* the announced Lease; when this member first saw it */
+                bool over;              /* the Lease has another stamp */
+        } departure;
 };
 
 void evidence_probe(struct evidence *e, bool answered, int64_t now_ms);
@@ -81,6 +89,8 @@ void evidence_answer(struct evidence *e, int64_t late_ms, int64_t now_ms);
 void evidence_lease(struct evidence *e, int64_t stamp, int64_t period_ms, int64_t now_ms);
 /* Records that `suspects` of the cluster's `nodes` are silent. Call it in each round. */
 void evidence_crowd(struct evidence *e, size_t suspects, size_t nodes);
+/* Records the Node's announcement of a shutdown, or 0 if it has none. Call it in each round. */
+void evidence_announcement(struct evidence *e, int64_t stamp, int64_t now_ms);
 /* Clears the hold-down, because a node that has rebooted was really down. */
 void evidence_reboot(struct evidence *e);
 
@@ -90,6 +100,10 @@ bool evidence_is_silent(const struct evidence *e, unsigned rounds, int64_t now_m
 bool evidence_is_stale(const struct evidence *e);
 /* Checks whether the kubelet is alive now, and has had the time to correct the status of its pods. */
 bool evidence_is_back(const struct evidence *e, int64_t now_ms);
+/* Checks whether the node has announced a shutdown that may still be in progress. */
+bool evidence_may_be_departing(const struct evidence *e, int64_t now_ms);
+/* Checks whether a recent read of its Lease confirms that. */
+bool evidence_is_departing(const struct evidence *e, int64_t now_ms);
 
 /* The age of another member's ballot. Clocks are never compared: a ballot that differs between two reads was
  * written after the first of them began. */

@@ -21,15 +21,21 @@ static bool has_volume(const json_t *pod, const char *source, const char *in_pat
         return false;
 }
 
+bool storage_is_port(json_int_t number) {
+        return number == PORT_NFS || number == PORT_SMB || number == PORT_ISCSI;
+}
+
+bool storage_is_shared_namespace(const char *namespace) {
+        return !strcmp(namespace, "default") || !strcmp(namespace, "kube-system");
+}
+
 static bool has_storage_port(const json_t *pod) {
         const json_t *container, *port;
         size_t i, j;
 
         json_array_foreach(json_at(pod, "spec", "containers"), i, container) {
                 json_array_foreach(json_object_get(container, "ports"), j, port) {
-                        const json_int_t number = json_int(port, "containerPort");
-
-                        if (number == PORT_NFS || number == PORT_SMB || number == PORT_ISCSI)
+                        if (storage_is_port(json_int(port, "containerPort")))
                                 return true;
                 }
         }
@@ -38,9 +44,9 @@ static bool has_storage_port(const json_t *pod) {
 
 const char *storage_namespace_of(const json_t *pod) {
         const char *namespace = json_text(json_object_get(pod, "metadata"), "namespace");
-        const bool shared = !strcmp(namespace, "default") || !strcmp(namespace, "kube-system");
+        const bool shared = storage_is_shared_namespace(namespace);
 
-        return !shared && has_volume(pod, "hostPath", "/plugins_registry") ? namespace : NULL;
+        return !shared && has_volume(pod, "hostPath", STORAGE_DRIVER_PATH) ? namespace : NULL;
 }
 
 bool storage_is_server(const json_t *pod, bool in_storage_namespace) {

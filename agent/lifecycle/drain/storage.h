@@ -6,6 +6,11 @@
 #include "agent/lifecycle/drain/survey.h"
 #include "agent/lifecycle/drain/table.h"
 
+#define STORAGE_DRIVER_PATH "/plugins_registry" /* a CSI driver mounts this directory of the kubelet */
+
+/* Check for the port of an NFS, SMB or iSCSI server, and for a namespace that any pod may be in. Pure. */
+bool storage_is_port(json_int_t number);
+bool storage_is_shared_namespace(const char *namespace);
 /* Returns the name of a Pod's namespace if the pod is a CSI driver and the namespace is not shared with
  * applications, or else NULL. No object links a driver to the pods that hold its data. Pure. */
 const char *storage_namespace_of(const json_t *pod);

@@ -4,6 +4,7 @@
 #include "agent/base/common/text_file.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
+#include "agent/failover/nodes/account.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/sync_priv.h"
 #include "agent/setup/journal/installed.h"
@@ -167,6 +168,19 @@ int sync_read_node(struct sync *s, struct error *e) {
         return 0;
 }
 
+/* A failure keeps the last known mode, and the next run tries again. */
+static void store_failover_mode(const struct sync *s, const json_t *map) {
+        char path[PATH_MAX];
+        struct error unused;
+        bool enabled;
+
+        if (loss_read_enabled(s->kube, map, &enabled, &unused) < 0 ||
+            enabled == root_has(s->root, SYNC_FAILOVER))
+                return;
+        sync_path(s, SYNC_FAILOVER, path);
+        (void)(enabled ? file_write_text(path, 0600, "") : file_remove(path));
+}
+
 /* The masters create the ConfigMap and its Role when they see the first report. */
 int sync_read_desired(struct sync *s, struct error *e) {
         const struct kube_ref ref = { "v1", "ConfigMap", "kube-system", NODE_CONFIG_MAP };
@@ -176,9 +190,11 @@ int sync_read_desired(struct sync *s, struct error *e) {
 
         node_desired_done(&s->desired);
         s->desired = (struct node_desired){ 0 };
-        if (r < 0)
-                return r == -ENOENT || r == -EPERM ? 0 : r;
-        return node_desired_parse(text, strlen(text), &s->desired, e);
+        if (r < 0 && r != -ENOENT && r != -EPERM)
+                return r;
+        if (s->lock >= 0)
+                store_failover_mode(s, map);
+        return r < 0 ? 0 : node_desired_parse(text, strlen(text), &s->desired, e);
 }
 
 static bool is_reported(const struct sync *s, const json_t *patch) {

@@ -286,5 +286,6 @@ int node_sync_disable(struct error *e) {
                         return r;
         }
         (void)unlink(NODE_FINDINGS_FILE); /* the checks have stopped on purpose */
+        (void)unlink(SYNC_FAILOVER);
         return withdraw_report(&s, e);
 }

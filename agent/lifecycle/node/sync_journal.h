@@ -16,6 +16,9 @@
 #define SYNC_DIR     TRIARCH_STATE_DIR "/node"
 #define SYNC_JOURNAL SYNC_DIR "/sync.json"
 #define SYNC_SPARE   SYNC_DIR "/rolled-back.json"
+/* An empty file that exists while the cluster has `nodeFailover: enabled`. A shutdown cannot rely on the API.
+ */
+#define SYNC_FAILOVER SYNC_DIR "/failover-enabled"
 
 struct sync_journal {             /* all fields are owned */
         struct node_spec applied; /* its config is NULL before the first run */

@@ -42,6 +42,7 @@ int sync_identify(const char *root, struct sync *s, struct error *e);
 /* Replaces the client with one for the current kubelet.conf. */
 int sync_connect(struct sync *s, struct error *e);
 int sync_read_node(struct sync *s, struct error *e);
+/* With the lock, also updates SYNC_FAILOVER. */
 int sync_read_desired(struct sync *s, struct error *e);
 /* Puts a report on the Node, unless the Node has it already. `why` may be NULL. */
 int sync_report(struct sync *s, enum sync_state state, const char *why, struct error *e);

@@ -96,7 +96,7 @@ const char *host_kubelet_setting(const char *root, const char *flag, const char 
         load_command(root, &c);
         if (c.unknown)
                 return NULL;
-        if ((value = service_command_flag(&c, flag))) {
+        if (flag && (value = service_command_flag(&c, flag))) {
                 snprintf(out, PATH_MAX, "%s", value);
                 return out;
         }

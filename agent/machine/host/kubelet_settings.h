@@ -10,7 +10,7 @@
 /* Tells whether the command line and all files could be read. If not, a setting that seems unset may have any
  * value, and no check may assume the default. */
 bool host_kubelet_is_known(const char *root);
-/* Reads the flag, or else the top-level field, which may be NULL. A map or list reads as "". Returns `out`,
+/* Reads the flag, or else the top-level field. Either may be NULL. A map or list reads as "". Returns `out`,
  * or NULL if neither is set or the value is unknown. */
 const char *host_kubelet_setting(const char *root, const char *flag, const char *field, char out[PATH_MAX]);
 /* Lists the files of --config-dir in the zeroed *ret. A later file overrides an earlier one. */

@@ -28,13 +28,17 @@ static void running_done(struct running *l) {
 }
 
 /* A static pod's UID is a hash, which is shorter than a UUID. Unlike an annotation, no tenant can set it. */
+bool cri_pod_is_static(const char *uid) {
+        return strlen(uid) == STATIC_UID_LENGTH;
+}
+
 static int read_label(const struct pb_value *label, bool *is_static) {
         CLEANUP(freep) char *key = NULL;
         CLEANUP(freep) char *value = NULL;
         int r = pb_copy_entry(label, &key, &value);
 
         if (r == 0 && !strcmp(key, "io.kubernetes.pod.uid"))
-                *is_static = strlen(value) == STATIC_UID_LENGTH;
+                *is_static = cri_pod_is_static(value);
         return r;
 }
 

@@ -8,5 +8,6 @@
 /* Stops all pods except the static ones, which nothing replaces, and deletes nothing. The kubelet must be
  * stopped. The containers share `grace_s`. A failure does not keep the other pods running. */
 int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e);
+bool cri_pod_is_static(const char *uid);
 
 #endif

@@ -542,6 +542,29 @@ static void test_the_agents_can_veto(void **state) {
         }
 }
 
+static void test_an_announced_shutdown_lasts_until_the_next_renewal(void **state) {
+        enum { STAMP = 100, PERIOD_MS = 10000 };
+        struct evidence e = { 0 };
+
+        (void)state;
+        evidence_announcement(&e, STAMP, 1000);
+        assert_true(evidence_may_be_departing(&e, 1000));
+        assert_false(evidence_is_departing(&e, 1000)); /* the Lease is not read yet */
+        evidence_lease(&e, STAMP, PERIOD_MS, 1100);
+        assert_true(evidence_is_departing(&e, 1200));
+        assert_false(evidence_is_departing(&e, 9000)); /* the node may be back by now */
+        assert_false(evidence_may_be_departing(&e, 1000 + LOSS_DEPARTURE_MS));
+
+        evidence_lease(&e, STAMP + 60, PERIOD_MS, 9000);
+        evidence_announcement(&e, STAMP, 9100);
+        assert_false(evidence_may_be_departing(&e, 9100));
+
+        evidence_announcement(&e, STAMP + 60, 9200);
+        assert_true(evidence_is_departing(&e, 9200));
+        e.exempt = true;
+        assert_false(evidence_is_departing(&e, 9200));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_who_decides),
@@ -562,6 +585,7 @@ int main(void) {
                 cmocka_unit_test(test_above_the_limit_only_the_largest_namespace_is_dropped),
                 cmocka_unit_test(test_an_annotation_does_not_make_a_taint_ours),
                 cmocka_unit_test(test_the_agents_can_veto),
+                cmocka_unit_test(test_an_announced_shutdown_lasts_until_the_next_renewal),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,241 @@
+#include "agent/lifecycle/node/halt/run.h"
+#include "agent/base/clients/curl.h"
+#include "agent/base/clients/shutdown.h"
+#include "agent/base/clients/unit.h"
+#include "agent/base/common/duration.h"
+#include "agent/base/common/progress.h"
+#include "agent/lifecycle/node/halt/announce.h"
+#include "agent/lifecycle/node/halt/stop.h"
+#include "agent/lifecycle/node/sync.h"
+#include "agent/lifecycle/node/sync_journal.h"
+#include "agent/machine/host/kubelet_settings.h"
+#include "agent/machine/runtime/cri_detect.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <mntent.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+
+enum {
+        /* From the start until the first pod is stopped. No more than 5 s are promised. */
+        PREPARE_US = 4300000,
+        KUBELET_TERM_US = 500000,
+        KUBELET_US = 1500000,
+        FLUSH_US = 20000000,
+        PAUSE_MS = 20,
+        SIDECARS_SIZE = 1 << 16,
+};
+
+/* The limits count from the first stop, so a stage also gets the time that earlier ones have not used.
+ * TimeoutStopSec in the unit and LOSS_DEPARTURE_MS depend on the last one. */
+static const struct {
+        const char *name;
+        unsigned until_s;
+} stages[] = {
+        [HALT_APPLICATIONS] = { "applications", 120 },
+        [HALT_STORAGE] = { "storage pods", 170 },
+        [HALT_SYSTEM] = { "network and system pods", 200 },
+};
+
+/* ---- child processes ---- */
+
+/* A child puts a hard limit on calls that may block for longer. Returns -1 if it cannot be started. */
+static pid_t child_start(void (*fn)(const void *), const void *argument) {
+        pid_t pid;
+
+        fflush(stdout);
+        pid = fork();
+        if (pid == 0) {
+                fn(argument);
+                _exit(0);
+        }
+        return pid;
+}
+
+/* Does not wait for a killed child, which may hang in the kernel. */
+static void child_await(pid_t pid, const struct waiting *limit) {
+        while (pid > 0 && waitpid(pid, NULL, WNOHANG) == 0) {
+                if (!wait_more(limit)) {
+                        kill(pid, SIGKILL);
+                        return;
+                }
+        }
+}
+
+static void child_run(void (*fn)(const void *), uint64_t limit_us) {
+        const struct waiting limit = wait_begin(limit_us, PAUSE_MS);
+
+        child_await(child_start(fn, NULL), &limit);
+}
+
+/* ---- the steps ---- */
+
+static bool kubelet_has_exited(struct unit_bus *b, uint64_t limit_us) {
+        const struct waiting limit = wait_begin(limit_us, PAUSE_MS);
+        char state[32];
+
+        while (unit_state(b, UNIT_KUBELET, state, NULL) == 0 && !strcmp(state, "active"))
+                if (!wait_more(&limit))
+                        return false;
+        return true;
+}
+
+/* The kubelet would restart the containers, and report the pods as ready. Its stop job waits for this
+ * service, so only a signal ends it now. systemd does not restart a unit that has a stop job. */
+static void stop_kubelet(const void *unused) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        struct error e;
+
+        (void)unused;
+        if (unit_bus_open(&b, &e) < 0) {
+                progress_print("warning: failed to stop the kubelet: %s", e.message);
+                return;
+        }
+        if (unit_kill(b, UNIT_KUBELET, SIGTERM, NULL) < 0 || kubelet_has_exited(b, KUBELET_TERM_US))
+                return;
+        (void)unit_kill(b, UNIT_KUBELET, SIGKILL, NULL);
+        (void)kubelet_has_exited(b, KUBELET_TERM_US);
+}
+
+static void announce(const void *announcement) {
+        halt_announce(announcement);
+}
+
+/* Without the kubelet, nothing unmounts the volumes before the pods that serve them stop. */
+static void flush_volumes(const void *unused) {
+        FILE *mounts = setmntent("/proc/self/mounts", "re");
+        const struct mntent *m;
+
+        (void)unused;
+        while (mounts && (m = getmntent(mounts))) {
+                CLEANUP(closep) int fd = -1;
+
+                if (halt_is_served_volume(m->mnt_dir) &&
+                    (fd = open(m->mnt_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0)
+                        (void)syncfs(fd);
+        }
+        if (mounts)
+                endmntent(mounts);
+}
+
+static int find_containers(const char *socket, struct cri_running_list *ret, struct error *e) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        int r;
+
+        if ((r = cri_new(socket, &cri, e)) < 0 || (r = cri_running_list(cri, ret, e)) < 0)
+                return r;
+        for (size_t i = 0; i < ret->n && r != -ETIMEDOUT; i++)
+                if ((r = cri_running_inspect(cri, &ret->v[i], e)) < 0)
+                        progress_print("warning: the pod %s/%s may stop too early: %s", ret->v[i].namespace,
+                                       ret->v[i].pod, e->message);
+        return 0;
+}
+
+static void stop_pods(const struct halt_plan *plan) {
+        const struct waiting clock = wait_begin(0, 0);
+
+        for (enum halt_stage stage = 0; stage < HALT_CONTROL_PLANE; stage++) {
+                const double begun_s = wait_seconds(&clock), left_s = stages[stage].until_s - begun_s;
+                const struct halt_result r = halt_stop_stage(plan, stage, left_s > 0 ? (unsigned)left_s : 0);
+
+                if (r.stopped + r.failed > 0)
+                        progress_print("%s: stopped %zu of %zu containers in %.1f s", stages[stage].name,
+                                       r.stopped, r.stopped + r.failed, wait_seconds(&clock) - begun_s);
+                if (stage == HALT_APPLICATIONS)
+                        child_run(flush_volumes, FLUSH_US);
+        }
+}
+
+/* ---- this node ---- */
+
+struct node {
+        char name[NODE_NAME_SIZE], socket[PATH_MAX];
+        struct config *config; /* a master's, or that of a worker's join; may be NULL */
+        bool master;
+};
+
+static void node_done(struct node *n) {
+        config_free(n->config);
+}
+
+/* Returns 1 if the node's cluster has enabled node failover, 0 if not, or a negative errno with *e. */
+static int load_node(struct node *n, struct error *e) {
+        int r;
+
+        n->master = access(TRIARCH_CONFIG_FILE, F_OK) == 0 && access(SYNC_FAILOVER, F_OK) < 0;
+        if (access(KUBE_KUBELET_CONF, F_OK) < 0 || (!n->master && access(SYNC_FAILOVER, F_OK) < 0))
+                return 0;
+        if (!n->master)
+                return (r = node_identity(n->name, &n->config, e)) < 0 ? r : 1;
+        if ((r = config_load(TRIARCH_CONFIG_FILE, NULL, &n->config, e)) < 0)
+                return r;
+        if (!n->config->cluster)
+                return 0;
+        (void)config_resolve(n->config, e); /* only some hooks need the node IP */
+        snprintf(n->name, sizeof n->name, "%s", n->config->node_name);
+        return n->config->node_failover == NODE_FAILOVER_ENABLED;
+}
+
+static const char *runtime_socket(char out[PATH_MAX]) {
+        return host_kubelet_setting("", "container-runtime-endpoint", "containerRuntimeEndpoint", out) && *out
+                       ? out
+                       : CRI_CONTAINERD;
+}
+
+static bool kubelet_stops_pods(void) {
+        char value[PATH_MAX];
+        uint64_t period_us;
+
+        if (host_kubelet_setting("", NULL, "shutdownGracePeriodByPodPriority", value))
+                return true;
+        return host_kubelet_setting("", NULL, "shutdownGracePeriod", value) &&
+               duration_parse(value, &period_us) == 0 && period_us > 0;
+}
+
+static int leave(const struct node *n, const struct waiting *limit, struct error *e) {
+        const char *address = n->config ? n->config->advertise_address : NULL;
+        CLEANUP(cri_running_list_done) struct cri_running_list containers = { 0 };
+        CLEANUP(closep) int fd = memfd_create("sidecars", MFD_CLOEXEC);
+        CLEANUP(freep) char *sidecars = calloc(1, SIDECARS_SIZE);
+        char socket[PATH_MAX], endpoint[CONFIG_URL_SIZE];
+        struct halt_announcement a = { .node = n->name, .limit = *limit, .sidecars_fd = fd };
+        const struct halt_plan plan = { .socket = runtime_socket(socket),
+                                        .node_ip = address && *address ? address : "localhost",
+                                        .containers = &containers,
+                                        .sidecars = sidecars };
+        pid_t child;
+        int r;
+
+        if (!sidecars)
+                return error_memory(e);
+        if (n->master) /* its own API server may be the reason for the reboot */
+                a.servers[1] = config_endpoint_url(n->config, endpoint);
+        child_run(stop_kubelet, KUBELET_US);
+        child = child_start(announce, &a);
+        r = find_containers(plan.socket, &containers, e);
+        child_await(child, limit);
+        if (r < 0)
+                return r;
+        if (pread(fd, sidecars, SIDECARS_SIZE - 1, 0) < 0)
+                *sidecars = '\0';
+        stop_pods(&plan);
+        return 0;
+}
+
+int halt_run(struct error *e) {
+        const struct waiting limit = wait_begin(PREPARE_US, PAUSE_MS);
+        CLEANUP(node_done) struct node n = { 0 };
+        int r;
+
+        if ((r = shutdown_in_progress(e)) <= 0)
+                return r;
+        if ((r = load_node(&n, e)) <= 0)
+                return r;
+        if (kubelet_stops_pods()) {
+                progress_print("the pods are left to the kubelet, because it has a shutdownGracePeriod");
+                return 0;
+        }
+        curl_global_init(CURL_GLOBAL_DEFAULT);
+        return leave(&n, &limit, e);
+}

@@ -1,0 +1,13 @@
+/* The work of triarch-node-shutdown.service when a master or worker shuts down: it stops the kubelet, lets
+ * the masters withdraw the node's endpoints (agent/failover/nodes/departure.h), and stops the pods (order.h).
+ * It logs to standard output. */
+#ifndef AGENT_HALT_RUN_H
+#define AGENT_HALT_RUN_H
+
+#include "agent/base/common/error.h"
+
+/* Does nothing unless systemd is shutting down, the cluster has `nodeFailover: enabled`, and the kubelet's
+ * own graceful shutdown is off. Returns 0, or a negative errno with *e if it cannot stop the pods at all. */
+int halt_run(struct error *e);
+
+#endif

@@ -425,6 +425,24 @@ machine_kill() {
         fi
 }
 
+machine_reboots() { # MACHINE
+        grep -scx "$1" "$lab_state/reboots" || [ -e "$lab_state/reboots" ] || echo 0
+}
+
+machine_has_rebooted() { # MACHINE EARLIER_REBOOTS
+        [ "$(machine_reboots "$1")" -gt "$2" ]
+}
+
+# Runs `systemctl reboot` in a container, through the command if there is one, and waits until it has booted again.
+machine_reboot() { # MACHINE [COMMAND...]
+        local before
+
+        before=$(machine_reboots "$1")
+        on "$@" systemctl reboot >>"$lab_out/$1.console" 2>&1 || true # the reboot may end the command
+        wait_until 400 machine_has_rebooted "$1" "$before" || die "$1 does not reboot; its console is $lab_out/$1.console"
+        wait_until 300 machine_booted "$1" || die "$1 did not boot; its console is $lab_out/$1.console"
+}
+
 # Back to the state before the first boot.
 machine_wipe() {
         machine_kill "$1"

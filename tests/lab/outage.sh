@@ -1,5 +1,5 @@
-# The application "shop", which has a pod on each node, and the requests that fail when a node loses power. The demo, lab/node_loss
-# and bench/outage source this file after workload.sh.
+# The application "shop", which has a pod on each node, and the requests that fail when a node loses power or reboots. Source this
+# file after workload.sh.
 # shellcheck shell=bash disable=SC2154,SC2034 # the variables of lib.sh, cluster.sh, watch.sh and workload.sh
 
 shop_address=   # if set, a client outside the cluster uses it
@@ -93,16 +93,20 @@ outage_is_over() {
         done
 }
 
-# Starts the clients on a master and the worker, if it survives. Waits until all their requests succeed, and takes the node's link
-# down. Calls `mark`.
-outage_disconnect() { # NODE
+# Starts the clients on a master and the worker, if it survives, and waits until all their requests succeed. Calls `mark`.
+outage_prepare() { # NODE
         lost_pod=$(k get pods -l app=shop --field-selector "spec.nodeName=$1" -o 'jsonpath={.items[0].metadata.name}')
         survivors=("$(other_masters "$1" | sed -n 1p)")
         [ "$1" = "$worker" ] || survivors+=("$worker")
         outage_clients_start "${survivors[@]}"
         mark
-        wait_until 120 outage_is_over || { workload_report; die "requests fail before the power loss"; }
+        wait_until 120 outage_is_over || { workload_report; die "requests fail before the event"; }
         mark
+}
+
+# The same, and takes the node's link down.
+outage_disconnect() { # NODE
+        outage_prepare "$1"
         ip link set "vb-$1" down
         off_ns=$(($(now_ns) + 50000000)) # the clock has steps of 10 ms, and a client needs time to notice its connection
 }
@@ -111,6 +115,31 @@ outage_disconnect() { # NODE
 outage_begin() { # NODE
         outage_disconnect "$1"
         machine_kill "$1"
+}
+
+slow_pods_are_ready() {
+        [ "$(nodes_of default app=slow)" = "${machines[*]} $worker" ]
+}
+
+# Runs a slow pod on each node (node/slow.yaml), and forgets its earlier stops.
+slow_pods_start() {
+        k apply -f - <"$lab_dir/node/slow.yaml" >/dev/null
+        poll 120 slow_pods_are_ready || { workload_report; die "the slow pods are not ready"; }
+        rm -f "$lab_state"/host?/root/var/log/slow/events
+}
+
+# Prints the steps in which the node's slow pod has stopped.
+slow_pod_events() { # NODE
+        on "$1" sh -c 'cat /var/log/slow/events 2>/dev/null | xargs'
+}
+
+# Reboots a node that also runs a slow pod, and returns when its pods receive requests again. See machine_reboot.
+outage_reboot() { # NODE [COMMAND...]
+        slow_pods_start
+        outage_prepare "$1"
+        machine_reboot "$@"
+        off_ns=$(now_ns)
+        shop_settle
 }
 
 # Counts the connections that the clients had open to the lost node's pod, those that got an error, the seconds until the last such
@@ -157,7 +186,7 @@ outage_report() {
                 done
                 [ "$slowest" -le "${outage_totals[slowest]}" ] || outage_totals[slowest]=$slowest
         done
-        [ "${outage_totals[accepted]}" = 0 ] || say "    Requests that were in progress at the power loss, and broke: ${outage_totals[accepted]}"
+        [ "${outage_totals[accepted]}" = 0 ] || say "    Requests that were in progress, and broke: ${outage_totals[accepted]}"
         [ "${outage_totals[failed]}" = 0 ] || cut -d' ' -f2- "$outage_logs"/*/*.errors | sort | uniq -c
 }
 

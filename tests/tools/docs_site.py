@@ -22,7 +22,7 @@ TASKS = {
     "uninstall": "getting-started/installation.html#uninstall",
     "backup etcd": "operations/backup-restore.html",
     "offline install": "getting-started/air-gapped.html",
-    "drain stuck": "operations/maintenance.html#drain-the-node",
+    "drain stuck": "operations/maintenance.html#drain-a-master",
     "remove a worker": "getting-started/workers.html#remove-a-worker",
     "add a worker": "getting-started/workers.html",
     "change the VIP": "operations/configuration-changes.html#change-the-vip",

@@ -16,6 +16,7 @@ from lab import NODES, Api, shell
 
 Fault = collections.namedtuple("Fault", "inject weight seconds variants")
 FAULTS = {}
+REBOOT_S = 330  # the limits of triarch-node-shutdown.service and of systemd's final stop
 
 
 def fault(name, weight, seconds, variants=(None,)):
@@ -41,6 +42,22 @@ def power(lab, machine, variant):
 @fault("blackout", 1, (1,))
 def blackout(lab, machine, variant):
     yield from power_off(lab.nodes.values())
+
+
+@fault("reboot", 3, (0,), ("one", "one", "one", "all"))
+def reboot(lab, machine, variant):
+    """Runs `systemctl reboot` without the maintenance lock, as unattended-upgrades or a UPS would."""
+    running = {each: pid for each in (lab.nodes.values() if variant == "all" else [machine]) if (pid := each.pid())}
+    for each in running:
+        subprocess.run(each.command("systemctl", "reboot"), stdin=subprocess.DEVNULL, capture_output=True)
+    yield {"nodes": [each.name for each in running], "fatal": True, "isolates": True} if running else None
+    end = time.monotonic() + REBOOT_S
+    for each, pid in running.items():
+        while each.pid() == pid:
+            if time.monotonic() > end:
+                raise RuntimeError(f"{each.name} has not shut down after {REBOOT_S} s")
+            time.sleep(0.5)
+        shell("wait_until", 300, "machine_booted", each.name)
 
 
 @fault("partition", 8, (2, 4, 6, 20), ("both", "inbound", "outbound", "one-peer"))

@@ -54,7 +54,7 @@ class Injection:
         try:
             if self.canceled.wait(self.fault["delay"]):
                 return
-            with self.run.power if kind in ("power", "blackout", "empty-disk") else contextlib.nullcontext():
+            with self.run.power if kind in ("power", "blackout", "reboot", "empty-disk") else contextlib.nullcontext():
                 machine, began = self.target(), history.now()
                 with FAULTS[kind].inject(self.run.lab, machine, variant) as fields:
                     if fields is not None:

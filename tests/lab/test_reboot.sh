@@ -119,7 +119,7 @@ operator_settings_win() {
         expect "the worker learns that" poll 120 failover_is_off_on_worker
         slow_pods_start
         machine_reboot "$worker"
-        expect "its shutdown is then left to systemd" [ "$(slow_pod_events "$worker" | grep -c preStop)" = 0 ]
+        expect "its shutdown is then left to systemd" omits preStop slow_pod_events "$worker"
 }
 
 [ -n "${LAB_HAS_CLUSTER:-}" ] || create_cluster

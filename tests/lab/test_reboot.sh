@@ -40,6 +40,13 @@ pod_names() {
         k get pods -l 'app in (shop, slow)' -o name
 }
 
+# Prints the HTTP status of a dry run with the worker's credentials.
+announce_as_worker() { # NODE
+        on_client curl -s -o /dev/null -w '%{http_code}' --cacert "$cluster_ca" -X PATCH -H 'Content-Type: application/merge-patch+json' \
+                --cert "$lab_state/$worker/root$(on "$worker" realpath /var/lib/kubelet/pki/kubelet-client-current.pem)" \
+                -d '{"metadata": {"annotations": {"triarch.dev/shutting-down": "now"}}}' "https://$vip:6443/api/v1/nodes/$1/status?dryRun=All"
+}
+
 restarts_withdraw_nothing() {
         local name
 
@@ -49,6 +56,8 @@ restarts_withdraw_nothing() {
                 expect "a restart of the units on $name stops no pod" [ -z "$(slow_pod_events "$name")" ]
         done
         expect "and announces nothing" is_unmarked
+        expect "a kubelet may announce its own shutdown" [ "$(announce_as_worker "$worker")" = 200 ]
+        expect "but not that of another node" [ "$(announce_as_worker host2)" = 403 ]
 }
 
 reboot_under_clients() { # NODE [COMMAND...]

@@ -178,15 +178,13 @@ kill -CONT "${pid[controllers]}"
 api PATCH api/v1/nodes/n4/status '{"status": {"conditions": [{"type": "Ready", "lastTransitionTime": "2020-01-01T00:00:00Z"}]}}' >/dev/null
 eventually "the last pod is marked when the grace period of Kubernetes is over" prints "job4 single4 web4" marked default
 
-announce_shutdown() { # I RENEW_TIME [AS_I]
-	k patch node "n$1" --subresource status --as "system:node:n${3:-$1}" --as-group system:nodes \
-		-p "{\"metadata\": {\"annotations\": {\"triarch.dev/shutting-down\": \"$2\"}}}"
+announce_shutdown() { # I RENEW_TIME
+	k annotate node "n$1" --overwrite "triarch.dev/shutting-down=$2"
 }
 announce_with_lease() { # I: repeats, because a last renewal may be on its way
 	announce_shutdown "$1" "$(k -n kube-node-lease get lease "n$1" -o 'jsonpath={.spec.renewTime}')" && omits "n$1" serving web
 }
 must announce_shutdown 6 2020-01-01T00:00:00.000000Z
-eventually "a node cannot announce the shutdown of another" eval 'announce_shutdown 5 x 7 2>&1 | grep -i forbidden'
 rm "$dir/kubelets/n7"
 eventually "a node that announces its shutdown loses its endpoint, although it answers" announce_with_lease 7
 eventually "an event says so" prints NodeShuttingDown events 7

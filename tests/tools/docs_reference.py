@@ -131,7 +131,7 @@ class PortsAndFiles(unittest.TestCase):
         self.assertEqual(documented - known, {f"/usr/share/triarch/{name}" for name in packaged})
 
     def test_units(self):
-        units = {path.name.removesuffix(".in"): "".join(re.findall(r"^ExecStart(?:Pre)?=@\w+@/(.*)", path.read_text(), re.M))
+        units = {path.name.removesuffix(".in"): "".join(re.findall(r"^Exec(?:Start=|StartPre=|Stop=-)@\w+@/(.*)", path.read_text(), re.M))
                  for path in TOP.glob("packaging/systemd/*")}
         self.assertEqual(units, {row[0].strip("`"): row[1].strip("`") for row in self.tables["systemd units"]})
 

@@ -29,11 +29,11 @@ report_driver() { # STATUS SECONDS NAME PREFIX
 	[ "$1" = 0 ] || grep -q "^FAILED .* $4/" "$results" || report "$1" "$2" "$3"
 }
 
-# Runs one test and returns its status. A program that hangs is killed after $limit_s or an hour.
+# Runs one test and returns its status. A program is terminated after $limit_s or an hour, or when its caller is killed.
 one() { # NAME COMMAND...
 	local name=$1 log=$TRIARCH_LOG/$1.log begin=$SECONDS status
 	shift
-	[ "$(type -t "$1")" = function ] || set -- timeout --kill-after=30 "${limit_s:-3600}" "$@"
+	[ "$(type -t "$1")" = function ] || set -- setpriv --pdeathsig TERM timeout --kill-after=30 "${limit_s:-3600}" "$@"
 	mkdir -p "${log%/*}"
 	"$@" >"$log" 2>&1 </dev/null
 	status=$?
@@ -47,6 +47,7 @@ each() ( # JOBS FUNCTION ITEM...
 	shift 2
 	for item; do
 		[ $running -lt "$most" ] || { wait -n; running=$((running - 1)); }
+		kill -0 $$ 2>/dev/null || break # tests/run was killed
 		"$function" "$item" &
 		running=$((running + 1))
 	done

@@ -3,7 +3,7 @@
 
 priority=() # the prefix of commands that only compute: empty, or "${idle[@]}"
 
-# Calls run_STEP with the NAME, and with the test's full name in `test`.
+# Calls run_STEP with the NAME, and with the test's full name in `test`. Returns 0 if the test has passed, and 77 if it was skipped.
 run_test() { # STEP/NAME[-CASE]
 	local test=$1 group name
 	local -x TEST_CASE
@@ -77,7 +77,8 @@ download() {
 
 # Prepares what later scenarios would otherwise wait for. If this fails, they try again and report it.
 prefetch() {
-	! wants '^lab/lifecycle[ -]' || tests/lab/released oldest
+	! wants '^lab/lifecycle ' || tests/lab/released latest
+	! wants '^lab/lifecycle-oldest ' || tests/lab/released oldest
 	! wants '^lab/vm_' || tests/lab/tree-vm
 } >"$TRIARCH_LOG/prefetch.log" 2>&1
 
@@ -94,7 +95,7 @@ ctest_output() { sed '1,/^---/d; /^<end of output>/,$d' "$1"; } # LOG
 # Runs CTest, and gives each of its tests a result and a log.
 units() { # PRESET NAME
 	local group=${test%/*} suffix=${TEST_CASE:+-$TEST_CASE} log=$TRIARCH_LOG/$test.ctest.log begin=$SECONDS
-	local which=(--tests-regex "^test_$2\$") status name outcome seconds
+	local which=(--tests-regex "^test_$2\$") status name outcome seconds passed=0
 	[ "$2" != fast ] || which=(--label-exclude slow)
 	[ "$2" != release ] || which=(--tests-regex '^test_memory$|_purity$|^compare$') # those that a sanitized build lacks
 	mkdir -p "$TRIARCH_LOG/$group"
@@ -107,11 +108,12 @@ units() { # PRESET NAME
 	while read -r name seconds outcome; do
 		case $outcome in
 		Passed*) report 0 "$seconds" "$group/$name$suffix" ;;
-		Skipped*) skip "$group/$name$suffix" "$(ctest_output "$TRIARCH_LOG/$group/$name$suffix.log")" ;;
+		Skipped*) skip "$group/$name$suffix" "$(ctest_output "$TRIARCH_LOG/$group/$name$suffix.log")"; passed=77 ;;
 		*) report 1 "$seconds" "$group/$name$suffix" ;;
 		esac
 	done < <(sed -nE 's/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: (test_)?([^ ]+) [ .*]*(.*[^0-9])([0-9]+)\.[0-9]+ sec$/\2 \4 \3/p' "$log")
 	report_driver $status $((SECONDS - begin)) "$test.ctest" "$group"
+	return $((status ? 1 : passed))
 }
 run_unit() { units release "$1"; }
 run_asan() { units asan "$1"; }

@@ -10,7 +10,8 @@ use_bare_machines() {
 
 # Runs the triarch under test outside any machine, as on a workstation. `workstation` selects another unpacked package.
 workstation_triarch() {
-        "${workstation:-$lab_state/layer.triarch}/usr/bin/triarch" "$@"
+        "${workstation:-$lab_state/layer.triarch}/usr/bin/triarch" "$@" || return
+        note_completed "${workstation:-$lab_state/layer.triarch}" "$*"
 }
 
 # Creates $lab_state/bundles/MINOR.tar unless it exists: the real kubelet and kubectl, Debian's containerd, runc and CNI plugins,

@@ -480,7 +480,7 @@ machine_has_vip() {
 
 # on MACHINE COMMAND...: run as root in a machine.
 on() {
-        local pid
+        local pid machine=$1
 
         pid=$(machine_pid "$1") || { say "$1 is not running" >&2; return 1; }
         if machine_is_vm "$1"; then
@@ -489,7 +489,18 @@ on() {
         fi
         shift
         nsenter -t "$pid" -m -u -i -n -p -C -- /usr/bin/env -i HOME=/root LANG=C.UTF-8 TERM="${TERM:-dumb}" \
-                PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
+                PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@" || return
+        [ "$1" != timeout ] || shift 2
+        if [ "${1:-}" = triarch ] && machine_is_node "$machine" 2>/dev/null; then
+                note_completed "$lab_state/$machine/root" "${*:2}"
+        fi
+}
+
+# Tells the release gate (tests/gate) that a command has succeeded, unless ROOT has another version than the one under test.
+note_completed() { # ROOT ARGUMENTS
+        if [ -n "${TRIARCH_COMPLETED:-}" ] && cmp -s {"$1","$lab_state/layer.triarch"}/usr/bin/triarch; then
+                printf '%s\n' "$2" >>"$TRIARCH_COMPLETED"
+        fi
 }
 
 # kubeadm leaves this to the operator; triarch does it itself.

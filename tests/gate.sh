@@ -1,0 +1,47 @@
+# Sourced by tests/run: connects it to the record of the release gate (tests/gate). Runs with --ci or --release add their results.
+# shellcheck disable=SC2154 # level, names and selection are set by tests/run
+
+gate_digests='' # lines of "TEST DIGEST" from before the build; empty if this run is not recorded
+
+# These variables select other programs, or only a part of a test.
+need_default_tests() {
+	local name
+	for name in TRIARCH_{DEB,DIST,LAB_TREE,LAB_SUITE} KUBE_BIN_DIR LAB_{PROFILE,PROGRAMS} FAULTS PARTS PODS TEST_RELEASES ETCD; do
+		[ -z "${!name:-}" ] || unmet "the default tests, but $name is set" || return
+	done
+}
+
+# With --release, also removes the tests that have passed from the selection.
+gate_begin() {
+	local reason pending
+	[[ $level =~ ci|release ]] || return 0
+	if ! reason=$(need_checkout && need_programs git python3 && need_default_tests); then
+		echo "tests/run: the release gate $reason" >&2
+		[ "$level" = ci ]
+		return
+	fi
+	gate_digests=$(tests/gate digests) || return
+	[ "$level" = release ] || return 0
+	pending=$(tests/gate pending) || return
+	selection=$(awk 'NR == FNR { lines[$1] = $0; next } $1 in lines { print lines[$1] }' <(echo "$selection") - <<<"$pending")
+	TRIARCH_STRICT=1
+}
+
+# Runs a test, and records its result at once, so that an interruption loses only the running tests.
+run_and_record() { # TEST
+	local begin=$SECONDS result=passed digest
+	local -x TRIARCH_COMPLETED=$TRIARCH_LOG/$1.commands # see note_completed in tests/lab/lib.sh
+	mkdir -p "${TRIARCH_COMPLETED%/*}" && : >"$TRIARCH_COMPLETED"
+	run_test "$1" || case $? in
+	77) return ;;
+	*) result=FAILED ;;
+	esac
+	digest=$(sed -n "s|^$1 ||p" <<<"$gate_digests")
+	[ -z "$digest" ] || tests/gate add "$1" "$digest" $result $((SECONDS - begin)) <"$TRIARCH_COMPLETED"
+}
+
+# A run of the whole gate succeeds only if the gate is then complete.
+gate_verdict() { # STATUS
+	[ "$level" != release ] || { echo; tests/gate; } || [ ${#names[@]} -gt 0 ] || return
+	return "$1"
+}

@@ -1,5 +1,5 @@
 # Sourced by tests/run: connects it to the record of the release gate (tests/gate). Runs with --ci or --release add their results.
-# shellcheck disable=SC2154 # level, names and selection are set by tests/run
+# shellcheck disable=SC2154 # tests/run and tests/steps.sh set level, names and priority
 
 gate_digests='' # lines of "TEST DIGEST" from before the build; empty if this run is not recorded
 
@@ -24,7 +24,7 @@ gate_begin() {
 	[ "$level" = release ] || return 0
 	pending=$(tests/gate pending) || return
 	selection=$(awk 'NR == FNR { lines[$1] = $0; next } $1 in lines { print lines[$1] }' <(echo "$selection") - <<<"$pending")
-	TRIARCH_STRICT=1
+	export TRIARCH_STRICT=1
 }
 
 # Runs a test, and records its result at once, so that an interruption loses only the running tests.
@@ -37,7 +37,7 @@ run_and_record() { # TEST
 	*) result=FAILED ;;
 	esac
 	digest=$(sed -n "s|^$1 ||p" <<<"$gate_digests")
-	[ -z "$digest" ] || tests/gate add "$1" "$digest" $result $((SECONDS - begin)) <"$TRIARCH_COMPLETED"
+	[ -z "$digest" ] || "${priority[@]}" tests/gate add "$1" "$digest" $result $((SECONDS - begin)) <"$TRIARCH_COMPLETED"
 }
 
 # A run of the whole gate succeeds only if the gate is then complete.

@@ -31,6 +31,7 @@ check_machine() { # TEST
 	suites/* | package/rpm | package/tarball | tools/needs | tools/mirror) need_debian12 && need_namespaces ;;
 	package/help) need_namespaces ;;
 	tools/site) need_debian12 ;;
+	tools/gate) need_checkout ;;
 	style/layers) ;;
 	style/format | style/tidy*) need_debian12 && need_checkout ;;
 	style/* | tools/lint | package/deb | package/ansible) need_debian12 ;; # other versions of a linter have other findings

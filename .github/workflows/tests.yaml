@@ -1,4 +1,4 @@
-# The standard suite for each change, and the shards of tests/run --long every night. See docs/contributing/testing.md.
+# tests/run --ci (at most 60 minutes) for each change, and the shards of tests/run --long every night. See docs/contributing/testing.md.
 name: tests
 
 on:

@@ -490,7 +490,7 @@ on() {
         shift
         nsenter -t "$pid" -m -u -i -n -p -C -- /usr/bin/env -i HOME=/root LANG=C.UTF-8 TERM="${TERM:-dumb}" \
                 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@" || return
-        [ "$1" != timeout ] || shift 2
+        [ "${1:-}" != timeout ] || shift 2
         if [ "${1:-}" = triarch ] && machine_is_node "$machine" 2>/dev/null; then
                 note_completed "$lab_state/$machine/root" "${*:2}"
         fi

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Three masters of the oldest release get this version's package, one after the other: the address has one owner all the time and
-# is never away for longer than a planned move takes, masters of both versions tell one another their health, and what the
-# release has stored is read.
+# Three masters of the previous release (in the case "oldest", of the oldest) get this version's package, one after the other. The VIP
+# always has one holder, and is never down for longer than a planned move takes. Masters of both versions report their health to each
+# other, and this version reads what the release has stored.
 # Step of lab/lifecycle
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
@@ -24,13 +24,13 @@ keys_sealed() {
         etcd host1 get --print-value-only /triarch/vip/keys | grep -q '"sealed"'
 }
 
-released=$("$lab_dir/released" oldest) || exit $?
+released=$("$lab_dir/released" "${TEST_CASE:-latest}") || exit $?
 machines_fresh
 for name in "${machines[@]}"; do
         install_triarch "$name" "$released" dpkg -i
 done
 timed on host1 triarch init "${init_options[@]}"
-[ "$status" = 0 ] || { cat "$log"; die "init of the oldest release ended with $status"; }
+[ "$status" = 0 ] || { cat "$log"; die "init of the release exited with $status"; }
 cluster_join host2
 cluster_join host3
 cluster_settle

@@ -83,6 +83,7 @@ copies_are() { # TEXT VERSION
 }
 
 cp "$top"/packaging/{mark,version.cmake} "$source/packaging"
+printf '#!/bin/sh\n' | install /dev/stdin "$source/tests/gate" # a complete gate; see tools/gate
 echo 'project(triarch VERSION 0.1.0 LANGUAGES C' >"$source/CMakeLists.txt"
 holds "untracked sources cannot be marked" grep -q "cannot mark a release" <("$source/packaging/mark" 2>&1)
 git_in add -A

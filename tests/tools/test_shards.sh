@@ -55,7 +55,7 @@ files() {
 	find tests -name 'test_*.sh' -not -path 'tests/unit/*' -o -name 'fuzz_*.c'
 	find tests/sim -name '*_sim.c' -o -name '*_mutants.c'
 }
-steps() { sed -n 's|.*/steps" ||p' tests/lab/test_*.sh | xargs printf 'lab/%s\n'; }
+steps() { sed -n 's/\${[^}]*}//; s|.*/steps" ||p' tests/lab/test_*.sh | xargs printf 'lab/%s\n'; }
 is "every test file is in a shard, or is a step of a scenario" "" "$(files | sed -E 's|^tests/||; s#/(test|fuzz)_#/#; s/(_sim)?\.(c|sh)$//' |
 	grep -vxFf <(steps | cut -d- -f1 - "$dir/shards"))"
 is "the unit tests that \"fast\" leaves out are listed by name" \

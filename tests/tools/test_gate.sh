@@ -5,7 +5,7 @@
 # shellcheck source=tests/package/lib.sh
 source "$(dirname "$0")/../package/lib.sh"
 
-unset TRIARCH_DEB TRIARCH_COMPLETED KUBE_BIN_DIR
+unset TRIARCH_DEB TRIARCH_COMPLETED "${!KUBE_@}" "${!LAB_@}"
 export TRIARCH_STRICT=0 GIT_CONFIG_GLOBAL=/dev/null state=$dir/state top
 
 # ---- the inputs of the real tests ----

@@ -1,4 +1,4 @@
-/* One master in a rollout, in the order of agent/lifecycle/rollout/apply/stage.c. */
+/* One master in a rollout, in the order of agent/lifecycle/rollout/apply/stage.h. */
 #include "tests/sim/key_world.h"
 #include <stdarg.h>
 

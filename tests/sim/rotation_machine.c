@@ -1,4 +1,4 @@
-/* One master in the order of agent/lifecycle/rollout/apply/stage.c, and one worker in that of
+/* One master in the order of agent/lifecycle/rollout/apply/stage.h, and one worker in that of
  * agent/lifecycle/node/ca.c. */
 #include "agent/state/generation/keys.h"
 #include "tests/sim/rotation_world.h"

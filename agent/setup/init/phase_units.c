@@ -1,3 +1,4 @@
+#include "agent/setup/init/phase_units.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
@@ -9,6 +10,7 @@
 #include "agent/setup/init/phase.h"
 #include "agent/setup/init/run_options.h"
 #include "agent/state/render/profile.h"
+#include "pki/kubelet_pair.h"
 #include <assert.h>
 
 enum { MAX_KUBELET_FILES = 8, MAX_UNITS = 3, START_S = 90 };
@@ -126,6 +128,40 @@ static int finalize(struct phase_ctx *ctx, const char *phase, struct error *e) {
         return r < 0 ? error_from_pki(e, EXIT_FAILED, &pe) : 0;
 }
 
+static int restart_kubelet(struct phase_ctx *ctx, const char *phase, struct error *e) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        int r = unit_bus_open(&b, e);
+
+        return r < 0 ? r : host_unit_start(ctx, phase, b, UNIT_KUBELET, true, e);
+}
+
+static int remove_partial_pair(struct phase_ctx *ctx, struct error *e) {
+        static const char action[] = "removed the incomplete " PKI_KUBELET_CRT
+                                     " and its key, so that the kubelet creates them again";
+        struct pki_error pe = { 0 };
+
+        if (!pki_kubelet_pair_is_partial(ctx->root))
+                return 0;
+        if (ctx->config && phase_is_dry(ctx)) {
+                phase_would(ctx, "kubelet-start", "%s", action);
+                return 0;
+        }
+        if (pki_kubelet_pair_remove(ctx->root, &pe) < 0)
+                return error_from_pki(e, EXIT_FAILED, &pe);
+        printf("[kubelet-start] %s\n", action);
+        ctx->made++;
+        return 0;
+}
+
+int phase_kubelet_repair(struct phase_ctx *ctx, struct error *e) {
+        const unsigned made = ctx->made;
+        int r = remove_partial_pair(ctx, e);
+
+        if (r < 0 || ctx->made == made || is_offline_root(ctx->root))
+                return r;
+        return restart_kubelet(ctx, "kubelet-start", e);
+}
+
 static int kubelet_files(struct phase_ctx *ctx, struct error *e) {
         CLEANUP(render_values_freep) struct render_values *v = NULL;
         const char *name;
@@ -155,7 +191,7 @@ int phase_kubelet_start(struct phase_ctx *ctx, const char *sub, struct error *e)
         int r;
 
         (void)sub;
-        if ((r = kubelet_files(ctx, e)) < 0)
+        if ((r = kubelet_files(ctx, e)) < 0 || (r = remove_partial_pair(ctx, e)) < 0)
                 return r;
         if (skip_start(ctx, "kubelet-start", units, 1))
                 return 0;
@@ -167,7 +203,6 @@ int phase_kubelet_start(struct phase_ctx *ctx, const char *sub, struct error *e)
 /* kubelet-start already did this before the kubelet first started. If kubelet.conf has been regenerated
  * since then, the kubelet is restarted. */
 int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error *e) {
-        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         unsigned made = ctx->made;
         char conf[PATH_MAX];
         int r;
@@ -179,9 +214,7 @@ int phase_kubelet_finalize(struct phase_ctx *ctx, const char *sub, struct error 
                 return r;
         if (is_offline_root(ctx->root) || ctx->made == made || phase_is_dry(ctx))
                 return 0;
-        if ((r = unit_bus_open(&b, e)) < 0)
-                return r;
-        return host_unit_start(ctx, "kubelet-finalize", b, UNIT_KUBELET, true, e);
+        return restart_kubelet(ctx, "kubelet-finalize", e);
 }
 
 /* Writes a systemd drop-in for a non-default enrollment port. The socket unit itself has the default port. */

@@ -3,6 +3,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/setup/init/phase_units.h"
 #include "agent/setup/join/config.h"
 #include "agent/setup/join/dry_run.h"
 #include "agent/setup/join/enroll.h"
@@ -82,9 +83,10 @@ static int check_same(const struct join *join, struct error *e) {
         if (*s->cluster_id && s->role != role_asked(join))
                 return error_set(
                         e, EXIT_INPUT,
-                        "this machine %s the cluster as a %s, not as a %s. Run `triarch reset` to start over",
+                        "this machine %s the cluster as a %s, not as a %s. Run the command %s --worker. "
+                        "A change of its role needs a reset of the machine",
                         s->finished ? "has joined" : "is already joining", enroll_role_name(s->role),
-                        enroll_role_name(role_asked(join)));
+                        enroll_role_name(role_asked(join)), join->worker ? "without" : "with");
         if (*s->cluster_id && join->flags.node_name && strcasecmp(join->flags.node_name, s->node_name) != 0)
                 return error_set(
                         e, EXIT_INPUT,
@@ -303,6 +305,10 @@ int join_run(struct join *join, struct error *e) {
         if ((r = load_state(join, e)) < 0 || (r = check_same(join, e)) < 0)
                 return r;
         join->state.role = role_asked(join); /* no step has run in a different role */
+        if (join->state.finished || join_state_has(&join->state, "kubelet")) {
+                if ((r = phase_kubelet_repair(&join->ctx, e)) < 0)
+                        return r;
+        }
         if (join->state.finished) {
                 if ((r = complete(join, e)) < 0)
                         return r;

@@ -12,7 +12,7 @@
 #include "agent/state/render/profile.h"
 #include "agent/state/render/static_pod.h"
 #include "pki/authority.h"
-#include "pki/kubelet.h"
+#include "pki/kubelet_pair.h"
 #include "templates/render.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -142,8 +142,8 @@ static int remove_checkpoints(struct reset *r, struct error *e) {
 static int remove_kubelet(struct reset *r, struct error *e) {
         static const char *const credentials[] = {
                 PKI_KUBELET_DIR "/kubelet-server-*.pem",
-                PKI_KUBELET_DIR "/kubelet.crt",
-                PKI_KUBELET_DIR "/kubelet.key",
+                PKI_KUBELET_CRT,
+                PKI_KUBELET_KEY,
                 KUBE_DIR "/bootstrap-kubelet.conf",
         };
         const char *name;

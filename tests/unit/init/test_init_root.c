@@ -81,6 +81,21 @@ static void test_a_deleted_file_is_made_again_and_only_it(void **state) {
         }
 }
 
+/* The disk was full when the kubelet first started. */
+static void test_an_empty_kubelet_certificate_is_removed(void **state) {
+        static const char crt[] = "/var/lib/kubelet/pki/kubelet.crt";
+        struct tree *t = *state;
+        char path[128];
+
+        expect_exit(t, INIT(t, NULL), 0);
+        snprintf(path, sizeof path, "%s%s", t->dir, crt);
+        assert_int_equal(file_write_text(path, 0644, ""), 0);
+        expect_exit(t, INIT(t, NULL, "--dry-run"), 0);
+        assert_int_equal(access(path, F_OK), 0);
+        expect_exit(t, INIT(t, NULL), 0);
+        assert_int_equal(access(path, F_OK), -1);
+}
+
 static void test_a_deleted_authority_is_an_error_that_changes_nothing(void **state) {
         struct tree *t = *state;
         struct listing before, after;
@@ -300,6 +315,7 @@ int main(void) {
                 TREE_TEST(test_other_words_of_the_configuration_stay),
                 TREE_TEST(test_a_deleted_file_is_made_again_and_only_it),
                 TREE_TEST(test_a_deleted_authority_is_an_error_that_changes_nothing),
+                TREE_TEST(test_an_empty_kubelet_certificate_is_removed),
                 TREE_TEST(test_bad_input_leaves_nothing),
                 TREE_TEST(test_another_configuration_is_refused),
                 TREE_TEST(test_service_addresses_reach_the_configuration),

@@ -2,6 +2,7 @@
 #include "tests/unit/join_fixture.h"
 
 #include "agent/setup/reset/steps.h"
+#include "pki/kubelet_pair.h"
 #include "tests/unit/tree_file.h"
 #include <dirent.h>
 #include <ftw.h>
@@ -88,7 +89,25 @@ static void test_finished_join_of_a_worker_changes_nothing(void **state) {
         run(f);
         f->join.worker = false;
         assert_int_equal(join_run(&f->join, &e), -EINVAL);
-        assert_non_null(strstr(e.message, "as a worker, not as a master"));
+        assert_non_null(strstr(e.message, "as a worker, not as a master. Run the command with --worker"));
+        fixture_end(f);
+}
+
+/* The disk was full when the kubelet first started. */
+static void test_repeated_join_removes_an_empty_kubelet_certificate(void **state) {
+        struct fixture *f = begin(state);
+        struct join_state s;
+
+        run(f);
+        assert_int_equal(join_state_load(f->root, &s, NULL), 0);
+        join_state_drop(&s, "worker-wait");
+        s.finished = false;
+        assert_int_equal(join_state_save(f->root, &s, NULL), 0);
+        for (unsigned finished = 0; finished < 2; finished++) {
+                tree_put(f->root, PKI_KUBELET_CRT, "");
+                run(f);
+                assert_false(there(f, PKI_KUBELET_CRT));
+        }
         fixture_end(f);
 }
 
@@ -224,6 +243,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_a_clone_of_the_master_gets_a_warning),
                 tmp_test(test_worker_has_a_kubelet_and_nothing_of_a_master),
+                tmp_test(test_repeated_join_removes_an_empty_kubelet_certificate),
                 tmp_test(test_finished_join_of_a_worker_changes_nothing),
                 tmp_test(test_lost_answer_is_asked_for_again),
                 tmp_test(test_killed_at_any_step_it_goes_on),

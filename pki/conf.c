@@ -10,18 +10,31 @@
 
 static const char remove_it[] = "remove the file so that triarch can recreate it";
 
+static bool format_server(const struct pki_params *p, bool to_self, char out[PKI_SERVER_SIZE]) {
+        const char *host = to_self ? p->advertise_address : p->endpoint_host;
+        bool v6;
+
+        if (!host)
+                return false;
+        v6 = strchr(host, ':') != NULL;
+        return snprintf(out, PKI_SERVER_SIZE, "https://%s%s%s:%u", v6 ? "[" : "", host, v6 ? "]" : "",
+                        to_self ? p->bind_port : p->endpoint_port) < PKI_SERVER_SIZE;
+}
+
+static bool prefers_self(const struct pki_params *p, const struct pki_row *row) {
+        bool to_endpoint = p->kubelet_to_endpoint && row->form == PKI_KUBELET;
+
+        return (row->flags & PKI_TO_SELF && !to_endpoint) || !p->endpoint_host;
+}
+
 int pki_conf_server(const struct pki_run *run, struct pki_item *item, struct pki_error *e) {
         const struct pki_params *p = run->p;
-        bool to_endpoint = p->kubelet_to_endpoint && item->row->form == PKI_KUBELET;
-        bool to_self = (item->row->flags & PKI_TO_SELF && !to_endpoint) || !p->endpoint_host;
-        const char *host = to_self ? p->advertise_address : p->endpoint_host;
-        bool v6 = strchr(host, ':') != NULL;
+        const bool to_self = prefers_self(p, item->row);
 
-        if (snprintf(item->server, sizeof item->server, "https://%s%s%s:%u", v6 ? "[" : "", host,
-                     v6 ? "]" : "", to_self ? p->bind_port : p->endpoint_port) >= (int)sizeof item->server)
-                return pki_fail(e, -EINVAL, NULL, "use a shorter name", "the name \"%.100s\" is too long",
-                                host);
-        return 0;
+        if (format_server(p, to_self, item->server))
+                return 0;
+        return pki_fail(e, -EINVAL, NULL, "use a shorter name", "the name \"%.100s\" is too long",
+                        to_self ? p->advertise_address : p->endpoint_host);
 }
 
 static int read_conf(struct pki_item *item, struct pki_kubeconfig *ret, struct pki_error *e) {
@@ -44,11 +57,21 @@ static int read_conf(struct pki_item *item, struct pki_kubeconfig *ret, struct p
         return r < 0 ? pki_fail_errno(e, r, item->path, "read") : 0;
 }
 
-static int check_server(const struct pki_item *item, const struct pki_kubeconfig *k, struct pki_error *e) {
+/* Accepts both the control plane endpoint and the local API server, and keeps the file's choice in
+ * item->server. The default has changed between Kubernetes versions, and an upgrade does not update it. */
+static int check_server(const struct pki_params *p, struct pki_item *item, const struct pki_kubeconfig *k,
+                        struct pki_error *e) {
+        char other[PKI_SERVER_SIZE];
+
         if (strcmp(k->server, item->server) == 0)
                 return 0;
-        return pki_fail(e, -EINVAL, item->path, remove_it, "the kubeconfig's server is %.150s, expected %s",
-                        k->server, item->server);
+        if (!p->witness && format_server(p, !prefers_self(p, item->row), other) &&
+            strcmp(k->server, other) == 0) {
+                memcpy(item->server, other, sizeof item->server);
+                return 0;
+        }
+        return pki_fail(e, -EINVAL, item->path, "correct the configuration, or the server in this file",
+                        "the kubeconfig's server is %.150s, expected %s", k->server, item->server);
 }
 
 static int check_ca(const struct pki_item *item, const struct pki_kubeconfig *k, struct pki_error *e) {
@@ -124,7 +147,7 @@ static int load_in_use(const struct pki_run *run, struct pki_item *item, struct 
                 return pki_fail_errno(e, r, item->path, "read");
         item->exists = true;
         if ((r = pki_credential_load(run->p, item->row, text, n, &c, e)) < 0 ||
-            (r = check_server(item, &c.entry, e)) < 0)
+            (r = check_server(run->p, item, &c.entry, e)) < 0)
                 return r;
         if (!pki_credential_is_usable(&c))
                 return pki_fail(e, -EINVAL, item->path, remove_it,
@@ -155,7 +178,7 @@ int pki_conf_load(const struct pki_run *run, struct pki_item *item, struct pki_e
                         return 0;
                 return load_embedded_key(item, &k, e);
         }
-        if ((r = check_server(item, &k, e)) < 0 || (r = check_ca(item, &k, e)) < 0)
+        if ((r = check_server(run->p, item, &k, e)) < 0 || (r = check_ca(item, &k, e)) < 0)
                 return r;
         item->by_file = item->row->form == PKI_KUBELET && points_to_current(&k);
         if (item->by_file)

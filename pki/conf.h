@@ -4,7 +4,7 @@
 
 #include "pki/item.h"
 
-/* Sets item->server to the URL that the kubeconfig must point to. pki_conf_load() calls this itself. */
+/* Sets item->server to the URL that a new kubeconfig points to. pki_conf_load() calls this itself. */
 int pki_conf_server(const struct pki_run *run, struct pki_item *item, struct pki_error *e);
 
 /* Loads an existing kubeconfig, and validates everything except the contents of its client certificate.

@@ -5,6 +5,8 @@
 #include "pki/pair.h"
 #include "pki/table.h"
 
+enum { PKI_SERVER_SIZE = 300 };
+
 /* Do not copy this struct: `spec` points into the other fields. */
 struct pki_item {
         const struct pki_row *row; /* NULL: the item is unused */
@@ -16,7 +18,7 @@ struct pki_item {
         struct pki_pair pair;
 
         /* Kubeconfigs only (pki/conf.h). */
-        char server[300];
+        char server[PKI_SERVER_SIZE];
         const char *ca_pem; /* the CAs to embed; borrowed. NULL: the signer */
         bool exists;
         bool by_file;   /* refers to the file that the kubelet rotates, which holds the pair */

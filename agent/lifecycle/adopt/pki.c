@@ -57,27 +57,6 @@ static void on_file(void *userdata, enum pki_action action, const char *file) {
                               "%s has expired. Renew it first: kubeadm certs renew all", file);
 }
 
-static bool conf_matches(struct adopt *a, const struct pki_params *p, const char *name, struct pki_error *e) {
-        return pki_kubeconfig_ensure(p, name, on_file, a, e) == 0;
-}
-
-/* Checks a kubeconfig, accepting either the control plane endpoint or the node IP as its server. kubeadm's
- * choice for each file has changed between versions, and an upgrade may not update it. Both reach an API
- * server. */
-static void check_conf(struct adopt *a, const struct pki_params *p, const char *name) {
-        struct pki_params to_endpoint = *p, to_self = *p;
-        struct pki_error e = { 0 }, unused = { 0 };
-
-        to_endpoint.advertise_address = p->endpoint_host;
-        to_endpoint.bind_port = p->endpoint_port;
-        to_self.endpoint_host = p->advertise_address;
-        to_self.endpoint_port = p->bind_port;
-        if (conf_matches(a, p, name, &e) || conf_matches(a, &to_endpoint, name, &unused) ||
-            conf_matches(a, &to_self, name, &unused))
-                return;
-        preflight_add(&a->found, PREFLIGHT_ERROR, "PKI", "%.200s: %.400s", e.file, e.reason);
-}
-
 int adopt_check_pki(struct adopt *a, struct error *e) {
         static const char *const confs[] = { "admin", "kubelet", "controller-manager", "scheduler" };
         struct pki_error pe = { 0 };
@@ -94,7 +73,9 @@ int adopt_check_pki(struct adopt *a, struct error *e) {
         if (pki_certs_ensure(&p, "all", on_file, a, &pe) < 0)
                 preflight_add(&a->found, PREFLIGHT_ERROR, "PKI", "%.200s: %.400s", pe.file, pe.reason);
         for (size_t i = 0; i < ARRAY_SIZE(confs); i++)
-                check_conf(a, &p, confs[i]);
+                if (pki_kubeconfig_ensure(&p, confs[i], on_file, a, &pe) < 0)
+                        preflight_add(&a->found, PREFLIGHT_ERROR, "PKI", "%.200s: %.400s", pe.file,
+                                      pe.reason);
         return 0;
 }
 

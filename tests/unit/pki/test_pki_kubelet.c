@@ -222,6 +222,27 @@ static void test_finalize_needs_kubelet_conf(void **state) {
         assert_non_null(strstr(e.file, DATED));
 }
 
+/* As after an upgrade from 1.32 to 1.33, and back. */
+static void test_either_server_is_kept(void **state) {
+        struct pki_params p = finished(*state);
+        struct fixture_log log;
+        struct pki_error e;
+
+        p.kubelet_to_endpoint = true;
+        run(&p, &log);
+        assert_string_equal(log.text, kept_all);
+        p.witness = true; /* has no API server */
+        assert_int_equal(pki_kubeconfig_ensure(&p, "kubelet", NULL, NULL, &e), -EINVAL);
+        assert_null(strstr(e.remedy, "remove"));
+
+        p.witness = false;
+        remove_file(*state, CONF);
+        run(&p, &log);
+        p.kubelet_to_endpoint = false;
+        run(&p, &log);
+        assert_string_equal(log.text, kept_all);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_finalize_moves_the_pair),
@@ -234,6 +255,7 @@ int main(void) {
                 tmp_test(test_what_the_kubelet_has_rotated_is_kept),
                 tmp_test(test_a_pair_of_another_node_is_refused),
                 tmp_test(test_finalize_needs_kubelet_conf),
+                tmp_test(test_either_server_is_kept),
         };
 
         return cmocka_run_group_tests_name("pki/kubelet", tests, NULL, NULL);

@@ -50,21 +50,24 @@ void impact_add_node(struct impact *m, const char *name) {
         survey_table_add_text(&m->nodes, name);
 }
 
-static void add_item(struct impact *m, enum impact_reason reason, const struct survey_application *subject,
-                     const char *node, const char *pod) {
+/* Returns NULL unless the item is new. */
+static struct impact_item *add_item(struct impact *m, enum impact_reason reason,
+                                    const struct survey_application *subject, const char *node,
+                                    const char *pod) {
         char text[SURVEY_APPLICATION_TEXT_SIZE], key[KEY_SIZE] = "";
         struct impact_item *item;
 
         text_append(key, sizeof key, "%d %s", (int)reason, survey_application_text(subject, text));
         item = survey_table_ensure(&m->items, key, sizeof *item);
         if (!item || *item->node)
-                return;
+                return NULL;
         item->reason = reason;
         item->subject = *subject;
         clean_blank(item->subject.kind); /* the API server does not validate an owner's kind and name */
         clean_blank(item->subject.name);
         text_append(item->node, sizeof item->node, "%s", node);
         text_append(item->pod, sizeof item->pod, "%s", pod);
+        return item;
 }
 
 /* ---- budgets ---- */
@@ -218,9 +221,13 @@ bool impact_finish(struct impact *m) {
         for (size_t i = 0; i < m->applications.n; i++) {
                 const struct application *a = m->applications.v[i];
                 const enum impact_reason reason = judge(a, m->outage);
+                struct impact_item *item;
 
-                if (reason != IMPACT_REASONS)
-                        add_item(m, reason, &a->id, a->largest.node, "");
+                if (reason == IMPACT_REASONS)
+                        continue;
+                item = add_item(m, reason, &a->id, a->largest.node, "");
+                if (item)
+                        item->lacks_pods = a->ready < a->pods;
         }
         return !m->items.incomplete && !m->nodes.incomplete && !m->budgets.incomplete &&
                !m->applications.incomplete && !m->shares.incomplete;

@@ -26,6 +26,7 @@ struct impact_item {
         struct survey_application subject; /* or the budget, or the pod */
         char node[SURVEY_NAME_SIZE];
         char pod[SURVEY_NAME_SIZE]; /* the first one that a budget blocks, or "" */
+        bool lacks_pods;            /* the application has pods that are not ready */
 };
 
 struct impact { /* initially zero, except for `outage` */

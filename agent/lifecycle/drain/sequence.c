@@ -10,7 +10,7 @@
 
 #define SECOND_US      INT64_C(1000000)
 #define CALL_US        (4 * SECOND_US) /* well below the validity of a probe, and the coordinator's takeover */
-#define RETRY_US       (30 * SECOND_US) /* for a survey that fails */
+#define RETRY_US       (30 * SECOND_US) /* for a list that fails */
 #define REST_FACTOR    4 /* times the duration of a check, so that a wait uses little of the API server */
 #define TIMEOUT_MAX_US (SECOND_US * 24 * 3600)
 
@@ -198,10 +198,14 @@ static enum wait_result judge_wait(const struct sequence *s, struct absence *a, 
         return WAIT_OVER;
 }
 
+/* Loads the previous node's record into *a, and checks whether the wait for it is over. */
 static enum wait_result await_previous(const struct sequence *s, struct absence *a, struct error *e) {
         struct sequence_memory *m = s->memory;
         enum wait_result result;
 
+        assert(s->n_nodes > 0);
+        if (load(s->etcd, a, e) < 0)
+                return WAIT_CONTINUES;
         if (m->record.revision != a->revision)
                 m->record = (struct sequence_record){ .revision = a->revision };
         if (!m->waiting_us)
@@ -247,59 +251,62 @@ static int add_nodes(const struct sequence *s, struct absence *batch, struct err
 
 /* A pod that fails again and again is always recent, so the wait itself has the same limit. */
 static bool is_recovery_overdue(const struct sequence *s, const struct recovering *pod) {
-        const int64_t since_us = s->memory->recovering_us;
+        const int64_t since_us = s->memory->recovery.since_us;
 
         if (since_us && monotonic_us() - since_us >= timeout_s_of(s) * SECOND_US)
                 return true;
         return llabs(time(NULL) - pod->since) >= timeout_s_of(s);
 }
 
-/* Returns true, with the reason in *e, while a replica on another node recovers from an unplanned outage. */
-static bool awaits_recovery(const struct sequence *s, const struct absence *own, struct error *e) {
+/* Returns true, with the reason in *e, while the node must wait for the pod that recovering_find() found. */
+static bool awaits_recovery(const struct sequence *s, const struct recovering *found, struct error *e) {
         char name[SURVEY_APPLICATION_TEXT_SIZE];
         struct sequence_memory *m = s->memory;
-        struct recovering found;
         struct error why;
 
-        if (s->repairs || recovering_find(s->kube, own, s->nodes[0].name, &found, &why) < 0)
-                return false;
-        if (!found.application) {
-                m->recovering_us = 0;
+        if (!found->application) {
+                m->recovery = (struct sequence_recovery){ 0 };
                 return false;
         }
         error_set(&why, EXIT_FAILED, "%s has %lld of %lld pods ready, and %s is still recovering",
-                  survey_application_text(&found.application->id, name),
-                  (long long)found.application->now.ready, (long long)found.application->now.wanted,
-                  found.pod);
-        if (is_recovery_overdue(s, &found)) {
-                if (m->recovering_us)
+                  survey_application_text(&found->application->id, name),
+                  (long long)found->application->now.ready, (long long)found->application->now.wanted,
+                  found->pod);
+        if (is_recovery_overdue(s, found)) {
+                if (m->recovery.since_us && !m->recovery.warned)
                         stop_waiting(s, why.message);
+                m->recovery.warned = true;
                 return false;
         }
-        if (!m->recovering_us)
-                m->recovering_us = monotonic_us();
+        if (!m->recovery.since_us)
+                m->recovery.since_us = monotonic_us();
+        m->recovery.warned = false;
         keep_waiting(why.message, e);
         return true;
 }
 
-bool sequence_may_leave(const struct sequence *s, struct error *e) {
-        CLEANUP(absence_done) struct absence previous = { 0 }, own = { 0 };
-        enum wait_result result;
-
-        assert(s->n_nodes > 0);
-        if (load(s->etcd, &previous, e) < 0)
-                return false;
-        result = await_previous(s, &previous, e);
-        if (result != WAIT_OVER)
-                return result == WAIT_EXEMPT;
-        /* sequence_leave() deals with a survey that fails. */
-        if (s->repairs || add_nodes(s, &own, e) < 0)
-                return true;
-        return !awaits_recovery(s, &own, e);
+static int find_recovering(const struct sequence *s, const struct absence *own, struct recovering *ret,
+                           struct error *e) {
+        *ret = (struct recovering){ 0 };
+        return s->repairs ? 0 : recovering_find(s->kube, own, s->nodes[0].name, ret, e);
 }
 
-/* Decides whether to continue after a failed survey. A broken API may be the reason for the work. */
-static bool skips_survey(const struct sequence *s, int r, const struct error *why) {
+bool sequence_may_leave(const struct sequence *s, struct error *e) {
+        CLEANUP(absence_done) struct absence previous = { 0 }, own = { 0 };
+        const enum wait_result result = await_previous(s, &previous, e);
+        struct recovering found;
+
+        if (result != WAIT_OVER)
+                return result == WAIT_EXEMPT;
+        /* sequence_leave() deals with a list that fails. */
+        if (s->repairs || add_nodes(s, &own, e) < 0 || find_recovering(s, &own, &found, e) < 0)
+                return true;
+        return !awaits_recovery(s, &found, e);
+}
+
+/* Decides whether to continue after a failed list, and then warns of the wait that is lost: `loss` precedes
+ * the node's name. A broken API may be the reason for the work. */
+static bool skips_list(const struct sequence *s, int r, const char *loss, const struct error *why) {
         struct sequence_memory *m = s->memory;
 
         if (!m->failing_us)
@@ -307,10 +314,19 @@ static bool skips_survey(const struct sequence *s, int r, const struct error *wh
         if (r == -EAGAIN && !s->repairs && monotonic_us() - m->failing_us < RETRY_US)
                 return false;
         m->failing_us = 0;
-        snprintf(m->warning, sizeof m->warning,
-                 "the next node will not wait for the applications of %.63s: %.800s", s->nodes[0].name,
-                 why->message);
+        snprintf(m->warning, sizeof m->warning, "%.100s %.63s: %.800s", loss, s->nodes[0].name, why->message);
         return true;
+}
+
+/* Returns false, with the reason in *e, while a replica on another node recovers or may be recovering. */
+static bool passes_recovery(const struct sequence *s, const struct absence *own, struct error *e) {
+        struct recovering found;
+        const int r = find_recovering(s, own, &found, e);
+
+        if (r < 0)
+                return skips_list(s, r, "cannot wait for recovering replicas before the work on", e);
+        s->memory->failing_us = 0;
+        return !awaits_recovery(s, &found, e);
 }
 
 /* Checks whether the previous record's applications are still to come back: its node is out, or is the one
@@ -326,21 +342,16 @@ static bool carries_over(const struct sequence *s, const struct absence *previou
 
 bool sequence_leave(const struct sequence *s, struct error *e) {
         CLEANUP(absence_done) struct absence previous = { 0 }, own = { .batch = s->batch, .out = true };
-        enum wait_result result;
+        const enum wait_result result = await_previous(s, &previous, e);
         int r;
 
-        assert(s->n_nodes > 0);
-        if (load(s->etcd, &previous, e) < 0)
-                return false;
-        result = await_previous(s, &previous, e);
         if (result != WAIT_OVER)
                 return result == WAIT_EXEMPT;
         if ((r = add_nodes(s, &own, e)) < 0)
-                return skips_survey(s, r, e);
-        s->memory->failing_us = 0;
-        if (awaits_recovery(s, &own, e))
+                return skips_list(s, r, "the next node will not wait for the applications of", e);
+        if (!passes_recovery(s, &own, e))
                 return false;
-        s->memory->recovering_us = 0;
+        s->memory->recovery = (struct sequence_recovery){ 0 };
         /* A node without applications leaves the record of another node alone. */
         if (carries_over(s, &previous) && (own.applications.n > 0 || is_own(s, &previous)))
                 absence_merge(&own, &previous);

@@ -34,10 +34,13 @@ struct sequence_memory {
                 char missing[801];  /* the result of the last check */
                 int64_t recheck_us; /* until when that result is reused */
         } record;
-        int64_t waiting_us;    /* since when this process waits; otherwise 0 */
-        int64_t failing_us;    /* since when the applications cannot be read; otherwise 0 */
-        int64_t recovering_us; /* since when it waits for a pod of recovering.h; otherwise 0 */
-        char warning[1024];    /* for the caller to show and clear */
+        struct sequence_recovery { /* about the wait for a pod of recovering.h */
+                int64_t since_us;  /* 0: it has not begun */
+                bool warned;       /* that it has reached its limit */
+        } recovery;
+        int64_t waiting_us; /* since when this process waits; otherwise 0 */
+        int64_t failing_us; /* since when the applications cannot be read; otherwise 0 */
+        char warning[1024]; /* for the caller to show and clear */
 };
 
 struct sequence { /* all pointers are borrowed */

@@ -23,6 +23,7 @@ struct loop {
         struct lock_action reported;
         char last[LINE];         /* the line that was reported last */
         struct waiting exchange; /* until the next exchange of peer status during a rollout */
+        bool drains;             /* the last attempt of the step has waited for the drain */
 };
 
 static volatile sig_atomic_t stop;
@@ -153,8 +154,10 @@ static void after_failure(struct loop *l, const struct lock_action *a, const str
         struct runner *r = l->runner;
         uint64_t pause_ms = l->over ? REQUEST_FAILED_MS : SERVICE_FAILED_MS;
 
-        if (r->ops && r->ops->drains)
+        if (r->ops && r->ops->drains) {
                 pause_ms = DRAIN_MS;
+                l->drains = true;
+        }
         if (a->what != LOCK_PUT) { /* the next probe shows who won the race */
                 report(l, e->message);
                 runner_publish_state(r, e->message);
@@ -194,6 +197,11 @@ static void after_action(struct loop *l, const struct lock_action *a) {
         struct error unused;
         char text[LINE];
 
+        /* The step follows, and would otherwise show the drain's last reason for as long as it runs. */
+        if (a->what == LOCK_ACT && l->drains) {
+                runner_publish_state(l->runner, "applying the change");
+                l->drains = false;
+        }
         if (a->what == LOCK_WRITE_JOURNAL) {
                 if (!l->over)
                         log_phase(l, &a->journal);

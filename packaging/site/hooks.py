@@ -101,6 +101,12 @@ def read_menu():
     return [section for section in menu if any(section.values())]
 
 
+def on_config(config):
+    """Puts the version into the header and the title of each page."""
+    version = re.search(r"^project\(triarch .*?VERSION ([\d.]+)", (TOP / "CMakeLists.txt").read_text(), re.M)[1]
+    config.site_name = config.site_name.replace("VERSION", version)
+
+
 def on_files(files, config):
     config.nav = read_menu()
     site = Files([file for file in files if DOCS not in pathlib.Path(file.abs_src_path).parents])  # the theme's files

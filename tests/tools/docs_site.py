@@ -187,6 +187,7 @@ class SmallManual(unittest.TestCase):
     def build(self, **pages):
         self.top = temporary_directory()
         shutil.copytree(TOP / "packaging/site", self.top / "packaging/site")
+        (self.top / "CMakeLists.txt").write_text("project(triarch VERSION 1.2.3 LANGUAGES C)\n")
         (self.top / "docs").mkdir()
         for name, text in {"README": "# Manual\n\n## Tasks\n\n- [Page](page.md)\n", **pages}.items():
             (self.top / f"docs/{name}.md").write_text(text)
@@ -198,6 +199,12 @@ class SmallManual(unittest.TestCase):
         text = (self.top / "build/site/page.html").read_text().replace("\n", "")
         self.assertIn("host1# join &lt;TOKEN&gt;</code></pre></li><li><p>Choose:</p><ul><li>one</li></ul></li></ol>", text)
         self.assertIn("<td><code>x|y</code></td>", text)
+
+    def test_header_names_the_version(self):
+        result = self.build(page="# Page\n")
+        self.assertEqual(result.returncode, 0, result.stdout)
+        header = re.search(r"<header.*?</header>", (self.top / "build/site/page.html").read_text(), re.S)[0]
+        self.assertIn("triarch 1.2.3 manual", header)
 
     def test_mistakes_fail_the_build(self):
         result = self.build(page="# Page\n\nGive <NAME> to [it](missing.md).\n", orphan="# Orphan\n")

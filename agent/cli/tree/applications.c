@@ -13,10 +13,9 @@ const struct command tree_content[] = {
           .summary = "put the images of an archive on all nodes",
           .usage = "FILE... [OPTIONS]",
           .description = "Verifies the image archive FILE, stores it on all masters, and waits until every "
-                         "node has loaded and pinned its images. A node that is off, or "
-                         "joins later, gets the images by itself. A worker starts within a minute.\n"
-                         "A node refuses an archive that would leave less than 15% of its disk free. The "
-                         "exit status is 1 if a node that is ready does not get the images.",
+                         "node has loaded and pinned its images. A node that is off, or joins later, gets "
+                         "the images by itself. A worker starts within a minute.\n"
+                         "The exit status is 1 if a node that is ready does not get the images.",
           .examples = "# Distribute the output of `docker save`\ntriarch images add app.tar",
           .options = OPTIONS(FLAG("no-wait", "exit as soon as this master has the archive")),
           .args = ARGS_FILE },

@@ -27,29 +27,26 @@ const struct command tree_backup[] = {
                          "triarch. The table and the JSON fields (CertificateExpirationInfo) are the same as "
                          "kubeadm's. On a running machine, the SERVED column shows whether the API server, "
                          "etcd and the kubelet are serving the certificate on disk or an older one.\n"
-                         "Run it as root, because only root can read the kubeconfigs. A missing certificate "
-                         "is not an error. If a certificate exists but cannot be read, the command shows the "
-                         "others and then fails.",
+                         "A missing certificate is not an error. If a certificate exists but cannot be read, "
+                         "the command shows the others and then fails.",
           .examples = "# Show when the certificates expire\ntriarch certs check-expiration",
           .options = OPTIONS(CONFIG, CERT_DIR, OUTPUT, ROOT) },
         { .path = "certs renew",
           .summary = "renew this master's certificates",
           .usage = "[all | NAME] [OPTIONS]",
           .description =
-                  "Renews this master's certificates with the local CA. It needs neither etcd nor the "
-                  "API server. NAME is a name that `triarch certs check-expiration` lists, such as "
-                  "apiserver, etcd-server or admin.conf. For an external CA, the command writes a CSR "
-                  "to FILE.csr instead.\n"
-                  "Subjects, SANs and key files are preserved, and the SANs in the configuration are "
-                  "added. A kubeconfig gets a new key and the current CA certificate. The previous "
-                  "files are saved in /var/lib/triarch/certs. A deleted kubelet client certificate is "
-                  "issued again. The command fails if any other certificate is missing, or expires "
-                  "within two weeks and cannot be renewed here.\n"
+                  "Renews this master's certificates with the local CA. It needs neither etcd nor the API "
+                  "server. NAME is a name that `triarch certs check-expiration` lists, such as apiserver, "
+                  "etcd-server or admin.conf. For an external CA, the command writes a CSR to FILE.csr "
+                  "instead.\n"
+                  "Subjects, SANs and key files are preserved, and the SANs in the configuration are added. "
+                  "A kubeconfig gets a new key and the current CA certificate. The previous files are saved "
+                  "in /var/lib/triarch/certs. A deleted kubelet client certificate is issued again. The "
+                  "command fails if any other certificate is missing, or expires within two weeks and cannot "
+                  "be renewed here.\n"
                   "triarch-certs.service renews the certificates that are due every day. Before the kubelet "
-                  "starts, it renews the certificates that expire within two days. If a server does "
-                  "not serve its new certificate within 75 seconds, the renewal is rolled back (exit "
-                  "status 1), and the other masters postpone theirs. All masters retry two weeks "
-                  "before the old certificate expires.",
+                  "starts, it renews the certificates that expire within two days. If a server does not "
+                  "serve its new certificate within 75 seconds, the renewal is rolled back (exit status 1).",
           .examples = "# Renew all certificates\ntriarch certs renew all\n# Renew only the API server's "
                       "serving certificate\ntriarch certs renew apiserver",
           .unit_option = "due",
@@ -151,11 +148,9 @@ const struct command tree_backup[] = {
                   "has mode 0600, and is written atomically. It contains etcd.db for `etcdctl snapshot "
                   "restore`, and SHA256SUMS. A link, device or pipe is never replaced.\n"
                   "triarch-snapshot.timer runs the command with `--daily`, which keeps the snapshots of "
-                  "seven days, or fewer on a nearly full disk. A new snapshot must leave 5% of the disk and "
-                  "the space that etcd needs, and must not cross an eviction threshold of the kubelet. "
-                  "Otherwise it is not saved locally. If `snapshotCopies` is configured, the command writes "
-                  "an encrypted copy to that directory, which must exist. It does nothing on a machine "
-                  "without a local etcd member.",
+                  "seven days, or fewer on a nearly full disk. If `snapshotCopies` is configured, the "
+                  "command writes an encrypted copy to that directory, which must exist. It does nothing on "
+                  "a machine without a local etcd member.",
           .examples = "# Back up the cluster\ntriarch snapshot save backup.tar.zst\n# Encrypt the backup "
                       "with a public key from `triarch snapshot new-key`\ntriarch snapshot save "
                       "backup.sealed --seal-to PUBLIC-KEY",

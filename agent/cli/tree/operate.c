@@ -102,22 +102,21 @@ const struct command tree_operate[] = {
         { .path = "node remove",
           .summary = "drain a worker and delete its Node",
           .usage = "NAME [OPTIONS]",
-          .description = "Drains a worker and deletes its Node. Run it on a master, and then run `triarch "
-                         "reset` on the worker. If the drain times out, the worker is uncordoned and stays "
-                         "in the cluster. A worker that is off is deleted without a drain. One that still "
-                         "runs pods without a kubelet is refused. If it has local volumes, the command names "
-                         "their claims, and asks for confirmation at a terminal. Evicted "
-                         "pods lose their emptyDir volumes.",
+          .description = "Drains a worker and deletes its Node. Afterwards, run `triarch reset` on the "
+                         "worker. If the drain times out, the worker is uncordoned and stays in the cluster. "
+                         "A worker that is off is deleted without a drain. One that still runs pods without "
+                         "a kubelet is refused. If it has local volumes, the command names their claims, and "
+                         "asks for confirmation at a terminal. Evicted pods lose their emptyDir volumes.",
           .examples = "# Remove worker7\ntriarch node remove worker7",
           .options = OPTIONS(REMOVAL_OPTIONS) },
         { .path = "node out-of-service",
           .summary = "free the stateful pods of a machine that is powered off",
           .usage = "NAME [OPTIONS]",
           .description = "Sets the taint `node.kubernetes.io/out-of-service` on a master or worker, so that "
-                         "Kubernetes deletes its pods and detaches their volumes. Run it on a master, and "
-                         "only if you know that the machine is off. It refuses with exit status 1 while the "
-                         "machine answers or its kubelet renews its Lease, which takes about 15 seconds to "
-                         "check. triarch removes the taint when the node is back.",
+                         "Kubernetes deletes its pods and detaches their volumes. Run it only if you know "
+                         "that the machine is off. It refuses with exit status 1 while the machine answers "
+                         "or its kubelet renews its Lease, which takes about 15 seconds to check. triarch "
+                         "removes the taint when the node is back.",
           .examples = "# Let the StatefulSet pods of worker7 start on other nodes\ntriarch node "
                       "out-of-service worker7",
           .options = OPTIONS(YES) },
@@ -125,10 +124,9 @@ const struct command tree_operate[] = {
           .summary = "continue or follow the rollout over the workers",
           .usage = "[OPTIONS]",
           .description = "Updates the workers that do not have the current generation, and follows the "
-                         "progress. Run it on a master after `--skip-workers`, or to change the options of a "
-                         "rollout in progress. After a failure, use `triarch rollout retry`. It exits with "
-                         "status 1 if a worker fails, or "
-                         "is Ready but left behind.",
+                         "progress. Run it after `--skip-workers`, or to change the options of a rollout in "
+                         "progress. After a failure, use `triarch rollout retry`. It exits with status 1 if "
+                         "a worker fails, or is Ready but left behind.",
           .examples = "# Update the workers that were skipped, five at a time\ntriarch node rollout "
                       "--max-unavailable 5",
           .options = OPTIONS(FLAG("again", "retry a rollout that failed on a worker"), MAX_UNAVAILABLE,
@@ -141,8 +139,7 @@ const struct command tree_operate[] = {
                          "approves them after a confirmation. Their kubelets then get serving certificates "
                          "from the cluster's CA, if `kubeletServingCertificates` or the hardened profile is "
                          "set. Without a name, it only lists the addresses.\n"
-                         "It refuses the addresses of the API server, of Services and of other nodes. Run it "
-                         "on a master.",
+                         "It refuses the addresses of the API server, of Services and of other nodes.",
           .examples = "# List the addresses that are not approved\ntriarch node approve\n# Approve those of "
                       "one worker\ntriarch node approve host4",
           .options = OPTIONS(FLAG("all", "approve the addresses of all nodes"), YES) },
@@ -281,26 +278,21 @@ const struct command tree_operate[] = {
           .summary = "reboot or patch the masters, and manage automatic maintenance",
           .description = "Runs disruptive work, such as a reboot or a package upgrade, on one master at a "
                          "time. The masters coordinate through the maintenance lock in etcd.\n"
-                         "Automatic maintenance uses the same lock. triarch restarts the controller manager "
-                         "and the scheduler after their kubeconfig is renewed, and any server that does not "
-                         "reload its new certificate. It restarts the API server once a year, because its "
-                         "loopback certificate exists only in memory. It also defragments an etcd member "
-                         "when much of its database file is unused.",
+                         "Automatic maintenance uses the same lock. It restarts components that must load a "
+                         "new certificate, and defragments etcd.",
           .examples =
                   "# Reboot this master as soon as it is safe\ntriarch maintenance run -- systemctl reboot" },
         { .path = "maintenance run",
           .summary = "run a command while holding the maintenance lock",
           .usage = "[OPTIONS] -- COMMAND [ARGUMENT...]",
-          .description =
-                  "Waits until the maintenance lock is free, the other etcd members form a quorum, "
-                  "another API server responds, and the applications of the previous node are ready again. "
-                  "It then moves the VIP and the CoreDNS pods to "
-                  "other nodes, runs COMMAND, and exits with its status. The wait for CoreDNS is "
-                  "limited to three minutes.\n"
-                  "The lock is released when this master has been healthy for two minutes, also after "
-                  "a reboot. If the command is interrupted before COMMAND starts, it releases the "
-                  "lock. Without `--disable-eviction`, a drain waits for PodDisruptionBudgets and for "
-                  "pods that have no controller.",
+          .description = "Waits until the maintenance lock is free, the other etcd members form a quorum, "
+                         "another API server responds, and the applications of the previous node are ready "
+                         "again. It then moves the VIP and the CoreDNS pods to other nodes, runs COMMAND, "
+                         "and exits with its status.\n"
+                         "The lock is released when this master has been healthy for two minutes, also after "
+                         "a reboot. If the command is interrupted before COMMAND starts, it releases the "
+                         "lock. Without `--disable-eviction`, a drain waits for PodDisruptionBudgets and for "
+                         "pods that have no controller.",
           .examples = "# Reboot this master as soon as it is safe\ntriarch maintenance run -- systemctl "
                       "reboot\n# Drain this node, then upgrade its packages\ntriarch maintenance run --drain "
                       "-- apt-get -y upgrade",
@@ -351,12 +343,11 @@ const struct command tree_operate[] = {
         { .path = "maintenance defragment",
           .summary = "defragment the local etcd member now",
           .usage = "[OPTIONS]",
-          .description =
-                  "Shrinks the local etcd member's database file now, under the maintenance lock. An "
-                  "external etcd is not changed.\n"
-                  "When etcd raises the NOSPACE alarm, the masters automatically compact etcd, defragment "
-                  "one member at a time, and clear the alarm. They wait for unreachable members. To continue "
-                  "without such a member, run this command with `--force` on each other master.",
+          .description = "Shrinks the local etcd member's database file now, under the maintenance lock. An "
+                         "external etcd is not changed.\n"
+                         "When etcd raises the NOSPACE alarm, the masters free space automatically, but wait "
+                         "for unreachable members. To continue without such a member, run this command with "
+                         "`--force` on each other master.",
           .examples = "# Reclaim disk space after deleting many objects\ntriarch maintenance defragment",
           .options = OPTIONS(FLAG("force", "if etcd is full, do not wait for members that are down")) },
         { .path = "upkeep",

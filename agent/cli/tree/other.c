@@ -49,19 +49,17 @@ const struct command tree_diagnose[] = {
           .run = cmd_logs,
           .summary = "show the control plane's logs from all masters, in time order",
           .usage = "[OPTIONS] [COMPONENT...]",
-          .description =
-                  "Prints the logs of a time window from all masters, merged in time order. It includes "
-                  "rotated files, crashed containers, and the logs that a rollback kept. It needs neither "
-                  "the API server nor etcd. Run it as root on a master; on a worker, it shows only that "
-                  "machine.\n"
-                  "A COMPONENT is `triarch` or one of its units, `kubelet`, `containerd`, `crio`, `chrony`, "
-                  "`kernel`, `etcd`, `kube-apiserver`, `kube-controller-manager` or `kube-scheduler`. The "
-                  "default is all of them. The prefixes `kube-` and `triarch-` are optional. `node-failover` "
-                  "stands for `triarch-dns`.\n"
-                  "A TIME is a duration before now (`10m`, `2h`, `1d`), a local time (`14:05`, `yesterday`, "
-                  "`yesterday 14:05`, `2026-11-23 14:05`), or an RFC 3339 timestamp.\n"
-                  "Notes about what is missing go to standard error. The exit status is 1 if a master did "
-                  "not respond or a log could not be read.",
+          .description = "Prints the logs of a time window from all masters, merged in time order. It "
+                         "includes rotated files, crashed containers, and the logs that a rollback kept. It "
+                         "needs neither the API server nor etcd. On a worker, it shows only that machine.\n"
+                         "A COMPONENT is `triarch` or one of its units, `kubelet`, `containerd`, `crio`, "
+                         "`chrony`, `kernel`, `etcd`, `kube-apiserver`, `kube-controller-manager` or "
+                         "`kube-scheduler`. The default is all of them. The prefixes `kube-` and `triarch-` "
+                         "are optional. `node-failover` stands for `triarch-dns`.\n"
+                         "A TIME is a duration before now (`10m`, `2h`, `1d`), a local time (`14:05`, "
+                         "`yesterday`, `yesterday 14:05`, `2026-11-23 14:05`), or an RFC 3339 timestamp.\n"
+                         "Notes about what is missing go to standard error. The exit status is 1 if a master "
+                         "did not respond or a log could not be read.",
           .examples = "# Find out why the API servers do not start\ntriarch logs --since 5m "
                       "kube-apiserver\n# Show what all components logged during one minute\ntriarch logs "
                       "--since 14:05 --until 14:06\n# Search the etcd log of one master\ntriarch logs "

@@ -12,8 +12,8 @@ const struct command tree_site[] = {
           .summary = "stop the applications so that all machines can be switched off",
           .usage = "[OPTIONS]",
           .description = "Saves a snapshot, pauses automatic maintenance, and stops the applications on all "
-                         "nodes with their grace periods. Run it on a master, then switch the machines off. "
-                         "The cluster resumes automatically when they start again, in any order.\n"
+                         "nodes with their grace periods. Afterwards, switch the machines off. The cluster "
+                         "resumes automatically when they start again, in any order.\n"
                          "PodDisruptionBudgets do not apply. Pods without a controller and system-critical "
                          "pods run until the power-off. The exit status is 1 if the snapshot fails or an "
                          "application does not stop in time.",

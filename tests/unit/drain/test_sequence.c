@@ -14,9 +14,10 @@
 
 static const char own_pods[] =
         POD("db-1", "n1", "\"conditions\": [{\"type\": \"Ready\", \"status\": \"True\"}]");
-static const char two_of_three[] = "HTTP/1.1 200 OK\r\n\r\n{\"metadata\": {}, \"items\": [{\"spec\": "
-                                   "{\"replicas\": 3}, \"status\": {\"readyReplicas\": 2}}]}";
-static const char unavailable[] = "HTTP/1.1 503 Service Unavailable\r\n\r\n{}";
+/* It closes the connection, because libcurl repeats a request that fails on a reused one. */
+static const char two_of_three[] =
+        "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"metadata\": {}, \"items\": [{\"spec\": "
+        "{\"replicas\": 3}, \"status\": {\"readyReplicas\": 2}}]}";
 
 static unsigned records;
 
@@ -111,14 +112,14 @@ static void test_a_pod_that_keeps_failing_reaches_the_limit(void **state) {
 static void test_a_failed_list_is_retried_and_then_reported(void **state) {
         struct world w = begin(*state);
 
-        assert_true(call(&w, sequence_may_leave, unavailable));
-        assert_false(call(&w, sequence_leave, unavailable));
+        assert_true(call(&w, sequence_may_leave, HANG_UP));
+        assert_false(call(&w, sequence_leave, HANG_UP));
         assert_false(call(&w, sequence_leave, just_crashed()));
         assert_contains(w.why.message, "db-2 is still recovering");
 
-        assert_false(call(&w, sequence_leave, unavailable));
+        assert_false(call(&w, sequence_leave, HANG_UP));
         w.memory.failing_us -= 30 * SECOND_US;
-        assert_true(call(&w, sequence_leave, unavailable));
+        assert_true(call(&w, sequence_leave, HANG_UP));
         assert_contains(w.memory.warning, "cannot wait for recovering replicas before the work on n1");
         assert_int_equal(records, 1);
 }

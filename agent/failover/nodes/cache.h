@@ -41,6 +41,7 @@ struct cached_node {
                 time_t since;
                 unsigned votes;
                 int64_t blocked_ms; /* since when the withdrawal fails, or 0 */
+                int64_t retry_ms;   /* when a failed withdrawal is repeated for a node that shuts down */
                 bool confirmed;     /* by a missed renewal of the Lease, or by the node itself */
                 bool departed;      /* its endpoints are withdrawn at its own request */
                 bool slices_changed, recorded, pods_marked, has_master_lease;

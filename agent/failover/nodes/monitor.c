@@ -383,20 +383,20 @@ static void judge(struct monitor *m, bool has_quorum, unsigned timeout_ms) {
 /* ---- nodes that shut down ---- */
 
 /* Runs in each round, because an API server adds itself to its Service again until it stops. */
-static void withdraw_departing(struct monitor *m, struct cached_node *n, unsigned timeout_ms) {
+static int withdraw_departing(struct monitor *m, struct cached_node *n, unsigned timeout_ms) {
         struct withdrawal w = { .kube = m->kube, .config = m->config, .timeout_ms = timeout_ms, .node = n };
         struct error e;
+        int r = read_lease(m->kube, n);
 
-        (void)read_lease(m->kube, n);
-        if (!evidence_is_departing(&n->evidence, now_ms()))
-                return;
+        if (r < 0 || !evidence_is_departing(&n->evidence, now_ms()))
+                return r;
         n->progress.confirmed = true;
-        if (check(m, withdraw_node(&w, &m->cache, &e), "withdraw the endpoints of a node that shuts down",
-                  &e) < 0)
-                return;
+        if ((r = withdraw_node(&w, &m->cache, &e)) < 0)
+                return check(m, r, "withdraw the endpoints of a node that shuts down", &e);
         if (!n->progress.departed)
                 announce(m, n, "Normal", "NodeShuttingDown", "is shutting down. Its endpoints are withdrawn");
         n->progress.departed = true;
+        return 0;
 }
 
 static void serve_departures(struct monitor *m, unsigned timeout_ms) {
@@ -406,9 +406,15 @@ static void serve_departures(struct monitor *m, unsigned timeout_ms) {
                 return;
         for (size_t i = 0; i < m->cache.nodes.n && now_ms() < end_ms; i++) {
                 struct cached_node *n = m->cache.nodes.v[m->next_departing++ % m->cache.nodes.n];
+                int r;
 
-                if (!n->evidence.lost && evidence_may_be_departing(&n->evidence, now_ms()))
-                        withdraw_departing(m, n, timeout_ms);
+                if (n->evidence.lost || !evidence_may_be_departing(&n->evidence, now_ms()) ||
+                    now_ms() < n->progress.retry_ms)
+                        continue;
+                r = withdraw_departing(m, n, timeout_ms);
+                /* A request that hangs in each round would delay the probes, and so the next verdict. */
+                if (r < 0 && r != -EBUSY && now_ms() - n->evidence.departure.seen_ms >= URGENT_MS)
+                        n->progress.retry_ms = now_ms() + BLOCKED_MS;
         }
 }
 

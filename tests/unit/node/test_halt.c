@@ -1,12 +1,16 @@
 /* The order in which a node that shuts down stops its containers, and their HTTP and sleep hooks. lab/reboot
  * has a real runtime. */
 #include "agent/base/common/wait.h"
+#include "agent/base/util/file.h"
 #include "agent/lifecycle/node/halt/hook.h"
 #include "agent/lifecycle/node/halt/order.h"
+#include "agent/lifecycle/node/halt/volumes.h"
 #include <arpa/inet.h>
 #include <errno.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/mount.h>
 
 #include <cmocka.h>
 
@@ -35,6 +39,11 @@ static void test_applications_stop_before_storage_and_network(void **state) {
                 { "longhorn", "engine", "/var/lib/longhorn", NULL, false, HALT_STORAGE },
                 { "shop", "nfs", "/srv", "[{\"containerPort\": 2049}]", false, HALT_STORAGE },
                 { "shop", "nfs", "/etc", NULL, false, HALT_STORAGE }, /* a second container of that pod */
+                { "shop", "smb", PODS "volumes/kubernetes.io~csi/pvc-2/mount", "[{\"containerPort\": 445}]",
+                  false, HALT_FILE_SERVERS },
+                { "calico", "csi-node-driver", "/var/lib/kubelet/plugins_registry", NULL, false,
+                  HALT_STORAGE },
+                { "calico", "calico-node", "/var/run/calico", NULL, true, HALT_SYSTEM },
                 { "kube-flannel", "flannel", "/run/flannel", NULL, true, HALT_SYSTEM },
                 { "kube-system", "coredns", "/etc", "[{\"containerPort\": 53}]", false, HALT_SYSTEM },
                 { "kube-system", STATIC, "/var/lib/etcd", NULL, true, HALT_CONTROL_PLANE },
@@ -149,6 +158,43 @@ static void test_a_sleep_ends_at_the_limit(void **state) {
         assert_true(wait_seconds(&clock) >= 1);
 }
 
+static bool is_mounted(const char *path) {
+        char marker[PATH_MAX];
+
+        snprintf(marker, sizeof marker, "%s/marker", path);
+        return access(marker, F_OK) == 0;
+}
+
+static void test_only_served_volumes_are_unmounted(void **state) {
+        static const struct {
+                const char *path;
+                bool stays;
+        } mounts[] = {
+                { "/mnt/plugins/kubernetes.io/csi/driver/1/globalmount", false },
+                { "/mnt/pods/1/volumes/kubernetes.io~csi/pvc-1/mount", false },
+                { "/mnt/pods/1/volumes/kubernetes.io~nfs/data", false },
+                { "/mnt/pods/1/volumes/kubernetes.io~secret/tls", true },
+                { "/mnt/data", true },
+        };
+
+        (void)state;
+        if (unshare(CLONE_NEWNS) < 0)
+                skip();
+        assert_int_equal(mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL), 0);
+        assert_int_equal(mount("test", "/mnt", "tmpfs", 0, NULL), 0);
+        for (size_t i = 0; i < ARRAY_SIZE(mounts); i++) {
+                char marker[PATH_MAX];
+
+                assert_int_equal(file_mkdir_p(mounts[i].path, 0700), 0);
+                assert_int_equal(mount("test", mounts[i].path, "tmpfs", 0, NULL), 0);
+                snprintf(marker, sizeof marker, "%s/marker", mounts[i].path);
+                assert_int_equal(file_write_text(marker, 0600, ""), 0);
+        }
+        halt_release_volumes();
+        for (size_t i = 0; i < ARRAY_SIZE(mounts); i++)
+                assert_int_equal(is_mounted(mounts[i].path), mounts[i].stays);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_applications_stop_before_storage_and_network),
@@ -157,6 +203,7 @@ int main(void) {
                 cmocka_unit_test(test_the_url_of_a_hook),
                 cmocka_unit_test(test_a_hook_that_hangs_ends_at_the_limit),
                 cmocka_unit_test(test_a_sleep_ends_at_the_limit),
+                cmocka_unit_test(test_only_served_volumes_are_unmounted),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -66,13 +66,15 @@ enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct c
 
         if (in_kube_system && cri_pod_is_static(x->pod_uid))
                 return HALT_CONTROL_PLANE;
-        if (pod_has(all, x, is_driver) || pod_has(all, x, has_storage_port))
+        if (pod_has(all, x, is_driver))
                 return HALT_STORAGE;
         if (pod_has(all, x, has_served_volume))
-                return HALT_APPLICATIONS;
-        if (is_in_namespace_of_driver(all, x))
+                return pod_has(all, x, has_storage_port) ? HALT_FILE_SERVERS : HALT_APPLICATIONS;
+        if (pod_has(all, x, has_storage_port))
                 return HALT_STORAGE;
-        return in_kube_system || x->host_network ? HALT_SYSTEM : HALT_APPLICATIONS;
+        if (in_kube_system || x->host_network) /* first, because Calico has a CSI driver too */
+                return HALT_SYSTEM;
+        return is_in_namespace_of_driver(all, x) ? HALT_STORAGE : HALT_APPLICATIONS;
 }
 
 unsigned halt_grace_s(const struct cri_running *x) {

@@ -7,9 +7,10 @@
 
 enum halt_stage {
         HALT_APPLICATIONS,
+        HALT_FILE_SERVERS, /* storage pods that need other storage pods */
         HALT_STORAGE,
         HALT_SYSTEM,        /* the network plugin, kube-proxy and DNS */
-        HALT_CONTROL_PLANE, /* left to systemd, so that the VIP moves first */
+        HALT_CONTROL_PLANE, /* left to systemd */
 };
 /* Returns the stage of a container, which is the same for its whole pod. */
 enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct cri_running *x);

@@ -6,13 +6,12 @@
 #include "agent/base/common/progress.h"
 #include "agent/lifecycle/node/halt/announce.h"
 #include "agent/lifecycle/node/halt/stop.h"
+#include "agent/lifecycle/node/halt/volumes.h"
 #include "agent/lifecycle/node/sync.h"
 #include "agent/lifecycle/node/sync_journal.h"
 #include "agent/machine/host/kubelet_settings.h"
 #include "agent/machine/runtime/cri_detect.h"
 #include <errno.h>
-#include <fcntl.h>
-#include <mntent.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -21,8 +20,11 @@ enum {
         /* From the start until the first pod is stopped. No more than 5 s are promised. */
         PREPARE_US = 4300000,
         KUBELET_TERM_US = 500000,
-        KUBELET_US = 1500000,
-        FLUSH_US = 20000000,
+        UNIT_US = 1500000,
+        INSPECT_US = 10000000,
+        RELEASE_US = 20000000,
+        STAGE_MIN_S = 10,
+        AFTER_KILL_S = 4, /* until a container that hangs in the kernel is left behind */
         PAUSE_MS = 20,
         SIDECARS_SIZE = 1 << 16,
 };
@@ -34,6 +36,7 @@ static const struct {
         unsigned until_s;
 } stages[] = {
         [HALT_APPLICATIONS] = { "applications", 120 },
+        [HALT_FILE_SERVERS] = { "file servers", 150 },
         [HALT_STORAGE] = { "storage pods", 170 },
         [HALT_SYSTEM] = { "network and system pods", 200 },
 };
@@ -53,20 +56,26 @@ static pid_t child_start(void (*fn)(const void *), const void *argument) {
         return pid;
 }
 
-/* Does not wait for a killed child, which may hang in the kernel. */
-static void child_await(pid_t pid, const struct waiting *limit) {
+/* Returns false if it has killed the child. It does not wait then, because the child may hang in the kernel.
+ */
+static bool child_await(pid_t pid, const struct waiting *limit) {
         while (pid > 0 && waitpid(pid, NULL, WNOHANG) == 0) {
                 if (!wait_more(limit)) {
                         kill(pid, SIGKILL);
-                        return;
+                        return false;
                 }
         }
+        return true;
 }
 
-static void child_run(void (*fn)(const void *), uint64_t limit_us) {
+static void child_run(const char *task, void (*fn)(const void *), const void *argument, uint64_t limit_us) {
         const struct waiting limit = wait_begin(limit_us, PAUSE_MS);
+        const pid_t pid = child_start(fn, argument);
 
-        child_await(child_start(fn, NULL), &limit);
+        if (pid < 0)
+                progress_print("warning: failed to start a process for %s: %s", task, strerror(errno));
+        if (!child_await(pid, &limit))
+                progress_print("warning: stopped waiting for %s after %.0f s", task, wait_seconds(&limit));
 }
 
 /* ---- the steps ---- */
@@ -102,48 +111,76 @@ static void announce(const void *announcement) {
         halt_announce(announcement);
 }
 
-/* Without the kubelet, nothing unmounts the volumes before the pods that serve them stop. */
-static void flush_volumes(const void *unused) {
-        FILE *mounts = setmntent("/proc/self/mounts", "re");
-        const struct mntent *m;
+/* The agent moves the VIP and the Service addresses when it stops, and the maintenance lock then counts this
+ * master as down. Until now, a move would have interrupted the watches of kube-proxy. */
+static void stop_agent(const void *unused) {
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         (void)unused;
-        while (mounts && (m = getmntent(mounts))) {
-                CLEANUP(closep) int fd = -1;
-
-                if (halt_is_served_volume(m->mnt_dir) &&
-                    (fd = open(m->mnt_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0)
-                        (void)syncfs(fd);
-        }
-        if (mounts)
-                endmntent(mounts);
+        if (unit_bus_open(&b, NULL) == 0)
+                (void)unit_kill(b, UNIT_AGENT, SIGTERM, NULL);
 }
 
 static int find_containers(const char *socket, struct cri_running_list *ret, struct error *e) {
+        const struct waiting limit = wait_begin(INSPECT_US, 0);
         CLEANUP(cri_freep) struct cri *cri = NULL;
+        size_t inspected = 0;
         int r;
 
         if ((r = cri_new(socket, &cri, e)) < 0 || (r = cri_running_list(cri, ret, e)) < 0)
                 return r;
-        for (size_t i = 0; i < ret->n && r != -ETIMEDOUT; i++)
-                if ((r = cri_running_inspect(cri, &ret->v[i], e)) < 0)
-                        progress_print("warning: the pod %s/%s may stop too early: %s", ret->v[i].namespace,
-                                       ret->v[i].pod, e->message);
+        for (size_t i = 0; i < ret->n && !wait_is_over(&limit); i++)
+                inspected += cri_running_inspect(cri, &ret->v[i], e) == 0;
+        if (inspected < ret->n)
+                progress_print("warning: %zu containers may stop too early, because the runtime has not "
+                               "reported their mounts",
+                               ret->n - inspected);
         return 0;
+}
+
+struct stage_run {
+        const struct halt_plan *plan;
+        enum halt_stage stage;
+        unsigned limit_s;
+};
+
+static void stop_stage(const void *argument) {
+        const struct waiting clock = wait_begin(0, 0);
+        const struct stage_run *s = argument;
+        const struct halt_result r = halt_stop_stage(s->plan, s->stage, s->limit_s);
+
+        progress_print("%s: stopped %zu of %zu containers in %.1f s", stages[s->stage].name, r.stopped,
+                       r.stopped + r.failed, wait_seconds(&clock));
+}
+
+static void release_volumes(const void *unused) {
+        (void)unused;
+        halt_release_volumes();
+}
+
+static bool has_stage(const struct cri_running_list *all, enum halt_stage stage) {
+        for (size_t i = 0; i < all->n; i++)
+                if (halt_stage_of(all, &all->v[i]) == stage)
+                        return true;
+        return false;
 }
 
 static void stop_pods(const struct halt_plan *plan) {
         const struct waiting clock = wait_begin(0, 0);
+        bool released = false;
 
         for (enum halt_stage stage = 0; stage < HALT_CONTROL_PLANE; stage++) {
-                const double begun_s = wait_seconds(&clock), left_s = stages[stage].until_s - begun_s;
-                const struct halt_result r = halt_stop_stage(plan, stage, left_s > 0 ? (unsigned)left_s : 0);
+                struct stage_run s = { plan, stage, STAGE_MIN_S };
 
-                if (r.stopped + r.failed > 0)
-                        progress_print("%s: stopped %zu of %zu containers in %.1f s", stages[stage].name,
-                                       r.stopped, r.stopped + r.failed, wait_seconds(&clock) - begun_s);
-                if (stage == HALT_APPLICATIONS)
-                        child_run(flush_volumes, FLUSH_US);
+                if (!has_stage(plan->containers, stage))
+                        continue;
+                if (!released && (stage == HALT_FILE_SERVERS || stage == HALT_STORAGE)) {
+                        child_run("the release of the volumes", release_volumes, NULL, RELEASE_US);
+                        released = true;
+                }
+                if (wait_seconds(&clock) + STAGE_MIN_S < stages[stage].until_s)
+                        s.limit_s = stages[stage].until_s - (unsigned)wait_seconds(&clock);
+                child_run(stages[stage].name, stop_stage, &s, (s.limit_s + AFTER_KILL_S) * UINT64_C(1000000));
         }
 }
 
@@ -178,9 +215,12 @@ static int load_node(struct node *n, struct error *e) {
 }
 
 static const char *runtime_socket(char out[PATH_MAX]) {
-        return host_kubelet_setting("", "container-runtime-endpoint", "containerRuntimeEndpoint", out) && *out
-                       ? out
-                       : CRI_CONTAINERD;
+        const char *detected;
+
+        if (host_kubelet_setting("", "container-runtime-endpoint", "containerRuntimeEndpoint", out) && *out)
+                return out;
+        detected = cri_detect("", CRI_CONTAINERD); /* a wrapper script may hide the kubelet's flags */
+        return detected ? detected : CRI_CONTAINERD;
 }
 
 static bool kubelet_stops_pods(void) {
@@ -211,10 +251,12 @@ static int leave(const struct node *n, const struct waiting *limit, struct error
                 return error_memory(e);
         if (n->master) /* its own API server may be the reason for the reboot */
                 a.servers[1] = config_endpoint_url(n->config, endpoint);
-        child_run(stop_kubelet, KUBELET_US);
+        child_run("the kubelet", stop_kubelet, NULL, UNIT_US);
         child = child_start(announce, &a);
         r = find_containers(plan.socket, &containers, e);
-        child_await(child, limit);
+        (void)child_await(child, limit);
+        if (n->master)
+                child_run("the agent", stop_agent, NULL, UNIT_US);
         if (r < 0)
                 return r;
         if (pread(fd, sidecars, SIDECARS_SIZE - 1, 0) < 0)

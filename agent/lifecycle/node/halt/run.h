@@ -1,6 +1,6 @@
 /* The work of triarch-node-shutdown.service when a master or worker shuts down: it stops the kubelet, lets
- * the masters withdraw the node's endpoints (agent/failover/nodes/departure.h), and stops the pods (order.h).
- * It logs to standard output. */
+ * the masters withdraw the node's endpoints (agent/failover/nodes/departure.h), and stops the agent and the
+ * pods (order.h). It logs to standard output. */
 #ifndef AGENT_HALT_RUN_H
 #define AGENT_HALT_RUN_H
 

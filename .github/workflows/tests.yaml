@@ -53,3 +53,29 @@ jobs:
         with:
           name: logs-${{ matrix.shard }}
           path: logs.tar.gz
+
+  # The published programs and images, from `triarch bundle create`. See tests/lab/README.md.
+  published:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        scenario: [smoke, setup, lifecycle, dual_stack]
+    env:
+      LAB_BUNDLE: download
+      LAB_OLD_BUNDLE: download
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: .ci/container lab/${{ matrix.scenario }}
+        timeout-minutes: 90
+      - if: failure()
+        run: sudo tar -czf logs.tar.gz build/log
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-published-${{ matrix.scenario }}
+          path: logs.tar.gz

@@ -14,8 +14,8 @@ workstation_triarch() {
         note_completed "${workstation:-$lab_state/layer.triarch}" "$*"
 }
 
-# Creates $lab_state/bundles/MINOR.tar unless it exists: the real kubelet and kubectl, Debian's containerd, runc and CNI plugins,
-# and the lab's images.
+# Creates $lab_state/bundles/MINOR.tar unless it exists: the real kubelet and kubectl, the lab's containerd, runc and CNI plugins,
+# and the lab's images. If the version comes from a bundle, it is that bundle.
 bundle_ensure() { # MINOR
         local dir=$lab_state/bundles/$1 node=$lab_state/layer.node options images name
 
@@ -24,9 +24,14 @@ bundle_ensure() { # MINOR
         mkdir -p "$dir"
         ln -sf "$(kube_dir "$1")"/{kubelet,kubectl} "$node"/usr/bin/{containerd,containerd-shim-runc-v2,ctr} "$node/usr/sbin/runc" "$dir/"
         ln -sfn "$node/usr/lib/cni" "$dir/cni"
-        for name in "$(kube_dir "$1")"/{containerd,containerd-shim-runc-v2,ctr,cni}; do
+        for name in "$(kube_dir "$1")"/{containerd,containerd-shim-runc-v2,ctr,runc,cni}; do
                 [ ! -e "$name" ] || ln -sfT "$name" "$dir/${name##*/}"
         done
+        if kube_has_bundle "$1"; then
+                ln -s "$(kube_dir "$1")/bundle/images.tar" "$dir/"
+                ln -s "$(kube_dir "$1")/bundle/bundle.tar" "$dir.tar"
+                return
+        fi
         mapfile -t images < <(workstation_triarch config images list "${options[@]}")
         "$lab_dir/images.py" --oci "$dir/images.tar" "$1" "${images[@]}" lab.invalid/workload:1
         workstation_triarch bundle create --from "$dir" --images "$dir/images.tar" "${options[@]}" "$dir.tar" >"$dir.log" 2>&1 ||

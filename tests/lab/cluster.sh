@@ -25,8 +25,11 @@ use_podrunner() {
 
 # For a test of upgrades: its cluster starts with the minor version before the default one.
 use_old_version() {
+        local version
+
+        version=$(kube_version_of "$kube_old_minor")
         kubelet_minor=$kube_old_minor
-        init_options+=(--kubernetes-version "$(kube_version_of "$kube_old_minor")")
+        init_options+=(--kubernetes-version "$version")
 }
 
 # The clusters that this test creates get that profile.

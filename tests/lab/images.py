@@ -76,8 +76,12 @@ def oci_layout(members, manifest):
     return {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}', "index.json": index.encode(), **blobs}
 
 
-def write_archive(target, images, oci):
-    """Writes the images, given as a map from the name to the entry point and the layers."""
+def write_archive(target, images, oci, complete=False):
+    """Writes the images, given as a map from the name to the entry point and the layers.
+
+    The lab's runc wrapper mounts no programs into a complete image.
+    """
+    environment = [f"PATH=/{BIN}:/usr/sbin:/usr/bin"] + ([] if complete else ["LAB_MOUNTS=1"])
     architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
     members, manifest = {}, []
     for i, (image, (entrypoint, layers)) in enumerate(images.items()):
@@ -85,7 +89,7 @@ def write_archive(target, images, oci):
         members.update(files)
         members[f"{i}.json"] = json.dumps({
             "architecture": architecture, "os": "linux",
-            "config": {"Entrypoint": entrypoint, "Env": [f"PATH=/{BIN}:/usr/sbin:/usr/bin"], "Labels": {"name": image}},
+            "config": {"Entrypoint": entrypoint, "Env": environment, "Labels": {"name": image}},
             "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest() for layer in layers]}}).encode()
         manifest.append({"Config": f"{i}.json", "RepoTags": [image], "Layers": list(files)})
     Path(target).write_bytes(tar(oci_layout(members, manifest) if oci else {**members, "manifest.json": json.dumps(manifest).encode()}))

@@ -11,7 +11,7 @@
 #   BUILD             build directory with the lab's programs (default build/release)
 #   TRIARCH_DEB       the package under test (default: the one in BUILD; "none": no triarch)
 #   TRIARCH_LAB_TREE  the machines' base tree (default: the one that the script tree makes)
-#   KUBE_BIN_DIR      Kubernetes programs to run instead of the default version; see versions.sh
+#   KUBE_BIN_DIR      programs to run instead of the packaged ones; see versions.sh, also for LAB_BUNDLE
 set -euo pipefail
 umask 022                               # sudo keeps the user's, and the machines' services must read the layers
 [[ :$PATH: == *:/usr/sbin:* ]] || PATH+=:/usr/sbin

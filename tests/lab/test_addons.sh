@@ -40,7 +40,7 @@ for path, reply in zip(sys.argv[1:], sys.stdin):
 }
 
 cluster_ensure
-# The lab has no flannel image: only its objects are checked.
+# By default the lab has no flannel image, so only its objects are checked.
 on host1 sh -c 'sed "s/^cni: .*/cni: flannel/" /etc/triarch/config.yaml >/root/with-flannel.yaml'
 addon all
 expect "applied, by init or now" [ "$status" = 0 ]
@@ -101,5 +101,9 @@ expect "one of them alone: CoreDNS, not kube-proxy" [ "$(api GET $daemonset 2>&1
 addon kube-proxy
 expect "kube-proxy alone" api GET $daemonset
 api DELETE $flannel >/dev/null
+if lab_has_flannel; then
+        addon flannel
+        expect "flannel alone" api GET $flannel
+fi
 api PATCH "$deployment?fieldManager=operator" '{"spec": {"replicas": 2}}' >/dev/null
 finish

@@ -27,6 +27,7 @@ expect_pods_undisturbed
 expect "kubectl logs and exec work with the new certificates" poll 30 reaches_pods host2
 expect "kubeadm accepts them" on host1 kubeadm certs check-expiration
 
+pause=$(on host1 triarch config images list | grep /pause:)
 while IFS='|' read -r command pattern; do
         read -ra words <<<"$command"
         timed on host1 triarch "${words[@]}"
@@ -38,8 +39,8 @@ vip status|$vip
 maintenance status|host3
 config validate /etc/triarch/config.yaml|
 config images list|kube-apiserver:$kube_version
-config images save /root/pause.tar registry.k8s.io/pause:3.10|
-config images load /root/pause.tar registry.k8s.io/pause:3.10|
+config images save /root/pause.tar $pause|
+config images load /root/pause.tar $pause|
 token create --ttl 5m|^[a-z0-9]{6}\.
 token list|[a-z0-9]{6}
 report --output /root/renewal.tar.gz|renewal.tar.gz

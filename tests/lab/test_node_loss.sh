@@ -81,21 +81,24 @@ verdicts() {
 }
 
 # kube-proxy on the nodes of the clients forwards each Service, but not to that node.
-is_withdrawn() { # NODE
+is_withdrawn() { # NODE POD_ADDRESS
         local service name addresses
 
         for service in default/shop default/kubernetes:https kube-system/kube-dns:dns; do
                 for name in "${survivors[@]}"; do
                         addresses=$(forwarded_to "$name" "$service")
-                        [[ -n $addresses && $addresses != *10.244.${1#host}.* && $addresses != *${machine_address[$1]}* ]] || return 1
+                        [[ -n $addresses && $addresses != *${2%.*}.* && $addresses != *${machine_address[$1]}* ]] || return 1
                 done
         done
 }
 
 lose() { # NODE SERVICES_REGEX
+        local pod_address
+
+        pod_address=$(k get pods -l app=shop --field-selector "spec.nodeName=$1" -o 'jsonpath={.items[0].status.podIP}')
         remember_slices
         outage_begin "$1"
-        expect "$1 loses power, and leaves every Service" wait_until 60 is_withdrawn "$1"
+        expect "$1 loses power, and leaves every Service" wait_until 60 is_withdrawn "$1" "$pod_address"
         expect_output "triarch has changed the endpoints" 10 "$2" changed_by_triarch
         expect_output "and marked the pod" 10 '^False +NodeUnreachable' ready_condition pods -l app=shop --field-selector "spec.nodeName=$1"
         expect "the journal has the verdict" prints "$1 is down" verdicts

@@ -47,7 +47,7 @@ def main(target, base, programs, *names):
     for name in names:
         entrypoint, files = content(name.rsplit("/", 1)[1].split(":")[0], Path(programs))
         images[name] = entrypoint, [shared, tar(files)]
-    write_archive(target, images, oci=True)
+    write_archive(target, images, oci=True, complete=True)
 
 
 main(*sys.argv[1:])

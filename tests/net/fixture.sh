@@ -99,6 +99,10 @@ stop() { # NAME...
 	done
 }
 
+# Holds an flock until `unlock_file`, although the programs that start meanwhile inherit the file.
+lock_file() { exec {locked_fd}<"$1" && must flock --wait 60 "$locked_fd"; } # FILE
+unlock_file() { flock --unlock "$locked_fd" && exec {locked_fd}<&-; }
+
 listens() { [ -n "$(at_host ss -Hltn src "$1")" ]; } # [ADDRESS]:PORT
 await_port() { wait_for 300 listens "$1" || fatal "nothing listens at $1"; } # [ADDRESS]:PORT
 await_runtime() { must wait_for 120 "$BUILD/tests/cristatus" "$1"; } # SOCKET

@@ -27,6 +27,26 @@ exits "a lock on etcd's data directory does not block a snapshot" 0
 is "only etcd's user can open the directory that triarch locks" "$(stat -c %a "$root/var/lib/etcd/member")" 700
 rm -f "$dir/locked"
 
+# Runs a command after a snapshot has listed its files, while it waits for a defragmentation.
+is_waiting() { [ -n "$(find "/proc/${pid[late]}/fd" -lname '*/member' ! -name "$locked_fd")" ]; }
+during_snapshot() { # COMMAND...
+	rm -f "$dir/late.log"
+	lock_file "$root/var/lib/etcd/member"
+	spawn late "$triarch" snapshot save "$dir/late" --root "$root"
+	must wait_for 60 is_waiting
+	"$@"
+	unlock_file
+	wait "${pid[late]}"
+	status=$? out=$(<"$dir/late.log")
+}
+during_snapshot install -D /dev/null "$root/etc/kubernetes/pki/ring/new.key"
+check "a snapshot that may lack a new encryption key fails" exited 1 'encryption keys changed'
+check "and is not kept" test ! -e "$dir/late"
+rm -r "$root/etc/kubernetes/pki/ring"
+during_snapshot mv "$root"/etc/kubernetes/manifests/{kube-scheduler.yaml,.kube-scheduler.yaml.restarting}
+check "so does one that would lack a restarting pod" exited 1 'a rollout is restarting kube-scheduler'
+mv "$root"/etc/kubernetes/manifests/{.kube-scheduler.yaml.restarting,kube-scheduler.yaml}
+
 snapshot save "$dir/a" --root "$root"
 exits "saved" 0
 expect "what it says" "^$dir/a: saved [0-9]+\.[0-9] MiB of etcd data \(25 keys\) and [0-9]+ files$"

@@ -245,6 +245,15 @@ static int check_not_restarting(const char *root, const char *name, struct error
                                     "a rollout is restarting %s. Try again in a few seconds", name);
 }
 
+int snapshot_files_check_restarts(const char *root, struct error *e) {
+        const char *name;
+        int r = 0;
+
+        for (size_t i = 0; r == 0 && (name = tmpl_pod(i)); i++)
+                r = check_not_restarting(root, name, e);
+        return r;
+}
+
 /* Adds the files that the control plane refers to. An unreadable manifest is an error, because it may
  * refer to the encryption keys. */
 static int add_control_plane(struct file_search *search, const struct config *c, struct error *e) {

@@ -64,8 +64,8 @@ static int add_file(struct save *s, const char *path, struct error *e) {
         snprintf(name, sizeof name, SNAPSHOT_FILES "%s", path);
         if (r == 0)
                 r = file_read_stat(real, SNAPSHOT_FILE_MAX, &text, &size, &st);
-        if (r == -ENOENT) /* the file was removed in the meantime */
-                return 0;
+        if (r == -ENOENT) /* the file was removed in the meantime, or only hidden */
+                return snapshot_files_check_restarts(s->job->root, e);
         if (r < 0)
                 return error_errno(e, r, real, "failed to read");
         r = member(s, name, size, st.st_mode & 0777, st.st_mtime, e);

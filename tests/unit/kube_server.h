@@ -146,18 +146,26 @@ static inline void *server_run(void *arg) {
         return NULL;
 }
 
-/* Whoever connects waits until it runs. */
-static inline void server_listen(struct kube_server *s, void *state, const char *const *replies) {
-        struct sockaddr_in to = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+/* Whoever connects waits until it runs. Port 0 is any port. */
+static inline void server_listen_at(struct kube_server *s, void *state, const char *const *replies,
+                                    const char *address, uint16_t port) {
+        struct sockaddr_in to = { .sin_family = AF_INET,
+                                  .sin_addr.s_addr = inet_addr(address),
+                                  .sin_port = htons(port) };
         socklen_t size = sizeof to;
 
         *s = (struct kube_server){ .root = state, .replies = replies, .tls = server_tls(state) };
         s->listen_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        assert_int_equal(setsockopt(s->listen_fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)), 0);
         assert_int_equal(bind(s->listen_fd, (struct sockaddr *)&to, size), 0);
         assert_int_equal(listen(s->listen_fd, 8), 0);
         assert_int_equal(getsockname(s->listen_fd, (struct sockaddr *)&to, &size), 0);
         s->port = ntohs(to.sin_port);
-        snprintf(s->url, sizeof s->url, "https://127.0.0.1:%u", s->port);
+        snprintf(s->url, sizeof s->url, "https://%s:%u", address, s->port);
+}
+
+static inline void server_listen(struct kube_server *s, void *state, const char *const *replies) {
+        server_listen_at(s, state, replies, "127.0.0.1", 0);
 }
 
 static inline void server_start(struct kube_server *s, void *state, const char *const *replies) {

@@ -3,47 +3,15 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/certs/leaves.h"
+#include "agent/lifecycle/features/list.h"
 #include "agent/lifecycle/rollout/core/behind.h"
-#include "agent/lifecycle/rollout/core/feature.h"
 #include "templates/render.h"
-#include "tests/unit/private_machine.h"
-#include <spawn.h>
-#include <sys/wait.h>
+#include "tests/unit/private_master.h"
 
 #define ENCRYPTED             "keys: {encryption: {active: k0123456789abcdef}}"
 #define ROTATING              "keys: {rotation: {cluster: 'accept:aaaaaaaaaaaaaaaa:bbbbbbbbbbbbbbbb:0'}}"
+#define SIGNING_KEY           "controllerManager: {extraArgs: [{name: cluster-signing-key-file, value: /own.key}]}"
 #define API_FLAG(name, value) "apiServer: {extraArgs: [{name: " name ", value: '" value "'}]}"
-
-/* What distinguishes a configuration. NULL: nothing. */
-struct settings {
-        const char *vip, *agent, *cluster;
-};
-
-static struct config *parse(struct settings s) {
-        struct config *c = NULL;
-        char text[1024];
-        struct error e;
-
-        snprintf(text, sizeof text,
-                 "apiVersion: triarch.dev/v1alpha1\nkind: AgentConfiguration\n"
-                 "vip: {address: 192.0.2.100/24, interface: eth0, %s}\n%s\n---\n"
-                 "apiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\nnodeRegistration: {name: n1}\n"
-                 "localAPIEndpoint: {advertiseAddress: 192.0.2.1}\n---\n"
-                 "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n%s\n",
-                 s.vip ?: "", s.agent ?: "", s.cluster ?: "");
-        if (config_parse(text, strlen(text), "", NULL, &c, &e) < 0)
-                fail_msg("%s", e.message);
-        return c;
-}
-
-static json_t *generation_of(int64_t number, struct settings s) {
-        CLEANUP(config_freep) struct config *c = parse(s);
-        json_t *generation;
-        struct error e;
-
-        assert_int_equal(generation_new(number, c, NULL, &generation, &e), 0);
-        return generation;
-}
 
 static void install(const struct config *c) {
         static const char *const names[] = { "etcd",           "kube-apiserver", "kube-controller-manager",
@@ -96,6 +64,9 @@ static void test_changes(void **state) {
                   .after = { .agent = ENCRYPTED,
                              .cluster = API_FLAG("etcd-servers-overrides", "/secrets#https://other:2379") },
                   .error = "cannot verify their encryption" },
+                { .after = { .agent = ROTATING, .cluster = SIGNING_KEY },
+                  .before.cluster = SIGNING_KEY,
+                  .error = "the files with which CSRs are signed" },
                 { .after.agent = ROTATING, .error = "this master has another cluster CA" },
                 { .before.cluster = API_FLAG("client-ca-file", "/etc/kubernetes/pki/own.crt"),
                   .after = { .agent = ROTATING,
@@ -112,6 +83,26 @@ static void test_changes(void **state) {
                 else
                         assert_string_equal(error, "");
         }
+}
+
+static void test_a_patch_cannot_replace_the_encryption_keys(void **state) {
+        const struct settings encrypted = { .agent = ENCRYPTED };
+        CLEANUP(jread_decref) json_t *generation = generation_of(1, encrypted), *findings = json_array();
+        CLEANUP(config_freep) struct config *own = parse(encrypted);
+        const struct transition t = {
+                .own = own, .from = generation, .to = generation, .findings = findings
+        };
+        CLEANUP(plan_freep) struct plan *plan = plan_new();
+        char text[SETTINGS_SIZE];
+
+        (void)state;
+        install(own);
+        assert_true(plan_keep(plan, settings_text(encrypted, text), &plan->config[PLAN_NEW]));
+        plan_part_add(plan, PLAN_APISERVER)->files[0].text[PLAN_NEW] =
+                "{kind: Pod, spec: {containers: [{command: [kube-apiserver, "
+                "--encryption-provider-config=/own]}]}}";
+        encryption_feature.check_plan(&t, generation, plan);
+        assert_contains(finding_first_error(findings) ?: "", "but triarch encrypts the Secrets");
 }
 
 static void test_a_master_with_a_restored_disk(void **state) {
@@ -135,23 +126,10 @@ static void test_a_master_with_a_restored_disk(void **state) {
         assert_contains(e.message, "replace this master");
 }
 
-/* A plan needs the node IP on the VIP's interface. */
-static int add_interface(void **state) {
-        static const char script[] = "ip link set lo up && ip link add eth0 up type veth peer name eth1 && "
-                                     "ip link set eth1 up && ip address add 192.0.2.1/24 dev eth0";
-        const char *const argv[] = { "sh", "-c", script, NULL };
-        int status = -1;
-        pid_t child;
-
-        (void)state;
-        assert_int_equal(posix_spawnp(&child, "sh", NULL, NULL, (char *const *)argv, environ), 0);
-        waitpid(child, &status, 0);
-        return status;
-}
-
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_changes),
+                cmocka_unit_test(test_a_patch_cannot_replace_the_encryption_keys),
                 cmocka_unit_test(test_a_master_with_a_restored_disk),
         };
 

@@ -102,7 +102,9 @@ static bool has_token_keys(const struct config *c, const struct pki_trust_set *v
         size_t i;
         int r;
 
-        if ((r = kube_open_local(c, &k, e)) < 0 || (r = kube_get_raw(k, "/openid/v1/jwks", &text, e)) < 0)
+        if (kube_open_local(c, &k, e) < 0)
+                return false;
+        if ((r = kube_get_raw(k, "/openid/v1/jwks", &text, e)) < 0)
                 return r == -ENOENT;
         set = jread_parse(text, strlen(text));
         json_array_foreach(json_object_get(set, "keys"), i, key) {

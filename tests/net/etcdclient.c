@@ -94,8 +94,6 @@ static int run(const struct etcd_client *c, const char *verb, const char *arg, s
                 r = etcd_member_list(c, &members, e);
         else if (!strcmp(verb, "list-local"))
                 r = etcd_member_list_local(c, &members, e);
-        else if (!strcmp(verb, "list-local"))
-                r = etcd_member_list_local(c, &members, e);
         else if (!strcmp(verb, "add-learner"))
                 r = etcd_member_add_learner(c, arg, &id, &members, e);
         else if (!strcmp(verb, "promote"))

@@ -10,7 +10,7 @@ end() { local process; for process; do kill -KILL "$process"; wait_for 20 gone "
 # Runs triarch with the host's files at their usual places.
 on() { # I ARGUMENT...
 	# shellcheck disable=SC2016 # the inner shell expands them
-	in_ns "$1" sh -c 'mount --bind "$0/var/lib" /var/lib && mount --bind "$0/etc" /etc && mount -t tmpfs run /run && exec "$@"' \
+	in_ns "$1" sh -c 'mount --bind "$0/var/lib" /var/lib && mount --bind "$0/etc" /etc && mount --bind "$0/run" /run && exec "$@"' \
 		"$dir/a$1" "$triarch" "${@:2}"
 }
 
@@ -18,6 +18,7 @@ install_host() { # I
 	local root=$dir/a$1 pod
 	rm -rf "$root"
 	etcd_tree "$root" "n$1" "10.77.0.$1"
+	mkdir "$root/run"
 	for pod in etcd kube-apiserver mine; do echo $pod >"$root/etc/kubernetes/manifests/$pod.yaml"; done
 	cp -p "$dir/vip.key" "$(own "$1" vip.key)"
 	cat >"$(own "$1" config.yaml)" <<-END
@@ -64,4 +65,47 @@ start_agent() { # I [PROGRAM]: a cluster's agent has its files in /etc
 	ip netns exec "h$1" sh -c 'mount --bind "$0/etc" /etc && exec "$1" agent' "$dir/a$1" "${2:-$triarch}" 2>>"$dir/a$1/log" &
 	agent[$1]=$!
 	disown
+}
+
+start_masters() {
+	local i
+	make_key "$dir/vip.key"
+	for i in 1 2 3; do
+		install_master $i
+		install_etcd_manifest $i
+		echo '{apiVersion: v1, kind: Pod, spec: {containers: [{command: [kube-apiserver]}]}}' >"$dir/a$i/etc/kubernetes/manifests/kube-apiserver.yaml"
+		start_member $i new 1 2 3
+		start_agent $i
+	done
+	eventually "three masters" says '^0$' call 1 once
+}
+
+start_units() { # see units.c
+	mkdir "$dir/units"
+	spawn units "$BUILD/tests/units" "$dir/units"
+	must wait_for 60 test -S "$dir/units/bus"
+	export DBUS_SYSTEM_BUS_ADDRESS=unix:path=$dir/units/bus
+}
+
+# ---- refusals
+
+lock=/triarch/upkeep/turn
+
+# Repeats the command, because an election on a busy machine causes other refusals. A command that succeeds is not repeated.
+refuses() { # WHAT STATUS REGEX ARGUMENT...: on n1
+	wait_for 60 has_decided "${@:2}"
+	if exited "$2" "$3"; then ok "$1"; else bad "$1" "wanted status $2 and $3, got status $status: $out"; fi
+}
+has_decided() { run on 1 "${@:3}" || exited "$1" "$2" || has_failed; } # STATUS REGEX ARGUMENT...
+
+put_lock() { # NODE STEP [FORMAT]
+	must wait_for 60 replace_lock '{"format": '"${3:-1}"', "number": 1, "node": "'"$1"'", "id": "0000000000000003", "boot": "", "step": "'"$2"'",
+		"stops": "etcd", "since": 1, "held": false, "refuted": []}'
+}
+replace_lock() { kv 2 delete $lock && kv 2 put $lock 0 "$1"; }
+
+impatient() { # COMMAND...: n1 waits only briefly for its control plane
+	sed -i '/^kind: InitConfiguration/a timeouts: { controlPlaneComponentHealthCheck: 1s }' "$(own 1 config.yaml)"
+	"$@"
+	sed -i '/^timeouts:/d' "$(own 1 config.yaml)"
 }

@@ -22,6 +22,14 @@ target_link_libraries(cripod PRIVATE triarch-agent-cli)
 add_executable(stepcheck net/stepcheck.c)
 target_link_libraries(stepcheck PRIVATE triarch-agent-cli)
 
+# Single steps of a master's removal, through agent/lifecycle/remove.
+add_executable(removestep net/removestep.c)
+target_link_libraries(removestep PRIVATE triarch-agent-cli)
+
+# A stand-in for systemd.
+add_executable(units net/units.c)
+target_link_libraries(units PRIVATE triarch-agent-cli PkgConfig::CMOCKA)
+
 # Gives one network namespace a wall clock of its own.
 add_library(clockshift MODULE net/clockshift.c)
 target_link_libraries(clockshift PRIVATE triarch-flags ${CMAKE_DL_LIBS})

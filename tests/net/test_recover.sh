@@ -78,6 +78,8 @@ expect "... and what is in it" 'pods 2445, .*secrets 1,'
 recovers --check -o json
 is "... of the member, for programs" "$(python3 -c 'import json,sys; d=json.load(sys.stdin); print(d["keys"], *d["members"])' <<<"$out")" '2449 host1'
 [ "$before" = "$(tree)" ] || bad "--check has changed files"
+invoke snapshot check "$dir/incomplete"
+expect "snapshot check fails for an incomplete snapshot" '^status 1' 'cannot be restored.*sa.key is missing'
 
 # A daily snapshot must not displace those that a recovery needs.
 identity=$root/run/triarch-watch/identity

@@ -6,21 +6,7 @@
 needs ip etcd openssl python3
 isolate "$@"
 build_hosts 3
-
-lock=/triarch/upkeep/turn
-
-# Repeats the command, because an election on a busy machine causes other refusals. A command that succeeds is not repeated.
-refuses() { # WHAT STATUS REGEX ARGUMENT...: on n1
-	wait_for 60 has_decided "${@:2}"
-	if exited "$2" "$3"; then ok "$1"; else bad "$1" "wanted status $2 and $3, got status $status: $out"; fi
-}
-has_decided() { run on 1 "${@:3}" || exited "$1" "$2" || has_failed; } # STATUS REGEX ARGUMENT...
-
-put_lock() { # NODE STEP [FORMAT]
-	must wait_for 60 replace_lock '{"format": '"${3:-1}"', "number": 1, "node": "'"$1"'", "id": "0000000000000003", "boot": "", "step": "'"$2"'",
-		"stops": "etcd", "since": 1, "held": false, "refuted": []}'
-}
-replace_lock() { kv 1 delete $lock && kv 1 put $lock 0 "$1"; }
+removestep=$BUILD/tests/removestep
 
 healthy_cluster() {
 	refuses "a cluster with a quorum is not recovered" 2 'etcd has a quorum, so there is nothing' recover --lost n2,n3
@@ -35,11 +21,19 @@ healthy_cluster() {
 	rm "$dir/a1/var/lib/triarch/upkeep/repair.json"
 }
 
+lock_after_probe() { wait_for 120 grep -qs probed "$dir/removal.log" && put_lock n3 etcd && echo; }
+late_lock() {
+	must wait_for 60 kv 1 delete $lock
+	triarch=$removestep on 1 remove n2 < <(lock_after_probe) >"$dir/removal.log" 2>&1
+	check "a lock that is acquired after the probe is not overwritten" grep 'has just acquired the maintenance lock' "$dir/removal.log" || exit 1
+}
+
 maintenance_lock() {
 	put_lock n3 etcd
 	refuses "a dry run names the holder of the lock" 1 'n3 holds the maintenance lock' master remove n2 --dry-run
 	refuses "no master is removed while another holds the lock" 1 'n3 holds the maintenance lock' master remove n2
 	eventually "but the holder may be" says 'n3 would be removed' on 1 master remove n3 --dry-run
+	late_lock
 	put_lock n3 remove
 	refuses "two masters are not removed at once" 1 'n3 is being removed' master remove n2
 	put_lock n3 etcd 99
@@ -54,9 +48,20 @@ one_master_down() {
 	end "${pid[n3]}"
 	refuses "and etcd's quorum" 1 'etcd would lose quorum without n2' master remove n2
 	refuses "a replacement waits for the master that is down" 1 'n3 is down.*accepts no new member' master replace n2
+	triarch=$removestep impatient refuses "its join checks that again" 1 'n2 has not been replaced yet: n3 is down' before-join n2
+	triarch=$removestep impatient refuses "and once more at its end" 1 'not been replaced yet: etcd would lose quorum' after-join n2
+	echo "{clusters: [{name: a, cluster: {server: 'https://127.0.0.1:6443', certificate-authority-data: $(base64 -w0 "$dir/a1/pki/ca.crt")}}],
+  users: [{name: a, user: {token: a}}], contexts: [{name: a, context: {cluster: a, user: a}}], current-context: a}" >"$dir/a1/etc/kubernetes/admin.conf"
+	triarch=$removestep refuses "so does a drain" 1 'failed to drain n2.*etcd would lose quorum' drain n2
+	rm "$dir/a1/etc/kubernetes/admin.conf"
 	eventually "etcd still has all members" says 'n1.*n2.*n3' sorted_members
 }
 sorted_members() { kv 1 list | grep -o 'n[123]' | sort; }
+
+start_listener() { # NAME ADDRESS: on the API server's port
+	spawn "$1" python3 -c "import signal, socket; s = socket.create_server(('$2', 6443)); signal.pause()"
+	await_port :6443
+}
 
 # n2 shows one sign of life at a time.
 no_quorum() {
@@ -66,25 +71,34 @@ no_quorum() {
 	end "${pid[n2]}"
 	refuses "nor is one whose agent runs" 2 'n2 is not lost: its agent is reachable' recover --lost n2,n3
 	stop_agent 2
-	on_host=2 spawn api python3 -c "import signal, socket; s = socket.create_server(('10.77.0.2', 6443)); signal.pause()"
-	on_host=2 await_port :6443
+	on_host=2 start_listener api 10.77.0.2
 	refuses "nor one whose API server accepts connections" 2 'n2 is not lost: its API server is reachable' recover --lost n2,n3
 	check "no recovery has begun" prints '' find "$dir/a1" -name 'member.*' -o -name gone.json
 	check "reset says that it could not leave etcd" says 'ETCD MEMBER WAS NOT REMOVED' in_ns 3 "$client" reset "$dir/a3"
 }
 
-make_key "$dir/vip.key"
-for i in 1 2 3; do
-	install_master $i
-	install_etcd_manifest $i
-	echo '{apiVersion: v1, kind: Pod, spec: {containers: [{command: [kube-apiserver]}]}}' >"$dir/a$i/etc/kubernetes/manifests/kube-apiserver.yaml"
-	start_member $i new 1 2 3
-	start_agent $i
-done
-eventually "three masters" says '^0$' call 1 once
+# This test starts etcd in the kubelet's place.
+recovery() {
+	local journal=$dir/a1/var/lib/triarch/recover/journal.json
+	start_units
+	stop api
+	on_host=1 start_listener own_api 10.77.0.1
+	impatient refuses "no data is replaced under a running API server" 1 'timed out waiting for kube-apiserver to stop' recover --lost n2,n3
+	stop own_api
+	impatient refuses "a recovery fails if etcd does not start" 1 "See etcd's log" recover
+	cp "$journal" "$dir"
+	start_member 1 new 1
+	sed -i 's/"cluster": [0-9]*/"cluster": 1/' "$journal"
+	refuses "or if it serves another cluster" 1 'not running with the data that was restored' recover
+	sed 's/"revision": /&9/' "$dir/journal.json" >"$journal"
+	refuses "or older data" 1 'not running with the data that was restored' recover
+}
+
+start_masters
 must wait_for 60 kv 1 put /registry/namespaces/default 0 data
 eventually "one of them holds the VIP" one_owner
 healthy_cluster
 maintenance_lock
 one_master_down
 no_quorum
+recovery

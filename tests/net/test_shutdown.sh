@@ -223,6 +223,10 @@ failed_snapshot() {
 	invoke cluster shutdown --yes
 	expect "a failed snapshot fails the command, but the applications stop" '^status 1' 'applications have stopped' 'snapshot or its copy failed'
 	must umount $snapshots
+	lock_file /var/lib/etcd/member
+	invoke cluster shutdown --yes --timeout 12s
+	expect "so does a snapshot that hangs" '^status 1' 'snapshot has not completed'
+	unlock_file
 	must "$triarch" cluster shutdown --cancel
 }
 

@@ -62,14 +62,14 @@ static int unit_states_answer(sd_bus_message *m, void *userdata, sd_bus_error *u
         return sd_bus_reply_method_return(m, "o", path);
 }
 
-static void unit_states_serve(int fd, const struct unit_status *units) {
+static void unit_states_serve(int fd, sd_bus_message_handler_t answer, void *userdata) {
         const sd_id128_t id = { .bytes = { 1 } };
         sd_bus *bus = NULL;
         int r;
 
         if (sd_bus_new(&bus) < 0 || sd_bus_set_fd(bus, fd, fd) < 0 || sd_bus_set_server(bus, 1, id) < 0)
                 _exit(1);
-        if (sd_bus_add_filter(bus, NULL, unit_states_answer, (void *)units) < 0 || sd_bus_start(bus) < 0)
+        if (sd_bus_add_filter(bus, NULL, answer, userdata) < 0 || sd_bus_start(bus) < 0)
                 _exit(1);
         while ((r = sd_bus_process(bus, NULL)) >= 0)
                 if (r == 0)
@@ -78,7 +78,7 @@ static void unit_states_serve(int fd, const struct unit_status *units) {
 }
 
 /* Serves one connection after the other, as this process's system bus. `dir` is a tmp_test's state. */
-static pid_t unit_states_start(void *dir, const struct unit_status *units) {
+static inline pid_t unit_states_start(void *dir, const struct unit_status *units) {
         const int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
         struct sockaddr_un at = { .sun_family = AF_UNIX };
         char path[PATH_MAX], address[PATH_MAX];
@@ -94,13 +94,13 @@ static pid_t unit_states_start(void *dir, const struct unit_status *units) {
         if (pid == 0) {
                 (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* after a failed assertion */
                 for (;;)
-                        unit_states_serve(accept(listener, NULL, NULL), units);
+                        unit_states_serve(accept(listener, NULL, NULL), unit_states_answer, (void *)units);
         }
         close(listener);
         return pid;
 }
 
-static void unit_states_stop(pid_t pid) {
+static inline void unit_states_stop(pid_t pid) {
         kill(pid, SIGKILL);
         waitpid(pid, NULL, 0);
 }

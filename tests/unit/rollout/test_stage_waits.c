@@ -1,8 +1,10 @@
 /* What keeps a master from its next step in an upgrade of etcd. The master has no keys, so each snapshot
  * fails. */
+#include "agent/base/clients/unit.h"
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/rollout/apply/stage.h"
 #include "tests/unit/private_machine.h"
+#include "tests/unit/unit_states.h"
 
 static const char configuration[] = "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
                                     "controlPlaneEndpoint: 192.0.2.1:6443\n---\n"
@@ -61,14 +63,15 @@ static void upgrade_begin(struct upgrade *u, enum record_stage stage, bool etcd_
 }
 
 static enum stage_result next(struct upgrade *u) {
+        static const struct etcd_client absent = { "http://127.0.0.1:2379", "", "", "", .timeout_ms = 1000 };
         struct stage x = { .config = u->config,
-                           .etcd = &(struct etcd_client){ 0 },
+                           .etcd = &absent,
                            .record = &u->record,
                            .listed = u->listed,
                            .plan = &u->plan,
                            .memory = &(struct stage_memory){ 0 },
                            .facts = &u->facts,
-                           .vacate = &(struct vacate){ .config = u->config } };
+                           .vacate = &(struct vacate){ .config = u->config, .etcd = absent } };
         const enum stage_result result = stage_next(&x);
 
         u->why = x.why;
@@ -132,6 +135,50 @@ static void test_a_master_is_recorded_before_its_first_step(void **state) {
         assert_int_equal(next(&u), STAGE_STEP);
 }
 
+static void test_etcd_is_not_downgraded_if_its_cluster_may_have_the_new_version(void **state) {
+        CLEANUP(upgrade_done) struct upgrade u = { 0 };
+
+        (void)state;
+        upgrade_begin(&u, RECORD_MASTERS, true);
+        private_machine_put(KUBE_ETCD_MANIFEST, "new");
+        u.record.back = true;
+        assert_int_equal(next(&u), STAGE_STEP);
+
+        u.plan->etcd_to = 6; /* no member answers */
+        assert_int_equal(plan_store(u.plan, &u.why), 0);
+        assert_int_equal(next(&u), STAGE_WAIT);
+        u.record.passed = true;
+        assert_int_not_equal(next(&u), STAGE_STEP);
+}
+
+static void test_no_pod_is_replaced_without_a_kubelet(void **state) {
+        static const struct unit_status units[] = { { .name = UNIT_KUBELET, .state = "inactive" }, { 0 } };
+        const pid_t systemd = unit_states_start(*state, units);
+        CLEANUP(upgrade_done) struct upgrade u = { 0 };
+
+        upgrade_begin(&u, RECORD_MASTERS, false);
+        assert_int_equal(next(&u), STAGE_WAIT);
+        assert_contains(u.why.message, "kubelet.service is stopped");
+        unit_states_stop(systemd);
+}
+
+/* The next stage would drop the key of Secrets that are not rewritten yet, or end the rollout. */
+static void test_a_stage_that_needs_the_api_server_is_not_skipped(void **state) {
+        static const enum record_stage stages[] = { RECORD_REWRITE, RECORD_PUBLISH };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(stages); i++) {
+                CLEANUP(upgrade_done) struct upgrade u = { 0 };
+
+                upgrade_begin(&u, stages[i], false);
+                assert_int_equal(generation_set_rewrites(json_array_get(u.record.route, 0)), 0);
+                progress_touch(&u.record, "n1");
+                assert_int_equal(next(&u), STAGE_WAIT);
+                assert_contains(u.why.file, "admin.conf");
+                assert_int_equal(u.record.stage, stages[i]);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_no_upgrade_begins_without_a_snapshot),
@@ -139,6 +186,9 @@ int main(void) {
                 cmocka_unit_test(test_a_manual_change_is_not_overwritten),
                 cmocka_unit_test(test_a_pause_stops_the_rollout),
                 cmocka_unit_test(test_a_master_is_recorded_before_its_first_step),
+                cmocka_unit_test(test_etcd_is_not_downgraded_if_its_cluster_may_have_the_new_version),
+                tmp_test(test_no_pod_is_replaced_without_a_kubelet),
+                cmocka_unit_test(test_a_stage_that_needs_the_api_server_is_not_skipped),
         };
 
         return private_machine_enter() ? cmocka_run_group_tests(tests, NULL, NULL) : 77;

@@ -1,7 +1,8 @@
 #!/bin/bash
 # A real etcd of two members with a CORRUPT alarm: recover and snapshot save report it, and recover prefers the other
-# member's disk. A snapshot in progress is visible to the defragmentation, which in turn makes a snapshot wait.
-# Level: long, untimed
+# member's disk. In the full case, a snapshot in progress is visible to the defragmentation, which in turn makes a snapshot wait.
+# Level: ci, untimed
+# Case full: long, untimed
 . "$(dirname "$0")/fixture.sh"
 needs etcd etcdctl curl flock
 isolate "$@"
@@ -24,32 +25,34 @@ start host1 $self "$data" https://127.0.0.1:2379,$plain
 start host2 $peer "$dir/host2" http://127.0.0.1:2579
 etcd_port=2479 await_etcd
 ctl put /registry/pods/a x
-head -c 1400000 /dev/urandom >"$dir/value"
-for i in {1..20}; do ctl put "/registry/pods/$i" <"$dir/value"; done
+if is_case full; then
+	head -c 1400000 /dev/urandom >"$dir/value"
+	for i in {1..20}; do ctl put "/registry/pods/$i" <"$dir/value"; done
 
-# The reader of the pipe takes nothing, so the snapshot cannot end.
-sends no
-expect "no snapshot is in progress" '^no$'
-mkfifo "$dir/pipe"
-exec 3<>"$dir/pipe"
-"$triarch" snapshot save - --root "$root" >"$dir/pipe" 2>/dev/null 3>&- &
-saver=$!
-wait_for 60 sends yes
-expect "etcd's metrics show a snapshot in progress" '^yes$'
-out=$(flock --nonblock --exclusive "$data/member" echo free || echo held)
-expect "the snapshot holds the lock that a defragmentation needs" '^held$'
-exec 3>&-
-wait $saver
-wait_for 60 sends no
-expect "an aborted snapshot no longer counts" '^no$'
+	# The reader of the pipe takes nothing, so the snapshot cannot end.
+	sends no
+	expect "no snapshot is in progress" '^no$'
+	mkfifo "$dir/pipe"
+	exec 3<>"$dir/pipe"
+	"$triarch" snapshot save - --root "$root" >"$dir/pipe" 2>/dev/null 3>&- &
+	saver=$!
+	wait_for 60 sends yes
+	expect "etcd's metrics show a snapshot in progress" '^yes$'
+	out=$(flock --nonblock --exclusive "$data/member" echo free || echo held)
+	expect "the snapshot holds the lock that a defragmentation needs" '^held$'
+	exec 3>&-
+	wait $saver
+	wait_for 60 sends no
+	expect "an aborted snapshot no longer counts" '^no$'
 
-flock --exclusive "$data/member" cat "$dir/pipe" &
-exec 3>"$dir/pipe" # returns when cat runs, that is, with the lock held
-"$triarch" snapshot save "$dir/late" --root "$root" >/dev/null 3>&- &
-saver=$!
-wait_for 60 waits_for_lock $saver || bad "a snapshot waits for a defragmentation"
-exec 3>&-
-wait $saver || bad "the snapshot is taken after the defragmentation"
+	flock --exclusive "$data/member" cat "$dir/pipe" &
+	exec 3>"$dir/pipe" # returns when cat runs, that is, with the lock held
+	"$triarch" snapshot save "$dir/late" --root "$root" >/dev/null 3>&- &
+	saver=$!
+	wait_for 60 waits_for_lock $saver || bad "a snapshot waits for a defragmentation"
+	exec 3>&-
+	wait $saver || bad "the snapshot is taken after the defragmentation"
+fi
 
 ctl get none -w fields
 id=$(sed -n 's/^"MemberID" : //p' <<<"$out")

@@ -5,6 +5,7 @@
 #include "tests/unit/init_tree.h"
 #include "tests/unit/tree_file.h"
 #include <sched.h>
+#include <sys/file.h>
 #include <sys/mount.h>
 
 #define DB  "/member/snap/db"
@@ -134,6 +135,22 @@ static void test_link_out_of_the_root_is_not_followed(void **state) {
         assert_int_equal(reset_etcd_data(&r, NULL), 0);
         assert_int_equal(r.warnings, 1);
         assert_true(root_has(t->dir, "/root2" DB));
+}
+
+static void test_data_of_the_operators_running_etcd_is_kept(void **state) {
+        struct tree *t = *state;
+        struct reset r = { .root = t->dir, .etcd_dir = "/etcd", .own_data = true };
+        CLEANUP(closep) int db = -1;
+        char path[PATH_MAX];
+
+        tree_put(t->dir, "/etcd" DB, "x");
+        db = file_open(tmp_path(t->dir, "/etcd" DB, path));
+        assert_int_equal(flock(db, LOCK_EX), 0);
+        assert_int_equal(reset_etcd_data(&r, NULL), 0);
+        assert_true(root_has(t->dir, "/etcd" DB));
+        closep(&db);
+        assert_int_equal(reset_etcd_data(&r, NULL), 0);
+        assert_false(root_has(t->dir, "/etcd" DB));
 }
 
 static void test_mounted_snapshots_are_kept(void **state) {
@@ -310,6 +327,7 @@ int main(void) {
                 TREE_TEST(test_control_plane_of_kubeadm_is_kept),
                 TREE_TEST(test_only_own_files_are_deleted_behind_links),
                 TREE_TEST(test_link_out_of_the_root_is_not_followed),
+                TREE_TEST(test_data_of_the_operators_running_etcd_is_kept),
                 TREE_TEST(test_mounted_snapshots_are_kept),
                 TREE_TEST(test_etcd_disk_is_emptied),
                 TREE_TEST(test_provided_ca_is_kept_for_the_next_init),

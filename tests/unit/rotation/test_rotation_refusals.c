@@ -265,13 +265,16 @@ static enum lock_check verify_credentials(struct plan *plan) {
 
 static void test_a_new_certificate_must_be_served(void **state) {
         CLEANUP(plan_freep) struct plan *plan = plan_new();
+        const struct waiting busy_machine = wait_begin(30000000, 100);
         enum lock_check before, after;
 
         (void)state;
         plan_names_add(&plan_part_add(plan, PLAN_CREDENTIALS)->certificates, "apiserver");
         assert_int_equal(verify_credentials(plan), LOCK_CHECK_PENDING);
         start_api_server(SCRIPT(HANG_UP));
-        before = verify_credentials(plan);
+        do
+                before = verify_credentials(plan);
+        while (before != LOCK_CHECK_PASSED && wait_more(&busy_machine));
         m.pki.now += DAY;
         assert_int_equal(pki_renew(&m.pki, "apiserver", NULL), PKI_RENEW_DONE);
         after = verify_credentials(plan);

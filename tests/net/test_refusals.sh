@@ -66,6 +66,7 @@ start_listener() { # NAME ADDRESS: on the API server's port
 # n2 shows one sign of life at a time.
 no_quorum() {
 	end "${pid[n1]}"
+	on_host=3 spawn reset "$client" reset "$dir/a3" # it waits half a minute for a quorum
 	refuses "a member is not rebuilt without a majority" 1 'no healthy majority' master repair --force
 	refuses "a master whose etcd runs is not lost" 2 'n2 is not lost: its etcd is reachable' recover --lost n2,n3
 	end "${pid[n2]}"
@@ -74,7 +75,7 @@ no_quorum() {
 	on_host=2 start_listener api 10.77.0.2
 	refuses "nor one whose API server accepts connections" 2 'n2 is not lost: its API server is reachable' recover --lost n2,n3
 	check "no recovery has begun" prints '' find "$dir/a1" -name 'member.*' -o -name gone.json
-	check "reset says that it could not leave etcd" says 'ETCD MEMBER WAS NOT REMOVED' in_ns 3 "$client" reset "$dir/a3"
+	eventually "reset says that it could not leave etcd" grep 'ETCD MEMBER WAS NOT REMOVED' "$dir/reset.log"
 }
 
 # This test starts etcd in the kubelet's place.

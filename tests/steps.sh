@@ -79,7 +79,7 @@ download() {
 prefetch() {
 	! wants '^lab/lifecycle ' || tests/lab/released latest
 	! wants '^lab/lifecycle-oldest ' || tests/lab/released oldest
-	! wants '^lab/vm_' || tests/lab/tree-vm
+	! wants '^lab/(vm_|any_bundle)' || tests/lab/tree-vm
 } >"$TRIARCH_LOG/prefetch.log" 2>&1
 
 # --- unit, asan

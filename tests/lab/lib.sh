@@ -201,7 +201,6 @@ lab_make() {
 
 # Downloads what vm.sh needs. Inside the lab, no mirror is reachable.
 vm_prepare() {
-        [ "$(lab_hypervisor)" = uml ] || install_missing qemu-system-x86
         "$lab_dir/tree-vm"
         "$lab_dir/../containerd" sid
 } >/dev/null
@@ -297,11 +296,6 @@ machine_is_node() {
 # See vm.sh.
 machine_is_vm() {
         [ -e "$lab_state/$1/disk" ]
-}
-
-# Some virtual machines have /dev/kvm, but a processor that cannot run a guest.
-lab_hypervisor() {
-        echo "${LAB_HYPERVISOR:-$([ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo && echo kvm || echo uml)}"
 }
 
 # vm_ssh MACHINE ARGUMENT...: all calls share one connection.
@@ -403,7 +397,7 @@ machine_boot() {
                 machine_start "$name"
         done
         for name in "$@"; do
-                wait_until 300 machine_booted "$name" ||
+                if machine_is_vm "$name"; then vm_await_boot "$name"; else wait_until 300 machine_booted "$name"; fi ||
                         die "$name did not boot; its console is $lab_out/$name.console"
         done
 }

@@ -3,19 +3,23 @@
 # Such a machine is a minimal Debian 13 (tree-vm) with an address and an SSH key, and none of the containers' workarounds. It has
 # cgroups and a clock of its own, and machine_kill is a true power cut: whatever its kernel has not written to the disk is lost.
 # The tests are timed, so that they run alone: User-mode Linux is many times slower beside a busy process on its core.
-#
-#   LAB_HYPERVISOR  kvm: QEMU with Debian's kernel; the default if the processor supports it
-#                   uml: User-mode Linux; the default otherwise. It has one CPU, and iptables-legacy instead of nftables
-#                   tcg: as kvm, but emulated. That is too slow for a master
 # shellcheck shell=bash disable=SC2154,SC2034 # the variables of lib.sh and cluster.sh
 # shellcheck source=tests/lab/vm_bundle.sh
 source "$lab_dir/vm_bundle.sh"
+# shellcheck source=tests/lab/vm_hypervisors.sh
+source "$lab_dir/vm_hypervisors.sh"
 
 vm_tree=$("$lab_dir/tree-vm")
-hypervisor=$(lab_hypervisor)
+# A test starts outside the lab, and then runs again inside it.
+if ! lab_inside || [ -z "${LAB_CHOSEN_HYPERVISOR:-}" ]; then
+        # shellcheck disable=SC2046,SC2086 # words
+        LAB_CHOSEN_HYPERVISOR=$(vm_choose ${LAB_HYPERVISOR:-$(vm_default_hypervisors)}) || exit
+        export LAB_CHOSEN_HYPERVISOR
+fi
+hypervisor=$LAB_CHOSEN_HYPERVISOR
 vm_memory=4G
 few_cpus=()
-[ "$hypervisor" != uml ] || few_cpus=(--ignore-preflight-errors=NumCPU)
+[[ $hypervisor != uml* ]] || few_cpus=(--ignore-preflight-errors=NumCPU)
 
 # What an installer or cloud-init would write. The site's time server has the name in Debian's chrony.conf.
 vm_identity() { # MACHINE
@@ -25,7 +29,7 @@ vm_identity() { # MACHINE
         echo -n "vm $1" | md5sum | cut -c1-32 >"$root/etc/machine-id"
         printf '127.0.0.1 localhost\n127.0.1.1 %s\n%s 2.debian.pool.ntp.org\n' "$1" "$server_address" >"$root/etc/hosts"
         echo "nameserver $server_address" >"$root/etc/resolv.conf"
-        printf '[Match]\nName=eth0\n\n[Network]\nAddress=%s/%s\nGateway=%s\n' "${machine_address[$1]}" "$prefix" "$server_address" \
+        printf '[Match]\nName=eth0 vec0\n\n[Network]\nAddress=%s/%s\nGateway=%s\n' "${machine_address[$1]}" "$prefix" "$server_address" \
                 >"$root/etc/systemd/network/10-eth0.network"
         [ -e "$lab_state/ssh" ] || ssh-keygen -q -t ed25519 -N '' -f "$lab_state/ssh"
         install -D -m 0600 "$lab_state/ssh.pub" "$root/root/.ssh/authorized_keys"
@@ -40,6 +44,13 @@ vm_adapt_to_uml() { # MACHINE
         systemctl --quiet --root="$root" enable cpuinfo.service
 }
 
+vm_add_sid_modules() { # MACHINE
+        local root=$lab_state/$1/root modules=("$vm_tree"/sid/usr/lib/uml/modules/*)
+
+        cp -a "${modules[0]}" "$root/usr/lib/modules/"
+        chroot "$root" depmod "${modules[0]##*/}"
+}
+
 # Creates a machine's disk, with the package under test and the given files in /root. machine_boot starts the machine.
 vm_create() { # MACHINE [NAME=FILE...]
         local dir=$lab_state/$1 file
@@ -48,50 +59,64 @@ vm_create() { # MACHINE [NAME=FILE...]
         echo "$vm_tree/root" >"$lab_state/lower.vm"
         stack=vm kubelet_minor='' machine_mount "$1"
         vm_identity "$1"
-        [ "$hypervisor" != uml ] || vm_adapt_to_uml "$1"
+        [[ $hypervisor != uml* ]] || vm_adapt_to_uml "$1"
+        [ "$hypervisor" != uml-sid ] || vm_add_sid_modules "$1"
         for file in "${TRIARCH_DEB##*/}=$TRIARCH_DEB" "${@:2}"; do cp "${file#*=}" "$dir/root/root/${file%%=*}"; done
         mke2fs -q -t ext4 -d "$dir/root" "$dir/disk" 16G >/dev/null
         rm "$dir"/root/root/*
 }
 
-# The kernel is a program for Debian 13, so it runs in the machine's tree. It traces each process of the guest, which is
-# much faster if all of them stay on one core. A master needs most of that core, and so gets a high weight. With high-resolution
-# timers, the short sleeps of Go programs alone would fill it.
-vm_exec_uml() { # MACHINE MAC KERNEL-ARGUMENT...
-        local dir=$lab_state/$1 core
-
-        core=$(awk -F '[\t,-]' '/^Cpus_allowed_list/ { print $NF }' /proc/self/status)
-        touch "$dir/root/disk"
-        # shellcheck disable=SC2016
-        exec setsid unshare --mount --pid --fork --kill-child sh -ec '
-                { echo -14 >/proc/self/autogroup; } 2>/dev/null || true
-                mount -t proc proc "$0/root/proc"
-                mount --rbind /dev "$0/root/dev"
-                mount -t tmpfs uml "$0/root/dev/shm"
-                mount --bind "$0/disk" "$0/root/disk"
-                chroot "$0/root" "$@" & wait' "$dir" env -i HOME=/dev/shm taskset -c "$core" /boot/linux.uml \
-                "mem=$vm_memory" ubd0=/disk root=/dev/ubda "eth0=tuntap,vb-$1,$2" highres=off con=null con0=null,fd:1 "${@:3}"
+# Prints what the machine's console has shown since the last vm_mark_console.
+vm_console() { # MACHINE
+        tail -c "+$(($(<"$lab_state/$1/console-mark") + 1))" "$lab_out/$1.console" | tr -d '\r'
 }
 
-# The kernel has NVMe and ext4 built in, and so needs no initramfs.
-vm_exec_qemu() { # MACHINE MAC KERNEL-ARGUMENT...
-        exec setsid unshare --pid --fork --kill-child qemu-system-x86_64 -accel "$hypervisor" -smp 2 -m "$vm_memory" \
-                -cpu "$([ "$hypervisor" = kvm ] && echo host || echo Nehalem)" -nodefaults -display none -serial stdio -no-reboot \
-                -drive "file=$lab_state/$1/disk,format=raw,if=none,id=disk" -device nvme,drive=disk,serial=lab -device virtio-rng \
-                -nic "tap,ifname=vb-$1,script=no,downscript=no,model=virtio,mac=$2" \
-                -kernel "$vm_tree"/root/boot/vmlinuz-* -append "root=/dev/nvme0n1 rootwait console=ttyS0 ${*:3}"
+vm_mark_console() { # MACHINE
+        touch "$lab_out/$1.console"
+        stat -c %s "$lab_out/$1.console" >"$lab_state/$1/console-mark"
 }
 
 # Called by machine_start. kernel_arguments is for the tests.
 vm_start() { # MACHINE
+        [ ! -e "/sys/class/net/vb-$1" ] || ip link delete "vb-$1" # of an emulator that has exited by itself
         wait_until 30 ip tuntap add "vb-$1" mode tap || die "cannot create the tap device of $1"
         ip link set "vb-$1" master "$bridge" up
+        vm_mark_console "$1"
+        rm -f "$lab_state/$1/supervisor"
         (
                 echo "$BASHPID" >"$lab_state/$1/supervisor"
-                "vm_exec_$([ "$hypervisor" = uml ] && echo uml || echo qemu)" "$1" "02:00:00:00:00:0${1#host}" \
+                "vm_exec_$hypervisor" "$lab_state/$1/disk" "vb-$1" "02:00:00:00:00:0${1#host}" \
                         rw net.ifnames=0 ${kernel_arguments:+"$kernel_arguments"}
         ) </dev/null 2>&1 | cat &>>"$lab_out/$1.console" & # the console of User-mode Linux cannot be a file
         disown
+}
+
+# Prints the reason, and succeeds, if the machine's kernel has panicked or its emulator has exited.
+vm_crashed() { # MACHINE
+        local supervisor
+
+        if read -r supervisor 2>/dev/null <"$lab_state/$1/supervisor" && [ ! -e "/proc/$supervisor" ]; then
+                sleep 0.5 # for the console's last lines
+                grep -a -m 1 -o "$vm_panic" <(vm_console "$1") || say "the emulator has exited"
+        else
+                grep -a -m 1 -o "$vm_panic" <(vm_console "$1")
+        fi
+}
+
+# Called by machine_boot. The wait runs in the background, because SSH takes minutes to notice a dead peer.
+vm_await_boot() { # MACHINE
+        local waiter reason
+
+        { wait_until 300 machine_booted "$1" || exit 1; } >/dev/null 2>&1 &
+        waiter=$!
+        while sleep 0.5 && [ -e "/proc/$waiter" ]; do
+                reason=$(vm_crashed "$1") || continue
+                disown "$waiter"
+                kill -KILL "$waiter" 2>/dev/null || true
+                say "$1 ($hypervisor): $reason" >&2
+                return 1
+        done
+        wait "$waiter"
 }
 
 # --- what the tests share
@@ -133,6 +158,21 @@ use_kubeconfig_of() { # MASTER
 power_cycle() { # MACHINE
         machine_kill "$1"
         machine_boot "$1"
+}
+
+vm_has_shut_down() { # MACHINE
+        grep -aq 'reboot: Restarting system' <(vm_console "$1") || vm_crashed "$1"
+}
+
+# Runs `systemctl reboot`, and returns when the kernel restarts. vm_await_boot waits for the rest.
+vm_reboot() { # MACHINE
+        vm_mark_console "$1"
+        on "$1" systemctl reboot || [ $? = 255 ] # the connection may close first
+        vm_ssh "$1" -O exit 2>/dev/null || true
+        wait_until 300 vm_has_shut_down "$1" || return
+        [ "$hypervisor" = uml-sid ] || return 0
+        machine_kill "$1" # when that kernel restarts itself, it cannot open its tap device again
+        vm_start "$1"
 }
 
 # Prints a kernel argument with which the machine starts five years in the past, as if its clock had no battery.

@@ -9,25 +9,54 @@ vm_fallbacks='uml-sid tcg' # the guest is only a worker, and its pods use no Ser
 # shellcheck source=tests/lab/vm.sh
 source "$lab_dir/vm.sh"
 lab_enter "$@"
+! lab_has_flannel || { say "The test needs the lab's own pod network."; exit 77; }
 
 endpoint_events=$lab_out/$test_name.endpoints
 order=$lab_out/$test_name.order
 ready_nodes='{range .endpoints[?(@.conditions.ready==true)]}{.nodeName} {end}{"\n"}'
 
-create_cluster() {
-        local installation bundle
+# The worker has its programs as if from packages. A bundle, or apt in the guest, would take minutes.
+add_programs() { # ROOT
+        local containerd units=$1/usr/lib/systemd/system
 
-        stack=bare
+        printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$1/usr/sbin/policy-rc.d"
+        # shellcheck disable=SC2016
+        DEBIAN_FRONTEND=noninteractive unshare --mount-proc="$1/proc" --pid --fork chroot "$1" sh -c 'cd /root && yes "" | eval "$0"' \
+                "$(readme_command 'apt install')"
+        rm "$1/usr/sbin/policy-rc.d"
+        containerd=$("$lab_source/tests/containerd" sid)
+        cp -r "$containerd/etc/containerd" "$1/etc/"
+        cp "$containerd"/usr/bin/* "$(kube_dir "$kube_minor")/kubelet" "$lab_state/layer.node/usr/sbin/runc" "$1/usr/bin/"
+        install -D -t "$1/usr/lib/cni" "$lab_state"/layer.node/usr/lib/cni/{ptp,host-local,loopback}
+        cp "$containerd/usr/lib/systemd/system/containerd.service" "$units/"
+        sed '/^Requires=/d; s/ lab-node.service//' "$lab_dir/node/kubelet.service" >"$units/kubelet.service"
+        install -D -m 0644 -t "$units/kubelet.service.d" "$lab_dir/node/10-kubeadm.conf"
+        systemctl --quiet --root="$1" enable containerd.service
+        mkdir -p "$1/etc/cni/net.d"
+        sed "s/10.244.1.0/10.244.${worker#host}.0/" "$lab_state/host1/root/etc/cni/net.d/10-lab.conflist" >"$1/etc/cni/net.d/10-lab.conflist"
+}
+
+create_worker() {
+        local images archive=$lab_state/worker-images.tar
+
+        mapfile -t images < <(workstation_triarch config images list --kubernetes-version "$kube_version" | grep -E '/(pause|kube-proxy|coredns):')
+        "$lab_dir/vm_images.py" "$archive" "$vm_tree/image" "$(kube_dir "$kube_minor")" "${images[@]}" lab.invalid/busybox:1
+        vm_preinstall=add_programs vm_create "$worker" "images.tar=$archive"
+        machine_boot "$worker"
+        on "$worker" ctr -n k8s.io images import --local /root/images.tar
+}
+
+create_cluster() {
+        local creation
+
         machines_fresh host1
-        vm_install "$worker" >"$lab_out/$test_name.install" 2>&1 &
-        installation=$!
-        bundle=$(vm_bundle "$kube_minor")
-        cp "$bundle" "$lab_state/host1/root/root/bundle.tar"
-        on host1 sh -c 'rm /etc/cni/net.d/10-lab.conflist && sed -i "/^cni: none/d" /root/lab/cluster.yaml'
-        type_in host1 "triarch ${readme_init[*]} --config /root/lab/cluster.yaml"
+        create_worker &>"$lab_out/$test_name.worker" &
+        creation=$!
+        run host1 init "${init_options[@]}" --schedule-on-masters
+        [ "$status" = 0 ] || die "init has failed: $(cat "$log")"
         use_kubeconfig_of host1
         k apply -f "$lab_dir/vm/reboot.yaml" >/dev/null
-        wait $installation || die "failed to install $worker: $(cat "$lab_out/$test_name.install")"
+        wait $creation || die "failed to create $worker: $(tail -n 20 "$lab_out/$test_name.worker")"
         type_in "$worker" "triarch join $(join_words host1 --worker) ${few_cpus[*]}"
 }
 

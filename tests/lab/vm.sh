@@ -52,6 +52,7 @@ vm_add_sid_modules() { # MACHINE
 }
 
 # Creates a machine's disk, with the package under test and the given files in /root. machine_boot starts the machine.
+# vm_preinstall may name a function that adds more to the machine's tree.
 vm_create() { # MACHINE [NAME=FILE...]
         local dir=$lab_state/$1 file
 
@@ -62,6 +63,7 @@ vm_create() { # MACHINE [NAME=FILE...]
         [[ $hypervisor != uml* ]] || vm_adapt_to_uml "$1"
         [ "$hypervisor" != uml-sid ] || vm_add_sid_modules "$1"
         for file in "${TRIARCH_DEB##*/}=$TRIARCH_DEB" "${@:2}"; do cp "${file#*=}" "$dir/root/root/${file%%=*}"; done
+        [ -z "${vm_preinstall:-}" ] || "$vm_preinstall" "$dir/root"
         mke2fs -q -t ext4 -d "$dir/root" "$dir/disk" 16G >/dev/null
         rm "$dir"/root/root/*
 }

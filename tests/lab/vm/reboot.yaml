@@ -60,7 +60,7 @@ items:
       metadata: {labels: {app: other, service: quick}}
       spec:
         nodeSelector: {kubernetes.io/hostname: host1}
-        containers: [{name: other, image: "lab.invalid/busybox:1"}]
+        containers: [{name: other, image: "lab.invalid/workload:1", args: [serve]}]
 - apiVersion: apps/v1
   kind: Deployment
   metadata: {name: slow, namespace: default}

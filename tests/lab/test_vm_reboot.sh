@@ -13,7 +13,7 @@ lab_enter "$@"
 
 endpoint_events=$lab_out/$test_name.endpoints
 order=$lab_out/$test_name.order
-ready_nodes='{range .endpoints[?(@.conditions.ready==true)]}{.nodeName} {end}{"\n"}'
+ready_nodes='{.endpoints[?(@.conditions.ready==true)].nodeName}{"\n"}' # with {range}, a watch prints only its first event
 
 # The worker has its programs as if from packages. A bundle, or apt in the guest, would take minutes.
 add_programs() { # ROOT
@@ -139,7 +139,7 @@ type_in "$worker" "uname -r; stat -fc %T /sys/fs/cgroup; systemctl list-units --
 expect "the worker ($hypervisor) has cgroup v2, and a scope for each container and sandbox" said '^cgroup2fs$' '^([89]|[1-9][0-9])$'
 pods_before=$(ready_since 0)
 : >"$endpoint_events"
-watch_endpoint >>"$endpoint_events" 2>/dev/null &
+watch_endpoint >>"$endpoint_events" &
 wait_until 30 grep -q ' ready$' "$endpoint_events" || die "the watch of the EndpointSlice has not started"
 
 say "$worker# systemctl reboot"

@@ -149,8 +149,8 @@ restarted=$EPOCHREALTIME
 vm_await_boot "$worker" || die "$worker did not boot; its console is $lab_out/$worker.console"
 new_boot=$(boot_id)
 on "$worker" journalctl -q -b "${old_boot//-/}" -o short-precise >"$lab_out/$test_name.journal" || fail "the journal of the previous boot is lost"
-say "$worker# journalctl -b -1 -u triarch-leave"
-on "$worker" journalctl -b "${old_boot//-/}" -u triarch-leave -o short-precise --no-pager || true
+say "$worker# journalctl -b -1 -u triarch-node-shutdown"
+on "$worker" journalctl -b "${old_boot//-/}" -u triarch-node-shutdown -o short-precise --no-pager || true
 
 say "seconds after the command, at $(date -u -d "@$requested" +%T.%3N):"
 { pod_events "$old_boot"; cat "$endpoint_events"; echo "$restarted kernel restart"; } | sort -s -n -k 1,1 |

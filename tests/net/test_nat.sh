@@ -27,6 +27,7 @@ kubelet=(openssl s_server -quiet -www -accept 10250 -cert kubelet.crt -key kubel
 
 expect_genuine() {
 	check "takes its daily snapshot" "$triarch" snapshot save --daily
+	sleep 1 # the next snapshot needs another name, which has the time in seconds
 	check "shows its configuration" "$triarch" config show
 	check "creates a token" "$triarch" token create
 }

@@ -121,6 +121,7 @@ set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${scripts}/rpm/postun)
 # System directories that this package must not own.
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION /usr/lib/systemd /usr/lib/systemd/system /usr/lib/systemd/network
   /usr/lib/systemd/system/kubelet.service.d /usr/lib/systemd/system/kubelet.service.wants /usr/lib/systemd/system/timers.target.wants /usr/lib/sysusers.d
+  /usr/lib/systemd/system/cri-containerd-.scope.d /usr/lib/systemd/system/crio-.scope.d /usr/lib/systemd/system/docker-.scope.d
   /usr/lib/tmpfiles.d /usr/lib/NetworkManager /usr/lib/NetworkManager/conf.d /usr/share/licenses /usr/share/man /usr/share/man/man8
   /usr/share/bash-completion /usr/share/bash-completion/completions /usr/share/zsh /usr/share/zsh/site-functions
   /usr/share/fish /usr/share/fish/vendor_completions.d)

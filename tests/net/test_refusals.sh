@@ -23,7 +23,7 @@ healthy_cluster() {
 
 lock_after_probe() { wait_for 120 grep -qs probed "$dir/removal.log" && put_lock n3 etcd && echo; }
 late_lock() {
-	must wait_for 60 kv 1 delete $lock
+	must wait_for 60 kv 1 delete "$lock"
 	triarch=$removestep on 1 remove n2 < <(lock_after_probe) >"$dir/removal.log" 2>&1
 	check "a lock that is acquired after the probe is not overwritten" grep 'has just acquired the maintenance lock' "$dir/removal.log" || exit 1
 }
@@ -38,7 +38,7 @@ maintenance_lock() {
 	refuses "two masters are not removed at once" 1 'n3 is being removed' master remove n2
 	put_lock n3 etcd 99
 	refuses "the lock of a newer release does not count as free" 1 'format that this release does not recognize' master remove n2
-	must wait_for 60 kv 1 delete $lock
+	must wait_for 60 kv 1 delete "$lock"
 }
 
 one_master_down() {

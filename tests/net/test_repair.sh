@@ -67,7 +67,7 @@ unsuitable_cluster() {
 	clear_mark
 	put_lock n3 etcd
 	refuses "no repair begins while another master may stop its etcd" 1 'n3 holds the maintenance lock' master repair --force
-	must wait_for 60 etcd_ctl_2 del $lock
+	must wait_for 60 etcd_ctl_2 del "$lock"
 }
 
 member_returns() {

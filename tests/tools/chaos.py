@@ -99,6 +99,8 @@ CASES = [
     ("maintenance during a recovery", "database_kept", *database_down(20, 60, "host1"), taken(40, "host2", "maintenance")),
     ("a crash just before an eviction", None, *database_down(20, 60, "host1"), taken(25, "host2")),
     ("an eviction of a member that is down", None, *database_down(20, 60, "host1"), *database_down(20, 60, "host2"), taken(40, "host2")),
+    ("a plain reboot during a recovery", None, *database_down(20, 60, "host1"), *fault(36, 45, "reboot", "host2"), taken(40, "host2")),
+    ("an eviction elsewhere meanwhile", "database_kept", *database_down(20, 60, "host1"), *fault(36, 45, "reboot", "host2"), taken(40, "host3")),
     ("a lost write of the database", "database_kept", event(102, "kept", acknowledged=9, lost=1)),
     ("a withdrawal after triarch was killed", "reachable_kept", withdrawn(7, "host2")),
     ("a withdrawal of a dead node", None, *off(20, 30, "host4"), withdrawn(22, "host4")),

@@ -102,8 +102,12 @@ def database_kept(events):
     """triarch must know of its own evictions at once, and of another outage once Kubernetes can have reported it. A shutdown stops all members."""
     outages = [(event["node"], event["t"], next_time(events, event["t"], "database", node=event["node"], running=True))
                for event in select(events, "database", running=False)]
-    evictions = select(events, "taken", cause="eviction")
-    for taken in select(events, "taken"):
+    # The member cannot tell an eviction from the orderly stop at a reboot that a fault has requested.
+    reboots = [(node, fault["began"], healed) for fault, healed in fault_spans(events) if fault["kind"] == "reboot" for node in fault["nodes"]]
+    planned = [event for event in select(events, "taken")
+               if not any(node == event["node"] and since <= event["t"] <= until for node, since, until in reboots)]
+    evictions = select(planned, "taken", cause="eviction")
+    for taken in planned:
         node, t = taken["node"], taken["t"]
         step = max((event for event in select(events, "step") if event["t"] <= t), key=lambda event: event["t"], default={})
         if step.get("operation") == "shutdown" or any(name == node and since <= t < until + PROBE_VALID_S for name, since, until in outages):

@@ -1,7 +1,7 @@
 """The faults. Each is a context manager that injects the fault, yields its fields for the history, and removes it.
 
 A fault that finds nothing to hit yields None. `fatal` says that the fault can end the command, and `isolates` that the nodes
-cannot take part in a quorum.
+cannot take part in a quorum. `lasts` is a function that returns when a fault has ended by itself.
 """
 import collections
 import contextlib
@@ -44,19 +44,23 @@ def blackout(lab, machine, variant):
     yield from power_off(lab.nodes.values())
 
 
+def await_shutdown(running):
+    end = time.monotonic() + REBOOT_S
+    while late := [machine.name for machine, pid in running.items() if machine.pid() == pid]:
+        if time.monotonic() > end:
+            raise RuntimeError(f"{' and '.join(late)} has not shut down after {REBOOT_S} s")
+        time.sleep(0.2)
+
+
 @fault("reboot", 3, (0,), ("one", "one", "one", "all"))
 def reboot(lab, machine, variant):
     """Runs `systemctl reboot` without the maintenance lock, as unattended-upgrades or a UPS would."""
     running = {each: pid for each in (lab.nodes.values() if variant == "all" else [machine]) if (pid := each.pid())}
     for each in running:
         subprocess.run(each.command("systemctl", "reboot"), stdin=subprocess.DEVNULL, capture_output=True)
-    yield {"nodes": [each.name for each in running], "fatal": True, "isolates": True} if running else None
-    end = time.monotonic() + REBOOT_S
-    for each, pid in running.items():
-        while each.pid() == pid:
-            if time.monotonic() > end:
-                raise RuntimeError(f"{each.name} has not shut down after {REBOOT_S} s")
-            time.sleep(0.5)
+    fields = {"nodes": [each.name for each in running], "fatal": True, "isolates": True, "lasts": lambda: await_shutdown(running)}
+    yield fields if running else None
+    for each in running:
         shell("wait_until", 300, "machine_booted", each.name)
 
 

@@ -58,9 +58,11 @@ class Injection:
                 machine, began = self.target(), history.now()
                 with FAULTS[kind].inject(self.run.lab, machine, variant) as fields:
                     if fields is not None:
+                        lasts = fields.pop("lasts", lambda: None)
                         history.add("fault", id=self.id, kind=kind, variant=variant, began=began, **{"nodes": [machine.name]} | fields)
                         self.begun.set()
                         self.run.violated.wait(self.fault["seconds"])
+                        lasts()
                         history.add("heal", id=self.id)
         finally:
             self.begun.set()

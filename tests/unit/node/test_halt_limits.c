@@ -1,0 +1,186 @@
+/* The time limits of a node's shutdown, on a virtual clock. lab/reboot has a real runtime. */
+#include "agent/base/common/paths.h"
+#include "agent/base/common/wait.h"
+#include "agent/base/util/text.h"
+#include "agent/lifecycle/node/halt/announce.h"
+#include "agent/lifecycle/node/halt/run.h"
+#include "agent/lifecycle/node/halt/stop.h"
+#include "agent/lifecycle/node/halt/volumes.h"
+#include "agent/machine/runtime/cri_container.h"
+#include "tests/unit/private_master.h"
+#include "tests/unit/unit_states.h"
+#include "tests/unit/virtual_clock.h"
+#include <pthread.h>
+#include <sys/mman.h>
+
+#define PATIENCE_S 120 /* of real time */
+
+/* The child processes share it. */
+static struct world {
+        struct waiting clock;
+        char trace[1024];
+        atomic_bool hangs; /* only then does time pass */
+        pid_t hung[8];
+        size_t n_hung;
+        atomic_bool sidecar_stopped;
+} * world;
+
+static void record(const char *task, unsigned grace_s) {
+        text_append(world->trace, sizeof world->trace, "[%.0f] %s", wait_seconds(&world->clock), task);
+        text_append(world->trace, sizeof world->trace, grace_s ? " within %u s\n" : "\n", grace_s);
+}
+
+static void hang(const char *task, unsigned grace_s) {
+        record(task, grace_s);
+        world->hung[world->n_hung++] = getpid();
+        alarm(PATIENCE_S);
+        world->hangs = true;
+        pause();
+}
+
+static void stop_clock(void) {
+        world->hangs = false;
+}
+
+/* ---- replacements of announce.c, volumes.c, cri_running.c and cri_container.c ---- */
+
+void halt_announce(const struct halt_announcement *a) {
+        (void)a;
+        hang("announce", 0);
+}
+
+void halt_release_volumes(void) {
+        hang("release the volumes", 0);
+}
+
+static struct cri_running container(const char *name, const char *namespace, const char *uid,
+                                    const char *grace_s) {
+        return (struct cri_running){ .id = (char *)name,
+                                     .name = (char *)name,
+                                     .namespace = (char *)namespace,
+                                     .pod_uid = (char *)uid,
+                                     .grace = (char *)grace_s };
+}
+
+/* Lists one container for each stage, each with a grace period of an hour. */
+int cri_running_list(struct cri *c, struct cri_running_list *ret, struct error *e) {
+        static char *volume = (char *)"/var/lib/kubelet/pods/2/volumes/kubernetes.io~csi/pvc-1/mount";
+        static struct cri_running v[4];
+
+        (void)c, (void)e;
+        v[0] = container("web", "shop", "1", "3600");
+        v[1] = container("files", "shop", "2", "3600");
+        v[2] = container("storage", "shop", "3", "3600");
+        v[3] = container("dns", "kube-system", "4", "3600");
+        v[1].ports = v[2].ports = (char *)"[{\"containerPort\": 2049}]";
+        v[1].mounts = &volume;
+        v[1].n_mounts = 1;
+        *ret = (struct cri_running_list){ v, ARRAY_SIZE(v) };
+        return 0;
+}
+
+int cri_running_inspect(struct cri *c, struct cri_running *x, struct error *e) {
+        (void)c, (void)x, (void)e;
+        return 0;
+}
+
+void cri_running_list_done(struct cri_running_list *l) {
+        (void)l;
+}
+
+int cri_container_find(struct cri *c, const char *name, const char *node, struct cri_container *ret,
+                       struct error *e) {
+        (void)c, (void)name, (void)node, (void)ret, (void)e;
+        return 0;
+}
+
+int cri_container_exec(struct cri *c, const char *id, const char *const *argv, unsigned timeout_s,
+                       int32_t *ret_status, struct error *e) {
+        (void)c, (void)argv, (void)timeout_s;
+        *ret_status = 0;
+        return error_errno(e, -ENOSYS, id, "failed to run a hook");
+}
+
+/* The container "main" stops only after "sidecar". The others never stop. */
+int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e) {
+        (void)c, (void)e;
+        if (!strcmp(id, "sidecar")) {
+                record(id, grace_s);
+                world->sidecar_stopped = true;
+        } else if (!strcmp(id, "main")) {
+                record(id, grace_s);
+                world->hangs = true;
+                while (!world->sidecar_stopped)
+                        poll(NULL, 0, 1);
+        } else
+                hang(id, grace_s);
+        return 0;
+}
+
+/* ---- the tests ---- */
+
+static int begin(void **state) {
+        memset(world, 0, sizeof *world);
+        world->clock = wait_begin(0, 0);
+        return tmp_setup(state);
+}
+
+/* systemd kills the service after 230 s, so the last stage must be over by then. */
+static void test_each_stage_ends_although_everything_hangs(void **state) {
+        static const struct unit_status system[] = { { .name = "SystemState", .state = "stopping" }, { 0 } };
+        const pid_t systemd = unit_states_start(*state, system);
+        char config[SETTINGS_SIZE], bus[PATH_MAX];
+        struct error e;
+
+        assert_int_equal(file_mkdir_p("/run/systemd", 0755), 0);
+        assert_return_code(symlink(tmp_path(*state, "bus", bus), "/run/systemd/private"), errno);
+        private_machine_put(TRIARCH_CONFIG_FILE,
+                            settings_text((struct settings){ .agent = "nodeFailover: enabled" }, config));
+        private_machine_put(KUBE_KUBELET_CONF, "");
+        assert_int_equal(pthread_atfork(stop_clock, NULL, NULL), 0);
+
+        assert_int_equal(halt_run(&e), 0);
+        record("end", 0);
+        unit_states_stop(systemd);
+        assert_string_equal(world->trace, "[0] announce\n"
+                                          "[4] web within 120 s\n"
+                                          "[128] release the volumes\n"
+                                          "[148] files within 10 s\n"
+                                          "[162] storage within 12 s\n"
+                                          "[178] dns within 26 s\n"
+                                          "[208] end\n");
+        for (size_t i = 0; i < world->n_hung; i++) {
+                int status;
+
+                assert_int_equal(waitpid(world->hung[i], &status, 0), world->hung[i]);
+                assert_int_equal(WTERMSIG(status), SIGKILL);
+        }
+}
+
+static void test_a_sidecar_waits_only_for_the_grace_period(void **state) {
+        struct cri_running v[] = { container("main", "shop", "1", "30"),
+                                   container("sidecar", "shop", "1", "30") };
+        const struct halt_plan plan = { .socket = "/run/absent.sock",
+                                        .containers = &(struct cri_running_list){ v, ARRAY_SIZE(v) },
+                                        .sidecars = "\n1/sidecar\n" };
+
+        (void)state;
+        assert_int_equal(halt_stop_stage(&plan, HALT_APPLICATIONS, 120).stopped, 2);
+        assert_string_equal(world->trace, "[0] main within 30 s\n"
+                                          "[30] sidecar within 2 s\n");
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                cmocka_unit_test_setup_teardown(test_each_stage_ends_although_everything_hangs, begin,
+                                                tmp_teardown),
+                cmocka_unit_test_setup_teardown(test_a_sidecar_waits_only_for_the_grace_period, begin,
+                                                tmp_teardown),
+        };
+
+        world = mmap(NULL, sizeof *world, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        if (world == MAP_FAILED)
+                return 1;
+        virtual_clock_runs = &world->hangs;
+        return private_machine_enter() ? cmocka_run_group_tests(tests, NULL, NULL) : 77;
+}

@@ -3,7 +3,7 @@
 # with three real etcd members and agents.
 # Level: ci, untimed
 . "$(dirname "$0")/masters.sh"
-needs ip etcd openssl python3
+needs ip etcd openssl python3 script
 isolate "$@"
 build_hosts 3
 removestep=$BUILD/tests/removestep
@@ -41,8 +41,45 @@ maintenance_lock() {
 	must wait_for 60 kv 1 delete "$lock"
 }
 
+put_admin_conf() { # PORT
+	echo "{clusters: [{name: a, cluster: {server: 'https://127.0.0.1:$1', certificate-authority-data: $(base64 -w0 "$dir/a1/pki/ca.crt")}}],
+  users: [{name: a, user: {token: a}}], contexts: [{name: a, context: {cluster: a, user: a}}], current-context: a}" >"$dir/a1/etc/kubernetes/admin.conf"
+}
+
+remove_at_terminal() { triarch=script on 1 -qefc "$1 master remove n2" /dev/null <&"$answers"; } # PROGRAM
+is_asked() { grep -qs 'Continue?' "$dir/prompt.log"; }
+is_asked_or_over() { is_asked || gone "${pid[prompt]}"; }
+
+# Fails if an election has caused another refusal, as in `refuses`.
+lose_agent_during_prompt() {
+	runs 3 || start_agent 3
+	rm -f "$dir/prompt.log"
+	spawn prompt remove_at_terminal "$triarch"
+	must wait_for 120 is_asked_or_over
+	if is_asked; then
+		stop_agent 3
+		pause 3 # until the probe before the prompt has expired
+		echo y >&"$answers"
+	fi
+	wait "${pid[prompt]}"
+	status=$? out=$(<"$dir/prompt.log")
+	is_asked && { exited 1 'VIP would lose its majority without n2' || [[ $out = *'removing n2'* ]]; }
+}
+
+# Only a master with a local volume causes a prompt. Afterwards, the agent of n3 is down.
+slow_answer() {
+	local answers
+	exec {answers}<> <(:)
+	on_host=1 spawn volumes python3 "$here/local_volume_api.py" 7443 "$dir/a1/pki/etcd/server" n2
+	on_host=1 await_port :7443
+	put_admin_conf 7443
+	wait_for 120 lose_agent_during_prompt
+	expect "a removal notices a failure during its prompt" 'Continue\?' 'VIP would lose its majority without n2' '!removing n2' || exit 1
+	rm "$dir/a1/etc/kubernetes/admin.conf"
+	stop volumes
+}
+
 one_master_down() {
-	stop_agent 3
 	must wait_for 60 says 'n3 .* unreachable' on 1 master list
 	refuses "a removal keeps the VIP's majority" 1 'VIP would lose its majority without n2' master remove n2
 	end "${pid[n3]}"
@@ -50,8 +87,7 @@ one_master_down() {
 	refuses "a replacement waits for the master that is down" 1 'n3 is down.*accepts no new member' master replace n2
 	triarch=$removestep impatient refuses "its join checks that again" 1 'n2 has not been replaced yet: n3 is down' before-join n2
 	triarch=$removestep impatient refuses "and once more at its end" 1 'not been replaced yet: etcd would lose quorum' after-join n2
-	echo "{clusters: [{name: a, cluster: {server: 'https://127.0.0.1:6443', certificate-authority-data: $(base64 -w0 "$dir/a1/pki/ca.crt")}}],
-  users: [{name: a, user: {token: a}}], contexts: [{name: a, context: {cluster: a, user: a}}], current-context: a}" >"$dir/a1/etc/kubernetes/admin.conf"
+	put_admin_conf 6443
 	triarch=$removestep refuses "so does a drain" 1 'failed to drain n2.*etcd would lose quorum' drain n2
 	rm "$dir/a1/etc/kubernetes/admin.conf"
 	eventually "etcd still has all members" says 'n1.*n2.*n3' sorted_members
@@ -100,6 +136,7 @@ must wait_for 60 kv 1 put /registry/namespaces/default 0 data
 eventually "one of them holds the VIP" one_owner
 healthy_cluster
 maintenance_lock
+slow_answer
 one_master_down
 no_quorum
 recovery

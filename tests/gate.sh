@@ -11,6 +11,14 @@ need_default_tests() {
 	done
 }
 
+# Otherwise such a test would be dropped as if it had passed.
+refuse_tests_outside_gate() {
+	local others
+	others=$(selected . | grep -vxFf <(cut -d' ' -f1 <<<"$gate_digests")) || return 0
+	echo "tests/run: not in the release gate: ${others//$'\n'/ }. Omit --release" >&2
+	return 3
+}
+
 # With --release, also removes the tests that have passed from the selection.
 gate_begin() {
 	local reason pending
@@ -22,6 +30,7 @@ gate_begin() {
 	fi
 	gate_digests=$(tests/gate digests) || return
 	[ "$level" = release ] || return 0
+	refuse_tests_outside_gate || return
 	pending=$(tests/gate pending) || return
 	selection=$(awk 'NR == FNR { lines[$1] = $0; next } $1 in lines { print lines[$1] }' <(echo "$selection") - <<<"$pending")
 	export TRIARCH_STRICT=1

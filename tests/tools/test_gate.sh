@@ -44,7 +44,8 @@ echo /build/ >.gitignore
 echo 'project(triarch VERSION 0.1.0 LANGUAGES C' >CMakeLists.txt
 echo '# old' | tee agent/main.c docs/page.md tests/lab/shared.sh >/dev/null
 script() { { echo '#!/bin/bash'; cat; } | install /dev/stdin "$1"; } # FILE <CODE
-script tests/catalog <<<'printf "%s untimed\n" "lab/a ci" "tools/d ci"; [ "$1" = ci ] || printf "%s long untimed\n" lab/b lab/c'
+script tests/catalog <<<'printf "%s untimed\n" "lab/a ci" "tools/d ci"; [ "$1" = ci ] || printf "%s long untimed\n" lab/b lab/c
+	[[ $1 =~ ci|release ]] || echo lab/e long untimed'
 script tests/lab/run <<<'exec "tests/lab/test_$1.sh"'
 script build/release/triarch <<'END'
 case $* in
@@ -81,6 +82,8 @@ pending() { tests/gate pending | xargs; }
 on_run a 'printf "%s\n" status "token list -o json" "token delete --help" "token delete x --dry-run" >>"$TRIARCH_COMPLETED"'
 runs "CI runs" "a d: 0" --ci
 runs "and runs again" "a d: 0" --ci
+runs "a test outside the gate is refused" ": 3" --release lab/b lab/e
+says "by name" 'not in the release gate: lab/e\. '
 on_run b 'echo "token delete x" >>"$TRIARCH_COMPLETED"; exit 1'
 on_run c 'exit 77'
 runs "the gate uses CI's passes" "b c: 1" --release

@@ -6,9 +6,11 @@ lab_enter "$@"
 
 worker=${workers[0]}
 
-# Path, kind, mode and size from a list of disk_list, without the state that the kubelet keeps for itself.
+# Path, kind, mode and size from a list of disk_list, without the state that the kubelet keeps for itself, and the two files
+# that flannel's pod installs.
 of_triarch() { # FILE
-        awk '$1 !~ "^/var/lib/kubelet" || $1 ~ /config\.yaml|kubeadm-flags|kubelet-client/ { print $1, $2, $3, $4 }' "$1"
+        awk '$1 ~ "^(/opt/cni(/bin(/flannel)?)?|/etc/cni/net.d/10-flannel.conflist)$" { next }
+                $1 !~ "^/var/lib/kubelet" || $1 ~ /config\.yaml|kubeadm-flags|kubelet-client/ { print $1, $2, $3, $4 }' "$1"
 }
 
 # own_get PATH: with the credentials of the worker's kubelet.

@@ -73,8 +73,10 @@ class Machine:
         """Returns the command line that runs the words in the machine, like `on` in lib.sh."""
         if not (pid := self.pid()):
             raise Unavailable(f"{self.name} is not running")
-        return ["nsenter", "-t", pid, "-m", "-u", "-i", "-n", "-p", "-C", "--", "/usr/bin/env", "-i", "HOME=/root", "LANG=C.UTF-8",
-                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", *words]
+        # systemd briefly stops all processes at shutdown. A forking nsenter would then stop itself for good, and its unreaped child would
+        # keep the machine from ending. timeout, without a limit, is a parent that only waits.
+        return ["nsenter", "-t", pid, "-m", "-u", "-i", "-n", "-p", "-C", "--no-fork", "--", "/usr/bin/env", "-i", "HOME=/root", "LANG=C.UTF-8",
+                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "timeout", "--foreground", "0", *words]
 
     def ask(self, *words):
         """Runs a triarch command that only reads, and returns its output."""

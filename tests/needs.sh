@@ -29,7 +29,7 @@ check_machine() { # TEST
 	lab/*) need_lab ;;
 	suites/release) need_debian12 && need_namespaces && need_checkout ;;
 	suites/* | package/rpm | package/tarball | tools/needs | tools/mirror) need_debian12 && need_namespaces ;;
-	package/help) need_namespaces ;;
+	package/help | tools/chaos) need_namespaces ;;
 	tools/site) need_debian12 ;;
 	tools/gate) need_checkout ;;
 	style/layers) ;;

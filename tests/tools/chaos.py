@@ -1,4 +1,7 @@
-"""Tests of the pure modules in tests/lab/chaos.d; run by test_chaos.sh."""
+"""Tests of the parts of tests/lab/chaos.d that need no lab; run by test_chaos.sh."""
+import signal
+import subprocess
+import types
 import unittest
 
 import checker
@@ -6,7 +9,7 @@ import history
 import plants
 import schedule
 from faults import FAULTS
-from lab import HERE, MASTERS
+from lab import HERE, MASTERS, Machine, read
 from operations import OPERATIONS
 
 
@@ -179,6 +182,24 @@ class Plants(unittest.TestCase):
         for name in plants.PLANTS:
             with self.subTest(name):
                 self.assertTrue(any(text != plants.sources()[path] for path, text in plants.edited(name).items()))
+
+
+class Commands(unittest.TestCase):
+    def test_a_machine_ends_although_its_command_was_stopped(self):
+        """The machine's first process stops all others before it ends, as systemd does."""
+        init = "echo; read; kill -STOP -1; sleep 0.2"
+        with subprocess.Popen(["unshare", "-mpuinC", "--kill-child", "bash", "-c", init], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as machine:
+            machine.stdout.readline()
+            pid = read(f"/proc/{machine.pid}/task/{machine.pid}/children").strip()
+            line = Machine.command(types.SimpleNamespace(pid=lambda: pid), "sh", "-c", "echo; exec sleep 600")
+            with subprocess.Popen(line, stdout=subprocess.PIPE) as command:
+                command.stdout.readline()
+                machine.stdin.close()
+                try:
+                    self.assertEqual(machine.wait(60), 0)
+                finally:
+                    command.send_signal(signal.SIGCONT)
+            self.assertEqual(command.returncode, -signal.SIGKILL)
 
 
 unittest.main()

@@ -51,6 +51,8 @@ restarts_withdraw_nothing() {
         local name
 
         slow_pods_start
+        # A known limit: a node cannot announce its shutdown without its Lease, which a new kubelet creates after 10 s.
+        poll 60 k get lease -n kube-node-lease "$worker" || die "the worker has no Lease"
         for name in "$worker" host2; do
                 on "$name" systemctl restart kubelet containerd "$unit"
                 expect "a restart of the units on $name stops no pod" [ -z "$(slow_pod_events "$name")" ]

@@ -31,6 +31,10 @@ add_node() { # NAME ADDRESS ID
 	must kubectl patch pod "db-$3" --subresource status -p 'status: {phase: Running}'
 }
 
+report_fault() { # NODE MESSAGE
+	must kubectl patch node "$1" --subresource status -p "status: {conditions: [{type: Ready, status: 'False', message: '$2'}]}"
+}
+
 add_master() { # ADDRESS ID
 	must wait_for 60 etcd_ctl member add "$1" --learner --peer-urls "https://$1:2380"
 	add_node "$1" "$@"
@@ -53,6 +57,49 @@ workers() {
 	report w2 Unknown
 	answer y node remove w2
 	expect "a dead worker is not drained" data-b '!data-a' 'Continue' 'not drained' 'w2 was removed'
+}
+
+broken_workers() {
+	local fault
+	add_node w3 $running f
+	for fault in 'container runtime is down' 'PLEG is not healthy: pleg was last seen active 3m1s ago; threshold is 3m0s'; do
+		report_fault w3 "$fault"
+		invoke node remove w3
+		expect "a worker is refused at once if ${fault%%:*}" '^status 1' 'runtime is down.*power the machine off.*kubectl delete node w3' '!evicting'
+	done
+	must kubectl patch pod db-f -p 'metadata: {finalizers: [example.com/keep]}'
+	report_fault w3 'PLEG is not healthy: pleg has yet to be successful'
+	invoke node remove w3 --timeout 1s
+	expect "a kubelet that is starting gets its time, and then the remedy" '^status 1' 'failed to drain.*has yet to be successful.*power the machine off'
+
+	report w3 Unknown
+	add_node w4 $running g
+	report w4 Unknown
+	invoke node remove w3
+	expect "another Node at its address proves nothing while that is silent too" '^status 1' 'cannot be stopped'
+	report w4 True
+	invoke node remove w3
+	expect "a dead worker whose address was reused is removed" 'not drained' 'w3 was removed'
+}
+
+job_is_counted() { prints_line job-tracking kubectl get pod backup -o 'jsonpath={.metadata.finalizers}'; }
+
+job() {
+	create "{apiVersion: v1, kind: Pod, spec: {nodeName: w4, terminationGracePeriodSeconds: 0, containers: [{name: c, image: c}]},
+  metadata: {name: backup, labels: {app: backup}, finalizers: [batch.kubernetes.io/job-tracking],
+    ownerReferences: [{apiVersion: batch/v1, kind: Job, name: backup, uid: x, controller: true}]}}"
+	must kubectl patch pod backup --subresource status -p 'status: {phase: Running}'
+	must kubectl create poddisruptionbudget backup --selector app=backup --min-available 1
+	must kubectl patch poddisruptionbudget backup --subresource status -p 'status: {observedGeneration: 1, desiredHealthy: 1}'
+	must kubectl get pod backup -o 'jsonpath={.metadata.resourceVersion}'
+	local version=$out
+	invoke node remove w4 --timeout 1s
+	expect "a budget protects a Job's pod" '^status 1' 'budget backup'
+	check "which still counts" job_is_counted
+	check "and was never changed" prints "$version" kubectl get pod backup -o 'jsonpath={.metadata.resourceVersion}'
+	invoke node remove w4 --timeout 60s --disable-eviction
+	expect "--disable-eviction overrides the budget" 'w4 was removed'
+	check "and the Job cannot count the interrupted pod" is_deleted pod backup
 }
 
 running_master() {
@@ -114,6 +161,8 @@ start_master --disable-admission-plugins ServiceAccount
 must ip address add $running/24 dev eth0
 must ip route add unreachable $dead
 workers
+broken_workers
+job
 running_master
 dead_master
 own_reset

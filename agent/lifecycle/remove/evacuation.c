@@ -1,73 +1,10 @@
 #include "agent/lifecycle/remove/evacuation.h"
 #include "agent/base/common/duration.h"
-#include "agent/base/common/jread.h"
 #include "agent/base/common/progress.h"
-#include "agent/failover/dns/move.h"
-#include "agent/failover/nodes/probe.h"
-#include "agent/setup/reset/steps.h"
-#include <errno.h>
 
 #define DEFAULT_WAIT_US (ABSENCE_TIMEOUT_S * INT64_C(1000000)) /* also while another node is out */
 
 enum { PAUSE_MS = 1000 };
-
-/* ---- the assessment ---- */
-
-/* CoreDNS does not count: it has no state, and each removal moves it if it can. */
-static int note_pod(void *userdata, const struct survey_pod *pod) {
-        struct evacuation_state *s = userdata;
-        struct dns_pod dns;
-        const bool is_dns = dns_pod_parse(pod->object, &dns) && *dns.replica_set;
-
-        if (!*s->pod && survey_pod_is_drained(pod) && !is_dns)
-                snprintf(s->pod, sizeof s->pod, "%s/%s", pod->ref.namespace, pod->ref.name);
-        return 0;
-}
-
-static bool answers(const json_t *node) {
-        const json_t *address = json_find(json_at(node, "status", "addresses"), "type", "InternalIP");
-        struct vrrp_ip ip;
-
-        return vrrp_ip_parse(json_text(address, "address"), &ip) == 0 && node_answers(&ip);
-}
-
-static enum evacuation_need need_with_pods(const json_t *node, bool known_alive) {
-        if (reset_node_was_reset(node))
-                return EVACUATION_STOPPED;
-        if (!known_alive && !answers(node))
-                return EVACUATION_STOPPED;
-        /* A kubelet that reports "False" is running, and can usually stop its pods. */
-        if (!strcmp(json_text(kube_condition(node, "Ready"), "status"), "Unknown"))
-                return EVACUATION_NO_KUBELET;
-        return EVACUATION_DRAIN;
-}
-
-int evacuation_assess(struct kube *k, const char *node, bool known_alive, struct evacuation_state *ret,
-                      struct error *e) {
-        CLEANUP(jread_decref) json_t *object = NULL;
-        int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, node }, &object, e);
-
-        *ret = (struct evacuation_state){ .need = EVACUATION_NO_PODS };
-        if (r < 0)
-                return r == -ENOENT ? 0 : r;
-        if ((r = survey_pods(k, (struct survey_scope){ .node = node, .cached = true }, note_pod, ret, e)) < 0)
-                return r;
-        if (*ret->pod)
-                ret->need = need_with_pods(object, known_alive);
-        return 0;
-}
-
-int evacuation_check(const struct evacuation_state *s, const char *node, struct error *e) {
-        if (s->need != EVACUATION_NO_KUBELET)
-                return 0;
-        return error_set(e, EXIT_FAILED,
-                         "%s is still running, but its kubelet does not report, so pods such as %s cannot be "
-                         "stopped and would run twice. First start its kubelet, or power the machine off. "
-                         "If it was reset or reinstalled, run `kubectl delete node %s`",
-                         node, s->pod, node);
-}
-
-/* ---- the drain ---- */
 
 int evacuation_parse_timeouts(const char *drain, const char *applications, struct evacuation_options *ret,
                               struct error *e) {
@@ -127,9 +64,11 @@ static bool drain_once(const struct evacuation *x, const struct sequence *s, boo
 static int give_up(const struct evacuation *x, const struct waiting *w, const struct error *why,
                    struct error *e) {
         const bool cordoned = drain_end(x->kube, x->node, e) < 0;
+        char advice[EVACUATION_ADVICE_SIZE];
 
-        return error_set(e, EXIT_FAILED, "failed to drain %s in %.0f s: %.600s. The node was not removed%s",
-                         x->node, wait_seconds(w), why->message, cordoned ? ", and is still cordoned" : "");
+        return error_set(e, EXIT_FAILED, "failed to drain %s in %.0f s: %.450s. The node was not removed%s%s",
+                         x->node, wait_seconds(w), why->message, cordoned ? ", and is still cordoned" : "",
+                         evacuation_advice(x->kube, x->node, advice));
 }
 
 static int drain(const struct evacuation *x, const struct sequence *s, struct error *e) {

@@ -1,26 +1,10 @@
-/* The evacuation of a master or worker before its Node is deleted. Kubernetes replaces the pods of a deleted
- * Node without asking its kubelet, so a pod that still ran would exist twice. Calls block, print their
- * progress, and return 0 or a negative errno with *e. */
+/* The drain of a master or worker before its Node is deleted, if assessment.h asks for one. Calls block,
+ * print their progress, and return 0 or a negative errno with *e. */
 #ifndef AGENT_REMOVE_EVACUATION_H
 #define AGENT_REMOVE_EVACUATION_H
 
 #include "agent/lifecycle/drain/sequence.h"
-
-enum evacuation_need {
-        EVACUATION_NO_PODS,
-        EVACUATION_STOPPED, /* the machine is off, or was reset */
-        EVACUATION_DRAIN,
-        EVACUATION_NO_KUBELET, /* pods may be running, and nothing can stop them */
-};
-struct evacuation_state {
-        enum evacuation_need need;
-        char pod[SURVEY_NAMESPACE_SIZE + SURVEY_NAME_SIZE]; /* one of them */
-};
-/* Changes nothing. Probes the machine only if it has pods, and is not `known_alive`. */
-int evacuation_assess(struct kube *k, const char *node, bool known_alive, struct evacuation_state *ret,
-                      struct error *e);
-/* Fails, with the remedy, for EVACUATION_NO_KUBELET. Pure. */
-int evacuation_check(const struct evacuation_state *s, const char *node, struct error *e);
+#include "agent/lifecycle/remove/assessment.h"
 
 #define EVACUATION_TIMEOUT_US UINT64_C(300000000)
 

@@ -1,0 +1,135 @@
+#include "agent/lifecycle/remove/assessment.h"
+#include "agent/base/clients/kube_query.h"
+#include "agent/base/common/jread.h"
+#include "agent/failover/dns/pods.h"
+#include "agent/failover/nodes/probe.h"
+#include "agent/setup/reset/steps.h"
+#include <errno.h>
+
+/* CoreDNS does not count: it has no state, and each removal moves it if it can. */
+static int note_pod(void *userdata, const struct survey_pod *pod) {
+        struct evacuation_state *s = userdata;
+        struct dns_pod dns;
+        const bool is_dns = dns_pod_parse(pod->object, &dns) && *dns.replica_set;
+
+        if (!*s->pod && survey_pod_is_drained(pod) && !is_dns)
+                snprintf(s->pod, sizeof s->pod, "%s/%s", pod->ref.namespace, pod->ref.name);
+        return 0;
+}
+
+static bool ready_is(const json_t *node, const char *status) {
+        return !strcmp(json_text(kube_condition(node, "Ready"), "status"), status);
+}
+
+static bool kubelet_reports(const json_t *node) {
+        return ready_is(node, "True") || ready_is(node, "False");
+}
+
+/* With these errors, the kubelet skips all changes of pods (pkg/kubelet/runtime.go). Those of a kubelet that
+ * has just started pass within seconds. */
+static bool runtime_is_down(const json_t *node) {
+        const char *message = json_text(kube_condition(node, "Ready"), "message");
+
+        if (!ready_is(node, "False"))
+                return false;
+        if (strstr(message, "container runtime is down"))
+                return true;
+        return strstr(message, "PLEG is not healthy") && !strstr(message, "has yet to be successful");
+}
+
+struct successor {
+        const struct vrrp_ip *ip;
+        bool found;
+};
+
+static int note_successor(void *userdata, const json_t *node, bool deleted) {
+        struct successor *s = userdata;
+        const json_t *address;
+        struct vrrp_ip ip;
+        size_t i;
+
+        (void)deleted;
+        json_array_foreach(json_at(node, "status", "addresses"), i, address) {
+                /* Unlike an ExternalIP, which several nodes may share. */
+                const bool is_own = !strcmp(json_text(address, "type"), "InternalIP");
+
+                if (is_own && kubelet_reports(node) && vrrp_ip_parse(json_text(address, "address"), &ip) == 0)
+                        s->found |= vrrp_ip_equal(&ip, s->ip);
+        }
+        return 0;
+}
+
+/* Checks whether a running kubelet reports the address. Returns false in doubt. */
+static bool has_successor(struct kube *k, const struct vrrp_ip *ip) {
+        const struct kube_query nodes = { .ref = { .api_version = "v1", .kind = "Node" },
+                                          .fields = "status{addresses conditions{type status}}" };
+        struct successor s = { .ip = ip };
+        struct error unused;
+
+        return kube_query_each(k, &nodes, note_successor, &s, NULL, &unused) == 0 && s.found;
+}
+
+static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
+        const json_t *address = json_find(json_at(node, "status", "addresses"), "type", "InternalIP");
+        struct vrrp_ip ip;
+
+        if (vrrp_ip_parse(json_text(address, "address"), &ip) < 0)
+                return known_alive;
+        if (!known_alive && !node_answers(&ip))
+                return false;
+        return kubelet_reports(node) || !has_successor(k, &ip);
+}
+
+static enum evacuation_need need_with_pods(struct kube *k, const json_t *node, bool known_alive) {
+        if (reset_node_was_reset(node) || !is_running(k, node, known_alive))
+                return EVACUATION_STOPPED;
+        if (ready_is(node, "Unknown"))
+                return EVACUATION_NO_KUBELET;
+        /* With any other fault, the kubelet can usually stop its pods. */
+        return runtime_is_down(node) ? EVACUATION_NO_RUNTIME : EVACUATION_DRAIN;
+}
+
+int evacuation_assess(struct kube *k, const char *node, bool known_alive, struct evacuation_state *ret,
+                      struct error *e) {
+        CLEANUP(jread_decref) json_t *object = NULL;
+        int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, node }, &object, e);
+
+        *ret = (struct evacuation_state){ .need = EVACUATION_NO_PODS };
+        if (r < 0)
+                return r == -ENOENT ? 0 : r;
+        if ((r = survey_pods(k, (struct survey_scope){ .node = node, .cached = true }, note_pod, ret, e)) < 0)
+                return r;
+        if (*ret->pod)
+                ret->need = need_with_pods(k, object, known_alive);
+        return 0;
+}
+
+int evacuation_check(const struct evacuation_state *s, const char *node, struct error *e) {
+        const bool no_kubelet = s->need == EVACUATION_NO_KUBELET;
+
+        if (!no_kubelet && s->need != EVACUATION_NO_RUNTIME)
+                return 0;
+        return error_set(
+                e, EXIT_FAILED,
+                "%s is still running, but its %s, so pods such as %s cannot be stopped and would run "
+                "twice. %s, or power the machine off, and repeat the command. If the machine was "
+                "reset, reinstalled or deleted, first run `kubectl delete node %s`",
+                node, no_kubelet ? "kubelet does not report" : "container runtime is down", s->pod,
+                no_kubelet ? "Start its kubelet" : "Repair its runtime", node);
+}
+
+const char *evacuation_advice(struct kube *k, const char *node, char out[EVACUATION_ADVICE_SIZE]) {
+        CLEANUP(jread_decref) json_t *object = NULL;
+        struct error unused;
+
+        *out = '\0';
+        if (kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, node }, &object, &unused) < 0)
+                return out;
+        if (!ready_is(object, "True"))
+                snprintf(out, EVACUATION_ADVICE_SIZE,
+                         ". It is not Ready, so its kubelet may be unable to stop pods: \"%.200s\". Repair "
+                         "the "
+                         "node, or power the machine off, and repeat the command",
+                         json_text(kube_condition(object, "Ready"), "message"));
+        return out;
+}

@@ -39,11 +39,19 @@ import_images() {
 	must python3 "$here/../lab/images.py" images.tar 1.33 "${names[@]}"
 	must ctr -n k8s.io images import --no-unpack images.tar
 }
-# Lets a drain have lasted for years. A pod that is newer than the drain would stay.
-backdate_drain() { # NODE POD
-	etcd_ctl get "/registry/pods/default/$2" --print-value-only | sed 's/"creationTimestamp":"[0-9]*/"creationTimestamp":"2000/' >pod.json
-	must etcd_put "/registry/pods/default/$2" <pod.json
-	must kubectl annotate node "$1" --overwrite triarch.dev/drained-since=2001-01-01T00:00:00Z
+# Lets a drain have lasted for that long. A pod that is newer than the drain would stay.
+backdate_drain() { # NODE MINUTES POD...
+	local name
+	for name in "${@:3}"; do
+		etcd_ctl get "/registry/pods/default/$name" --print-value-only | sed 's/"creationTimestamp":"[0-9]*/"creationTimestamp":"2000/' >pod.json
+		must etcd_put "/registry/pods/default/$name" <pod.json
+	done
+	must kubectl annotate node "$1" --overwrite "triarch.dev/drained-since=$(date -u -d "-$2 minutes" +%FT%TZ)" triarch.dev/stopping-at-
+}
+pod_requests() { kubectl get --raw /metrics | awk '/^apiserver_request_total.*resource="pods".*verb="LIST"/ { n += $NF } END { print n }'; }
+has_listed_pods() { [ "$(pod_requests)" -ge "$1" ]; } # TIMES
+keeps_draining() {
+	wait_for 60 has_listed_pods $(($(pod_requests) + 3)) && omits 'gave up' "$triarch" rollout status && is_cordoned n1
 }
 verdict() { "$triarch" status | head -n 1; }
 
@@ -51,8 +59,10 @@ upgrade() {
 	section=upgrade
 	pod debug n1
 	pod web-1 n1 ReplicaSet
+	create "{apiVersion: v1, kind: Pod, spec: {nodeName: n1, terminationGracePeriodSeconds: 7200, containers: [{name: c, image: c}]},
+  metadata: {name: runner, ownerReferences: [{apiVersion: example.com/v1, kind: Runner, name: runner, uid: runner, controller: true}]}}"
 	give_lock n2
-	ask_master upgrade apply v1.34.3 --yes --no-wait
+	ask_master upgrade apply v1.34.3 --yes --no-wait --application-timeout 20m
 	expect "it starts" '^status 0' || exit 1
 	touch upgrading
 	while [ -e upgrading ]; do "$triarch" upkeep run; sleep 0.5; done >upkeep.log 2>&1 & # stands in for the timer
@@ -66,9 +76,15 @@ upgrade() {
 	check "the drain holds the lock" prints n1 lock_holder
 	check "and has evicted the other pod" is_deleted pod web-1
 
-	backdate_drain n1 debug
+	backdate_drain n1 60 debug runner
+	check "a pod within its grace period extends the drain" keeps_draining
+	must kubectl delete pod runner --force
+	check "and a blocked pod then gets the whole limit" keeps_draining
+	backdate_drain n1 16
+	check "--application-timeout raises that limit" keeps_draining
+	backdate_drain n1 21
 	run timeout 180 "$triarch" rollout status --watch
-	expect "a blocked drain ends" 'rollout failed on n1: gave up after 15 minutes of draining: pod default/debug'
+	expect "a blocked drain ends" 'rollout failed on n1: gave up after 20 minutes of draining: pod default/debug'
 	check "the master is uncordoned" is_schedulable n1
 	check "the verdict keeps the cause" prints_line 'drain of n1 was blocked.*default/debug' verdict
 	eventually "the lock is released" prints '' lock_holder

@@ -88,14 +88,15 @@ dependencies() {
 	local running
 	create_storage
 	start_stateful_set
-	create "$(pod default/import Job 'nodeName: w1' 'finalizers: [example.com/keep]')" \
+	create "$(pod default/import Job 'nodeName: w1' 'finalizers: [example.com/keep, batch.kubernetes.io/job-tracking]')" \
 		'{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: broken}, webhooks: [{name: broken.example.com,
   sideEffects: None, admissionReviewVersions: [v1], clientConfig: {service: {namespace: other, name: broken}}}]}'
 	open_rollout
 	"$triarch" cluster shutdown --yes >"$dir/shutdown.log" 2>&1 &
 	running=$!
-	wait_for 120 becomes '^2' '{.metadata.deletionTimestamp} {.status.conditions[*].type}' pod import
+	wait_for 120 becomes '^2' '{.metadata.deletionTimestamp} {.status.conditions[*].type} {.metadata.finalizers}' pod import
 	expect "a Job's pod is marked as in a drain" DisruptionTarget
+	expect "and its Job will not count it" example.com/keep '!job-tracking'
 	must kubectl patch pod import --type merge -p '{"metadata": {"finalizers": null}}'
 	wait "$running" || bad "the shutdown succeeds" "$(<"$dir/shutdown.log")"
 	out=$(grep rollout "$dir/shutdown.log")
@@ -264,7 +265,16 @@ stop_with_webhooks() {
 	webhook_down UPDATE 'pods, pods/status' "$silent_port"
 	invoke cluster shutdown --yes
 	expect "the pods stop although their updates hang" '^status 0'
-	expect "with a warning about the Job" 'default/import lacks the condition'
+	webhook_gone
+	create "$(pod default/import Job 'nodeName: w1' 'finalizers: [batch.kubernetes.io/job-tracking]')"
+	webhook_down DELETE pods
+	invoke cluster shutdown --yes --timeout 10s
+	get '{.metadata.finalizers}' pod import
+	expect "a Job's pod that cannot be deleted still counts" job-tracking
+	webhook_gone
+	webhook_down UPDATE pods/status
+	invoke cluster shutdown --yes
+	expect "it stops although its status cannot be written" '^status 0'
 	webhook_gone
 	webhook_down UPDATE nodes "$silent_port" Ignore
 	invoke cluster shutdown --cancel

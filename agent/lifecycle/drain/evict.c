@@ -1,9 +1,17 @@
 #include "agent/lifecycle/drain/evict.h"
+#include "agent/base/clients/kube_job.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/drain/storage.h"
 #include <errno.h>
+#include <sys/param.h>
+
+enum { MINUTE_S = 60 };
+
+time_t drain_limit_s(int64_t timeout_us) {
+        return MAX(timeout_us / 1000000, DRAIN_LIMIT_S);
+}
 
 static const char *mark_of(const json_t *object, const char *name) {
         return kube_string(object, "metadata", "annotations", name, NULL);
@@ -15,9 +23,10 @@ static int write_marks(struct kube *k, const struct kube_ref *ref, const json_t 
                        const char *since, struct error *e) {
         CLEANUP(jread_decref) json_t *patch = NULL;
 
-        patch = json_pack("{s:{s:s, s:{s:s?, s:s?, s:n}}}", "metadata", "resourceVersion",
+        patch = json_pack("{s:{s:s, s:{s:s?, s:s?, s:n, s:n}}}", "metadata", "resourceVersion",
                           json_text(json_object_get(node, "metadata"), "resourceVersion"), "annotations",
-                          DRAIN_MARK, since ? reason : NULL, DRAIN_SINCE, since, DRAIN_UNMOUNT);
+                          DRAIN_MARK, since ? reason : NULL, DRAIN_SINCE, since, DRAIN_UNMOUNT,
+                          DRAIN_STOPPING);
         if (!patch || (reason && json_object_set_new(patch, "spec",
                                                      json_pack("{s:o}", "unschedulable",
                                                                since ? json_true() : json_null())) < 0))
@@ -53,11 +62,16 @@ int drain_cordon(struct kube *k, const struct drain *d, struct error *e) {
 /* Evicts or deletes a pod. Returns true if it is terminating or gone. Otherwise *e says what blocks it. */
 static bool evict(struct kube *k, const struct survey_pod *pod, const struct drain *d, struct error *e) {
         const struct kube_ref ref = pod->ref;
+        char end[TIME_TEXT_SIZE];
         const char *budget;
         struct error why;
         int r;
 
         error_set(e, EXIT_FAILED, "pod %s/%s has not terminated yet", ref.namespace, ref.name);
+        if (pod->grace_ends > time(NULL) + MINUTE_S)
+                error_set(e, EXIT_FAILED, "pod %s/%s has not terminated yet. Its grace period ends at %.19sZ",
+                          ref.namespace, ref.name,
+                          time_text((struct timespec){ .tv_sec = pod->grace_ends }, end));
         if (pod->terminating)
                 return true;
         if (pod->role == SURVEY_POD_BARE && !d->no_eviction && !d->deletes_bare) {
@@ -67,7 +81,10 @@ static bool evict(struct kube *k, const struct survey_pod *pod, const struct dra
                           ref.namespace, ref.name, ref.namespace, ref.name);
                 return false;
         }
-        if (d->no_eviction)
+        if (pod->role == SURVEY_POD_JOB)
+                r = kube_job_interrupt(k, &ref, pod->uid, d->no_eviction ? KUBE_JOB_DELETE : KUBE_JOB_EVICT,
+                                       &why);
+        else if (d->no_eviction)
                 r = kube_delete(k, &ref, &why);
         else
                 r = kube_evict(k, &ref, &why);
@@ -101,7 +118,7 @@ static bool waits_for_dns(struct kube *k, const struct drain *d, const char *sin
 struct pass {
         struct kube *kube;
         const struct drain *drain;
-        time_t since;
+        time_t since, grace_ends;          /* the latter is the latest of all pods */
         const struct survey_table *spared; /* UIDs; may be NULL */
         struct storage_kept kept;
         bool left; /* a pod has not terminated yet */
@@ -136,15 +153,16 @@ static int on_pod(void *userdata, const struct survey_pod *pod) {
                 *p->error = why;
         p->held |= !goes;
         p->left = true;
+        p->grace_ends = MAX(p->grace_ends, pod->terminating || !goes ? pod->grace_ends : time(NULL));
         return 0;
 }
 
-static int mark_unmount(struct kube *k, const struct kube_ref *ref, struct error *e) {
+static int mark_now(struct kube *k, const struct kube_ref *ref, const char *mark, struct error *e) {
         CLEANUP(jread_decref) json_t *patch = NULL;
         char now[TIME_TEXT_SIZE];
 
         time_text((struct timespec){ .tv_sec = time(NULL) }, now);
-        if (!(patch = json_pack("{s:{s:{s:s}}}", "metadata", "annotations", DRAIN_UNMOUNT, now)))
+        if (!(patch = json_pack("{s:{s:{s:s}}}", "metadata", "annotations", mark, now)))
                 return error_memory(e);
         return kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e);
 }
@@ -170,7 +188,7 @@ static int await_unmount(struct pass *p, struct error *e) {
                 return 1;
         error_set(e, EXIT_FAILED, "volume %.300s is still mounted", volume);
         if (!(since = mark_of(object, DRAIN_UNMOUNT)))
-                return mark_unmount(p->kube, &ref, e);
+                return mark_now(p->kube, &ref, DRAIN_UNMOUNT, e);
         if (llabs(time(NULL) - time_text_seconds(since)) < DRAIN_UNMOUNT_S)
                 return 0;
         if (report)
@@ -178,6 +196,32 @@ static int await_unmount(struct pass *p, struct error *e) {
                          "continuing although volume %.300s is still mounted on %.63s after %d s", volume,
                          ref.name, DRAIN_UNMOUNT_S);
         return 1;
+}
+
+/* A budget may block one pod until another has stopped and was replaced. So the limit for a blocked pod
+ * counts from the last moment at which another was stopping. */
+static time_t blocked_since(const struct pass *p) {
+        const struct kube_ref ref = { "v1", "Node", NULL, p->drain->node };
+        CLEANUP(jread_decref) json_t *node = NULL;
+        struct error unused;
+        time_t since;
+
+        if (kube_get(p->kube, &ref, &node, &unused) < 0)
+                return p->since;
+        since = MAX(p->since,
+                    time_text_seconds(json_text(json_at(node, "metadata", "annotations"), DRAIN_STOPPING)));
+        if (p->held && p->grace_ends > time(NULL) && time(NULL) - since > MINUTE_S)
+                (void)mark_now(p->kube, &ref, DRAIN_STOPPING, &unused);
+        return since;
+}
+
+static time_t deadline_of(const struct pass *p) {
+        const time_t limit_s = drain_limit_s(p->drain->timeout_us);
+        const time_t killed = p->grace_ends + MINUTE_S;
+
+        if (!p->left) /* the remaining waits have limits of their own */
+                return MAX(p->since + limit_s, time(NULL) + DRAIN_UNMOUNT_S);
+        return MIN(MAX(blocked_since(p) + limit_s, killed), p->since + DRAIN_GRACE_MAX_S);
 }
 
 /* Returns like drain_node(). */
@@ -189,13 +233,11 @@ static int remove_pods(struct kube *k, const struct drain *d, const char *since,
         };
         int r = survey_pods(k, (struct survey_scope){ .node = d->node }, on_pod, &p, e);
 
-        if (r < 0)
-                return r;
-        if (d->report)
-                d->report->overdue = p.left && time(NULL) - p.since > DRAIN_LIMIT_S;
-        if (p.left)
-                return 0;
-        return await_unmount(&p, e);
+        if (r == 0 && !p.left)
+                r = await_unmount(&p, e);
+        if (r >= 0 && d->report)
+                d->report->deadline = deadline_of(&p);
+        return r;
 }
 
 int drain_node(struct kube *k, const struct drain *d, struct error *e) {

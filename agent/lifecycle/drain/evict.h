@@ -8,14 +8,20 @@
 #define DRAIN_MARK    "triarch.dev/cordoned"      /* annotation: triarch set the cordon, and removes it */
 #define DRAIN_SINCE   "triarch.dev/drained-since" /* pods that are created later stay */
 #define DRAIN_UNMOUNT "triarch.dev/unmounting-since"
+#define DRAIN_STOPPING                                                                                       \
+        "triarch.dev/stopping-at" /* when a pod was last stopping while another was blocked                  \
+                                   */
 
 enum {
-        DRAIN_LIMIT_S = 900,   /* after which a rollout gives up */
-        DRAIN_UNMOUNT_S = 120, /* the wait for the volumes, after the pods are gone */
+        DRAIN_LIMIT_S = 900, /* after which a rollout gives up, unless a pod is within its grace period */
+        DRAIN_GRACE_MAX_S = 86400, /* a tenant's grace periods cannot extend the drain beyond this */
+        DRAIN_UNMOUNT_S = 120,     /* the wait for the volumes, after the pods are gone */
 };
+/* Returns the limit, which a longer --application-timeout raises. Pure. */
+time_t drain_limit_s(int64_t timeout_us);
 
-struct drain_report { /* initially zero */
-        bool overdue; /* pods are left after DRAIN_LIMIT_S */
+struct drain_report {    /* initially zero */
+        time_t deadline; /* when a rollout gives up, by the pods as they are now; 0: they were not listed */
         char warning[512];
 };
 
@@ -25,6 +31,7 @@ struct drain {
         bool no_eviction;   /* delete the pods, including those without a controller; storage pods last */
         bool deletes_bare;  /* also evict the pods without a controller, within their budgets */
         bool moves_dns;     /* move CoreDNS by agent/failover/dns/move.h instead of evicting it */
+        int64_t timeout_us; /* for drain_limit_s() */
         struct drain_report *report; /* may be NULL */
 };
 

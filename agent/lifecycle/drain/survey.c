@@ -91,6 +91,7 @@ struct survey_pod survey_pod_parse(const json_t *object) {
                 .terminating = *json_text(meta, "deletionTimestamp") != '\0',
                 .unschedulable = condition_is(object, "PodScheduled", "False"),
                 .created = time_text_seconds(json_text(meta, "creationTimestamp")),
+                .grace_ends = time_text_seconds(json_text(meta, "deletionTimestamp")),
                 .ready_changed =
                         time_text_seconds(json_text(kube_condition(object, "Ready"), "lastTransitionTime")),
                 .labels = json_object_get(meta, "labels"),

@@ -44,6 +44,7 @@ struct survey_pod {
         bool ready;         /* and not terminating */
         bool unschedulable; /* the scheduler has found no node for it */
         time_t created;
+        time_t grace_ends;    /* of a terminating pod; otherwise 0 */
         time_t ready_changed; /* the last transition of its Ready condition, or 0 */
         const json_t *labels;
         const json_t *object; /* with only the fields that the survey reads */

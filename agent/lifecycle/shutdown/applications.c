@@ -182,28 +182,22 @@ static bool is_canceled(struct writes *w) {
         return w->result == -ECANCELED;
 }
 
-/* A Job's pod is deleted even without the mark, because the power-off would make it fail too. */
+/* A pod is deleted even without the mark, because the power-off would stop it too. */
 static bool stop_pod(struct kube *k, size_t index, void *userdata) {
         struct writes *w = userdata;
         const struct shutdown_pod *pod = &w->round->pods.v[index];
-        bool marked;
 
         if (pod->exemption || pod->waits || pod->terminating || pod->rank > w->rank)
                 return true;
         if (wait_is_over(w->deadline) || is_canceled(w))
                 return false;
-        marked = shutdown_pod_mark(&w->marks, k, pod) == 0;
+        (void)shutdown_pod_mark(&w->marks, k, pod);
         if (shutdown_pod_delete(&w->deletions, k, pod) < 0) {
                 *w->error = w->deletions.failure;
                 return true;
         }
         /* The pod may be gone before the next round. */
         w->round->applications->replacement = wait_begin(REPLACEMENT_US, 0);
-        if (!marked && !strcmp(pod->controller, "Job"))
-                clean_line(stderr,
-                           "warning: pod %s/%s lacks the condition DisruptionTarget, so its Job counts a "
-                           "failure: %s",
-                           pod->ref.namespace, pod->ref.name, w->marks.failure.message);
         return true;
 }
 

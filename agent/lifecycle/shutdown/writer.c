@@ -1,5 +1,6 @@
 #include "agent/lifecycle/shutdown/writer.h"
 #include "agent/base/clients/kube_any.h"
+#include "agent/base/clients/kube_job.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/time_text.h"
@@ -17,6 +18,8 @@ void shutdown_writer_done(struct shutdown_writer *w) {
 
 static int request(struct kube *k, const struct shutdown_pod *pod, enum verb verb, const json_t *patch,
                    struct error *e) {
+        if (verb == DELETE && !strcmp(pod->controller, "Job"))
+                return kube_job_interrupt(k, &pod->ref, pod->uid, KUBE_JOB_DELETE, e);
         if (verb == DELETE)
                 return kube_delete_uid(k, &pod->ref, pod->uid, e);
         if (!patch)

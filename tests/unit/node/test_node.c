@@ -516,7 +516,10 @@ static void test_worker_cannot_hold_up_others(void **state) {
         decide(&w, WORKERS_ANSWER_S + 1);
         report(&w, 10, SYNC_FAILED); /* outside the batch */
         workers_enter(&w.r.members[0], WORKERS_DRAIN, w.now_s);
+        w.r.members[0].deadline_s = w.now_s + WORKERS_DRAIN_S + 60; /* a pod is within its grace period */
         decide(&w, WORKERS_DRAIN_S + 1);
+        assert_int_equal(w.r.members[0].step, WORKERS_DRAIN);
+        decide(&w, 60);
         act(&w);
         assert_int_equal(workers_status_of(&w.r, &w.nodes[0]), WORKER_DEFERRED);
         act(&w);

@@ -242,15 +242,17 @@ static void perform_all(struct workers_api *a, struct workers_record *r, const s
                                          .reason = "rollout",
                                          .no_eviction = how->no_eviction,
                                          .moves_dns = how->moves_dns,
+                                         .timeout_us = how->timeout_us,
                                          .report = &report };
                 size_t before = r->n_members;
                 struct error why;
 
                 if (!is_due(r, m, has_left))
                         ;
-                else if (!perform(a->kube, r, m, &d, &why))
+                else if (!perform(a->kube, r, m, &d, &why)) {
                         snprintf(m->why, sizeof m->why, "%.255s", why.message);
-                else if (m->step == WORKERS_RELEASE)
+                        m->deadline_s = report.deadline ?: m->deadline_s;
+                } else if (m->step == WORKERS_RELEASE)
                         workers_released(r, m, time(NULL));
                 else
                         workers_enter(m,

@@ -23,6 +23,7 @@ struct workers_member *workers_member(const struct workers_record *r, const char
 void workers_enter(struct workers_member *m, enum workers_step step, int64_t now_s) {
         m->step = step;
         m->since_s = now_s;
+        m->deadline_s = 0;
         if (!m->defers)
                 *m->why = '\0';
 }
@@ -165,7 +166,7 @@ static bool gives_up(const struct workers_record *r, const struct workers_facts 
                          n->report.state == SYNC_BLOCKED ? n->report.why
                                                          : "it did not begin the change. Check `journalctl "
                                                            "-u triarch-node-sync` there");
-        else if (m->step == WORKERS_WAIT || waited_s <= WORKERS_DRAIN_S)
+        else if (m->step == WORKERS_WAIT || waited_s <= WORKERS_DRAIN_S || f->now_s <= m->deadline_s)
                 return false;
         m->defers = true;
         return true;

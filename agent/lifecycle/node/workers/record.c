@@ -41,7 +41,7 @@ static struct table options_table(struct workers_options *o) {
         } };
 }
 
-/* A member also has "step". */
+/* A member also has "step" and "deadlineS". */
 static struct table member_table(struct workers_member *m) {
         return (struct table){ {
                 JFIELD_STRING("name", m->name),
@@ -190,6 +190,7 @@ static int read_member(const json_t *o, struct workers_member *ret) {
         const struct table t = member_table(ret);
         int step = find_word(steps, WORKERS_STEPS, json_text(o, "step"));
 
+        ret->deadline_s = json_int(o, "deadlineS");
         if (step < 0)
                 return step;
         ret->step = (enum workers_step)step;
@@ -232,6 +233,7 @@ char *workers_record_render(const struct workers_record *r) {
                 json_t *member = table_json(&one);
 
                 if (json_array_append_new(members, member) < 0 ||
+                    json_object_set_new(member, "deadlineS", json_integer(r->members[i].deadline_s)) < 0 ||
                     json_object_set_new(member, "step", json_string(steps[r->members[i].step])) < 0)
                         return NULL;
         }

@@ -51,6 +51,7 @@ struct workers_member {
         enum workers_step step;
         bool drains, defers; /* `defers`: WORKERS_DEFERRED follows WORKERS_RELEASE */
         int64_t since_s;     /* wall clock: when the step began */
+        int64_t deadline_s;  /* optional: of its drain, as in struct drain_report */
         char why[WORKERS_MEMBER_WHY];
 };
 

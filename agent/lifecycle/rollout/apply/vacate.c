@@ -117,7 +117,8 @@ static struct drain drain_of(const struct vacate *v) {
         return (struct drain){ .node = v->config->node_name,
                                .reason = v->rollout ? "upgrade" : "maintenance",
                                .no_eviction = v->no_eviction,
-                               .moves_dns = !v->config->dns_disabled };
+                               .moves_dns = !v->config->dns_disabled,
+                               .timeout_us = v->timeout_us };
 }
 
 static void warn(struct vacate *v, const char *prefix, const char *text) {
@@ -134,15 +135,17 @@ static bool is_drained(struct vacate *v, struct error *e) {
         struct error why;
 
         d.report = &report;
-        if (!v->attempt.begun_us)
-                v->attempt.begun_us = monotonic_us();
+        if (!v->attempt.deadline_us)
+                v->attempt.deadline_us =
+                        monotonic_us() + (drain_limit_s(v->timeout_us) + DRAIN_UNMOUNT_S) * SECOND_US;
         if (open_api(v->config, v->rollout, &k, &why) == 0 && drain_node(k, &d, &why) > 0) {
                 warn(v, "", report.warning);
                 return true;
         }
         /* The Node knows when the drain began, unless even the cordon fails. */
-        v->attempt.overdue = report.overdue || monotonic_us() - v->attempt.begun_us >
-                                                       (DRAIN_LIMIT_S + DRAIN_UNMOUNT_S) * SECOND_US;
+        if (report.deadline)
+                v->attempt.deadline_us = monotonic_us() + (report.deadline - time(NULL)) * SECOND_US;
+        v->attempt.overdue = monotonic_us() > v->attempt.deadline_us;
         error_file(e, 0, NULL, STATUS_DRAINING "%s%s%s", why.file, *why.file ? ": " : "", why.message);
         return false;
 }

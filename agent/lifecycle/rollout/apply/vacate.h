@@ -19,9 +19,10 @@ struct vacate {
         struct sequence_memory memory; /* its warning is also that of the drain and of CoreDNS */
         struct vacate_attempt {
                 uint64_t lock_id;
-                int64_t begun_us; /* of the drain, or of the move of CoreDNS */
+                int64_t begun_us;    /* of the move of CoreDNS */
+                int64_t deadline_us; /* of the drain */
                 bool recorded, done;
-                bool overdue; /* the drain has reached DRAIN_LIMIT_S */
+                bool overdue; /* the drain has reached that deadline */
         } attempt;
 };
 

@@ -77,11 +77,11 @@ static void print_nodes(FILE *f, const struct status_report *r, bool verbose) {
         for (size_t i = 0; i < s->n; i++)
                 print_failure(f, s, &s->v[i]);
         print_advice(f, s);
-        for (size_t i = 0; i < s->n_pressured; i++)
+        for (size_t i = 0; i < s->pressured.n; i++)
                 fprintf(f,
                         "node     %s is under disk pressure, so its kubelet evicts pods. Free up disk space "
                         "there\n",
-                        s->pressured[i]);
+                        s->pressured.v[i]);
         if (verbose || report_nodes_limitation(s))
                 fprintf(f, "failover %s\n", report_nodes_limitation(s) ?: "nodeFailover is `enabled`");
 }

@@ -163,11 +163,13 @@ void monitor_state(const struct monitor *m, struct loss_state *ret) {
         ret->registration = own_registration(m);
         add_entries(&m->cache, true, ret);
         add_entries(&m->cache, false, ret);
-        for (size_t i = 0; i < m->cache.nodes.n && ret->n_pressured < LOSS_STATE_PRESSURED; i++) {
+        for (size_t i = 0; i < m->cache.nodes.n; i++) {
                 const struct cached_node *n = m->cache.nodes.v[i];
 
                 if (n->ready && n->disk_pressure)
-                        snprintf(ret->pressured[ret->n_pressured++], NODE_NAME_SIZE, "%s", n->name);
+                        loss_names_add(&ret->pressured, n->name);
+                if (n->member && evidence_may_be_departing(&n->evidence, now_ms()))
+                        loss_names_add(&ret->departing, n->name);
         }
 }
 

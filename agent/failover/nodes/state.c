@@ -29,19 +29,31 @@ static json_t *entry_json(const struct loss_entry *x) {
                          (json_int_t)x->votes, "leaseStale", x->lease_stale);
 }
 
+void loss_names_add(struct loss_names *names, const char *name) {
+        if (names->n < LOSS_STATE_NAMES && strlen(name) < NODE_NAME_SIZE)
+                snprintf(names->v[names->n++], NODE_NAME_SIZE, "%s", name);
+}
+
+static json_t *names_json(const struct loss_names *names) {
+        json_t *list = json_array();
+
+        for (size_t i = 0; i < names->n; i++)
+                json_array_append_new(list, json_string(names->v[i]));
+        return list;
+}
+
 json_t *loss_state_json(const struct loss_state *s) {
-        json_t *list = json_array(), *pressured = json_array();
+        json_t *list = json_array();
 
         for (size_t i = 0; i < s->n; i++)
                 json_array_append_new(list, entry_json(&s->v[i]));
-        for (size_t i = 0; i < s->n_pressured; i++)
-                json_array_append_new(pressured, json_string(s->pressured[i]));
-        return json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:b, s:s, s:o, s:o}", "updated",
+        return json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:b, s:s, s:o, s:o, s:o}", "updated",
                          (json_int_t)s->updated, "failover", loss_mode_words[s->mode], "members",
                          (json_int_t)s->members, "total", (json_int_t)s->nodes, "notReady",
                          (json_int_t)s->not_ready, "unreachable", (json_int_t)s->unreachable, "tooLarge",
                          s->too_large, "registration", registration_words[s->registration], "failures", list,
-                         "diskPressure", pressured);
+                         "diskPressure", names_json(&s->pressured), "shuttingDown",
+                         names_json(&s->departing));
 }
 
 static int find_word(const char *const *words, int n, const char *word) {
@@ -75,14 +87,11 @@ static int read_entry(const json_t *o, struct loss_entry *ret) {
         return 0;
 }
 
-/* Older releases have no such list. */
-static void read_pressured(const json_t *names, struct loss_state *s) {
-        for (size_t i = 0; i < json_array_size(names) && i < LOSS_STATE_PRESSURED; i++) {
-                const char *name = json_string_value(json_array_get(names, i));
-
-                if (name && strlen(name) < NODE_NAME_SIZE)
-                        snprintf(s->pressured[s->n_pressured++], NODE_NAME_SIZE, "%s", name);
-        }
+/* Older releases have no such lists. */
+static void read_names(const json_t *list, struct loss_names *ret) {
+        for (size_t i = 0; i < json_array_size(list); i++)
+                if (json_is_string(json_array_get(list, i)))
+                        loss_names_add(ret, json_string_value(json_array_get(list, i)));
 }
 
 int loss_state_read(const json_t *o, struct loss_state *ret) {
@@ -114,7 +123,8 @@ int loss_state_read(const json_t *o, struct loss_state *ret) {
                                     .too_large = too_large,
                                     .registration = registration_read(json_text(o, "registration")),
                                     .n = json_array_size(list) };
-        read_pressured(json_object_get(o, "diskPressure"), ret);
+        read_names(json_object_get(o, "diskPressure"), &ret->pressured);
+        read_names(json_object_get(o, "shuttingDown"), &ret->departing);
         for (size_t i = 0; i < ret->n; i++)
                 if ((r = read_entry(json_array_get(list, i), &ret->v[i])) < 0)
                         return r;

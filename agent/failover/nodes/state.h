@@ -1,5 +1,6 @@
 /* The nodes that are lost or not ready, as triarch-dns.service publishes them for the status. The agent has
- * no access to the API, so it reads them from a world-readable file on a tmpfs. They are for display only. */
+ * no access to the API, so it reads them from a world-readable file on a tmpfs. They are for display only,
+ * except for `departing`. */
 #ifndef AGENT_NODES_STATE_H
 #define AGENT_NODES_STATE_H
 
@@ -35,7 +36,14 @@ struct loss_entry {
 };
 
 enum { LOSS_STATE_NODES = 64, LOSS_STATE_REFRESH_S = 30, LOSS_STATE_STALE_S = 2 * LOSS_STATE_REFRESH_S };
-enum { LOSS_STATE_PRESSURED = 8 };
+enum { LOSS_STATE_NAMES = 8 };
+struct loss_names { /* the first few */
+        char v[LOSS_STATE_NAMES][NODE_NAME_SIZE];
+        size_t n;
+};
+/* Adds a name, if there is room. Pure. */
+void loss_names_add(struct loss_names *names, const char *name);
+
 struct loss_state {
         time_t updated; /* at least every LOSS_STATE_REFRESH_S while the service reaches an API server */
         enum node_failover
@@ -45,8 +53,8 @@ struct loss_state {
         enum node_registration registration;   /* of this member's own Node */
         struct loss_entry v[LOSS_STATE_NODES]; /* those with an action first, then by name */
         size_t n;
-        char pressured[LOSS_STATE_PRESSURED][NODE_NAME_SIZE]; /* the first ready nodes with DiskPressure */
-        size_t n_pressured;
+        struct loss_names pressured; /* the ready nodes with DiskPressure */
+        struct loss_names departing; /* the members that have announced their shutdown (departure.h) */
 };
 
 /* The stable words of the JSON output and the metrics. */

@@ -44,8 +44,8 @@ struct node_description report_node_describe(const struct loss_state *s, const s
 
 void report_nodes_warning(const struct loss_state *s, char *out, size_t size) {
         snprintf(out, size, "%s", s ? "" : "The state of the nodes is unknown");
-        if (s && s->n == 0 && s->n_pressured > 0)
-                text_append(out, size, "Node %s is under disk pressure", s->pressured[0]);
+        if (s && s->n == 0 && s->pressured.n > 0)
+                text_append(out, size, "Node %s is under disk pressure", s->pressured.v[0]);
         if (!s || s->n == 0)
                 return;
         text_append(out, size, "Node %s is %s", s->v[0].name, main_state(&s->v[0]));

@@ -4,6 +4,7 @@
 #include "agent/base/clients/shutdown.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
+#include "agent/failover/nodes/verdict.h"
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/delay.h"
 #include "agent/lifecycle/maintenance/restart.h"
@@ -86,6 +87,17 @@ static void read_agent_state(const struct standby_state *standby_now, struct loc
         m->busy = !m->self && m->reachable && json_flag(entry, "upkeep");
 }
 
+/* Either sign can be missing: the agents need a VIP, and the announcement needs node failover and the API. */
+static bool is_leaving(const struct standby_state *standby_now, const struct loss_names *departing,
+                       const struct lock_master *m) {
+        const json_t *age_ms = json_object_get(standby_member(standby_now, m->name), "ageMs");
+
+        for (size_t i = 0; i < departing->n; i++)
+                if (!strcmp(departing->v[i], m->name))
+                        return true;
+        return !m->reachable && json_is_integer(age_ms) && json_integer_value(age_ms) < LOSS_DEPARTURE_MS;
+}
+
 static void read_delay(const struct standby_state *standby_now, struct master_probe *probed,
                        struct lock_master *m) {
         const struct delay delay = delay_without_self(standby_now, m->name);
@@ -97,6 +109,10 @@ static void read_delay(const struct standby_state *standby_now, struct master_pr
 
 void facts_masters(struct cluster_probe *probe, const struct standby_state *standby_now,
                    struct lock_facts *f) {
+        struct loss_state nodes;
+
+        if (loss_state_load(&nodes) < 0)
+                nodes.departing.n = 0;
         for (f->n_masters = 0; f->n_masters < probe->n && f->n_masters < LOCK_MASTERS; f->n_masters++) {
                 struct master_probe *from = &probe->v[f->n_masters];
                 struct lock_master *m = &f->masters[f->n_masters];
@@ -109,6 +125,7 @@ void facts_masters(struct cluster_probe *probe, const struct standby_state *stan
                                            .answers = from->serves };
                 snprintf(m->name, sizeof m->name, "%s", *from->name ? from->name : from->address);
                 read_agent_state(standby_now, m);
+                m->leaving = is_leaving(standby_now, &nodes.departing, m);
                 read_delay(standby_now, from, m);
         }
 }

@@ -5,7 +5,8 @@
 void lock_wait(const struct lock_facts *f, struct lock_action *a, enum lock_why why, const char *whom) {
         /* The agents' reports change within seconds, and no change in etcd signals that. */
         bool soon = (why >= LOCK_WHY_STANDBY && why < LOCK_WHY_LATER) || why == LOCK_WHY_BUSY ||
-                    why == LOCK_WHY_AGENTS || why == LOCK_WHY_SLOW || why == LOCK_WHY_SNAPSHOT;
+                    why == LOCK_WHY_AGENTS || why == LOCK_WHY_LEAVING || why == LOCK_WHY_SLOW ||
+                    why == LOCK_WHY_SNAPSHOT;
 
         *a = (struct lock_action){ .what = LOCK_WAIT, .why = why };
         a->until_us = f->now_us + (soon ? LOCK_SOON_US : LOCK_IDLE_US);

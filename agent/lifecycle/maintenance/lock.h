@@ -37,6 +37,7 @@ struct lock_master {
         bool room;      /* its database file is well below the quota */
         bool answers;   /* its API server is ready at the node IP */
         bool reachable; /* its agent is reachable */
+        bool leaving;   /* it may be shutting down, and then its member and API server are about to stop */
         bool busy;      /* its agent reports a step in progress: lock_busy() of its journal */
 };
 
@@ -140,6 +141,7 @@ enum lock_why {
         LOCK_WHY_VOTERS,       /* * etcd would lose quorum without this master: `whom` is not in sync */
         LOCK_WHY_SLOW,         /* * the quorum would need the slow member on `whom` */
         LOCK_WHY_AGENTS,       /* * the VIP would lose its majority: the agent of `whom` is unreachable */
+        LOCK_WHY_LEAVING,      /* the step needs `whom`, which may be shutting down */
         LOCK_WHY_COMMAND,      /* * only a command may start this step here (rule 5) */
         LOCK_WHY_PAUSED,       /* * automatic maintenance is paused */
         LOCK_WHY_FAILED,       /* * this change failed on `whom` */

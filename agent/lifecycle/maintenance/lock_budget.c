@@ -86,9 +86,8 @@ static enum lock_why agents(const struct lock_facts *f, const char **whom) {
         return rest > f->n_masters / 2 ? LOCK_WHY_NOTHING : LOCK_WHY_AGENTS;
 }
 
-enum lock_why lock_budget(const struct lock_facts *f, const struct lock_due *due, const char **whom) {
+static enum lock_why budget(const struct lock_facts *f, const struct lock_due *due, const char **missing) {
         enum lock_stops stops = lock_due_stops(due);
-        const char *unused, **missing = whom ? whom : &unused;
         enum lock_why why;
 
         *missing = "";
@@ -106,4 +105,40 @@ enum lock_why lock_budget(const struct lock_facts *f, const struct lock_due *due
         *missing = "";
         why = stops >= LOCK_STOPS_ETCD && LOCK_RULE(VOTERS) ? voters(f, due, missing) : LOCK_WHY_NOTHING;
         return why == LOCK_WHY_NOTHING && stops == LOCK_STOPS_MACHINE ? agents(f, missing) : why;
+}
+
+/* Counts the masters that may be shutting down as down, and returns the name of one, or NULL. A part of this
+ * master that is down already can be stopped without them. */
+static const char *discount_leaving(const struct lock_facts *f, struct lock_facts *ret) {
+        const struct lock_master *self = NULL;
+        const char *name = NULL;
+
+        *ret = *f;
+        for (size_t i = 0; i < f->n_masters; i++)
+                if (f->masters[i].self)
+                        self = &f->masters[i];
+        for (size_t i = 0; self && i < f->n_masters; i++) {
+                struct lock_master *m = &ret->masters[i];
+
+                if (m->self || !m->leaving)
+                        continue;
+                m->in_sync &= !self->in_sync;
+                m->answers &= !self->answers;
+                name = f->masters[i].name;
+        }
+        return name;
+}
+
+enum lock_why lock_budget(const struct lock_facts *f, const struct lock_due *due, const char **whom) {
+        const char *unused, *leaving, **missing = whom ? whom : &unused;
+        const enum lock_why why = budget(f, due, missing);
+        struct lock_facts without;
+
+        if (why != LOCK_WHY_NOTHING)
+                return why;
+        leaving = discount_leaving(f, &without);
+        if (!leaving || budget(&without, due, &unused) == LOCK_WHY_NOTHING)
+                return LOCK_WHY_NOTHING;
+        *missing = leaving;
+        return LOCK_WHY_LEAVING;
 }

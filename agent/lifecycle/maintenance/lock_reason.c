@@ -37,6 +37,10 @@ static const struct {
         [LOCK_WHY_AGENTS] = { "the VIP would lose its majority without this master, because %s is "
                               "unreachable",
                               "Start %s, or triarch-agent on it" },
+        [LOCK_WHY_LEAVING] = { "%s is shutting down, or its agent has just stopped; waiting up to six "
+                               "minutes "
+                               "before relying on it",
+                               NULL },
         [LOCK_WHY_COMMAND] = { "this step briefly interrupts the control plane, so it does not start "
                                "automatically",
                                "Reboot the machine at a convenient time. An API server is restarted "

@@ -83,6 +83,9 @@
  *       the machine                     In addition, the other agents that are reachable now form a
  *                                       majority for the VIP.
  *
+ *     A master that shuts down counts as down, although its member and API server run until its pods have
+ *     stopped. So does one whose agent has been unreachable for less than the longest shutdown.
+ *
  *     A voter that is too slow for writes, and much slower than the one that stops, does not count (delay.h).
  *     tests/unit/maintenance checks that; the simulation does not.
  *

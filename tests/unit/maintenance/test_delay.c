@@ -107,6 +107,24 @@ static void test_the_others_must_reach_each_other(void **state) {
         }
 }
 
+static enum lock_why why_with_silent_agent(json_t *age_ms) {
+        const struct lock_due due = { .step = LOCK_STEP_DEFRAGMENT };
+        CLEANUP(cluster_done) struct cluster c;
+        struct lock_facts facts = { 0 };
+
+        setup(&c, (int[MASTERS]){ 2, 2, 2 });
+        json_object_set_new(json_array_get(json_object_get(c.agent.report, "members"), 2), "ageMs", age_ms);
+        facts_masters(&c.probe, &c.agent, &facts);
+        return lock_budget(&facts, &due, NULL);
+}
+
+static void test_a_stopped_agent_delays_a_step_only_for_the_time_of_a_shutdown(void **state) {
+        (void)state;
+        assert_int_equal(why_with_silent_agent(json_integer(230000)), LOCK_WHY_LEAVING);
+        assert_int_equal(why_with_silent_agent(json_integer(360000)), LOCK_WHY_NOTHING);
+        assert_int_equal(why_with_silent_agent(json_null()), LOCK_WHY_NOTHING);
+}
+
 static void test_poor_leaders(void **state) {
         CLEANUP(cluster_done) struct cluster c;
 
@@ -122,6 +140,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_budget),
                 cmocka_unit_test(test_the_others_must_reach_each_other),
+                cmocka_unit_test(test_a_stopped_agent_delays_a_step_only_for_the_time_of_a_shutdown),
                 cmocka_unit_test(test_poor_leaders),
         };
 

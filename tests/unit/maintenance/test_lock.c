@@ -422,6 +422,27 @@ static void test_budgets(void **state) {
         }
 }
 
+static void test_a_master_that_shuts_down_counts_as_down(void **state) {
+        const struct lock_due api = { .step = LOCK_STEP_APISERVER },
+                              defragment = { .step = LOCK_STEP_DEFRAGMENT, .by_command = true };
+        struct host h;
+        struct lock_master *m = h.facts.masters;
+        const char *whom;
+
+        (void)state;
+        host_init(&h, LOCK_STEP_APISERVER);
+        m[2].leaving = true;
+        assert_int_equal(lock_budget(&h.facts, &api, NULL), LOCK_WHY_NOTHING);
+        assert_int_equal(lock_budget(&h.facts, &defragment, &whom), LOCK_WHY_LEAVING);
+        assert_string_equal(whom, m[2].name);
+        m[1].answers = false;
+        assert_int_equal(lock_budget(&h.facts, &api, NULL), LOCK_WHY_LEAVING);
+
+        /* The restart of what is down already takes nothing away. */
+        m[0].answers = m[0].in_sync = false;
+        assert_int_equal(lock_budget(&h.facts, &defragment, NULL), LOCK_WHY_NOTHING);
+}
+
 static void test_a_witness_votes_and_is_no_other_api_server(void **state) {
         struct lock_due api = { .step = LOCK_STEP_APISERVER },
                         machine = { .step = LOCK_STEP_COMMAND, .by_command = true };
@@ -480,6 +501,7 @@ static void test_a_step_that_broke_etcd_rolls_back_without_a_member_list(void **
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_restart_of_an_api_server),
+                cmocka_unit_test(test_a_master_that_shuts_down_counts_as_down),
                 cmocka_unit_test(test_a_witness_votes_and_is_no_other_api_server),
                 cmocka_unit_test(test_a_full_etcd_heals_without_a_put),
                 cmocka_unit_test(test_two_voters_are_defragmented_by_command),

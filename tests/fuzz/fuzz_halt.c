@@ -7,6 +7,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(cri_running_list_done) struct cri_running_list all = { 0 };
+        static const struct halt_pods no_pods;
         struct pb_in in = pb_in(data, size);
 
         (void)cri_running_read_list(&all, &in);
@@ -16,9 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 in = pb_in(data, size);
                 (void)cri_running_read_mounts(x, &in);
                 in = pb_in(data, size);
-                (void)cri_running_read_network(x, &in);
-                if (halt_stage_of(&all, x) > HALT_CONTROL_PLANE || halt_grace_s(x) > 86400 ||
-                    halt_turn_of(x, "") != 0)
+                (void)cri_running_read_sandbox(x, &in);
+                if (halt_stage_of(&all, &no_pods, x) > HALT_CONTROL_PLANE || halt_grace_s(x) > 86400)
                         abort();
                 if (halt_hook_url(x, "192.0.2.1", url) && strncmp(url, "http", 4) != 0)
                         abort();

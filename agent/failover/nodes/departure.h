@@ -10,8 +10,16 @@
 
 /* Returns a reference to a kubelet's Lease, which borrows the name. */
 struct kube_ref node_lease_ref(const char *node);
-/* Writes the announcement. The kubelet must have stopped. Returns -ESTALE if the Node was not reported from
- * this boot, because a clone or a replaced machine has the credentials of a running node. */
-int departure_announce(struct kube *k, const char *node, const char *boot_id, struct error *e);
+
+struct departure {
+        const char *node; /* borrowed */
+        char uid[64];
+};
+/* Reads the Node. Returns -ESTALE if it was not reported from this boot, because a clone or a replaced
+ * machine has the credentials of a running node. */
+int departure_prepare(struct kube *k, const char *node, const char *boot_id, struct departure *ret,
+                      struct error *e);
+/* Writes the announcement, and the Lease if there is none. The kubelet must have stopped. */
+int departure_announce(struct kube *k, const struct departure *d, struct error *e);
 
 #endif

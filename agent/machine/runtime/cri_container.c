@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
-enum { ASK_TIMEOUT_S = 20, AFTER_KILL_S = 30 };
+enum { ASK_TIMEOUT_S = 20, RESULT_TIMEOUT_S = 2, AFTER_KILL_S = 30 };
 enum { STATE_RUNNING = 1, STATE_EXITED = 2 }; /* ContainerState */
 
 /* The criteria and result of a search in the ListContainers response. */
@@ -152,6 +152,33 @@ int cri_container_exited(struct cri *c, const char *name, const char *node, stru
         r = find(c, name, name, node, &found, &(struct cri_answer){ read_exit_status, ret }, e);
         ret->created_us = (int64_t)(found.created / 1000);
         return r;
+}
+
+int cri_container_result(struct cri *c, const char *id, struct cri_exited *ret, struct error *e) {
+        struct pb_out q = { 0 };
+        struct grpc_status s;
+        int r;
+
+        *ret = (struct cri_exited){ 0 };
+        pb_text(&q, 1, id);
+        r = cri_call(c, "/runtime.v1.RuntimeService/ContainerStatus", &q,
+                     &(struct cri_answer){ read_exit_status, ret }, RESULT_TIMEOUT_S, &s);
+        if (r == -EREMOTEIO && s.code == GRPC_NOT_FOUND)
+                return 0;
+        return r < 0 ? cri_failed(c, r, &s, e) : ret->finished_us > 0;
+}
+
+int cri_container_remove(struct cri *c, const char *id, struct error *e) {
+        struct pb_out q = { 0 };
+        struct grpc_status s;
+        int r;
+
+        pb_text(&q, 1, id);
+        r = cri_call(c, "/runtime.v1.RuntimeService/RemoveContainer", &q, &(struct cri_answer){ NULL, NULL },
+                     ASK_TIMEOUT_S, &s);
+        if (r == -EREMOTEIO && s.code == GRPC_NOT_FOUND)
+                return 0;
+        return r < 0 ? cri_failed(c, r, &s, e) : 0;
 }
 
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e) {

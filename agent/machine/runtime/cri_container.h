@@ -26,6 +26,9 @@ struct cri_exited {
         int64_t created_us, finished_us; /* Unix time */
         int32_t status;
 };
+/* Returns 1 and sets *ret, except for `created_us`, if the container has exited. Returns 0 if it has not, or
+ * no longer exists. */
+int cri_container_result(struct cri *c, const char *id, struct cri_exited *ret, struct error *e);
 /* Works like cri_container_find(), but finds the newest container that has exited. */
 int cri_container_exited(struct cri *c, const char *name, const char *node, struct cri_exited *ret,
                          struct error *e);
@@ -33,5 +36,7 @@ int cri_container_exited(struct cri *c, const char *name, const char *node, stru
 /* Stops a container with SIGTERM (or the image's stop signal), and with SIGKILL after grace_s seconds.
  * Returns when it has exited. A container that no longer exists is not an error. */
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e);
+/* Removes a container, and with it its exit status. One that no longer exists is not an error. */
+int cri_container_remove(struct cri *c, const char *id, struct error *e);
 
 #endif

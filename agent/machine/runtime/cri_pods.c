@@ -12,18 +12,20 @@ enum { CALL_S = 20, ID_SIZE = 128, STATIC_UID_LENGTH = 32 };
 struct kind {
         const char *list_method;
         unsigned state_field, labels_field;
-        uint64_t running; /* the state */
+        uint64_t state; /* of the items that are wanted */
 };
 static const struct kind containers = { SERVICE "ListContainers", 6, 8, 1 };
+static const struct kind exited_containers = { SERVICE "ListContainers", 6, 8, 2 };
 static const struct kind sandboxes = { SERVICE "ListPodSandbox", 3, 5, 0 };
 
-struct running {
+struct listing {
         const struct kind *kind;
+        const char *uid; /* NULL: of all pods but the static ones */
         char (*ids)[ID_SIZE];
         size_t n;
 };
 
-static void running_done(struct running *l) {
+static void listing_done(struct listing *l) {
         free(l->ids);
 }
 
@@ -32,19 +34,19 @@ bool cri_pod_is_static(const char *uid) {
         return strlen(uid) == STATIC_UID_LENGTH;
 }
 
-static int read_label(const struct pb_value *label, bool *is_static) {
+static int read_label(const struct listing *l, const struct pb_value *label, bool *is_wanted) {
         CLEANUP(freep) char *key = NULL;
         CLEANUP(freep) char *value = NULL;
         int r = pb_copy_entry(label, &key, &value);
 
         if (r == 0 && !strcmp(key, "io.kubernetes.pod.uid"))
-                *is_static = cri_pod_is_static(value);
+                *is_wanted = l->uid ? !strcmp(value, l->uid) : !cri_pod_is_static(value);
         return r;
 }
 
-static int read_item(struct running *l, struct pb_in in) {
+static int read_item(struct listing *l, struct pb_in in) {
         char id[ID_SIZE] = "";
-        bool is_static = false;
+        bool is_wanted = !l->uid;
         uint64_t state = 0;
         struct pb_value f;
         int r;
@@ -55,11 +57,11 @@ static int read_item(struct running *l, struct pb_in in) {
                 else if (f.field == l->kind->state_field)
                         state = f.number;
                 else if (f.field == l->kind->labels_field)
-                        r = read_label(&f, &is_static);
+                        r = read_label(l, &f, &is_wanted);
                 if (r < 0)
                         return r;
         }
-        if (r < 0 || is_static || state != l->kind->running)
+        if (r < 0 || !is_wanted || state != l->kind->state)
                 return r;
         if (!ARRAY_RESIZE(l->ids, l->n + 1))
                 return -ENOMEM;
@@ -76,7 +78,7 @@ static int read_items(void *target, struct pb_in *in) {
         return r;
 }
 
-static int list_running(struct cri *c, struct running *l, struct error *e) {
+static int list(struct cri *c, struct listing *l, struct error *e) {
         struct pb_out everything = { 0 };
         struct grpc_status s;
         int r = cri_call(c, l->kind->list_method, &everything, &(struct cri_answer){ read_items, l }, CALL_S,
@@ -87,8 +89,8 @@ static int list_running(struct cri *c, struct running *l, struct error *e) {
 
 static int stop_containers(struct cri *c, unsigned grace_s, struct error *e) {
         const struct waiting grace = wait_begin(grace_s * UINT64_C(1000000), 0);
-        CLEANUP(running_done) struct running l = { .kind = &containers };
-        int result = list_running(c, &l, e);
+        CLEANUP(listing_done) struct listing l = { .kind = &containers };
+        int result = list(c, &l, e);
 
         for (size_t i = 0; i < l.n; i++) {
                 /* A container that ignores the signal must leave time for the others. */
@@ -103,10 +105,10 @@ static int stop_containers(struct cri *c, unsigned grace_s, struct error *e) {
 /* Frees the pods' addresses and host ports. That may fail, because a network plugin may need the cluster. */
 static void stop_sandboxes(struct cri *c) {
         const struct waiting limit = wait_begin(CALL_S * UINT64_C(1000000), 0);
-        CLEANUP(running_done) struct running l = { .kind = &sandboxes };
+        CLEANUP(listing_done) struct listing l = { .kind = &sandboxes };
         struct error unused;
 
-        (void)list_running(c, &l, &unused);
+        (void)list(c, &l, &unused);
         for (size_t i = 0; i < l.n && !wait_is_over(&limit); i++) {
                 struct pb_out q = { 0 };
                 struct grpc_status s;
@@ -120,5 +122,14 @@ int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e) {
         const int r = stop_containers(c, grace_s, e);
 
         stop_sandboxes(c);
+        return r;
+}
+
+int cri_pod_remove_exited(struct cri *c, const char *uid, struct error *e) {
+        CLEANUP(listing_done) struct listing l = { .kind = &exited_containers, .uid = uid };
+        int r = list(c, &l, e);
+
+        for (size_t i = 0; r == 0 && i < l.n; i++)
+                r = cri_container_remove(c, l.ids[i], e);
         return r;
 }

@@ -136,8 +136,9 @@ static int add_mount(struct cri_running *x, const struct pb_value *mount) {
         return 0;
 }
 
-/* status.mounts */
-int cri_running_read_mounts(void *container, struct pb_in *in) {
+/* Calls `read` for each entry of a repeated field of the response's status. */
+static int read_repeated(struct cri_running *x, const struct pb_in *in, unsigned field,
+                         int (*read)(struct cri_running *, const struct pb_value *)) {
         struct pb_value status, f;
         struct pb_in fields;
         int r = pb_find(*in, 1, &status);
@@ -147,13 +148,31 @@ int cri_running_read_mounts(void *container, struct pb_in *in) {
         fields = pb_within(&status);
         r = 0;
         while (r == 0 && (r = pb_next(&fields, &f)) > 0)
-                r = f.field == 14 ? add_mount(container, &f) : 0;
+                r = f.field == field ? read(x, &f) : 0;
         return r;
 }
 
+int cri_running_read_mounts(void *container, struct pb_in *in) {
+        enum { MOUNTS = 14 };
+
+        return read_repeated(container, in, MOUNTS, add_mount);
+}
+
+static int read_pod_label(struct cri_running *x, const struct pb_value *label) {
+        CLEANUP(freep) char *key = NULL;
+        CLEANUP(freep) char *value = NULL;
+        const int r = pb_copy_entry(label, &key, &value);
+
+        if (r < 0)
+                return r;
+        x->labels.revision |= !strcmp(key, "pod-template-hash") || !strcmp(key, "controller-revision-hash");
+        x->labels.daemon_set |= !strcmp(key, "pod-template-generation");
+        x->labels.job |= !strcmp(key, "job-name") || !strcmp(key, "batch.kubernetes.io/job-name");
+        return 0;
+}
+
 /* status.linux.namespaces.options.network, and status.network.ip */
-int cri_running_read_network(void *container, struct pb_in *in) {
-        struct cri_running *x = container;
+static int read_network(struct cri_running *x, const struct pb_in *in) {
         struct pb_value f;
         int r = find_nested(*in, (const unsigned[]){ 1, 6, 1, 2, 1, 0 }, &f);
 
@@ -162,6 +181,13 @@ int cri_running_read_network(void *container, struct pb_in *in) {
         x->host_network = r > 0 && f.number == NAMESPACE_OF_NODE;
         r = find_nested(*in, (const unsigned[]){ 1, 5, 1, 0 }, &f);
         return r > 0 ? pb_copy_text(&f, &x->pod_ip) : r;
+}
+
+int cri_running_read_sandbox(void *container, struct pb_in *in) {
+        enum { LABELS = 7 };
+        const int r = read_repeated(container, in, LABELS, read_pod_label);
+
+        return r < 0 ? r : read_network(container, in);
 }
 
 static int ask(struct cri *c, const char *method, const char *id, const struct cri_answer *a,
@@ -184,5 +210,5 @@ int cri_running_inspect(struct cri *c, struct cri_running *x, struct error *e) {
         if (r < 0)
                 return r;
         return ask(c, SERVICE "PodSandboxStatus", x->sandbox,
-                   &(struct cri_answer){ cri_running_read_network, x }, e);
+                   &(struct cri_answer){ cri_running_read_sandbox, x }, e);
 }

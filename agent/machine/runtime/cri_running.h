@@ -14,6 +14,10 @@ struct cri_running { /* all strings are owned, and NULL if the runtime does not 
         /* cri_running_inspect() sets the rest. */
         char *pod_ip;
         bool host_network;
+        struct {
+                bool revision; /* of a Deployment, StatefulSet or DaemonSet */
+                bool daemon_set, job;
+        } labels;      /* whether its pod has those that these controllers set */
         char **mounts; /* the paths on the host */
         size_t n_mounts;
 };
@@ -25,13 +29,13 @@ void cri_running_list_done(struct cri_running_list *l);
 
 /* Lists the running containers of all pods. */
 int cri_running_list(struct cri *c, struct cri_running_list *ret, struct error *e);
-/* Reads the mounts and the network. A container that no longer exists is not an error. */
+/* Reads the mounts, the network and the labels. A container that no longer exists is not an error. */
 int cri_running_inspect(struct cri *c, struct cri_running *x, struct error *e);
 
 /* These parse the responses of ListContainers, ContainerStatus and PodSandboxStatus. They return 0, -EBADMSG
  * or -ENOMEM. Pure. */
 int cri_running_read_list(void *list, struct pb_in *in);
 int cri_running_read_mounts(void *container, struct pb_in *in);
-int cri_running_read_network(void *container, struct pb_in *in);
+int cri_running_read_sandbox(void *container, struct pb_in *in);
 
 #endif

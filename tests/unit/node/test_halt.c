@@ -1,5 +1,6 @@
 /* The order in which a node that shuts down stops its containers, and their HTTP and sleep hooks. lab/reboot
  * has a real runtime. */
+#include "agent/base/common/jread.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/file.h"
 #include "agent/lifecycle/node/halt/hook.h"
@@ -17,6 +18,17 @@
 #define PODS   "/var/lib/kubelet/pods/1/"
 #define STATIC "0123456789abcdef0123456789abcdef"
 
+static struct halt_pods no_pods;
+
+static void add_pod(struct halt_pods *pods, const char *uid, const char *owner, const char *spec) {
+        CLEANUP(jread_decref) json_t *pod = NULL;
+
+        pod = json_pack("{s:{s:s, s:[{s:s, s:b}]}, s:o}", "metadata", "uid", uid, "ownerReferences", "kind",
+                        owner, "controller", true, "spec", json_loads(spec, 0, NULL));
+        assert_non_null(pod);
+        assert_int_equal(halt_pods_add(pods, pod, false), 0);
+}
+
 struct row {
         const char *namespace, *uid, *mount, *ports;
         bool host_network;
@@ -27,7 +39,13 @@ static void test_applications_stop_before_storage_and_network(void **state) {
         static const struct row rows[] = {
                 { "shop", "web", PODS "volumes/kubernetes.io~secret/tls", NULL, false, HALT_APPLICATIONS },
                 { "shop", "local-path", "/opt/local-path-provisioner/pvc-1", NULL, false, HALT_APPLICATIONS },
-                { "shop", STATIC, "/etc", NULL, false, HALT_APPLICATIONS },
+                { "shop", STATIC, "/etc", NULL, false, HALT_SYSTEM },
+                { "istio", "ztunnel", "/var/run/ztunnel", NULL, false, HALT_SYSTEM },
+                { "kubevirt", "handler", "/var/run/kubevirt", NULL, false, HALT_NODE_AGENTS },
+                { "shop", "ingress", PODS "volumes/kubernetes.io~csi/pvc-3/mount", NULL, false,
+                  HALT_APPLICATIONS },
+                { "shop", "critical", PODS "volumes/kubernetes.io~csi/pvc-4/mount", NULL, false,
+                  HALT_FILE_SERVERS },
                 { "shop", "host", PODS "volumes/kubernetes.io~csi/pvc-1/mount", NULL, true,
                   HALT_APPLICATIONS },
                 { "kube-system", "registry", PODS "volume-subpaths/pvc-1/c/0", NULL, false,
@@ -50,8 +68,15 @@ static void test_applications_stop_before_storage_and_network(void **state) {
         };
         struct cri_running v[ARRAY_SIZE(rows)];
         const struct cri_running_list all = { v, ARRAY_SIZE(v) };
+        static struct halt_pods pods;
 
         (void)state;
+        add_pod(&pods, "web", "ReplicaSet", "{\"priority\": 1000000000}");
+        add_pod(&pods, "ztunnel", "DaemonSet", "{\"priority\": 2000001000}");
+        add_pod(&pods, "handler", "DaemonSet", "{\"priority\": 1000000000}");
+        add_pod(&pods, "ingress", "DaemonSet", "{}");
+        add_pod(&pods, "critical", "StatefulSet", "{\"priority\": 2000000000}");
+        add_pod(&pods, "engine", "DaemonSet", "{\"priority\": 2000001000}");
         for (size_t i = 0; i < all.n; i++)
                 v[i] = (struct cri_running){ .namespace = (char *)rows[i].namespace,
                                              .pod_uid = (char *)rows[i].uid,
@@ -60,9 +85,9 @@ static void test_applications_stop_before_storage_and_network(void **state) {
                                              .mounts = (char **)&rows[i].mount,
                                              .n_mounts = 1 };
         for (size_t i = 0; i < all.n; i++)
-                if (halt_stage_of(&all, &v[i]) != rows[i].stage)
+                if (halt_stage_of(&all, &pods, &v[i]) != rows[i].stage)
                         fail_msg("%s/%s is in stage %d", rows[i].namespace, rows[i].uid,
-                                 halt_stage_of(&all, &v[i]));
+                                 halt_stage_of(&all, &pods, &v[i]));
 }
 
 static unsigned grace_of(const char *grace, const char *deletion) {
@@ -80,19 +105,38 @@ static void test_the_grace_period_is_that_of_the_pod(void **state) {
         assert_int_equal(grace_of("4294967296", NULL), 86400);
 }
 
-static size_t turn_of(const char *uid, const char *name, const char *sidecars) {
-        return halt_turn_of(&(struct cri_running){ .pod_uid = (char *)uid, .name = (char *)name }, sidecars);
-}
-
 static void test_sidecars_stop_last_and_in_order(void **state) {
-        static const char sidecars[] = "\na/logs\na/proxy\nb/app\n";
+        static struct halt_pods pods;
 
         (void)state;
-        assert_int_equal(turn_of("a", "app", sidecars), 0);
-        assert_int_equal(turn_of("a", "log", sidecars), 0);
-        assert_int_equal(turn_of("a", "logs", sidecars), 1);
-        assert_int_equal(turn_of("a", "proxy", sidecars), 2);
-        assert_int_equal(turn_of("a", "proxy", ""), 0);
+        add_pod(&pods, "a", "ReplicaSet",
+                "{\"initContainers\": [{\"name\": \"proxy\", \"restartPolicy\": \"Always\"}, {\"name\": "
+                "\"setup\"},"
+                "{\"name\": \"logs\", \"restartPolicy\": \"Always\"}]}");
+        assert_int_equal(halt_turn_of(&pods.v[0], "setup"), 0);
+        assert_int_equal(halt_turn_of(&pods.v[0], "log"), 0);
+        assert_int_equal(halt_turn_of(&pods.v[0], "logs"), 1);
+        assert_int_equal(halt_turn_of(&pods.v[0], "proxy"), 2);
+        assert_int_equal(halt_turn_of(&no_pods.v[0], "proxy"), 0);
+}
+
+static void test_labels_stand_in_for_the_api(void **state) {
+        struct cri_running x = { .pod_uid = (char *)"a" };
+        static struct halt_pods pods;
+
+        (void)state;
+        assert_true(halt_pod_of(&no_pods, &x).completes);
+        x.labels.revision = x.labels.daemon_set = true;
+        assert_false(halt_pod_of(&no_pods, &x).completes);
+        assert_true(halt_pod_of(&no_pods, &x).of_daemon_set);
+
+        add_pod(&pods, "a", "Job", "{\"restartPolicy\": \"OnFailure\"}");
+        assert_true(halt_pod_of(&pods, &x).completes);
+        assert_true(halt_pod_of(&pods, &x).of_job);
+
+        x.labels.job = true; /* its template has the labels of another pod */
+        assert_true(halt_pod_of(&no_pods, &x).completes);
+        assert_false(halt_pod_of(&no_pods, &x).of_job);
 }
 
 static void test_the_url_of_a_hook(void **state) {
@@ -200,6 +244,7 @@ int main(void) {
                 cmocka_unit_test(test_applications_stop_before_storage_and_network),
                 cmocka_unit_test(test_the_grace_period_is_that_of_the_pod),
                 cmocka_unit_test(test_sidecars_stop_last_and_in_order),
+                cmocka_unit_test(test_labels_stand_in_for_the_api),
                 cmocka_unit_test(test_the_url_of_a_hook),
                 cmocka_unit_test(test_a_hook_that_hangs_ends_at_the_limit),
                 cmocka_unit_test(test_a_sleep_ends_at_the_limit),

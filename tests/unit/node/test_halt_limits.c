@@ -1,12 +1,13 @@
-/* The time limits of a node's shutdown, on a virtual clock. lab/reboot has a real runtime. */
+/* The time limits of a node's shutdown, on a virtual clock, and the results that it discards. lab/setup and
+ * lab/reboot have a real runtime. */
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
-#include "agent/lifecycle/node/halt/announce.h"
 #include "agent/lifecycle/node/halt/run.h"
 #include "agent/lifecycle/node/halt/stop.h"
 #include "agent/lifecycle/node/halt/volumes.h"
 #include "agent/machine/runtime/cri_container.h"
+#include "agent/machine/runtime/cri_pods.h"
 #include "tests/unit/private_master.h"
 #include "tests/unit/unit_states.h"
 #include "tests/unit/virtual_clock.h"
@@ -23,6 +24,9 @@ static struct world {
         pid_t hung[8];
         size_t n_hung;
         atomic_bool sidecar_stopped;
+        bool job_exited;
+        int job_status; /* after its stop; negative: the stop fails, and so does the removal */
+        struct halt_pods pods;
 } * world;
 
 static void record(const char *task, unsigned grace_s) {
@@ -42,11 +46,44 @@ static void stop_clock(void) {
         world->hangs = false;
 }
 
-/* ---- replacements of announce.c, volumes.c, cri_running.c and cri_container.c ---- */
+/* ---- replacements of api.c, volumes.c, cri_running.c, cri_container.c and cri_pods.c ---- */
 
-void halt_announce(const struct halt_announcement *a) {
-        (void)a;
+void halt_announce(const struct halt_api *api, const struct waiting *limit, struct halt_pods *ret) {
+        (void)api, (void)limit, (void)ret;
         hang("announce", 0);
+}
+
+void halt_rerun_job(const struct halt_api *api, const struct cri_running *x) {
+        (void)api, (void)x;
+        record("rerun", 0);
+}
+
+bool cri_pod_is_static(const char *uid) {
+        (void)uid;
+        return false;
+}
+
+int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e) {
+        (void)c, (void)grace_s;
+        return error_errno(e, -ENOSYS, NULL, "failed to stop the pods");
+}
+
+int cri_pod_remove_exited(struct cri *c, const char *uid, struct error *e) {
+        (void)c, (void)uid, (void)e;
+        record("remove the rest", 0);
+        return 0;
+}
+
+int cri_container_result(struct cri *c, const char *id, struct cri_exited *ret, struct error *e) {
+        (void)c, (void)id, (void)e;
+        *ret = (struct cri_exited){ .status = world->job_status };
+        return world->job_exited;
+}
+
+int cri_container_remove(struct cri *c, const char *id, struct error *e) {
+        (void)c;
+        record("remove", 0);
+        return world->job_status < 0 ? error_errno(e, -EIO, id, "failed to remove") : 0;
 }
 
 void halt_release_volumes(void) {
@@ -58,20 +95,24 @@ static struct cri_running container(const char *name, const char *namespace, con
         return (struct cri_running){ .id = (char *)name,
                                      .name = (char *)name,
                                      .namespace = (char *)namespace,
+                                     .pod = (char *)name,
                                      .pod_uid = (char *)uid,
+                                     .labels.revision = true,
                                      .grace = (char *)grace_s };
 }
 
 /* Lists one container for each stage, each with a grace period of an hour. */
 int cri_running_list(struct cri *c, struct cri_running_list *ret, struct error *e) {
         static char *volume = (char *)"/var/lib/kubelet/pods/2/volumes/kubernetes.io~csi/pvc-1/mount";
-        static struct cri_running v[4];
+        static struct cri_running v[5];
 
         (void)c, (void)e;
         v[0] = container("web", "shop", "1", "3600");
         v[1] = container("files", "shop", "2", "3600");
         v[2] = container("storage", "shop", "3", "3600");
         v[3] = container("dns", "kube-system", "4", "3600");
+        v[4] = container("agent", "shop", "5", "3600");
+        v[4].labels.daemon_set = true;
         v[1].ports = v[2].ports = (char *)"[{\"containerPort\": 2049}]";
         v[1].mounts = &volume;
         v[1].n_mounts = 1;
@@ -103,7 +144,12 @@ int cri_container_exec(struct cri *c, const char *id, const char *const *argv, u
 
 /* The container "main" stops only after "sidecar". The others never stop. */
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e) {
-        (void)c, (void)e;
+        (void)c;
+        if (!strcmp(id, "job")) {
+                record(id, grace_s);
+                world->job_exited = world->job_status >= 0;
+                return world->job_exited ? 0 : error_errno(e, -EIO, id, "failed to stop");
+        }
         if (!strcmp(id, "sidecar")) {
                 record(id, grace_s);
                 world->sidecar_stopped = true;
@@ -147,7 +193,8 @@ static void test_each_stage_ends_although_everything_hangs(void **state) {
                                           "[128] release the volumes\n"
                                           "[148] files within 10 s\n"
                                           "[162] storage within 12 s\n"
-                                          "[178] dns within 26 s\n"
+                                          "[178] agent within 11 s\n"
+                                          "[193] dns within 11 s\n"
                                           "[208] end\n");
         for (size_t i = 0; i < world->n_hung; i++) {
                 int status;
@@ -162,12 +209,60 @@ static void test_a_sidecar_waits_only_for_the_grace_period(void **state) {
                                    container("sidecar", "shop", "1", "30") };
         const struct halt_plan plan = { .socket = "/run/absent.sock",
                                         .containers = &(struct cri_running_list){ v, ARRAY_SIZE(v) },
-                                        .sidecars = "\n1/sidecar\n" };
+                                        .pods = &world->pods };
 
         (void)state;
+        world->pods.v[world->pods.n++] = (struct halt_pod){ .uid = "1", .sidecars = "\nsidecar\n" };
         assert_int_equal(halt_stop_stage(&plan, HALT_APPLICATIONS, 120).stopped, 2);
         assert_string_equal(world->trace, "[0] main within 30 s\n"
                                           "[30] sidecar within 2 s\n");
+}
+
+static void test_only_an_interrupted_success_is_discarded(void **state) {
+        static const struct {
+                struct halt_pod pod;
+                bool exited_before;
+                int status;
+                const char *trace;
+        } rows[] = {
+                { { "1", .completes = true, .of_job = true },
+                  false,
+                  0,
+                  "[0] job within 30 s\n[0] remove\n[0] rerun\n[0] remove the rest\n" },
+                { { "1", .completes = true, .of_job = true },
+                  false,
+                  143,
+                  "[0] job within 30 s\n[0] rerun\n" },
+                { { "1", .completes = true, .of_job = true },
+                  false,
+                  -1,
+                  "[0] job within 30 s\n[0] remove\n" },
+                { { "1", .completes = true, .of_job = true }, true, 0, "" },
+                { { "1", .completes = true, .of_job = true, .sidecars = "\njob\n" },
+                  false,
+                  0,
+                  "[0] job within 30 s\n" },
+                { { "1", .completes = true },
+                  false,
+                  0,
+                  "[0] job within 30 s\n[0] remove\n[0] remove the rest\n" },
+                { { "1", .completes = false }, false, 0, "[0] job within 30 s\n" },
+        };
+        struct cri_running job = container("job", "shop", "1", "30");
+        const struct halt_plan plan = { .socket = "/run/absent.sock",
+                                        .containers = &(struct cri_running_list){ &job, 1 },
+                                        .pods = &world->pods };
+
+        (void)state;
+        world->pods.n = 1;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                *world->trace = '\0';
+                world->pods.v[0] = rows[i].pod;
+                world->job_exited = rows[i].exited_before;
+                world->job_status = rows[i].status;
+                assert_int_equal(halt_stop_stage(&plan, HALT_APPLICATIONS, 120).failed, rows[i].status < 0);
+                assert_string_equal(world->trace, rows[i].trace);
+        }
 }
 
 int main(void) {
@@ -175,6 +270,8 @@ int main(void) {
                 cmocka_unit_test_setup_teardown(test_each_stage_ends_although_everything_hangs, begin,
                                                 tmp_teardown),
                 cmocka_unit_test_setup_teardown(test_a_sidecar_waits_only_for_the_grace_period, begin,
+                                                tmp_teardown),
+                cmocka_unit_test_setup_teardown(test_only_an_interrupted_success_is_discarded, begin,
                                                 tmp_teardown),
         };
 

@@ -28,21 +28,32 @@ static struct kube *connect_to(struct kube_server *server, void *root, const cha
         return k;
 }
 
-static int announce(struct kube_server *server, void *root, const char *boot_id) {
-        static const char *const replies[] = { NODE, LEASE, NODE, NULL };
+static int announce(struct kube_server *server, void *root, const char *boot_id, const char *lease) {
+        const char *const replies[] = { NODE, lease, LEASE, NODE, NULL };
         struct kube *k = connect_to(server, root, replies);
+        struct departure d;
         struct error e;
-        const int r = departure_announce(k, "w1", boot_id, &e);
+        int r = departure_prepare(k, "w1", boot_id, &d, &e);
 
+        if (r == 0)
+                r = departure_announce(k, &d, &e);
         kube_free(k);
         server_stop(server);
         return r;
 }
 
+static void test_a_node_without_a_lease_creates_it(void **state) {
+        struct kube_server server;
+
+        assert_int_equal(announce(&server, *state, "original", "HTTP/1.1 404 Not Found\r\n\r\n{}"), 0);
+        assert_contains(server.asked, "POST /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases");
+        assert_contains(server.asked, "\"" LOSS_DEPARTURE "\":\"" RENEWED "\"");
+}
+
 static void test_a_node_announces_its_shutdown(void **state) {
         struct kube_server server;
 
-        assert_int_equal(announce(&server, *state, "original"), 0);
+        assert_int_equal(announce(&server, *state, "original", LEASE), 0);
         assert_contains(server.asked, "PATCH /api/v1/nodes/w1/status");
         assert_contains(server.asked, "\"" LOSS_DEPARTURE "\":\"" RENEWED "\"");
 }
@@ -50,7 +61,7 @@ static void test_a_node_announces_its_shutdown(void **state) {
 static void test_a_clone_does_not_announce_that_of_the_original(void **state) {
         struct kube_server server;
 
-        assert_int_equal(announce(&server, *state, "clone"), -ESTALE);
+        assert_int_equal(announce(&server, *state, "clone", LEASE), -ESTALE);
         assert_null(strstr(server.asked, "PATCH"));
 }
 
@@ -64,6 +75,7 @@ static void expect_attempts(void *root, const char *failure, const char *wanted)
         struct monitor m = { .config = &config, .access = LOSS_ACCESS_ACT };
         const char *replies[2 * ROUNDS + 1] = { 0 };
         char trace[ROUNDS + 1] = "";
+        struct loss_state published;
         struct kube_server server;
 
         for (size_t i = 0; i < ARRAY_SIZE(replies) - 1; i++)
@@ -77,6 +89,9 @@ static void expect_attempts(void *root, const char *failure, const char *wanted)
                 trace[i] = strstr(requests, "PATCH") ? 'x' : '.';
                 wait_pause(1000);
         }
+        ((struct cached_node *)m.cache.nodes.v[0])->member = true;
+        monitor_state(&m, &published);
+        assert_string_equal(published.departing.v[0], "w1");
         cache_done(&m.cache);
         kube_free(m.kube);
         server_stop(&server);
@@ -95,6 +110,7 @@ static void test_a_conflict_with_another_master_causes_no_delay(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_a_node_announces_its_shutdown),
+                tmp_test(test_a_node_without_a_lease_creates_it),
                 tmp_test(test_a_clone_does_not_announce_that_of_the_original),
                 tmp_test(test_a_master_backs_off_if_the_withdrawal_keeps_failing),
                 tmp_test(test_a_conflict_with_another_master_causes_no_delay),

@@ -61,7 +61,9 @@ static bool is_in_namespace_of_driver(const struct cri_running_list *all, const 
         return false;
 }
 
-enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct cri_running *x) {
+enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct halt_pods *pods,
+                              const struct cri_running *x) {
+        const struct halt_pod pod = halt_pod_of(pods, x);
         const bool in_kube_system = !strcmp(x->namespace, "kube-system");
 
         if (in_kube_system && cri_pod_is_static(x->pod_uid))
@@ -69,12 +71,17 @@ enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct c
         if (pod_has(all, x, is_driver))
                 return HALT_STORAGE;
         if (pod_has(all, x, has_served_volume))
-                return pod_has(all, x, has_storage_port) ? HALT_FILE_SERVERS : HALT_APPLICATIONS;
+                return pod.critical || pod_has(all, x, has_storage_port) ? HALT_FILE_SERVERS
+                                                                         : HALT_APPLICATIONS;
         if (pod_has(all, x, has_storage_port))
                 return HALT_STORAGE;
         if (in_kube_system || x->host_network) /* first, because Calico has a CSI driver too */
                 return HALT_SYSTEM;
-        return is_in_namespace_of_driver(all, x) ? HALT_STORAGE : HALT_APPLICATIONS;
+        if (is_in_namespace_of_driver(all, x))
+                return HALT_STORAGE;
+        if (pod.critical)
+                return HALT_SYSTEM;
+        return pod.of_daemon_set ? HALT_NODE_AGENTS : HALT_APPLICATIONS;
 }
 
 unsigned halt_grace_s(const struct cri_running *x) {
@@ -88,16 +95,4 @@ unsigned halt_grace_s(const struct cri_running *x) {
         if (*end || seconds < 0)
                 return DEFAULT_GRACE_S;
         return seconds < MAX_GRACE_S ? (unsigned)seconds : MAX_GRACE_S;
-}
-
-size_t halt_turn_of(const struct cri_running *x, const char *sidecars) {
-        char line[256];
-        const char *found;
-        size_t turn = 0;
-
-        snprintf(line, sizeof line, "\n%s/%s\n", x->pod_uid, x->name);
-        found = strstr(sidecars, line);
-        for (const char *p = sidecars; found && p <= found; p++)
-                turn += *p == '\n';
-        return turn;
 }

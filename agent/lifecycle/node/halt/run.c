@@ -2,9 +2,7 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/shutdown.h"
 #include "agent/base/clients/unit.h"
-#include "agent/base/common/duration.h"
 #include "agent/base/common/progress.h"
-#include "agent/lifecycle/node/halt/announce.h"
 #include "agent/lifecycle/node/halt/stop.h"
 #include "agent/lifecycle/node/halt/volumes.h"
 #include "agent/lifecycle/node/sync.h"
@@ -26,7 +24,6 @@ enum {
         STAGE_MIN_S = 10,
         AFTER_KILL_S = 4, /* until a container that hangs in the kernel is left behind */
         PAUSE_MS = 20,
-        SIDECARS_SIZE = 1 << 16,
 };
 
 /* The limits count from the first stop, so a stage also gets the time that earlier ones have not used.
@@ -35,9 +32,8 @@ static const struct {
         const char *name;
         unsigned until_s;
 } stages[] = {
-        [HALT_APPLICATIONS] = { "applications", 120 },
-        [HALT_FILE_SERVERS] = { "file servers", 150 },
-        [HALT_STORAGE] = { "storage pods", 170 },
+        [HALT_APPLICATIONS] = { "applications", 120 },      [HALT_FILE_SERVERS] = { "file servers", 150 },
+        [HALT_STORAGE] = { "storage pods", 170 },           [HALT_NODE_AGENTS] = { "node agents", 185 },
         [HALT_SYSTEM] = { "network and system pods", 200 },
 };
 
@@ -107,12 +103,20 @@ static void stop_kubelet(const void *unused) {
         (void)kubelet_has_exited(b, KUBELET_TERM_US);
 }
 
-static void announce(const void *announcement) {
-        halt_announce(announcement);
+struct announcement {
+        const struct halt_api *api;
+        const struct waiting *limit;
+        struct halt_pods *pods;
+};
+
+static void announce(const void *argument) {
+        const struct announcement *a = argument;
+
+        halt_announce(a->api, a->limit, a->pods);
 }
 
-/* The agent moves the VIP and the Service addresses when it stops, and the maintenance lock then counts this
- * master as down. Until now, a move would have interrupted the watches of kube-proxy. */
+/* The agent moves the VIP and the Service addresses when it stops. Until now, a move would have interrupted
+ * the watches of kube-proxy. */
 static void stop_agent(const void *unused) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
@@ -158,26 +162,24 @@ static void release_volumes(const void *unused) {
         halt_release_volumes();
 }
 
-static bool has_stage(const struct cri_running_list *all, enum halt_stage stage) {
-        for (size_t i = 0; i < all->n; i++)
-                if (halt_stage_of(all, &all->v[i]) == stage)
+static bool has_stage(const struct halt_plan *plan, enum halt_stage stage) {
+        for (size_t i = 0; i < plan->containers->n; i++)
+                if (halt_stage_of(plan->containers, plan->pods, &plan->containers->v[i]) == stage)
                         return true;
         return false;
 }
 
 static void stop_pods(const struct halt_plan *plan) {
         const struct waiting clock = wait_begin(0, 0);
-        bool released = false;
 
         for (enum halt_stage stage = 0; stage < HALT_CONTROL_PLANE; stage++) {
                 struct stage_run s = { plan, stage, STAGE_MIN_S };
 
-                if (!has_stage(plan->containers, stage))
-                        continue;
-                if (!released && (stage == HALT_FILE_SERVERS || stage == HALT_STORAGE)) {
+                /* Also without storage pods, because their server may be a service of this machine. */
+                if (stage == HALT_FILE_SERVERS)
                         child_run("the release of the volumes", release_volumes, NULL, RELEASE_US);
-                        released = true;
-                }
+                if (!has_stage(plan, stage))
+                        continue;
                 if (wait_seconds(&clock) + STAGE_MIN_S < stages[stage].until_s)
                         s.limit_s = stages[stage].until_s - (unsigned)wait_seconds(&clock);
                 child_run(stages[stage].name, stop_stage, &s, (s.limit_s + AFTER_KILL_S) * UINT64_C(1000000));
@@ -223,44 +225,28 @@ static const char *runtime_socket(char out[PATH_MAX]) {
         return detected ? detected : CRI_CONTAINERD;
 }
 
-static bool kubelet_stops_pods(void) {
-        char value[PATH_MAX];
-        uint64_t period_us;
-
-        if (host_kubelet_setting("", NULL, "shutdownGracePeriodByPodPriority", value))
-                return true;
-        return host_kubelet_setting("", NULL, "shutdownGracePeriod", value) &&
-               duration_parse(value, &period_us) == 0 && period_us > 0;
-}
-
-static int leave(const struct node *n, const struct waiting *limit, struct error *e) {
+static int leave(const struct node *n, const struct waiting *limit, struct halt_pods *pods, struct error *e) {
         const char *address = n->config ? n->config->advertise_address : NULL;
         CLEANUP(cri_running_list_done) struct cri_running_list containers = { 0 };
-        CLEANUP(closep) int fd = memfd_create("sidecars", MFD_CLOEXEC);
-        CLEANUP(freep) char *sidecars = calloc(1, SIDECARS_SIZE);
         char socket[PATH_MAX], endpoint[CONFIG_URL_SIZE];
-        struct halt_announcement a = { .node = n->name, .limit = *limit, .sidecars_fd = fd };
-        const struct halt_plan plan = { .socket = runtime_socket(socket),
-                                        .node_ip = address && *address ? address : "localhost",
-                                        .containers = &containers,
-                                        .sidecars = sidecars };
+        struct halt_plan plan = { .socket = runtime_socket(socket),
+                                  .node_ip = address && *address ? address : "localhost",
+                                  .containers = &containers,
+                                  .pods = pods,
+                                  .api.node = n->name };
         pid_t child;
         int r;
 
-        if (!sidecars)
-                return error_memory(e);
         if (n->master) /* its own API server may be the reason for the reboot */
-                a.servers[1] = config_endpoint_url(n->config, endpoint);
+                plan.api.servers[1] = config_endpoint_url(n->config, endpoint);
         child_run("the kubelet", stop_kubelet, NULL, UNIT_US);
-        child = child_start(announce, &a);
+        child = child_start(announce, &(struct announcement){ &plan.api, limit, pods });
         r = find_containers(plan.socket, &containers, e);
         (void)child_await(child, limit);
         if (n->master)
                 child_run("the agent", stop_agent, NULL, UNIT_US);
         if (r < 0)
                 return r;
-        if (pread(fd, sidecars, SIDECARS_SIZE - 1, 0) < 0)
-                *sidecars = '\0';
         stop_pods(&plan);
         return 0;
 }
@@ -268,16 +254,18 @@ static int leave(const struct node *n, const struct waiting *limit, struct error
 int halt_run(struct error *e) {
         const struct waiting limit = wait_begin(PREPARE_US, PAUSE_MS);
         CLEANUP(node_done) struct node n = { 0 };
+        struct halt_pods *pods;
         int r;
 
         if ((r = shutdown_in_progress(e)) <= 0)
                 return r;
         if ((r = load_node(&n, e)) <= 0)
                 return r;
-        if (kubelet_stops_pods()) {
-                progress_print("the pods are left to the kubelet, because it has a shutdownGracePeriod");
-                return 0;
-        }
+        pods = mmap(NULL, sizeof *pods, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        if (pods == MAP_FAILED)
+                return error_memory(e);
         curl_global_init(CURL_GLOBAL_DEFAULT);
-        return leave(&n, &limit, e);
+        r = leave(&n, &limit, pods, e);
+        munmap(pods, sizeof *pods);
+        return r;
 }

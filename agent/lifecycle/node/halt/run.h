@@ -6,8 +6,9 @@
 
 #include "agent/base/common/error.h"
 
-/* Does nothing unless systemd is shutting down, the cluster has `nodeFailover: enabled`, and the kubelet's
- * own graceful shutdown is off. Returns 0, or a negative errno with *e if it cannot stop the pods at all. */
+/* Does nothing unless systemd is shutting down, and the cluster has `nodeFailover: enabled`. If the kubelet's
+ * own graceful shutdown has worked, no pod is left. Returns 0, or a negative errno with *e if it cannot stop
+ * the pods at all. */
 int halt_run(struct error *e);
 
 #endif

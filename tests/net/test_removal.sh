@@ -78,8 +78,11 @@ broken_workers() {
 	invoke node remove w3
 	expect "another Node at its address proves nothing while that is silent too" '^status 1' 'cannot be stopped'
 	report w4 True
+	create '{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: w3, namespace: kube-node-lease}, spec: {leaseDurationSeconds: 4}}'
+	invoke node out-of-service w3 --yes
+	expect "a dead worker whose address was reused can be confirmed as off" 'w3 is out of service'
 	invoke node remove w3
-	expect "a dead worker whose address was reused is removed" 'not drained' 'w3 was removed'
+	expect "and removed" 'not drained' 'w3 was removed'
 }
 
 job_is_counted() { prints_line job-tracking kubectl get pod backup -o 'jsonpath={.metadata.finalizers}'; }

@@ -6,6 +6,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/failover/nodes/account.h"
 #include "agent/failover/nodes/probe.h"
+#include "agent/failover/nodes/successor.h"
 #include <errno.h>
 
 enum {
@@ -43,7 +44,7 @@ static int read_node(struct kube *k, const char *name, json_t **ret, struct erro
                        : r;
 }
 
-static int require_silence(const json_t *node, const char *name, struct error *e) {
+static int require_silence(struct kube *k, const json_t *node, const char *name, struct error *e) {
         const json_t *address;
         bool probed = false;
         struct vrrp_ip ip;
@@ -52,7 +53,7 @@ static int require_silence(const json_t *node, const char *name, struct error *e
         json_array_foreach(json_at(node, "status", "addresses"), i, address) {
                 if (vrrp_ip_parse(json_text(address, "address"), &ip) < 0)
                         continue; /* a host name */
-                if (node_answers(&ip))
+                if (node_answers(&ip) && !node_address_is_reused(k, node, &ip))
                         return error_set(e, EXIT_FAILED,
                                          "%s answers at %s, so it is still running. " SWITCH_OFF, name,
                                          vrrp_ip_text(&ip).v);
@@ -73,7 +74,7 @@ int out_of_service_check(struct kube *k, const char *name, struct error *e) {
                 return r;
         return json_find(json_at(node, "spec", "taints"), "key", OUT_OF_SERVICE_TAINT)
                        ? 1
-                       : require_silence(node, name, e);
+                       : require_silence(k, node, name, e);
 }
 
 struct node_lease {
@@ -106,7 +107,7 @@ static int require_missed_renewal(struct kube *k, const json_t *node, const char
                        first.period_s + RENEWAL_LATE_S);
         w = wait_begin((first.period_s + RENEWAL_LATE_S) * UINT64_C(1000000), POLL_MS);
         do {
-                if ((r = require_silence(node, name, e)) < 0 || (r = read_lease(k, name, &now, e)) < 0)
+                if ((r = require_silence(k, node, name, e)) < 0 || (r = read_lease(k, name, &now, e)) < 0)
                         return r;
                 if (strcmp(first.renewed, now.renewed) != 0)
                         return error_set(e, EXIT_FAILED,

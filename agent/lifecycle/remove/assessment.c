@@ -1,8 +1,8 @@
 #include "agent/lifecycle/remove/assessment.h"
-#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/failover/dns/pods.h"
 #include "agent/failover/nodes/probe.h"
+#include "agent/failover/nodes/successor.h"
 #include "agent/setup/reset/steps.h"
 #include <errno.h>
 
@@ -21,10 +21,6 @@ static bool ready_is(const json_t *node, const char *status) {
         return !strcmp(json_text(kube_condition(node, "Ready"), "status"), status);
 }
 
-static bool kubelet_reports(const json_t *node) {
-        return ready_is(node, "True") || ready_is(node, "False");
-}
-
 /* With these errors, the kubelet skips all changes of pods (pkg/kubelet/runtime.go). Those of a kubelet that
  * has just started pass within seconds. */
 static bool runtime_is_down(const json_t *node) {
@@ -37,38 +33,6 @@ static bool runtime_is_down(const json_t *node) {
         return strstr(message, "PLEG is not healthy") && !strstr(message, "has yet to be successful");
 }
 
-struct successor {
-        const struct vrrp_ip *ip;
-        bool found;
-};
-
-static int note_successor(void *userdata, const json_t *node, bool deleted) {
-        struct successor *s = userdata;
-        const json_t *address;
-        struct vrrp_ip ip;
-        size_t i;
-
-        (void)deleted;
-        json_array_foreach(json_at(node, "status", "addresses"), i, address) {
-                /* Unlike an ExternalIP, which several nodes may share. */
-                const bool is_own = !strcmp(json_text(address, "type"), "InternalIP");
-
-                if (is_own && kubelet_reports(node) && vrrp_ip_parse(json_text(address, "address"), &ip) == 0)
-                        s->found |= vrrp_ip_equal(&ip, s->ip);
-        }
-        return 0;
-}
-
-/* Checks whether a running kubelet reports the address. Returns false in doubt. */
-static bool has_successor(struct kube *k, const struct vrrp_ip *ip) {
-        const struct kube_query nodes = { .ref = { .api_version = "v1", .kind = "Node" },
-                                          .fields = "status{addresses conditions{type status}}" };
-        struct successor s = { .ip = ip };
-        struct error unused;
-
-        return kube_query_each(k, &nodes, note_successor, &s, NULL, &unused) == 0 && s.found;
-}
-
 static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
         const json_t *address = json_find(json_at(node, "status", "addresses"), "type", "InternalIP");
         struct vrrp_ip ip;
@@ -77,7 +41,7 @@ static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
                 return known_alive;
         if (!known_alive && !node_answers(&ip))
                 return false;
-        return kubelet_reports(node) || !has_successor(k, &ip);
+        return !node_address_is_reused(k, node, &ip);
 }
 
 static enum evacuation_need need_with_pods(struct kube *k, const json_t *node, bool known_alive) {

@@ -51,8 +51,6 @@ restarts_withdraw_nothing() {
         local name
 
         slow_pods_start
-        # A known limit: a node cannot announce its shutdown without its Lease, which a new kubelet creates after 10 s.
-        poll 60 k get lease -n kube-node-lease "$worker" || die "the worker has no Lease"
         for name in "$worker" host2; do
                 on "$name" systemctl restart kubelet containerd "$unit"
                 expect "a restart of the units on $name stops no pod" [ -z "$(slow_pod_events "$name")" ]
@@ -116,14 +114,34 @@ failover_is_off_on_worker() {
         on "$worker" sh -c 'systemctl start triarch-node-sync && ! test -e /var/lib/triarch/node/failover-enabled'
 }
 
-operator_settings_win() {
-        local config=/var/lib/kubelet/config.yaml
+# logind allows less than that period, as it does with the package unattended-upgrades. The kubelet then stops no pod.
+kubelet_grace_period_changes_nothing() {
+        local config=/var/lib/kubelet/config.yaml limit=/etc/systemd/logind.conf.d/unattended-upgrades-logind-maxdelay.conf
 
-        on "$worker" sh -c "cp $config /root/kubelet.yaml && echo 'shutdownGracePeriod: 20s' >>$config && systemctl restart kubelet"
-        machine_reboot "$worker"
-        expect "the kubelet's own shutdownGracePeriod wins" grep 'left to the kubelet' <(last_shutdown "$worker")
-        on "$worker" sh -c "cp /root/kubelet.yaml $config && systemctl restart kubelet"
+        printf '[Login]\nInhibitDelayMaxSec=30\n' | on "$worker" install -D -m 0644 /dev/stdin "$limit"
+        on "$worker" sh -c "cp $config /root/kubelet.yaml && echo 'shutdownGracePeriod: 60s' >>$config && systemctl restart kubelet"
+        reboot_under_clients "$worker"
+        on "$worker" sh -c "cp /root/kubelet.yaml $config && rm $limit && systemctl restart kubelet"
+}
 
+# The master's slow pod keeps its etcd member running for 15 s.
+reboot_holds_up_defragmentation() {
+        local reboot
+
+        slow_pods_start
+        machine_reboot host3 &
+        reboot=$!
+        wait_until 30 on host3 grep -q SIGTERM /var/log/slow/events || die "host3 does not stop its pods"
+        expect "the other masters know of the shutdown" grep -F '["host3"]' <(on host1 triarch status -o json | tr -d ' \n' | grep -o '"shuttingDown":[^]]*]')
+        run host1 maintenance defragment
+        wait $reboot
+        expect "a defragmentation waits for a master that shuts down" said 'host3 is shutting down'
+        expect "and then completes" exited 0
+        cluster_settle 180
+        shop_settle
+}
+
+report_mode_leaves_it_to_systemd() {
         on host1 sh -c "triarch config show | sed 's/^nodeFailover: .*/nodeFailover: report/' >/root/report.yaml"
         run host1 config apply -f /root/report.yaml --yes
         expect "the mode changes to report, as in an adopted cluster" exited 0
@@ -143,5 +161,7 @@ reboot_under_clients "$(vip_holders)" triarch maintenance run --
 cluster_settle 180
 reboot_without_api
 reboot_all_together
-operator_settings_win
+reboot_holds_up_defragmentation
+kubelet_grace_period_changes_nothing
+report_mode_leaves_it_to_systemd
 finish

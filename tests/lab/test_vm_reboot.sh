@@ -1,6 +1,7 @@
 #!/bin/bash
 # A plain `systemctl reboot` of a worker with its own kernel, where each container has a systemd scope. The worker leaves its Services
-# before its pods stop. They stop as Kubernetes promises, the applications first, and return after the boot. vm/reboot.yaml has the pods.
+# before its pods stop. They stop as Kubernetes promises, the applications first, and return after the boot. Its Jobs run again.
+# vm/reboot.yaml has the pods.
 # Level: long, timed
 # Frugal
 # shellcheck source=tests/lab/changes.sh
@@ -70,7 +71,15 @@ pod_events() { # BOOT-ID
 }
 
 all_started() { # BOOT-ID
-        [ "$(pod_events "$1" | awk '$3 == "start" { print $2 }' | sort -u | xargs)" = "child network quick slow storage" ]
+        [ "$(pod_events "$1" | awk '$3 == "start" { print $2 }' | sort -u | xargs)" = "agent child critical network quick slow storage" ]
+}
+
+both_jobs() { # BOOT-ID EVENT
+        [ "$(pod_events "$1" | awk -v event="$2" '$3 == event { print $2 }' | sort | xargs)" = "never retry" ]
+}
+
+jobs_have_no_failure() {
+        [ "$(k get jobs -o 'jsonpath={range .items[*]}{.status.succeeded}/{.status.failed} {end}')" = "1/ 1/ " ]
 }
 
 # Prints the UID, phase, readiness and start time of each pod under test.
@@ -85,7 +94,7 @@ ready_since() { # TIME
         pod_states | awk -v since="$(date -u -d "@$1" +%FT%TZ)" '$2 == "Running" && $3 == "True" && $4 ~ /^2/ && $4 >= since { print $1 }'
 }
 
-four_are_ready() { [ "$(ready_since 0 | wc -l)" = 4 ]; }
+six_are_ready() { [ "$(ready_since 0 | wc -l)" = 6 ]; }
 same_are_ready() { diff <(echo "$pods_before") <(ready_since "$restarted"); }
 
 both_endpoints_are_ready() {
@@ -130,9 +139,10 @@ precedes() { # EVENT EVENT
 }
 
 create_cluster
-require "$worker" "the four pods are ready" four_are_ready
+require "$worker" "the six pods are ready" six_are_ready
 old_boot=$(boot_id)
 require "$worker" "each of their processes has started" all_started "$old_boot"
+require "$worker" "both Jobs are running" both_jobs "$old_boot" begin
 require "$worker" "the Service has a ready endpoint on each node" both_endpoints_are_ready
 require "$worker" "the worker has the host's time" clocks_agree
 type_in "$worker" "uname -r; stat -fc %T /sys/fs/cgroup; systemctl list-units --no-legend 'cri-containerd-*.scope' | wc -l"
@@ -160,15 +170,19 @@ expect "and does not return during the shutdown" omits ' endpoint ready$' cat "$
 expect "the slow pod's preStop hook completes before SIGTERM" precedes "slow preStop-done" "slow SIGTERM"
 expect "its child process gets no SIGTERM" omits ' child SIGTERM$' cat "$order"
 expect "it finishes by itself" precedes "slow SIGTERM" "slow exit"
-for provider in storage network; do
-        for application in quick slow; do
+for provider in storage agent critical network; do
+        for application in quick slow never retry; do
                 expect "the $provider pod gets SIGTERM after the $application pod has exited" precedes "$application exit" "$provider SIGTERM"
         done
 done
+expect "the critical DaemonSet stops after the other" precedes "agent exit" "critical SIGTERM"
 
 expect "after the boot, each process starts again" poll 180 all_started "$new_boot"
 expect "the same pods are running and ready" poll 90 same_are_ready
 expect "the endpoint is back" poll 60 both_endpoints_are_ready
+expect "both Jobs run again" poll 120 both_jobs "$new_boot" complete
+expect "and complete without a failure" poll 60 jobs_have_no_failure
+k delete jobs --all >/dev/null
 expect "no pod has failed" poll 60 no_pod_has_failed
 k get pods -A -o wide --field-selector "spec.nodeName=$worker"
 finish

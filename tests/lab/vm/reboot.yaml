@@ -135,3 +135,62 @@ items:
           command: *quick
           args: [network]
           volumeMounts: [*log]
+- apiVersion: apps/v1
+  kind: DaemonSet
+  metadata: {name: agent, namespace: default}
+  spec:
+    selector: {matchLabels: {reboot: agent}}
+    template:
+      metadata: {labels: {reboot: agent}}
+      spec:
+        nodeSelector: *worker
+        volumes: *claim
+        containers: [{name: agent, image: "lab.invalid/busybox:1", env: *env, command: *quick, args: [agent], volumeMounts: [*log]}]
+- apiVersion: apps/v1
+  kind: DaemonSet
+  metadata: {name: critical, namespace: default}
+  spec:
+    selector: {matchLabels: {reboot: critical}}
+    template:
+      metadata: {labels: {reboot: critical}}
+      spec:
+        nodeSelector: *worker
+        priorityClassName: system-node-critical
+        volumes: *claim
+        containers: [{name: critical, image: "lab.invalid/busybox:1", env: *env, command: *quick, args: [critical], volumeMounts: [*log]}]
+- apiVersion: batch/v1
+  kind: Job
+  metadata: {name: never, namespace: default}
+  spec:
+    backoffLimit: 0
+    template:
+      spec:
+        nodeSelector: *worker
+        restartPolicy: Never
+        volumes: *claim
+        containers:
+        - name: never
+          image: lab.invalid/busybox:1
+          env: *env
+          command: &job
+          - sh
+          - -c
+          - |
+            $(LOG)
+            ! grep -q " $0 begin" /log/events || { log $0 complete; exit 0; }
+            trap 'log $0 SIGTERM; sleep 2; log $0 exit; exit 0' TERM
+            log $0 begin
+            while :; do sleep 1d & wait; done
+          args: [never]
+          volumeMounts: [*log]
+- apiVersion: batch/v1
+  kind: Job
+  metadata: {name: retry, namespace: default}
+  spec:
+    backoffLimit: 0
+    template:
+      spec:
+        nodeSelector: *worker
+        restartPolicy: OnFailure
+        volumes: *claim
+        containers: [{name: retry, image: "lab.invalid/busybox:1", env: *env, command: *job, args: [retry], volumeMounts: [*log]}]

@@ -6,7 +6,7 @@
 # Case full: long, untimed
 # shellcheck disable=SC2016 # in patterns and commands
 . "$(dirname "$0")/master.sh"
-needs iptables
+needs iptables /usr/lib/systemd/systemd-sysctl
 isolate "$@"
 units=/etc/systemd/system
 PATH=${triarch%/*}:$PATH # for the remedies
@@ -140,6 +140,19 @@ cp -p "$dir/sound.yaml" $kubelet
 rm /var/lib/kubelet/cpu_manager_state /etc/sysctl.conf /etc/sysctl.d/{k8s,zz*}.conf
 edit 'FileRequired.*etcd.yaml is not valid' /etc/kubernetes/manifests/etcd.yaml 'sed -i "s/^ \(.*--data-dir\)/\1/"'
 change 'Sysctl.*has lost' 'rm /etc/sysctl.d/99-triarch.conf'
+# No file of an adopted node may set these at boot. systemd reads /etc/sysctl.conf only through a link.
+mv /var/lib/triarch/host /etc/sysctl.d/99-triarch.conf "$dir"
+echo 'net.ipv4.ip_forward = 1' >/etc/sysctl.conf
+echo 'net.ipv4.conf.eth*.forwarding = 0' >/etc/sysctl.d/zzz.conf
+for key in ip_forward conf/eth0/forwarding; do
+	change "Sysctl.*$key is 0" "echo 0 >/proc/sys/net/ipv4/$key"
+	echo 0 >"/proc/sys/net/ipv4/$key"
+	must /usr/lib/systemd/systemd-sysctl --prefix "/net/ipv4/$key"
+	check "the remedy lasts after a boot" prints 1 cat "/proc/sys/net/ipv4/$key"
+done
+rm /etc/sysctl.conf /etc/sysctl.d/zz{z,-forwarding}.conf
+mv "$dir/99-triarch.conf" /etc/sysctl.d
+mv "$dir/host" /var/lib/triarch
 change 'Sysctl.*inotify' 'echo 20 >/proc/sys/fs/inotify/max_user_instances'
 change 'FileRequired.*kubelet-client.key' ': >/etc/kubernetes/pki/apiserver-kubelet-client.key'
 for shim in /{usr/,usr/local/,opt/}{s,}bin/containerd-shim-runc-v2; do

@@ -135,7 +135,9 @@ void services_place(struct agent_services *s) {
                         vrrp_router_obstacle(g->router, s->obstacle, sizeof s->obstacle);
                 if (g->assigned && *missing_sysctl(g) && !*s->obstacle)
                         snprintf(s->obstacle, sizeof s->obstacle,
-                                 "IP forwarding is disabled. Run `sysctl -w %s=1`", missing_sysctl(g));
+                                 "IP forwarding is disabled. Run `sysctl -w %s=1`, and add that setting to a "
+                                 "file in /etc/sysctl.d",
+                                 missing_sysctl(g));
                 if (g->router && health != g->health)
                         set_health(g, health);
                 if (g->active)

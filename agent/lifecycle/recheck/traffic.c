@@ -10,6 +10,7 @@
 #include "agent/failover/services/placement.h"
 #include "agent/lifecycle/recheck/checks.h"
 #include "agent/machine/host/forwarding.h"
+#include "agent/machine/host/verify.h"
 #include <errno.h>
 
 enum { TIMEOUT_MS = 300, BODY_SIZE = 512, DNS_PORT = 53, HTTPS_PORT = 443 };
@@ -27,7 +28,7 @@ void recheck_interface_forwarding(const struct phase_ctx *ctx, struct node_findi
         if (host_forwards(AF_INET, interface, key))
                 return;
         node_findings_add(out, "%s is 0, so the traffic of Services that arrives there is dropped", key);
-        node_findings_remedy(out, "sysctl -w %s=1", shell_word(key).v);
+        host_sysctl_advise(ctx->root, key, out);
 }
 
 static size_t on_body(char *data, size_t size, size_t n, void *body) {

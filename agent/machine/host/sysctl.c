@@ -13,6 +13,7 @@
 
 #define SYSCTL_CONF "/etc/sysctl.conf"
 #define UFW_CONF    "/etc/ufw/sysctl.conf"
+#define REMEDY_FILE "/etc/sysctl.d/zz-forwarding.conf"
 #define EFFECT      "the traffic of pods and Services fails"
 
 enum { MAX_SETTINGS = 4 + HOST_MAX_UPLINKS };
@@ -164,8 +165,27 @@ int host_sysctl_undo(void *userdata, const char *key, const char *before, struct
 
 /* The remedy can only turn the setting on. It works even if the file has changed since, or lacks its last
  * line break. */
+#define APPEND_LINE "printf '\\n%%s\\n' %s=1 >>%s"
+
 static void advise_line(const char *file, const char *key, struct node_findings *out) {
-        node_findings_remedy(out, "printf '\\n%%s\\n' %s=1 >>%s", shell_word(key).v, shell_word(file).v);
+        node_findings_remedy(out, APPEND_LINE, shell_word(key).v, shell_word(file).v);
+}
+
+void host_sysctl_advise(const char *root, const char *key, struct node_findings *out) {
+        char line[256], dotted[128], unused[128];
+        struct sysctl_source boot;
+        bool has_file;
+
+        snprintf(line, sizeof line, "%s=1", key);
+        host_sysctl_line(line, dotted, unused);
+        sysctl_at_boot(root, dotted, &boot);
+        has_file = boot.state == SYSCTL_SET && strncmp(boot.file, "/run/", strlen("/run/")) != 0;
+        if (has_file && boot.value != 0)
+                node_findings_remedy(out, "sysctl -w %s=1", shell_word(key).v);
+        else
+                node_findings_remedy(out, "sysctl -w %s=1 && " APPEND_LINE, shell_word(key).v,
+                                     shell_word(has_file ? boot.key : key).v,
+                                     shell_word(has_file ? boot.file : REMEDY_FILE).v);
 }
 
 static bool report_off(const struct sysctl_source *found, const char *when, struct node_findings *out) {
@@ -203,7 +223,7 @@ static void verify_files(const char *root, const char *key, struct node_findings
         report_off(&found, "`sysctl --system` or a start of tuned", out);
 }
 
-static void verify_kernel(const char *key, struct node_findings *out) {
+static void verify_kernel(const char *root, const char *key, struct node_findings *out) {
         char value[64];
 
         if (read_value(key, value) < 0 || strcmp(value, "0") != 0)
@@ -212,7 +232,7 @@ static void verify_kernel(const char *key, struct node_findings *out) {
         if (!strcmp(key, HOST_IPV6_FORWARDING)) /* the phase keeps the routes from router advertisements */
                 node_findings_remedy(out, HOST_PHASE "sysctls");
         else
-                node_findings_remedy(out, "sysctl -w %s=1", key);
+                host_sysctl_advise(root, key, out);
 }
 
 void host_sysctls_verify(const struct phase_ctx *ctx, struct node_findings *out) {
@@ -224,7 +244,7 @@ void host_sysctls_verify(const struct phase_ctx *ctx, struct node_findings *out)
                         continue; /* other pod networks may not use a bridge */
                 verify_files(ctx->root, v[i].key, out);
                 if (!is_offline_root(ctx->root))
-                        verify_kernel(v[i].key, out);
+                        verify_kernel(ctx->root, v[i].key, out);
         }
         host_inotify_verify(ctx, out);
 }

@@ -18,4 +18,7 @@ void host_dns_verify(const struct phase_ctx *ctx, struct node_findings *out);
 void host_firewall_verify(const struct phase_ctx *ctx, struct node_findings *out);
 void host_time_verify(const struct phase_ctx *ctx, struct node_findings *out);
 
+/* Sets a remedy that turns a sysctl on, now and after each boot. The key may have dots or slashes. */
+void host_sysctl_advise(const char *root, const char *key, struct node_findings *out);
+
 #endif

@@ -182,24 +182,26 @@ rollout() { sleep 1 && run "$BUILD/tests/rollout-snapshot" "$root" "$@"; } # KIN
 rm -f "$state"/* "$root"/share/*
 rollout upgrade snapshot v1.33.4 v1.34.3
 first=$(tail -n 1 <<<"$out")
-expect "the snapshot before an upgrade names the old version" "^$prefix-upgrade-from-v1.33.4-[0-9TZ]+.tar.zst$"
+expect "the snapshot before an upgrade names the old version" "^$prefix-[0-9TZ]+-upgrade-from-v1.33.4-[0-9TZ]+.tar.zst$"
 snapshot check "$root/share/${first##*/}.sealed" --key "$dir/key"
 exits "it has a copy at once" 0
 rollout upgrade masters v1.33.4 v1.34.3
-expect "a later step uses another series" "^$prefix-extra-"
+expect "a later step uses another series" "^$prefix-[0-9TZ]+-extra-"
 rollout upgrade snapshot v1.34.3 v1.34.3
-expect "so does an upgrade to the same version" "^$prefix-extra-"
+expect "so does an upgrade to the same version" "^$prefix-[0-9TZ]+-extra-"
 rollout downgrade snapshot v1.34.3 v1.33.4
-expect "and an undo" "^$prefix-extra-"
+expect "and an undo" "^$prefix-[0-9TZ]+-extra-"
 must mount -o remount,ro "$root/share"
 rollout upgrade snapshot v1.33.4 v1.34.3
 exits "a broken share does not stop the next attempt" 0
 check "but the failure is recorded" grep -q 'copyError": *"[^"]' "$root/var/lib/triarch/upkeep/snapshot.json"
 must mount -o remount,rw "$root/share"
+mv "$first" "$prefix-${first#"$prefix"-*Z-}" # as 0.6.0 named it
+first=$prefix-${first#"$prefix"-*Z-}
 daily_with_free 46
 is "a crowded disk keeps the snapshots of both attempts" "$status $(find "$state" -name '*-upgrade-*' | wc -l)" "0 2"
 snapshot check "$root/share/${first##*/}.sealed" --key "$dir/key"
-exits "the daily run adds a missing copy" 0
+exits "the daily run adds a missing copy, also under a former name" 0
 must umount "$state" "$root/share"
 snapshot save --daily --root "$root"
 expect "the empty mount point does not get the copy" 'share is no longer mounted'

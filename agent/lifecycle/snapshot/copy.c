@@ -69,14 +69,12 @@ static int copy_if_missing(const struct snapshot_run *x, const struct snapshot_e
                            struct error *e) {
         char from[PATH_MAX], path[PATH_MAX];
         const struct snapshot_to to = { .path = path, .seal_to = key, .reserve = x->copies.reserve };
-        struct snapshot_store own = x->own, copies = x->copies;
         int r;
 
-        own.series = copies.series = one->series;
-        own.version = copies.version = one->version;
-        if ((r = snapshot_store_name(&own, one->time_s, from)) < 0 ||
-            (r = snapshot_store_name(&copies, one->time_s, path)) < 0)
-                return error_errno(e, r, copies.dir, "failed to copy the snapshot");
+        /* The copy keeps the name, which an older release may have chosen. */
+        if (snprintf(from, sizeof from, "%s/%s", x->own.dir, one->name) >= PATH_MAX ||
+            snprintf(path, sizeof path, "%s/%s" SNAPSHOT_SEALED_SUFFIX, x->copies.dir, one->name) >= PATH_MAX)
+                return error_errno(e, -ENAMETOOLONG, x->copies.dir, "failed to copy the snapshot");
         if (access(path, F_OK) == 0)
                 return 0;
         if ((r = snapshot_store_make_room(&x->copies, x->time_s, one->size, e)) < 0)

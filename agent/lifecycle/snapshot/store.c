@@ -13,7 +13,8 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-static const char time_format[] = "%Y%m%dT%H%M%SZ", plain[] = ".tar.zst", sealed[] = ".tar.zst.sealed";
+static const char time_format[] = "%Y%m%dT%H%M%SZ", plain[] = ".tar.zst",
+                  sealed[] = ".tar.zst" SNAPSHOT_SEALED_SUFFIX;
 enum { TIME_LEN = 16, MAX_ENTRIES = 4096 };
 
 static const char *const series_names[] = {
@@ -29,13 +30,17 @@ void snapshot_list_done(struct snapshot_list *l) {
 }
 
 int snapshot_store_name(const struct snapshot_store *s, int64_t time_s, char out[PATH_MAX]) {
+        const char *suffix = s->sealed ? sealed : plain;
         char when[32];
         struct tm tm;
         int n;
 
         strftime(when, sizeof when, time_format, gmtime_r(&(time_t){ time_s }, &tm));
-        n = snprintf(out, PATH_MAX, "%s/%s%s%s-%s%s", s->dir, s->prefix, series_names[s->series],
-                     s->version ? s->version : "", when, s->sealed ? sealed : plain);
+        if (s->series == SNAPSHOT_DAILY)
+                n = snprintf(out, PATH_MAX, "%s/%s-%s%s", s->dir, s->prefix, when, suffix);
+        else
+                n = snprintf(out, PATH_MAX, "%s/%s-%s%s%s-%s%s", s->dir, s->prefix, when,
+                             series_names[s->series], s->version ? s->version : "", when, suffix);
         return n < PATH_MAX ? 0 : -ENAMETOOLONG;
 }
 
@@ -43,8 +48,12 @@ static bool ends_with(const char *name, size_t n, const char *end) {
         return n > strlen(end) && !strcmp(name + n - strlen(end), end);
 }
 
-/* Parses the `n` characters between the prefix and the time. */
-static bool parse_series(const char *text, size_t n, struct snapshot_entry *ret) {
+/* Parses the `n` characters between the prefix and the last time, which is `when`. */
+static bool parse_series(const char *text, size_t n, const char *when, struct snapshot_entry *ret) {
+        if (n > 1 + TIME_LEN && *text == '-' && !strncmp(text + 1, when, TIME_LEN)) {
+                text += 1 + TIME_LEN;
+                n -= 1 + TIME_LEN;
+        }
         for (size_t i = 0; i < ARRAY_SIZE(series_names); i++) {
                 const size_t length = strlen(series_names[i]);
                 const bool fits = i == SNAPSHOT_UPGRADE ? n > length : n == length;
@@ -78,7 +87,7 @@ static bool parse_name(const struct snapshot_store *s, const char *name, struct 
         if (!rest || *rest)
                 return false;
         ret->time_s = timegm(&tm);
-        return !s->prefix || parse_series(name + prefix, n - prefix - 1 - TIME_LEN - end, ret);
+        return !s->prefix || parse_series(name + prefix, n - prefix - 1 - TIME_LEN - end, when, ret);
 }
 
 static int newest_first(const void *a, const void *b) {

@@ -1,11 +1,16 @@
-/* A directory with the snapshots of one node. They are named NODE-CLUSTER[-SERIES]-TIME.tar.zst, or
+/* A directory with the snapshots of one node. They are named NODE-CLUSTER-TIME[-SERIES-TIME].tar.zst, or
  * .tar.zst.sealed if encrypted. All other files are left alone, including the snapshots of other nodes and
- * clusters, so a new cluster never deletes the snapshots of an old one. */
+ * clusters, so a new cluster never deletes the snapshots of an old one.
+ *
+ * The first TIME sorts the names. Up to 0.6.0, a name with a SERIES lacked it. Those releases need the last
+ * TIME to list a snapshot, and scripts match "-SERIES-". */
 #ifndef AGENT_SNAPSHOT_STORE_H
 #define AGENT_SNAPSHOT_STORE_H
 
 #include "agent/base/common/error.h"
 #include <stdint.h>
+
+#define SNAPSHOT_SEALED_SUFFIX ".sealed"
 
 enum snapshot_series {
         SNAPSHOT_DAILY,    /* no SERIES. Up to 0.5.0, the last two had such names too */

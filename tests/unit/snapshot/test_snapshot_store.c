@@ -55,6 +55,57 @@ static void test_names(void **state) {
         assert_int_equal(tmp_count(*state), ARRAY_SIZE(others) + 1);
 }
 
+static void test_names_of_all_series_sort_by_time(void **state) {
+        static const enum snapshot_series order[] = { SNAPSHOT_UPGRADE, SNAPSHOT_SHUTDOWN, SNAPSHOT_EXTRA,
+                                                      SNAPSHOT_DAILY, SNAPSHOT_UPGRADE };
+        char previous[PATH_MAX] = "", path[PATH_MAX];
+
+        for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
+                const struct snapshot_store s = { .dir = *state,
+                                                  .prefix = "host1",
+                                                  .series = order[i],
+                                                  .version =
+                                                          order[i] == SNAPSHOT_UPGRADE ? "v1.33.4" : NULL };
+
+                assert_int_equal(snapshot_store_name(&s, T0 + (int64_t)i, path), 0);
+                assert_true(strcmp(previous, path) < 0);
+                snprintf(previous, sizeof previous, "%s", path);
+        }
+        /* Older releases read the time from the end. */
+        assert_string_equal(path + strlen(*state),
+                            "/host1-20261223T042644Z-upgrade-from-v1.33.4-20261223T042644Z.tar.zst");
+}
+
+static void test_former_names_keep_their_series(void **state) {
+        static const struct {
+                const char *name;
+                enum snapshot_series series;
+                const char *version;
+        } files[] = {
+                { "host1-20261223T042644Z-upgrade-from-v1.33.4-20261223T042644Z.tar.zst", SNAPSHOT_UPGRADE,
+                  "v1.33.4" },
+                { "host1-upgrade-from-v1.32.1-rc.0-20261223T042643Z.tar.zst", SNAPSHOT_UPGRADE,
+                  "v1.32.1-rc.0" },
+                { "host1-extra-20261223T042642Z.tar.zst", SNAPSHOT_EXTRA, "" },
+                { "host1-shutdown-20261223T042641Z.tar.zst", SNAPSHOT_SHUTDOWN, "" },
+        };
+        const struct snapshot_store s = { .dir = *state, .prefix = "host1" };
+        CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
+        struct error e;
+
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+                put(*state, files[i].name, 1);
+        put(*state, "host1-20261223T042640Z-20261223T042640Z.tar.zst", 1); /* these two are not ours */
+        put(*state, "host1-20200101T000000Z-extra-20261223T042640Z.tar.zst", 1);
+        assert_int_equal(snapshot_store_list(&s, &l, &e), 0);
+        assert_int_equal(l.n, ARRAY_SIZE(files));
+        for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+                assert_string_equal(l.v[i].name, files[i].name);
+                assert_int_equal(l.v[i].series, files[i].series);
+                assert_string_equal(l.v[i].version, files[i].version);
+        }
+}
+
 /* Three that say that they have 1 GiB each. Others use the same disk meanwhile. */
 static void test_room(void **state) {
         const struct snapshot_store s = { .dir = *state, .prefix = "host1", .reserve = 1 };
@@ -216,10 +267,16 @@ static void test_time_limit(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                tmp_test(test_names),          tmp_test(test_room),
-                tmp_test(test_sweep),          tmp_test(test_no_part_has_the_name),
-                tmp_test(test_interrupted),    tmp_test(test_little_room),
-                cmocka_unit_test(test_limits), cmocka_unit_test(test_time_limit),
+                tmp_test(test_names),
+                tmp_test(test_names_of_all_series_sort_by_time),
+                tmp_test(test_former_names_keep_their_series),
+                tmp_test(test_room),
+                tmp_test(test_sweep),
+                tmp_test(test_no_part_has_the_name),
+                tmp_test(test_interrupted),
+                tmp_test(test_little_room),
+                cmocka_unit_test(test_limits),
+                cmocka_unit_test(test_time_limit),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

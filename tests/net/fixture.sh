@@ -99,6 +99,13 @@ stop() { # NAME...
 	done
 }
 
+start_units() { # see units.c
+	mkdir "$dir/units"
+	spawn units "$BUILD/tests/units" "$dir/units"
+	must wait_for 60 test -S "$dir/units/bus"
+	export DBUS_SYSTEM_BUS_ADDRESS=unix:path=$dir/units/bus
+}
+
 # Holds an flock until `unlock_file`, although the programs that start meanwhile inherit the file.
 lock_file() { exec {locked_fd}<"$1" && must flock --wait 60 "$locked_fd"; } # FILE
 unlock_file() { flock --unlock "$locked_fd" && exec {locked_fd}<&-; }

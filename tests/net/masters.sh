@@ -80,13 +80,6 @@ start_masters() {
 	eventually "three masters" says '^0$' call 1 once
 }
 
-start_units() { # see units.c
-	mkdir "$dir/units"
-	spawn units "$BUILD/tests/units" "$dir/units"
-	must wait_for 60 test -S "$dir/units/bus"
-	export DBUS_SYSTEM_BUS_ADDRESS=unix:path=$dir/units/bus
-}
-
 # ---- refusals
 
 lock=/triarch/upkeep/turn

@@ -44,7 +44,8 @@ static int answer(sd_bus_message *m, void *userdata, sd_bus_error *error) {
         (void)userdata;
         if (sd_bus_message_is_method_call(m, NULL, "AddMatch"))
                 return sd_bus_reply_method_return(m, "");
-        if (sd_bus_message_is_method_call(m, NULL, "RestartUnit") ||
+        if (sd_bus_message_is_method_call(m, NULL, "StartUnit") ||
+            sd_bus_message_is_method_call(m, NULL, "RestartUnit") ||
             sd_bus_message_is_method_call(m, NULL, "StopUnit"))
                 return run_job(m);
         return unit_states_answer(m, units, error);

@@ -11,6 +11,12 @@ int shutdown_pending(struct error *e);
 /* Does the same, but returns 1 only if systemd is already stopping the units. */
 int shutdown_in_progress(struct error *e);
 
+struct shutdown_schedule {
+        char text[80]; /* "reboot at 2027-01-05 02:00 CET" */
+};
+/* Returns true, and describes it, if logind has a scheduled shutdown, as after `shutdown -r 02:00`. */
+bool shutdown_scheduled(struct shutdown_schedule *ret);
+
 enum { BOOT_ID_SIZE = 37 };
 /* Reads the boot ID, which changes on every boot. Returns 0 or a negative errno. */
 int boot_id(char out[BOOT_ID_SIZE]);

@@ -10,14 +10,15 @@
 #include "agent/cli/common/ssh.h"
 #include "agent/cli/needs.h"
 #include "agent/cli/operate/maintenance_status.h"
+#include "agent/cli/operate/maintenance_work.h"
 #include "agent/cli/parse.h"
+#include "agent/lifecycle/drain/sequence.h"
 #include "agent/lifecycle/maintenance/command.h"
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/defrag.h"
 #include "agent/lifecycle/maintenance/loop.h"
 #include "agent/lifecycle/maintenance/runner_text.h"
 #include "agent/lifecycle/rollout/apply/step.h"
-#include "agent/lifecycle/rollout/apply/vacate.h"
 #include <errno.h>
 #include <time.h>
 
@@ -130,162 +131,7 @@ static int maintenance_status_watch(bool json, struct error *e) {
         return k;
 }
 
-/* ---- work under the lock ---- */
-
-struct maintenance {
-        const struct config *config;
-        const char *node;
-        int64_t application_timeout_us;
-        bool again, json, drain, no_eviction, watch, force;
-        char **command; /* the arguments after "--", or NULL */
-};
-
-struct work {
-        struct vacate vacate;
-        struct command *command;
-        struct reporter reporter;
-        enum request_step step;
-};
-
-static void show_progress(void *userdata, const char *why) {
-        struct work *w = userdata;
-        struct step_progress progress;
-
-        request_step_progress(w->step, w->vacate.config->node_name, -1, &progress);
-        snprintf(progress.waiting, sizeof progress.waiting, "%s", why);
-        reporter_progress(&w->reporter, &progress);
-}
-
-static void enter(struct work *w, enum request_step step) {
-        if (w->step == step)
-                return;
-        w->step = step;
-        show_progress(w, "");
-}
-
-/* Names what blocks the drain, and what does not survive the work. */
-static void announce_impact(struct work *w) {
-        CLEANUP(impact_done) struct impact impact = { 0 };
-        char text[IMPACT_TEXT_SIZE];
-        struct error why;
-
-        if (vacate_survey(&w->vacate, &impact, &why) < 0)
-                reporter_say(&w->reporter, "note", "warning: failed to check all applications: %s",
-                             why.message);
-        for (enum impact_reason reason = 0; reason < IMPACT_REASONS; reason++)
-                if (impact_warning(&impact, reason, text))
-                        reporter_say(&w->reporter, "note", "warning: %s", text);
-        if (impact.items.n > 0)
-                reporter_event(&w->reporter, "disruptions",
-                               json_pack("{s:o}", "disruptions", impact_json(&impact)));
-}
-
-static bool may_begin(const struct runner *r, struct error *e) {
-        const struct etcd_client store = facts_store(&r->etcd);
-        struct work *w = r->userdata;
-
-        vacate_observe(&w->vacate, &store, &r->lock_state.journal, r->facts.healthy);
-        return vacate_may_begin(&w->vacate, e);
-}
-
-/* Vacates the node and starts the command. The runner calls this with the lock held, and calls it again
- * after LOCK_ERROR. */
-static enum lock_result begin_work(void *userdata, const struct lock_journal *j, uint64_t until_us,
-                                   struct error *e) {
-        struct work *w = userdata;
-        const bool vacated = vacate_step(&w->vacate, e);
-        char *warning = w->vacate.memory.warning;
-
-        if (*warning)
-                reporter_say(&w->reporter, "note", "warning: %s", warning);
-        *warning = '\0';
-        if (!vacated)
-                return LOCK_ERROR;
-        enter(w, REQUEST_WORK);
-        reporter_clear(&w->reporter);
-        return command_begin(w->command, j, until_us, e);
-}
-
-static int has_begun(struct runner *r, const struct lock_action *a, enum lock_result result,
-                     struct error *e) {
-        struct work *w = r->userdata;
-        const struct command *c = w->command;
-
-        (void)a, (void)result, (void)e;
-        /* The journal may still be at an earlier request, which this process completes first. */
-        if (!c->begun && !c->refused)
-                enter(w, request_step_of(&r->lock_state.journal, r->facts.step.effect) == REQUEST_VACATE
-                                 ? REQUEST_VACATE
-                                 : REQUEST_LOCK);
-        if (c->refused)
-                return -EIO;
-        return c->begun ? LOOP_DONE : LOOP_CONTINUE;
-}
-
-/* Builds the change name that identifies this work on all masters: if it fails on one, it starts on no
- * other. The arguments are omitted because they may contain a password, which would stay readable in etcd
- * for years. */
-static void name_change(const struct command *c, char out[LOCK_CHANGE]) {
-        const char *slash = c->argv ? strrchr(c->argv[0], '/') : NULL;
-
-        if (c->argv)
-                snprintf(out, LOCK_CHANGE, COMMAND_CHANGE "%s", slash ? slash + 1 : c->argv[0]);
-        else
-                snprintf(out, LOCK_CHANGE, "maintenance");
-        clean_blank(out);
-}
-
-static int begin(const struct maintenance *m, struct command *c, struct error *e) {
-        const struct config *config = m->config;
-        struct work work = { .vacate = { .drain = m->drain, .no_eviction = m->no_eviction }, .command = c };
-        CLEANUP(runner_done)
-        struct runner r = { .lock = -1, .begin = begin_work, .report = show_progress, .userdata = &work };
-        CLEANUP(jread_decref) json_t *steps = NULL;
-        struct error later;
-        int k;
-
-        r.config = work.vacate.config = config;
-        r.may_begin = may_begin;
-        work.vacate.timeout_us = m->application_timeout_us;
-        r.request = (struct lock_due){ .step = c->argv ? LOCK_STEP_COMMAND : LOCK_STEP_MAINTENANCE,
-                                       .by_command = true,
-                                       .again = m->again };
-        name_change(c, r.request.change);
-        ssh_warn_of_vip(config);
-        /* Standard output belongs to the operator's command. */
-        work.reporter = (struct reporter){ .out = m->json && !c->argv ? stdout : stderr, .json = m->json };
-        if ((k = maintenance_runner(&r, e)) < 0)
-                return k;
-        steps = request_step_list(config->node_name, m->drain);
-        reporter_steps(&work.reporter, steps, "your own work and waits for other masters");
-        announce_impact(&work);
-        enter(&work, REQUEST_LOCK);
-        k = loop_request(&r, has_begun, e);
-        reporter_event(&work.reporter, "result", json_pack("{s:b}", "ok", k == 0));
-        if (k < 0)
-                return k;
-        if (maintenance_start_service(&later) < 0 && c->argv == NULL)
-                clean_line(stderr, "triarch: %s", later.message);
-        return 0;
-}
-
 /* ---- verbs ---- */
-
-static int run(const struct maintenance *m, struct error *e) {
-        struct command c = { .argv = m->command };
-        int r = begin(m, &c, e);
-
-        return r < 0 ? r : command_wait(&c);
-}
-
-static int begin_alone(const struct maintenance *m, struct error *e) {
-        struct command c = { 0 };
-        int r = begin(m, &c, e);
-
-        if (r == 0 && !m->json)
-                puts("this machine holds the maintenance lock. Run `triarch maintenance end` to release it");
-        return r;
-}
 
 static int end_other(const struct config *config, const char *node, struct error *e) {
         int r = maintenance_end_other(config, step_types, node, e);
@@ -296,13 +142,22 @@ static int end_other(const struct config *config, const char *node, struct error
 }
 
 static int end_own(const struct config *config, struct error *e) {
-        int r = maintenance_end_own(config, step_types, e);
+        char text[WORK_TEXT_SIZE];
+        struct work_status work;
+        int r = maintenance_end_own(config, step_types, &work, e);
 
         if (r == MAINTENANCE_NOT_BEGUN)
                 puts("this machine is not in maintenance");
         if (r <= 0)
                 return r;
-        puts("the maintenance lock will be released after this master has been healthy for two minutes");
+        if (work.state == WORK_SHUTDOWN_SCHEDULED)
+                clean_line(stdout, "%s", work_schedule_text(config->node_name, &work.schedule, text));
+        else if (work.state == WORK_COMMAND_RUNS)
+                puts("the command of `triarch maintenance run` is still running. The maintenance lock will "
+                     "be released after it has exited, and this master has been healthy for two minutes");
+        else
+                puts("the maintenance lock will be released after this master has been healthy for two "
+                     "minutes");
         return maintenance_start_service(e);
 }
 
@@ -343,9 +198,9 @@ static int dispatch(const char *verb, const struct maintenance *m, struct error 
         const struct config *c = m->config;
 
         if (!strcmp(verb, "run"))
-                return run(m, e);
+                return maintenance_run(m, e);
         if (!strcmp(verb, "begin"))
-                return begin_alone(m, e);
+                return maintenance_begin(m, e);
         if (!strcmp(verb, "end"))
                 return m->node && strcmp(m->node, c->node_name) != 0 ? end_other(c, m->node, e)
                                                                      : end_own(c, e);

@@ -51,6 +51,8 @@ static void read_local_state(const struct config *c, struct local_state *s, stru
                                                                           : TRIARCH_RETIRED_FILE " exists";
         if (read_fresh_summary(&s->summary)) {
                 options->lock_holder = s->summary.lock_holder;
+                options->lock_step = s->summary.lock_step;
+                options->lock_note = s->summary.lock_note;
                 options->lock_halted = s->summary.lock_halted;
         }
 }

@@ -69,6 +69,20 @@ const char *status_capacity_warning(const struct capacity *capacity) {
         return capacity->n_defaults ? "a large cluster runs with default limits" : NULL;
 }
 
+/* The watcher's summary is up to ten seconds old, and a script may ask right after `maintenance begin`. */
+static void read_lock(const struct config *c, struct status_lock *ret) {
+        struct facts_etcd etcd;
+        uint64_t revision;
+        struct error e;
+
+        if (facts_etcd_init(&etcd, c, &e) < 0)
+                return;
+        etcd.client.timeout_ms = PROBE_TIMEOUT_MS;
+        ret->known = facts_record(&etcd, &ret->record, &revision) == LOCK_RECORD_READ;
+        if (ret->known)
+                work_schedule_text_load(&etcd.client, ret->record.node, ret->note);
+}
+
 static void read_shutdown(const struct config *c, struct status_shutdown *ret) {
         CLEANUP(kube_freep) struct kube *k = NULL;
         CLEANUP(jread_decref) json_t *nodes = NULL;
@@ -106,8 +120,10 @@ void status_collect(struct status *s, struct config *c) {
                 read_rollout(c, &found->rollout);
         read_end_of_life(c, &found->end_of_life);
         ask_api_server(s, c);
-        if (etcd_responds && !status_quorum_lost(s->report))
-                read_shutdown(c, &found->shutdown);
+        if (!etcd_responds || status_quorum_lost(s->report))
+                return;
+        read_lock(c, &found->lock);
+        read_shutdown(c, &found->shutdown);
 }
 
 void status_done(struct status *s) {

@@ -11,6 +11,7 @@
 #include "agent/failover/status/verdict.h"
 #include "agent/lifecycle/maintenance/capacity.h"
 #include "agent/lifecycle/maintenance/probe.h"
+#include "agent/lifecycle/maintenance/work.h"
 #include "agent/lifecycle/shutdown/record.h"
 #include "agent/machine/runtime/pod_reason.h"
 #include "agent/setup/init/addon_health.h"
@@ -86,6 +87,12 @@ struct status_addons {
         size_t n;
 };
 
+struct status_lock {
+        bool known;
+        struct lock_record record;
+        char note[WORK_TEXT_SIZE]; /* as in work_schedule_text_load() */
+};
+
 struct status_shutdown {
         enum shutdown_state state;
         int nodes, restarted; /* 0 if the API server does not respond */
@@ -118,6 +125,7 @@ struct status_findings {
         bool has_capacity;
         struct capacity capacity;
         struct status_addons addons;
+        struct status_lock lock;
         struct status_shutdown shutdown;
         struct node_findings nodes; /* from triarch-watch.service */
 };
@@ -125,8 +133,8 @@ struct status_findings {
 struct status_options {
         bool verbose; /* also print protocol details, passing checks and the history */
         bool external_etcd;
-        const char *retired;     /* why this master is retired, or NULL */
-        const char *lock_holder; /* as in struct status_cluster */
+        const char *retired;                             /* why this master is retired, or NULL */
+        const char *lock_holder, *lock_step, *lock_note; /* from the summary, unless found.lock is known */
         bool lock_halted;
         bool address_changed, no_etcd_data; /* on this master */
 };

@@ -250,12 +250,28 @@ static void read_findings(const struct status_findings *found, struct status_clu
         }
 }
 
+/* Returns the options, with the lock from etcd if it was read. */
+static struct status_options with_current_lock(const struct status *s) {
+        const struct status_lock *lock = &s->found.lock;
+        struct status_options options = s->options;
+
+        if (lock->known) {
+                options.lock_holder = lock->record.node;
+                options.lock_step = lock->record.step;
+                options.lock_note = lock->note;
+                options.lock_halted = *lock->record.node && lock->record.held;
+        }
+        return options;
+}
+
 void status_masters_read(const struct status *s, struct status_cluster *ret) {
+        const struct status_options options = with_current_lock(s);
+
         *ret = (struct status_cluster){
                 .no_agent = !s->report,
                 .retired = s->options.retired,
-                .lock_holder = s->options.lock_holder,
-                .lock_halted = s->options.lock_halted,
+                .lock_holder = options.lock_holder,
+                .lock_halted = options.lock_halted,
                 .local_fault = s->options.address_changed || s->options.no_etcd_data,
         };
         if (!s->report)
@@ -266,6 +282,7 @@ void status_masters_read(const struct status *s, struct status_cluster *ret) {
         read_findings(&s->found, ret);
         read_etcd(s->report, &s->found.etcd, ret);
         read_endpoint(&s->found.endpoint, ret);
+        status_note_lock(ret, options.lock_step, options.lock_note);
         qsort(ret->masters, ret->n, sizeof *ret->masters, by_name);
 }
 

@@ -300,9 +300,9 @@ const struct command tree_operate[] = {
         { .path = "maintenance begin",
           .summary = "acquire the maintenance lock for this master",
           .usage = "[OPTIONS]",
-          .description = "Prepares this master like `triarch maintenance run`, and then exits while the "
-                         "master keeps the lock. Use it with tools that need two separate calls. Run "
-                         "`triarch maintenance end` after the work.",
+          .description =
+                  "Prepares this master like `triarch maintenance run`, and exits while the master keeps the "
+                  "lock. You may repeat the command. Run `triarch maintenance end` after the work.",
           .examples = "# Acquire the lock and drain this node\ntriarch maintenance begin --drain",
           .options = OPTIONS(BEGIN_OPTIONS) },
         { .path = "maintenance end",

@@ -177,16 +177,17 @@ void report_cluster(const struct report *r, struct report_cluster *ret) {
                                                .recoverable = !external_etcd && r->etcd,
                                                .rollout_halted = rollout == SUMMARY_HALTED,
                                                .rollout_running = rollout != SUMMARY_IDLE };
+        read_masters(r, ret);
         if (r->summary && r->wall.tv_sec - r->summary->checked_s <= SUMMARY_STALE_S) {
                 ret->status.lock_holder = r->summary->lock_holder;
                 ret->status.lock_halted = r->summary->lock_halted;
+                status_note_lock(&ret->status, r->summary->lock_step, r->summary->lock_note);
                 status_note_drain(&ret->status, r->summary->failed_on, r->summary->failure, true);
                 status_note_drain(&ret->status, r->summary->waits_for, r->summary->why, false);
         }
         if (r->takeover)
                 ret->status.takeover = *r->takeover;
         ret->status.local_fault = r->etcd && r->etcd->has_leader == ETCD_FLAG_UNKNOWN;
-        read_masters(r, ret);
         read_vips(r, ret);
         ret->status.has_findings = r->findings && r->findings->n > 0;
         ret->status.mismatched_key_file = mismatched_key_file(r);

@@ -36,6 +36,17 @@ void status_note_drain(struct status_cluster *c, const char *node, const char *w
                 c->drain = (struct status_drain){ node, found + strlen(STATUS_DRAINING), failed };
 }
 
+void status_note_lock(struct status_cluster *c, const char *step, const char *note) {
+        if (!c->lock_holder || !step || (strcmp(step, "maintenance") != 0 && strcmp(step, "command") != 0))
+                return;
+        for (struct status_master *m = c->masters; m < c->masters + c->n; m++) {
+                if (!*m->name || strcmp(m->name, c->lock_holder) != 0 || is_unreachable(m))
+                        continue;
+                m->maintenance = true;
+                c->lock_note = note && *note ? note : NULL;
+        }
+}
+
 static bool no_local_view(const struct status_cluster *c, struct status_verdict *v) {
         if (c->retired) {
                 verdict_append(v->line,
@@ -93,6 +104,11 @@ static void add_drain(const struct status_cluster *c, struct status_verdict *v) 
                                c->drain.cause);
 }
 
+static void add_lock_note(const struct status_cluster *c, struct status_verdict *v) {
+        if (c->lock_note && !v->unavailable)
+                verdict_append(v->line, " %.500s.", c->lock_note);
+}
+
 /* States the limits of the verdict, unless a rule has written a more urgent note. */
 static void add_limits(const struct status_cluster *c, char note[STATUS_LINE_SIZE]) {
         if (*note || !c->kubernetes)
@@ -133,6 +149,7 @@ void status_verdict(const struct status_cluster *c, struct status_verdict *ret) 
                 if (rules[i](c, ret))
                         break;
         add_drain(c, ret);
+        add_lock_note(c, ret);
         add_limits(c, ret->note);
         ret->tolerance = ret->unavailable                  ? 0
                          : verdict_tolerance_is_unknown(c) ? -1

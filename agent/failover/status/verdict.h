@@ -57,6 +57,7 @@ struct status_cluster {
         const char *vip_problem;          /* why a virtual router is not running here, or NULL */
         const char *lock_holder;          /* who holds the maintenance lock; NULL or "" if free or unknown */
         bool lock_halted;                 /* the holder waits for the operator */
+        const char *lock_note;            /* a sentence about the holder's scheduled shutdown, or NULL */
         const char *warning;              /* a lesser problem that is printed below the table, or NULL */
         char nodes[STATUS_LINE_SIZE / 4]; /* a sentence about the nodes that need attention, or "" */
         bool has_findings;                /* of the repeated checks, which change only the wording */
@@ -96,6 +97,11 @@ void status_master_health(struct status_master *m, const char *class, enum healt
 #define STATUS_DRAINING "draining: "
 /* Sets c->drain if `why`, the reason for a rollout's wait or failure, is about a drain. Borrows the texts. */
 void status_note_drain(struct status_cluster *c, const char *node, const char *why, bool failed);
+
+/* Marks the lock's holder as in maintenance if `step` is an operator's work, and borrows the note. Its agent
+ * knows that only while triarch-upkeep.service runs. Call it when c->masters is complete. The texts may be
+ * NULL. */
+void status_note_lock(struct status_cluster *c, const char *step, const char *note);
 
 /* Computes the verdict. If there are several problems, it names the most urgent one. Cannot fail. */
 void status_verdict(const struct status_cluster *c, struct status_verdict *ret);

@@ -68,8 +68,10 @@ int maintenance_end_other(const struct config *config, const struct lock_step_ty
         return r < 0 ? r : 0;
 }
 
-int maintenance_end_own(const struct config *config, const struct lock_step_type *rollout, struct error *e) {
+int maintenance_end_own(const struct config *config, const struct lock_step_type *rollout,
+                        struct work_status *ret, struct error *e) {
         CLEANUP(runner_done) struct runner r = { .lock = -1, .config = config, .rollout_steps = rollout };
+        const struct lock_journal *j = &r.lock_state.journal;
         struct waiting w = wait_begin(LOCK_MS * UINT64_C(1000), LOCK_PAUSE_MS);
         struct state_note note;
         int k;
@@ -84,12 +86,15 @@ int maintenance_end_own(const struct config *config, const struct lock_step_type
         /* Only now: the holder of the file lock may have written the note while we waited. */
         if ((k = state_note_load(&note, e)) < 0)
                 return k;
-        if (!lock_in_step(&r.lock_state.journal))
+        if (!lock_in_step(j))
                 return MAINTENANCE_NOT_BEGUN;
-        if (note.id != r.lock_state.journal.id)
-                note = (struct state_note){ .id = r.lock_state.journal.id };
+        if (note.id != j->id)
+                note = (struct state_note){ .id = j->id };
         note.ended = true;
         if ((k = state_note_store(&note, e)) < 0)
                 return k;
+        *ret = (struct work_status){ .state = WORK_OVER };
+        if (j->phase == LOCK_BEGUN && work_is_step(j->due.step))
+                *ret = work_read(j);
         return MAINTENANCE_ENDED;
 }

@@ -4,7 +4,7 @@
 #define AGENT_MAINTENANCE_CONTROL_H
 
 #include "agent/base/config/settings.h"
-#include "agent/lifecycle/maintenance/lock_journal.h"
+#include "agent/lifecycle/maintenance/work.h"
 
 /* Starts triarch-upkeep.service, which completes any unfinished step on this machine and exits. If it
  * cannot be started, *e says why, and its timer starts it within an hour. */
@@ -23,7 +23,9 @@ enum maintenance_end {
         MAINTENANCE_NOT_BEGUN,
         MAINTENANCE_ENDED, /* the caller starts the service, which verifies and releases the lock */
 };
-/* Records that the maintenance of this machine is over. Returns an enum maintenance_end. */
-int maintenance_end_own(const struct config *config, const struct lock_step_type *rollout, struct error *e);
+/* Records that the maintenance of this machine is over. Returns an enum maintenance_end. With
+ * MAINTENANCE_ENDED, *ret says what still delays the verification. */
+int maintenance_end_own(const struct config *config, const struct lock_step_type *rollout,
+                        struct work_status *ret, struct error *e);
 
 #endif

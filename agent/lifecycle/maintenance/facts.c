@@ -10,6 +10,7 @@
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/maintenance/state.h"
+#include "agent/lifecycle/maintenance/work.h"
 #include <sys/random.h>
 #include <time.h>
 
@@ -130,25 +131,6 @@ void facts_masters(struct cluster_probe *probe, const struct standby_state *stan
         }
 }
 
-static bool is_shutting_down(void) {
-        struct error e;
-
-        return shutdown_pending(&e) != 0; /* assume a shutdown if systemd does not respond */
-}
-
-/* Derives the effect of an operator request from the note, which is written when the request begins. */
-static enum lock_effect effect_of_command(const struct lock_journal *j, const struct state_note *n,
-                                          const char *boot) {
-        if (n->id != j->id)
-                return LOCK_NOT_DONE;
-        if (j->due.step == LOCK_STEP_COMMAND) {
-                if (strcmp(n->boot, boot) != 0)
-                        return LOCK_DONE;
-                return state_note_runs(n, boot) || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
-        }
-        return !n->ended || is_shutting_down() ? LOCK_RUNNING : LOCK_DONE;
-}
-
 /* The sizes are in etcd's metrics, which are expensive to read. A rollout's verification needs them only
  * during the NOSPACE alarm, and then also those of a member that has not reported the alarm yet. */
 static void probe_for(const struct config *c, const struct lock_journal *j, struct probe_connections *kept,
@@ -176,8 +158,7 @@ void facts_gather(const struct config *c, struct facts_etcd *x, struct probe_con
         if (getrandom(&ret->random, sizeof ret->random, 0) != sizeof ret->random || !ret->random)
                 ret->random = ret->probed_us | 1;
         standby_read(c, &standby_now);
-        standby_set_busy(c, &standby_now, lock_busy(j),
-                         j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE);
+        standby_set_busy(c, &standby_now, lock_busy(j), work_is_step(j->due.step));
         ret->lease = config_by_majority(c);
         ret->standby = standby_now.standby;
         ret->address = standby_now.address;
@@ -192,8 +173,8 @@ void facts_gather(const struct config *c, struct facts_etcd *x, struct probe_con
         if (state_note_load(&note, &e) < 0)
                 note = (struct state_note){ 0 };
         ret->ended = note.id && note.id == j->id && note.ended;
-        if (j->due.step == LOCK_STEP_COMMAND || j->due.step == LOCK_STEP_MAINTENANCE)
-                ret->step.effect = effect_of_command(j, &note, ret->boot);
+        if (work_is_step(j->due.step))
+                ret->step.effect = work_effect(work_read(j).state);
         else if (j->due.step == LOCK_STEP_DEFRAGMENT)
                 ret->step.effect = defrag_effect(j, probe);
         else if (j->due.step == LOCK_STEP_ROLLOUT)

@@ -200,6 +200,9 @@ void lock_next(struct lock_state *s, const struct lock_facts *f, struct lock_act
 /* Reports the result of an action. now_us is the time at which the action finished. */
 void lock_answer(struct lock_state *s, const struct lock_action *a, enum lock_result r, uint64_t now_us);
 
+/* Returns true if the record, as last read, has the lock of the journal's step. */
+bool lock_mine(const struct lock_state *s, const struct lock_facts *f);
+
 bool lock_why_needs_operator(enum lock_why why);
 /* Formats the reason for the operator, with the master's name and the remedy: "the same change failed on
  * master-2. Fix the cause on master-2, then retry with --again". Truncates the text to fit. */

@@ -52,8 +52,6 @@ void lock_record_add_failure(struct lock_record *r, const char *change, const ch
 void lock_record_forget(struct lock_record *r, const char *change);
 
 /* lock_hold.c, rule 4. */
-bool lock_mine(const struct lock_state *s,
-               const struct lock_facts *f); /* according to the record as last read */
 /* Returns the reason why the record could not be read. */
 enum lock_why lock_unread(const struct lock_facts *f, const char **whom);
 /* Returns LOCK_WHY_NOTHING if the lock may be acquired now, or else the reason that blocks it. */

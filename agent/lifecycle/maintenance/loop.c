@@ -4,6 +4,7 @@
 #include "agent/lifecycle/certs/peer_status.h"
 #include "agent/lifecycle/maintenance/control.h"
 #include "agent/lifecycle/maintenance/runner_text.h"
+#include "agent/lifecycle/maintenance/work.h"
 #include <errno.h>
 
 enum {
@@ -117,6 +118,24 @@ static int lock_for_request(struct loop *l, struct error *e) {
         return stop ? -EINTR : k;
 }
 
+/* Returns true if the last round has found work in progress that an earlier command began. */
+static bool has_earlier_work(const struct runner *r) {
+        const struct lock_journal *j = &r->lock_state.journal;
+
+        return j->phase == LOCK_BEGUN && work_is_step(j->due.step) && r->facts.step.effect == LOCK_RUNNING;
+}
+
+/* Withdraws the reason that a request has published. The service publishes only changes, so it would not
+ * restore the reason of the earlier work. */
+static void publish_end(struct runner *r) {
+        const struct lock_action running = { .what = LOCK_WAIT, .why = LOCK_WHY_RUNNING };
+        char text[LINE] = "";
+
+        if (has_earlier_work(r))
+                runner_text_why(r, &running, text, sizeof text);
+        runner_publish_state(r, text);
+}
+
 /* Cancels a request that has not started: releases the maintenance lock if it was acquired, and lets this
  * master hold the VIP again. */
 static void cancel_request(struct runner *r) {
@@ -127,11 +146,11 @@ static void cancel_request(struct runner *r) {
         r->request = (struct lock_due){ 0 };
         stop = 0;
         while (r->lock >= 0 && r->lock_state.journal.phase != LOCK_IDLE && !r->facts.full &&
-               !wait_is_over(&w) && !stop)
+               !has_earlier_work(r) && !wait_is_over(&w) && !stop)
                 if (runner_round(r, &a, &e) != LOCK_OK || a.what == LOCK_WAIT)
                         wait_pause(REQUEST_FAILED_MS);
         if (r->lock >= 0 && !r->facts.full)
-                runner_publish_state(r, "");
+                publish_end(r);
         runner_unlock(r);
         if (r->lock_state.journal.phase != LOCK_IDLE || r->lock_state.journal.rescue)
                 maintenance_start_service(&e);
@@ -169,6 +188,19 @@ static void after_failure(struct loop *l, const struct lock_action *a, const str
         runner_wait(r, facts_now_us() + pause_ms * 1000, &stop);
 }
 
+/* Waits without the file lock, which `maintenance end` needs. */
+static void wait_for_retry(struct loop *l, const char *why) {
+        report(l, why);
+        runner_publish_state(l->runner, why);
+        runner_unlock(l->runner);
+        wait_pause(REQUEST_FAILED_MS);
+}
+
+/* Returns true if the text of this reason can change while the reason stays the same. */
+static bool has_changing_text(enum lock_why why) {
+        return why == LOCK_WHY_APPLICATIONS || why == LOCK_WHY_RUNNING || why == LOCK_WHY_LOCKED;
+}
+
 /* Reports the reason for waiting, and waits unless the service may exit. */
 static enum loop_result wait_for(struct loop *l, const struct lock_action *a) {
         struct runner *r = l->runner;
@@ -176,7 +208,7 @@ static enum loop_result wait_for(struct loop *l, const struct lock_action *a) {
         char text[LINE];
 
         runner_text_why(r, a, text, sizeof text);
-        if (!runner_text_repeats(&l->reported, a) || a->why == LOCK_WHY_APPLICATIONS ||
+        if (!runner_text_repeats(&l->reported, a) || has_changing_text(a->why) ||
             (service && (*r->ops->why || r->ops->active)))
                 report(l, text);
         runner_publish_state(r, service && a->why == LOCK_WHY_NOTHING && !*r->ops->why ? "" : text);
@@ -221,9 +253,11 @@ static int run_round(struct loop *l, struct error *e) {
         enum lock_result result = runner_round(l->runner, &a, e);
         int k = l->over ? l->over(l->runner, &a, result, e) : LOOP_CONTINUE;
 
-        if (k != LOOP_CONTINUE)
+        if (k != LOOP_CONTINUE && k != LOOP_RETRY)
                 return k;
-        if (result != LOCK_OK)
+        if (k == LOOP_RETRY)
+                wait_for_retry(l, e->message);
+        else if (result != LOCK_OK)
                 after_failure(l, &a, e);
         else if (a.what != LOCK_WAIT)
                 after_action(l, &a);
@@ -269,7 +303,7 @@ int loop_request(struct runner *r, request_done_fn over, struct error *e) {
                         return k;
                 return error_set(e, EXIT_FAILED, "interrupted%s", r->tried ? "" : "; nothing was started");
         }
-        runner_publish_state(r, "");
+        publish_end(r);
         runner_unlock(r);
         return 0;
 }

@@ -12,7 +12,8 @@ int loop_service(struct runner *r, struct error *e);
 
 enum loop_result {
         LOOP_CONTINUE,
-        LOOP_DONE, /* the requested step has started, or the service may exit */
+        LOOP_DONE,  /* the requested step has started, or the service may exit */
+        LOOP_RETRY, /* only from a request: show *e as the reason for waiting, and run another round soon */
 };
 /* Called after each round. Returns an enum loop_result, or a negative errno with *e set if the step will not
  * start. */

@@ -1,5 +1,6 @@
 #include "agent/lifecycle/maintenance/request_steps.h"
 #include "agent/lifecycle/maintenance/lock_priv.h"
+#include "agent/lifecycle/maintenance/work.h"
 #include <stdio.h>
 
 #define SETTLE_S ((int64_t)(LOCK_SETTLE_US / 1000000))
@@ -15,7 +16,7 @@ static const struct {
 };
 
 enum request_step request_step_of(const struct lock_journal *j, enum lock_effect effect) {
-        if (j->due.step != LOCK_STEP_COMMAND && j->due.step != LOCK_STEP_MAINTENANCE)
+        if (!work_is_step(j->due.step))
                 return REQUEST_NONE;
         switch (j->phase) {
         case LOCK_ASKING:

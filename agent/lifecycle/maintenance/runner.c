@@ -11,6 +11,7 @@
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/maintenance/state.h"
+#include "agent/lifecycle/maintenance/work.h"
 #include <assert.h>
 #include <errno.h>
 #include <time.h>
@@ -22,15 +23,11 @@ enum { RHYTHM_MS = 20, QUESTION_MS = 1000 };
 #define POLL_MAX_US UINT64_C(10000000)
 #define GAP_MAX_US  UINT64_C(900000000) /* anything longer is an outage, not a gap */
 
-static bool is_operator_work(enum lock_step step) {
-        return step == LOCK_STEP_COMMAND || step == LOCK_STEP_MAINTENANCE;
-}
-
 /* A request first completes the step in the journal. */
 static void choose_member(struct runner *r) {
         const struct lock_journal *j = &r->lock_state.journal;
 
-        detour_choose(r->config, is_operator_work(lock_in_step(j) ? j->due.step : r->request.step), &r->etcd);
+        detour_choose(r->config, work_is_step(lock_in_step(j) ? j->due.step : r->request.step), &r->etcd);
         /* An automatic step on a sick master would fail its verification, and keep the lock from the others.
          */
         if (!lock_in_step(j) && r->request.step == LOCK_STEP_NONE && !r->probe.healthy)
@@ -111,7 +108,7 @@ static void start_gap_meter(struct runner *r) {
         enum lock_step step = r->lock_state.journal.due.step;
 
         /* A command may reboot the machine, and then this process would not see the end of the gap. */
-        if (r->gap_meter || r->facts.full || is_operator_work(step) ||
+        if (r->gap_meter || r->facts.full || work_is_step(step) ||
             lock_due_type(&r->lock_state.journal.due)->may_remove_vip || !c->vips.n)
                 return;
         if (snprintf(r->ca_file, PATH_MAX, "%s/ca.crt", c->cert_dir) >= PATH_MAX)
@@ -216,7 +213,7 @@ static enum lock_result act(const struct runner *r, uint64_t until_us, struct er
                 return call_ops(r, false, until_us, e);
         if (step == LOCK_STEP_DEFRAGMENT)
                 return defrag_run(r->config, &r->etcd, &r->probe, r->lock_state.journal.id, until_us, e);
-        if (!is_operator_work(step))
+        if (!work_is_step(step))
                 return restart_act(r->config, step, until_us, e);
         if (r->begin)
                 return r->begin(r->userdata, &r->lock_state.journal, until_us, e);
@@ -390,6 +387,25 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
 }
 
 /* ---- between two rounds ---- */
+
+int runner_reopen_work(struct runner *r, struct error *e) {
+        struct lock_journal j = r->lock_state.journal;
+        struct state_note note = { .id = j.id };
+        int k;
+
+        assert(r->lock >= 0 && j.phase == LOCK_VERIFYING && j.due.step == LOCK_STEP_MAINTENANCE);
+        snprintf(note.boot, sizeof note.boot, "%s", r->facts.boot);
+        /* The note comes first, because the verification ignores it. */
+        if ((k = state_note_store(&note, e)) < 0)
+                return k;
+        j.phase = LOCK_BEGUN;
+        if ((k = state_journal_store(&j, e)) < 0)
+                return k;
+        lock_init(&r->lock_state, &j);
+        snprintf(r->state.phase, sizeof r->state.phase, "%s", lock_phase_word(j.phase));
+        r->state_published = false;
+        return 0;
+}
 
 void runner_publish_state(struct runner *r, const char *why) {
         const struct etcd_client store = facts_store(&r->etcd);

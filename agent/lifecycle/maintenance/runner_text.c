@@ -2,6 +2,7 @@
 #include "agent/base/clients/etcd_maintenance.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/maintenance/defrag.h"
+#include "agent/lifecycle/maintenance/work.h"
 #include "agent/lifecycle/snapshot/size.h"
 
 bool runner_text_repeats(struct lock_action *said, const struct lock_action *a) {
@@ -88,18 +89,51 @@ static bool rollout_text(const struct runner *r, const struct lock_action *a, ch
         return true;
 }
 
+/* Does the same for the operator's work on this master. */
+static bool work_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
+        char text[WORK_TEXT_SIZE];
+        struct work_status work;
+
+        if (a->why != LOCK_WHY_RUNNING || !work_is_step(r->lock_state.journal.due.step))
+                return false;
+        work = work_read(&r->lock_state.journal);
+        if (work.state == WORK_OPEN)
+                return false;
+        if (work.state == WORK_SHUTDOWN_SCHEDULED)
+                snprintf(out, size, "%s", work_schedule_text(r->config->node_name, &work.schedule, text));
+        else if (work.state == WORK_SHUTTING_DOWN)
+                snprintf(out, size, "the machine is shutting down, or systemd does not respond");
+        else
+                snprintf(out, size, "the command is running, or the machine is shutting down");
+        return true;
+}
+
+/* Does the same for another master that keeps the lock for a scheduled shutdown. What an unreachable master
+ * has published is out of date. */
+static bool holder_text(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
+        struct etcd_client store = facts_store(&r->etcd);
+        char text[WORK_TEXT_SIZE];
+        bool reachable = false;
+
+        for (size_t i = 0; i < r->facts.n_masters; i++)
+                reachable |= r->facts.masters[i].reachable && !strcmp(r->facts.masters[i].name, a->whom);
+        store.timeout_ms = PROBE_TIMEOUT_MS;
+        if (a->why != LOCK_WHY_LOCKED || !reachable || !work_schedule_text_load(&store, a->whom, text))
+                return false;
+        snprintf(out, size, "%s", text);
+        return true;
+}
+
 void runner_text_why(const struct runner *r, const struct lock_action *a, char *out, size_t size) {
         const char *detail = detail_of(&r->probe, a);
         struct error disk;
 
         if (rollout_text(r, a, out, size) || space_text(r, a, out, size))
                 return;
+        if (work_text(r, a, out, size) || holder_text(r, a, out, size))
+                return;
         if (a->why == LOCK_WHY_DISK && defrag_needs_disk(r->config, &r->probe, &disk))
                 detail = disk.message;
-        if (a->why == LOCK_WHY_RUNNING && r->lock_state.journal.due.step == LOCK_STEP_COMMAND) {
-                snprintf(out, size, "the command is running, or the machine is shutting down");
-                return;
-        }
         if (a->why == LOCK_WHY_APPLICATIONS) {
                 snprintf(out, size, "%s", r->blocker);
                 return;

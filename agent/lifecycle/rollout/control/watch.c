@@ -13,6 +13,8 @@
 #include "agent/failover/health/spare.h"
 #include "agent/failover/health/summary.h"
 #include "agent/lifecycle/maintenance/node_state.h"
+#include "agent/lifecycle/maintenance/state.h"
+#include "agent/lifecycle/maintenance/work.h"
 #include "agent/lifecycle/recheck/service.h"
 #include "agent/lifecycle/rollout/core/feature.h"
 #include "agent/lifecycle/rollout/core/session.h"
@@ -60,6 +62,7 @@ static void read_snapshots(const struct config *c, struct summary *ret) {
 
 static bool read_lock(const struct etcd_client *client, struct summary *ret) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        char note[WORK_TEXT_SIZE];
         struct lock_record lock;
         struct error unused;
 
@@ -71,6 +74,8 @@ static bool read_lock(const struct etcd_client *client, struct summary *ret) {
         COPY(ret->lock_step, lock.step);
         ret->lock_since_s = MAX(lock.since_s, 0);
         ret->lock_halted = *lock.node && lock.held;
+        work_schedule_text_load(client, lock.node, note);
+        COPY(ret->lock_note, note);
         return true;
 }
 
@@ -232,6 +237,18 @@ static int watch_once(struct session *s, struct probing *probing, bool quiet, st
         return rest(s, shutdown_ms < rest_ms ? shutdown_ms : rest_ms, probing, e);
 }
 
+/* Rescue mode stops the service, and `systemctl default` starts only the agent and this watcher again. The
+ * agent has then forgotten the maintenance, and the timer may take an hour. */
+static void resume_operator_work(void) {
+        static const struct lock_step_type no_rollout_steps[] = { { 0 } };
+        struct lock_journal j;
+        struct error unused;
+
+        if (state_journal_load(no_rollout_steps, &j, &unused) == 0 && lock_in_step(&j) &&
+            work_is_step(j.due.step))
+                unit_wake(UNIT_UPKEEP, START_S);
+}
+
 /* The configuration is read again in each iteration, because a rollout may have rewritten it. */
 int watch_run(struct error *e) {
         CLEANUP(probing_done) struct probing probing = { 0 };
@@ -239,6 +256,7 @@ int watch_run(struct error *e) {
         CLEANUP(component_probe_stopp) struct component_probe *components = NULL;
 
         curl_global_init(CURL_GLOBAL_DEFAULT);
+        resume_operator_work();
         for (bool quiet = false;;) {
                 CLEANUP(session_done) struct session s = { 0 };
                 int r = config_load(TRIARCH_CONFIG_FILE, NULL, &s.own, e);

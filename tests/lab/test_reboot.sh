@@ -5,6 +5,8 @@
 source "$(dirname "$0")/changes.sh"
 # shellcheck source=tests/lab/outage.sh
 source "$lab_dir/outage.sh"
+# shellcheck source=tests/lab/damage.sh
+source "$lab_dir/damage.sh"
 lab_enter "$@"
 
 shop_address=172.18.0.240
@@ -128,6 +130,7 @@ kubelet_grace_period_changes_nothing() {
 reboot_holds_up_defragmentation() {
         local reboot
 
+        poll 240 lock_is_free host1 || die "the earlier maintenance does not end"
         slow_pods_start
         machine_reboot host3 &
         reboot=$!

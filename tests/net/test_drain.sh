@@ -23,7 +23,6 @@ is_deleted() { says NotFound kubectl get "$@"; }
 logs() { prints_line "$2" cat "$1.log"; } # NAME REGEX
 set_status() { must kubectl patch "$1" --subresource status --type merge -p "status: {$2}"; } # OBJECT FIELDS
 set_ready() { set_status "pod/$1" "phase: Running, conditions: [{type: Ready, status: '$2'}]"; } # POD STATUS
-db_has() { set_status statefulset/db "replicas: 3, readyReplicas: $1"; } # READY_PODS
 
 node() { create "{apiVersion: v1, kind: Node, metadata: {name: $1, labels: {${2:-}}}, status: {nodeInfo: {kubeletVersion: v1.33.4}, conditions: [{type: Ready, status: 'True'}]}}"; }
 pod() { # APPLICATION-NUMBER NODE [CONTROLLER]
@@ -61,6 +60,10 @@ upgrade() {
 	pod web-1 n1 ReplicaSet
 	create "{apiVersion: v1, kind: Pod, spec: {nodeName: n1, terminationGracePeriodSeconds: 7200, containers: [{name: c, image: c}]},
   metadata: {name: runner, ownerReferences: [{apiVersion: example.com/v1, kind: Runner, name: runner, uid: runner, controller: true}]}}"
+	starting_pod web-0 elsewhere ReplicaSet
+	ask_master upgrade plan v1.34.3
+	expect "the plan names the wait" 'n1 would now have to wait for applications: ReplicaSet default/web has 1 of 2 pods ready'
+	must kubectl delete pod web-0 --force
 	give_lock n2
 	ask_master upgrade apply v1.34.3 --yes --no-wait --application-timeout 20m
 	expect "it starts" '^status 0' || exit 1
@@ -150,22 +153,108 @@ recovery() {
 	pod queue-5 r3 Queue
 	run timeout 120 "$triarch" node remove r2
 	expect "an old failure delays nothing" 'was removed' '!recovering'
-	for number in 6 7; do pod queue-$number r3 Queue; done
+}
+
+# The pod has no status, like one that its kubelet has not started yet.
+starting_pod() { # APPLICATION-NUMBER NODE CONTROLLER
+	create "{apiVersion: v1, kind: Pod, metadata: {name: $1, ownerReferences: [{apiVersion: apps/v1, kind: $3, name: ${1%-*}, uid: ${1%-*}, controller: true}]},
+  spec: {nodeName: $2, containers: [{name: c, image: c}]}}"
+}
+stateful_set() { # NAME
+	create "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: $1}, spec: {replicas: 3, selector: {matchLabels: {a: b}},
+  template: {metadata: {labels: {a: b}}, spec: {containers: [{name: c, image: c}]}}}}"
+}
+
+recreation() {
+	local number
+	section="a recreated replica"
+	stateful_set store
+	set_status statefulset/store 'replicas: 4, readyReplicas: 3'
+	for number in 0 1 2 3; do node s$number; done
+	for number in 0 1 3; do pod store-$number s$number StatefulSet; done
+	starting_pod store-2 s2 StatefulSet
+	spawn store "$triarch" node remove s0
+	eventually "is awaited, and a surplus pod does not replace it" logs store \
+		'StatefulSet default/store has 2 of 3 pods ready, and store-2 is still recovering \(until [0-9:]{8} UTC at most\)'
+	must kubectl delete pod store-2 --wait=false
+	set_ready store-2 True
+	run timeout 120 "$triarch" node remove s1 --application-timeout 3s
+	expect "a terminating one is awaited until the limit" 'warning: s1 no longer waits .*store-2 is still recovering' 'was removed'
+	check "and the first node still waits" is_schedulable s0
+	stop store
+}
+
+interruptions() {
+	local name
+	section=interruptions
+	for name in INT TERM HUP KILL; do
+		node "held-${name,,}"
+		node "next-${name,,}"
+		pod "bare-${name,,}" "held-${name,,}"
+		pod "shop${name,,}-1" "held-${name,,}" Shop
+		pod "shop${name,,}-2" "next-${name,,}" Shop
+		spawn held env --default-signal "$triarch" node remove "held-${name,,}"
+		must wait_for 60 is_deleted pod "shop${name,,}-1"
+		pod "shop${name,,}-3" elsewhere Shop
+		signal=$name stop held
+		run timeout 60 "$triarch" node remove "next-${name,,}"
+		if [ $name = KILL ]; then
+			expect "a killed removal delays the next only for seconds" 'held-kill is not back' 'was removed' '!warning'
+		else
+			expect "SIG$name of a removal delays no other" 'was removed' '!waiting for applications|warning'
+			check "and its node is uncordoned" is_schedulable "held-${name,,}"
+		fi
+	done
+}
+
+caches_left() { [ "$(kubectl get nodes -l cache -o name | wc -l)" = "$1" ]; }
+waits_of_caches() { cat cache-?.log | grep -c 'waiting for applications'; }
+has_waited_more_than() { [ "$(waits_of_caches)" -gt "$1" ]; }
+at_once() {
+	local number
+	section="removals at once"
+	for number in 1 2 3; do
+		node cache-$number 'cache: yes-'$number
+		pod cache-$number cache-$number Cache
+	done
+	for number in 1 2 3; do spawn cache-$number "$triarch" node remove cache-$number --timeout 5s; done
+	eventually "one node leaves" caches_left 2
+	must wait_for 60 has_waited_more_than $(($(waits_of_caches) + 2)) # the progress lines are ten seconds apart
+	check "and the others wait for longer than their --timeout" caches_left 2
+	pod cache-4 elsewhere Cache
+	eventually "the second leaves" caches_left 1
+	pod cache-5 elsewhere Cache
+	for number in 1 2 3; do wait "${pid[cache-$number]}" || bad "removal $number" "$(<cache-$number.log)"; done
+	check "all succeed" caches_left 0
+}
+
+absence() { etcd_ctl get /triarch/upkeep/absence --print-value-only | json "$1"; } # EXPRESSION
+older_release() {
+	local record='{"format": 1, "node": "old", "batch": 0, "out": %s, "sinceS": %s, "staleBeforeS": 0, "applications": []}'
+	section="with 0.6.0"
+	node mixed
+	pod mixed-1 mixed Mixed
+	# shellcheck disable=SC2059
+	printf "$record" true "$EPOCHSECONDS" | etcd_put /triarch/upkeep/absence
+	spawn mixed "$triarch" node remove mixed
+	eventually "a node waits for its absence" logs mixed 'old is not back in service yet'
+	check "and leaves its record alone" prints False absence '"absences" in s'
+	# shellcheck disable=SC2059
+	printf "$record" false "$EPOCHSECONDS" | etcd_put /triarch/upkeep/absence
+	eventually "until it is back" is_deleted node mixed
 }
 
 maintenance() {
 	local name
 	section=maintenance
-	create '{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {replicas: 3, selector: {matchLabels: {a: b}},
-  template: {metadata: {labels: {a: b}}, spec: {containers: [{name: c, image: c}]}}}}'
+	stateful_set db
 	for name in first empty last; do node $name; done
 	pod db-0 first StatefulSet
 	pod db-1 n1 StatefulSet
 	pod db-2 last StatefulSet
 	pod single-1 n1 ReplicaSet
-	db_has 3
+	pod exporter-1 n1 DaemonSet
 	must "$triarch" node remove first
-	db_has 2
 	invoke node remove empty
 	expect "a node without applications does not wait" 'was removed' '!waiting|warning'
 
@@ -175,24 +264,26 @@ maintenance() {
 	expect "and has named what will be down" '"note".*warning: .*ReplicaSet default/single \(n1\)' '"event":"disruptions".*"downUntilReplaced".*"single"'
 	check "without the lock" prints '' lock_holder
 	check "and without a cordon" is_schedulable n1
-	db_has 3
+	pod db-0 elsewhere StatefulSet
 	eventually "the drain waits for a volume" logs begin 'volume kubernetes.io/csi/d\^data is still mounted'
 	expect "and the work has not begun" '!"result"'
 	check "under the lock" prints n1 lock_holder
 	check "after the eviction" is_deleted pod db-1
 	set_status node/n1 'volumesInUse: null'
 	eventually "the work begins" logs begin '"result".*"ok":true'
+	check "0.6.0 sees the master and its database" prints 'n1 True [3]' absence 's["node"], s["out"], [a["ready"] for a in s["applications"] if a["name"] == "db"]'
 }
 
 limit() {
 	section=limit
 	invoke node remove last --application-timeout 1x
 	expect "an invalid one is refused" 'invalid duration "1x"' '^status 3'
-	db_has 2
 	run timeout 120 "$triarch" node remove last --application-timeout 2s
 	expect "it ends the wait for a master that is out" 'warning: last no longer waits for applications: n1 is not back' 'was removed'
-	run timeout 120 "$triarch" node remove w1 --application-timeout 2s
-	expect "and for an application that was ready before that master left" 'warning: w1 no longer waits .*StatefulSet default/db has 2 of 3' 'was removed'
+	pod exporter-2 w1 DaemonSet
+	run timeout 120 "$triarch" node remove w1
+	expect "a node that shares only a DaemonSet with that master does not wait" 'was removed' '!waiting for applications|warning'
+	check "and the master stays out" prints 'n1 True' absence 's["node"], s["out"]'
 }
 
 start_master --disable-admission-plugins ServiceAccount --storage-media-type application/json
@@ -205,5 +296,9 @@ node n1 "node-role.kubernetes.io/control-plane: ''"
 upgrade
 workers
 recovery
+recreation
+interruptions
+at_once
+older_release
 maintenance
 limit

@@ -1,40 +1,76 @@
 #include "agent/lifecycle/drain/absence.h"
 #include "agent/base/common/jread.h"
-#include "agent/base/common/time_text.h"
-#include "agent/failover/dns/pods.h"
-#include <ctype.h>
 #include <errno.h>
-#include <sys/param.h>
 
-enum { MISSED_RENEWALS = 3 };
-
-void absence_done(struct absence *a) {
-        survey_table_done(&a->applications);
-        *a = (struct absence){ 0 };
+void absences_done(struct absences *all) {
+        survey_table_done(&all->applications);
+        *all = (struct absences){ 0 };
 }
 
-struct absent_application *absence_find(const struct absence *a, const struct survey_application *id) {
-        char key[SURVEY_APPLICATION_TEXT_SIZE];
-
-        return survey_table_find(&a->applications, survey_application_text(id, key));
+bool absence_is_same(const struct absence *a, const struct absence *b) {
+        return *a->node && a->batch == b->batch && (a->batch || !strcmp(a->node, b->node));
 }
 
-struct absent_application *absence_ensure(struct absence *a, const struct survey_application *id) {
-        struct absent_application *app = absence_find(a, id);
-        char key[SURVEY_APPLICATION_TEXT_SIZE];
+bool absence_is_back(const struct absence *a) {
+        return *a->node && !a->out && !a->ticket;
+}
 
-        if (app || a->applications.n >= ABSENCE_APPLICATIONS)
-                return app;
-        app = survey_table_ensure(&a->applications, survey_application_text(id, key), sizeof *app);
-        if (app)
-                app->id = *id;
-        return app;
+void absences_drop(struct absences *all, size_t slot) {
+        all->v[slot] = (struct absence){ 0 };
+        for (size_t i = 0; i < all->applications.n; i++)
+                ((struct absent_application *)all->applications.v[i])->slots &= ~(INT64_C(1) << slot);
+}
+
+/* Orders the absences by how much depends on them. 0.6.0 would end a batch that another master coordinates.
+ */
+static bool matters_more(const struct absence *a, const struct absence *b) {
+        const int rank_a = a->out ? 2 + !a->batch : absence_is_back(a);
+        const int rank_b = b->out ? 2 + !b->batch : absence_is_back(b);
+
+        return rank_a != rank_b ? rank_a > rank_b : a->since_s > b->since_s;
+}
+
+int64_t absences_enter(struct absences *all, const struct absence *a) {
+        size_t slot = 0;
+
+        for (size_t i = 0; i < ABSENCE_SLOTS; i++) {
+                if (absence_is_same(&all->v[i], a) && all->v[i].ticket)
+                        absences_drop(all, i);
+                if (matters_more(&all->v[slot], &all->v[i]))
+                        slot = i;
+        }
+        for (size_t i = 0; i < ABSENCE_SLOTS && a->out; i++)
+                if (absence_is_same(&all->v[i], a))
+                        slot = i;
+        if (a->ticket && *all->v[slot].node)
+                return 0;
+        if (!absence_is_same(&all->v[slot], a))
+                absences_drop(all, slot);
+        all->v[slot] = *a;
+        return INT64_C(1) << slot;
 }
 
 /* ---- the format ---- */
 
-static int parse_application(const json_t *o, struct absence *a) {
-        struct absent_application parsed = { 0 }, *app;
+static int parse_absence(const json_t *o, struct absence *ret) {
+        const struct jread_field fields[] = {
+                JFIELD_STRING("node", ret->node),
+                JFIELD_INT("batch", &ret->batch, 0, INT64_MAX),
+                JFIELD_BOOL("out", &ret->out),
+                JFIELD_INT("sinceS", &ret->since_s, 0, INT64_MAX / 2),
+                JFIELD_INT("staleBeforeS", &ret->stale_before_s, 0, INT64_MAX / 2),
+                { 0 },
+        };
+
+        ret->removal = json_flag(o, "removal");
+        ret->ticket = json_int(o, "ticket");
+        return jread_object(o, fields, NULL);
+}
+
+static int parse_application(const json_t *o, struct absences *all) {
+        struct absent_application parsed = { .family = json_int(o, "family"),
+                                             .standbys = json_flag(o, "standbys") },
+                                  *app;
         const struct jread_field fields[] = {
                 JFIELD_STRING("namespace", parsed.id.namespace),
                 JFIELD_STRING("kind", parsed.id.kind),
@@ -43,146 +79,84 @@ static int parse_application(const json_t *o, struct absence *a) {
                 JFIELD_BOOL("byPods", &parsed.by_pods),
                 { 0 },
         };
+        char key[SURVEY_APPLICATION_TEXT_SIZE];
         int r = jread_object(o, fields, NULL);
 
         if (r < 0)
                 return r;
-        if (!(app = absence_ensure(a, &parsed.id)))
+        parsed.slots = all->legacy ? 1 : json_int(o, "slots");
+        app = survey_table_ensure(&all->applications, survey_application_text(&parsed.id, key), sizeof *app);
+        if (!app)
                 return -ENOMEM;
         *app = parsed;
         return 0;
 }
 
-int absence_parse(const char *text, size_t size, struct absence *ret) {
+int absences_parse(const char *text, size_t size, struct absences *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+        const json_t *list = json_object_get(o, "absences");
         json_t *applications = NULL;
         const struct jread_field fields[] = {
-                JFIELD_STRING("node", ret->node),
-                JFIELD_INT("batch", &ret->batch, 0, INT64_MAX),
-                JFIELD_BOOL("out", &ret->out),
-                JFIELD_INT("sinceS", &ret->since_s, 0, INT64_MAX / 2),
-                JFIELD_INT("staleBeforeS", &ret->stale_before_s, 0, INT64_MAX / 2),
                 JFIELD_ARRAY("applications", &applications, ABSENCE_APPLICATIONS),
                 { 0 },
         };
         int r = jread_object(o, fields, NULL);
 
+        ret->legacy = !list;
+        if (r == 0 && ret->legacy)
+                r = parse_absence(o, &ret->v[0]);
+        for (size_t i = 0; r == 0 && i < json_array_size(list) && i < ABSENCE_SLOTS; i++)
+                r = parse_absence(json_array_get(list, i), &ret->v[i]);
         for (size_t i = 0; r == 0 && i < json_array_size(applications); i++)
                 r = parse_application(json_array_get(applications, i), ret);
         return r;
 }
 
-char *absence_render(const struct absence *a) {
-        CLEANUP(jread_decref) json_t *applications = json_array(), *o = NULL;
+static json_t *render_absence(const struct absence *a) {
+        return json_pack("{s:s, s:I, s:b, s:I, s:I, s:b, s:I}", "node", a->node, "batch",
+                         (json_int_t)a->batch, "out", a->out, "sinceS", (json_int_t)a->since_s,
+                         "staleBeforeS", (json_int_t)a->stale_before_s, "removal", a->removal, "ticket",
+                         (json_int_t)a->ticket);
+}
 
-        for (size_t i = 0; i < a->applications.n; i++) {
-                const struct absent_application *app = a->applications.v[i];
-                json_t *one = json_pack("{s:s, s:s, s:s, s:I, s:b}", "namespace", app->id.namespace, "kind",
-                                        app->id.kind, "name", app->id.name, "ready",
-                                        (json_int_t)app->ready_before, "byPods", app->by_pods);
+static json_t *render_application(const struct absent_application *app) {
+        return json_pack("{s:s, s:s, s:s, s:I, s:b, s:I, s:I, s:b}", "namespace", app->id.namespace, "kind",
+                         app->id.kind, "name", app->id.name, "ready", (json_int_t)app->ready_before, "byPods",
+                         app->by_pods, "family", (json_int_t)app->family, "slots", (json_int_t)app->slots,
+                         "standbys", app->standbys);
+}
 
-                if (json_array_append_new(applications, one) < 0)
-                        return NULL;
+/* Appends the applications that have one of the `slots`, and none of the `others`. */
+static int append_applications(const struct absences *all, int64_t slots, int64_t others, json_t *list) {
+        int r = 0;
+
+        for (size_t i = 0; i < all->applications.n && json_array_size(list) < ABSENCE_APPLICATIONS; i++) {
+                const struct absent_application *app = all->applications.v[i];
+
+                if ((app->slots & slots) && !(app->slots & others))
+                        r |= json_array_append_new(list, render_application(app));
         }
-        o = json_pack("{s:i, s:s, s:I, s:b, s:I, s:I, s:O}", "format", 1, "node", a->node, "batch",
-                      (json_int_t)a->batch, "out", a->out, "sinceS", (json_int_t)a->since_s, "staleBeforeS",
-                      (json_int_t)a->stale_before_s, "applications", applications);
-        return o ? json_dumps(o, JSON_COMPACT) : NULL;
+        return r;
 }
 
-/* ---- who leaves ---- */
+char *absences_render(const struct absences *all) {
+        CLEANUP(jread_decref) json_t *list = json_array(), *applications = json_array(), *o = NULL;
+        const struct absence *top = &(struct absence){ 0 };
+        int64_t used = 0, out = 0;
+        int r = 0;
 
-/* The API server does not validate the owner that a tenant names. */
-static bool is_name(const char *text) {
-        for (const char *c = text; *c; c++)
-                if (!isalnum((unsigned char)*c) && *c != '-' && *c != '.')
-                        return false;
-        return *text != '\0';
-}
-
-/* The network's DaemonSets serve only their own node, CoreDNS moves before a node stops, and the maintenance
- * lock verifies the control plane. Without these, a dedicated master has no applications, and neither waits
- * for the workers nor delays them. */
-static bool is_add_on(const struct survey_pod *pod) {
-        const bool system = !strcmp(pod->ref.namespace, "kube-system");
-        struct dns_pod dns;
-
-        if (pod->role == SURVEY_POD_DAEMON)
-                return system || !strcmp(pod->ref.namespace, "kube-flannel");
-        return system && (pod->role == SURVEY_POD_STATIC || dns_pod_parse(pod->object, &dns));
-}
-
-bool absence_awaits(const struct survey_pod *pod) {
-        if (!pod->ready || pod->role == SURVEY_POD_JOB || is_add_on(pod))
-                return false;
-        return is_name(pod->application.kind) && is_name(pod->application.name);
-}
-
-int absence_add_pod(void *absence, const struct survey_pod *pod) {
-        struct absent_application *app =
-                absence_awaits(pod) ? absence_ensure(absence, &pod->application) : NULL;
-
-        if (app)
-                app->leaving++;
-        return 0;
-}
-
-bool absence_admits(const struct absence *batch, const struct absence *node) {
-        size_t total = batch->applications.n;
-
-        for (size_t i = 0; i < node->applications.n; i++) {
-                const struct absent_application *app = node->applications.v[i];
-                const struct absent_application *other = absence_find(batch, &app->id);
-
-                total += !other;
-                if (!other || !strcmp(app->id.kind, "DaemonSet")) /* a drain leaves its pods */
-                        continue;
-                if (2 * (other->leaving + app->leaving) >= other->ready_before)
-                        return false;
+        for (size_t i = 0; i < ABSENCE_SLOTS; i++) {
+                used |= (int64_t)(*all->v[i].node != '\0') << i;
+                out |= (int64_t)all->v[i].out << i;
+                if (!all->v[i].ticket && matters_more(&all->v[i], top))
+                        top = &all->v[i];
         }
-        return total <= ABSENCE_APPLICATIONS;
-}
-
-void absence_merge(struct absence *to, const struct absence *from) {
-        for (size_t i = 0; i < from->applications.n; i++) {
-                const struct absent_application *app = from->applications.v[i];
-                struct absent_application *sum = absence_ensure(to, &app->id);
-
-                if (!sum)
-                        continue;
-                sum->leaving += app->leaving;
-                sum->ready_before = MAX(sum->ready_before, app->ready_before);
-                sum->by_pods |= app->by_pods;
-        }
-}
-
-/* ---- when the next node may leave ---- */
-
-bool absence_is_overdue(const struct absence *a, int64_t timeout_s, int64_t now_s) {
-        /* A wrong clock may have written a time in the future. */
-        const int64_t age_s = llabs(now_s - a->since_s);
-
-        if (a->out && timeout_s > 0)
-                return age_s >= MAX(timeout_s, (int64_t)MISSED_RENEWALS * ABSENCE_RENEW_S);
-        return age_s >= timeout_s;
-}
-
-int64_t absence_needs(const struct absent_application *app, int64_t returned_s) {
-        if (app->by_pods && !survey_application_is_pod(&app->id) && returned_s < ABSENCE_RECREATE_S)
-                return app->ready_before;
-        return MIN(app->ready_before, app->now.wanted); /* it may have been scaled down or deleted */
-}
-
-bool absence_is_stale(const struct absence *a, const json_t *pod) {
-        const json_t *container;
-        size_t i;
-
-        json_array_foreach(json_at(pod, "status", "containerStatuses"), i, container) {
-                const time_t started =
-                        time_text_seconds(json_text(json_at(container, "state", "running"), "startedAt"));
-
-                if (started > 0 && started < a->stale_before_s)
-                        return true;
-        }
-        return false;
+        for (size_t i = 0; used >> i; i++)
+                r |= json_array_append_new(list, render_absence(&all->v[i]));
+        r |= append_applications(all, used & out, 0, applications);
+        r |= append_applications(all, used, used & out, applications);
+        o = render_absence(top);
+        r |= json_object_update_new(
+                o, json_pack("{s:i, s:O, s:O}", "format", 1, "applications", applications, "absences", list));
+        return r == 0 ? json_dumps(o, JSON_COMPACT) : NULL;
 }

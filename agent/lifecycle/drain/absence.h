@@ -1,6 +1,8 @@
-/* The record of the last planned absence, of one master or one batch of workers, and the rules that decide
- * when the next node may leave. It is one key in etcd, written by compare-and-set. It is apart from the
- * maintenance lock, so that no repair or restart waits for an application. Older releases ignore it. Pure. */
+/* The record of the nodes that triarch takes out, each with its applications. The cluster's state cannot show
+ * that a node is about to stop, or who has waited longest. The record is one key in etcd, written by
+ * compare-and-set. It is apart from the maintenance lock, so that no repair waits for an application. Pure.
+ *
+ * Release 0.6.0 knows only one absence, at the top level, and drops the list of all when it writes. */
 #ifndef AGENT_DRAIN_ABSENCE_H
 #define AGENT_DRAIN_ABSENCE_H
 
@@ -12,63 +14,50 @@
 #define ABSENCE_KEY "/triarch/upkeep/absence"
 
 enum {
-        ABSENCE_TIMEOUT_S = 900,     /* the default limit of the wait for applications */
-        ABSENCE_RENEW_S = 60,        /* how often a node confirms that it is still out */
-        ABSENCE_RECREATE_S = 60,     /* for a controller of an unknown kind to create a missing pod */
+        ABSENCE_SLOTS = 32,
         ABSENCE_APPLICATIONS = 1000, /* keeps the record below ETCD_VALUE_MAX */
 };
 
-/* An application's pods in the whole cluster. */
-struct replicas {
-        int64_t ready;
-        int64_t wanted; /* by its controller; with `by_pods`, the pods that exist */
+struct absence {                   /* of one node, or one batch of workers */
+        char node[NODE_NAME_SIZE]; /* the first of a batch; "": the slot is free */
+        int64_t batch;             /* identifies a batch; otherwise 0 */
+        bool removal;
+        bool out;
+        int64_t ticket;         /* it waits to leave, and the lowest number is first; otherwise 0 */
+        int64_t since_s;        /* wall clock: its last renewal, and then its return */
+        int64_t stale_before_s; /* the node has rebooted since then, by its own clock; 0: it has not */
 };
+
 struct absent_application {
         struct survey_application id;
+        int64_t family; /* as in struct rule_application */
+        int64_t slots;  /* one bit for each absence that has a pod of it */
         int64_t ready_before;
-        bool by_pods; /* its controller has no status that triarch can read */
-
-        /* These are not stored. */
-        int64_t leaving; /* its ready pods on the nodes that leave */
-        struct replicas now;
-        bool counted; /* `now` is set */
+        bool by_pods;  /* its controller has no status that triarch can read */
+        bool standbys; /* most of its pods are unready by design */
 };
 
-struct absence {                   /* initially zero */
-        char node[NODE_NAME_SIZE]; /* the first of a batch; "": there is no record */
-        int64_t batch;             /* identifies a batch of workers; otherwise 0 */
-        bool out;
-        int64_t since_s;        /* wall clock: the last renewal while it is out, and then its return */
-        int64_t stale_before_s; /* the node has rebooted since then, by its own clock; 0: it has not */
+struct absences { /* initially zero */
+        struct absence v[ABSENCE_SLOTS];
         struct survey_table applications; /* of struct absent_application */
+        bool legacy;                      /* 0.6.0 has written it, so only v[0] is used */
         uint64_t revision;
 };
-void absence_done(struct absence *a);
+void absences_done(struct absences *all);
 
 /* Parses the record into a zeroed *ret. Returns 0, -EBADMSG, -EPROTO or -ENOMEM. */
-int absence_parse(const char *text, size_t size, struct absence *ret);
-/* Returns a malloc'ed text, or NULL if out of memory. */
-char *absence_render(const struct absence *a);
+int absences_parse(const char *text, size_t size, struct absences *ret);
+/* Returns a malloc'ed text, or NULL if out of memory. Of too many applications, those of the nodes that are
+ * out are kept first. */
+char *absences_render(const struct absences *all);
 
-struct absent_application *absence_find(const struct absence *a, const struct survey_application *id);
-/* Returns the application's entry, which may be new, or NULL if there is no room. */
-struct absent_application *absence_ensure(struct absence *a, const struct survey_application *id);
-
-/* Checks whether the pod is ready, and is expected to be ready again after the work. */
-bool absence_awaits(const struct survey_pod *pod);
-/* Counts such a pod in `leaving`. It is a survey_pod_fn for a struct absence. */
-int absence_add_pod(void *absence, const struct survey_pod *pod);
-/* Checks whether one more node may be drained in a batch. Several nodes together take only a minority of an
- * application's ready pods. */
-bool absence_admits(const struct absence *batch, const struct absence *node);
-/* Adds the applications of `from`. */
-void absence_merge(struct absence *to, const struct absence *from);
-
-/* Checks whether the wait for this absence has reached its limit. */
-bool absence_is_overdue(const struct absence *a, int64_t timeout_s, int64_t now_s);
-/* Returns how many ready pods a counted application needs, returned_s seconds after the node's return. */
-int64_t absence_needs(const struct absent_application *app, int64_t returned_s);
-/* Checks whether a Pod's status still describes containers from before the reboot. */
-bool absence_is_stale(const struct absence *a, const json_t *pod);
+/* Checks whether both describe the same node or batch. */
+bool absence_is_same(const struct absence *a, const struct absence *b);
+bool absence_is_back(const struct absence *a);
+/* Frees a slot, and removes it from all applications. */
+void absences_drop(struct absences *all, size_t slot);
+/* Stores an absence, and returns its bit. It replaces the same node's earlier one, whose applications it
+ * inherits. A ticket has a slot of its own until the node leaves, and gets the bit 0 if none is free. */
+int64_t absences_enter(struct absences *all, const struct absence *a);
 
 #endif

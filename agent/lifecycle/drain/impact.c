@@ -50,24 +50,21 @@ void impact_add_node(struct impact *m, const char *name) {
         survey_table_add_text(&m->nodes, name);
 }
 
-/* Returns NULL unless the item is new. */
-static struct impact_item *add_item(struct impact *m, enum impact_reason reason,
-                                    const struct survey_application *subject, const char *node,
-                                    const char *pod) {
+static void add_item(struct impact *m, enum impact_reason reason, const struct survey_application *subject,
+                     const char *node, const char *pod) {
         char text[SURVEY_APPLICATION_TEXT_SIZE], key[KEY_SIZE] = "";
         struct impact_item *item;
 
         text_append(key, sizeof key, "%d %s", (int)reason, survey_application_text(subject, text));
         item = survey_table_ensure(&m->items, key, sizeof *item);
         if (!item || *item->node)
-                return NULL;
+                return;
         item->reason = reason;
         item->subject = *subject;
         clean_blank(item->subject.kind); /* the API server does not validate an owner's kind and name */
         clean_blank(item->subject.name);
         text_append(item->node, sizeof item->node, "%s", node);
         text_append(item->pod, sizeof item->pod, "%s", pod);
-        return item;
 }
 
 /* ---- budgets ---- */
@@ -134,16 +131,6 @@ static enum protection check_budgets(struct impact *m, const struct survey_pod *
 
 /* ---- applications ---- */
 
-/* A Deployment's pods are interchangeable even if they share a volume. An operator's own kind is not. */
-static bool is_stateful(const struct survey_pod *pod) {
-        const char *kind = pod->application.kind;
-        char claim[SURVEY_NAME_SIZE];
-
-        if (!strcmp(kind, "Deployment") || !strcmp(kind, "ReplicaSet"))
-                return false;
-        return !strcmp(kind, "StatefulSet") || survey_pod_next_claim(pod, &(size_t){ 0 }, claim);
-}
-
 /* A stateless application matters only if one node has all of it, so its first node is enough. */
 static struct share *share_of(struct impact *m, struct application *a, const char *node) {
         char key[KEY_SIZE];
@@ -166,7 +153,7 @@ static void count_replica(struct impact *m, const struct survey_pod *pod, const 
         if (!a)
                 return;
         a->id = pod->application;
-        a->stateful |= is_stateful(pod);
+        a->stateful |= survey_pod_is_stateful(pod);
         a->pods++;
         a->ready += pod->ready;
         if (!node || !pod->ready)
@@ -221,13 +208,9 @@ bool impact_finish(struct impact *m) {
         for (size_t i = 0; i < m->applications.n; i++) {
                 const struct application *a = m->applications.v[i];
                 const enum impact_reason reason = judge(a, m->outage);
-                struct impact_item *item;
 
-                if (reason == IMPACT_REASONS)
-                        continue;
-                item = add_item(m, reason, &a->id, a->largest.node, "");
-                if (item)
-                        item->lacks_pods = a->ready < a->pods;
+                if (reason != IMPACT_REASONS)
+                        add_item(m, reason, &a->id, a->largest.node, "");
         }
         return !m->items.incomplete && !m->nodes.incomplete && !m->budgets.incomplete &&
                !m->applications.incomplete && !m->shares.incomplete;

@@ -1,6 +1,7 @@
 /* The effect on the applications when nodes are taken out one at a time, found before anything changes.
  *
- * The results are only warnings: a storage system's budget may allow nothing until the drain has begun. */
+ * The results are only warnings: a storage system's budget may allow nothing until the drain has begun.
+ * Whether a node has to wait is decided only by rule.h. */
 #ifndef AGENT_DRAIN_IMPACT_H
 #define AGENT_DRAIN_IMPACT_H
 
@@ -26,7 +27,6 @@ struct impact_item {
         struct survey_application subject; /* or the budget, or the pod */
         char node[SURVEY_NAME_SIZE];
         char pod[SURVEY_NAME_SIZE]; /* the first one that a budget blocks, or "" */
-        bool lacks_pods;            /* the application has pods that are not ready */
 };
 
 struct impact { /* initially zero, except for `outage` */

@@ -76,7 +76,6 @@ static void append_item(const struct impact_item *item, char out[IMPACT_TEXT_SIZ
 
 bool impact_warning(const struct impact *m, enum impact_reason reason, char out[IMPACT_TEXT_SIZE]) {
         const struct wording wording = wording_of(reason, m->outage);
-        bool lacks_pods = false;
         size_t n = 0;
 
         snprintf(out, IMPACT_TEXT_SIZE, "%s", wording.problem);
@@ -85,7 +84,6 @@ bool impact_warning(const struct impact *m, enum impact_reason reason, char out[
 
                 if (item->reason != reason)
                         continue;
-                lacks_pods |= item->lacks_pods;
                 if (++n > NAMES_SHOWN)
                         continue;
                 text_append(out, IMPACT_TEXT_SIZE, "%s ", n == 1 ? ":" : ",");
@@ -95,10 +93,6 @@ bool impact_warning(const struct impact *m, enum impact_reason reason, char out[
                 text_append(out, IMPACT_TEXT_SIZE, " and %zu more", n - NAMES_SHOWN);
         if (wording.remedy)
                 text_append(out, IMPACT_TEXT_SIZE, ". %s", wording.remedy);
-        if (lacks_pods) /* the wait of recovering.h */
-                text_append(out, IMPACT_TEXT_SIZE,
-                            ". If one of their pods is recovering from an outage, triarch first waits for "
-                            "it, within --application-timeout");
         return n > 0;
 }
 

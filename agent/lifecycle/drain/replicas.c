@@ -1,156 +1,325 @@
 #include "agent/lifecycle/drain/replicas.h"
 #include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
+#include "agent/failover/dns/pods.h"
 #include <errno.h>
 #include <sys/param.h>
 
-enum { LIST_LIMIT_S = 8 }; /* below the time after which another master takes over the workers */
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
+#define SET_LABEL       "statefulset.kubernetes.io/pod-name"
 
-static bool has_status(const struct survey_application *id) {
-        static const char *const kinds[] = { "DaemonSet", "Deployment", "ReplicaSet", "StatefulSet" };
+/* Both are below the time after which another master takes over the workers. */
+enum { NODES_LIMIT_S = 4, LISTS_LIMIT_S = 8 };
 
-        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-                if (!strcmp(id->kind, kinds[i]))
-                        return true;
-        return false;
+struct application { /* a record of rule_facts.applications */
+        struct rule_application facts;
+        int64_t first_ordinal, listed_ready;
+        bool has_set_label, is_listing;
+};
+
+struct share { /* the pods of one application on one node */
+        struct application *application;
+        size_t node;
+        int64_t ready, unready;
+};
+
+struct census {
+        struct kube *kube;
+        struct rule_facts *facts;
+        struct survey_table shares; /* in the order of the nodes */
+        size_t node;                /* whose pods are being listed */
+        time_t stale_before;        /* of that node */
+};
+
+static void census_done(struct census *c) {
+        survey_table_done(&c->shares);
+}
+
+static struct application *find(const struct census *c, const struct survey_application *id) {
+        char key[SURVEY_APPLICATION_TEXT_SIZE];
+
+        return survey_table_find(&c->facts->applications, survey_application_text(id, key));
+}
+
+static struct application *ensure(const struct census *c, const struct survey_application *id) {
+        char key[SURVEY_APPLICATION_TEXT_SIZE];
+        struct application *a =
+                survey_table_ensure(&c->facts->applications, survey_application_text(id, key), sizeof *a);
+
+        if (a)
+                a->facts.id = *id;
+        return a;
+}
+
+/* ---- the node's own applications ---- */
+
+static bool is_name(const char *text) {
+        return *text && !text[strspn(text, NAME_CHARACTERS)];
+}
+
+/* The network's DaemonSets serve only their own node, and CoreDNS moves before a node stops. The API server
+ * does not validate the owner that a tenant names. */
+static bool is_own(const struct survey_pod *pod) {
+        const char *namespace = pod->ref.namespace;
+        struct dns_pod unused;
+
+        if (pod->terminating || pod->pending || !is_name(pod->application.kind) ||
+            !is_name(pod->application.name))
+                return false;
+        if (pod->role == SURVEY_POD_DAEMON)
+                return strcmp(namespace, "kube-system") != 0 && strcmp(namespace, "kube-flannel") != 0;
+        return pod->role == SURVEY_POD_REPLICA && !dns_pod_parse(pod->object, &unused);
+}
+
+static int64_t family_of(const struct survey_pod *pod) {
+        const char *name = json_text(pod->labels, "app.kubernetes.io/name");
+        uint32_t hash = 0;
+
+        for (const char *c = *name ? name : json_text(pod->labels, "app"); *c; c++)
+                hash = hash * 33 + (unsigned char)*c;
+        return hash;
+}
+
+static int on_own_pod(void *userdata, const struct survey_pod *pod) {
+        struct census *c = userdata;
+        struct application *a = is_own(pod) ? ensure(c, &pod->application) : NULL;
+        struct share *share;
+        char key[64];
+
+        snprintf(key, sizeof key, "%zu %p", c->node, (void *)a);
+        if (!a || !(share = survey_table_ensure(&c->shares, key, sizeof *share)))
+                return 0;
+        *share = (struct share){ a, c->node, share->ready + pod->ready, share->unready + !pod->ready };
+        a->facts.here += pod->ready; /* at most; admit() corrects it */
+        a->facts.daemon = pod->role == SURVEY_POD_DAEMON;
+        a->facts.stateful |= !a->facts.daemon && survey_pod_is_stateful(pod);
+        a->facts.family = family_of(pod);
+        a->has_set_label = *json_text(pod->labels, SET_LABEL) != '\0';
+        return 0;
 }
 
 static int on_controller(void *userdata, const json_t *object, bool deleted) {
         const json_t *spec = json_object_get(object, "spec"), *status = json_object_get(object, "status");
-        struct absent_application *app = userdata;
+        const json_t *strategy = json_object_get(spec, "updateStrategy");
+        struct application *a = userdata;
+        struct rule_application *app = &a->facts;
 
         (void)deleted;
-        if (!strcmp(app->id.kind, "DaemonSet"))
-                app->now = (struct replicas){ json_int(status, "numberReady"),
-                                              json_int(status, "desiredNumberScheduled") };
-        else
-                app->now = (struct replicas){ json_int(status, "readyReplicas"), json_int(spec, "replicas") };
+        app->by_pods = false;
+        app->wanted = json_int(spec, "replicas") + json_int(status, "desiredNumberScheduled");
+        app->ready = json_int(status, "readyReplicas") + json_int(status, "numberReady");
+        app->updating =
+                !strcmp(json_text(strategy, "type"), "RollingUpdate") &&
+                strcmp(json_text(status, "currentRevision"), json_text(status, "updateRevision")) != 0 &&
+                json_int(status, "updatedReplicas") +
+                                json_int(json_object_get(strategy, "rollingUpdate"), "partition") <
+                        app->wanted;
+        a->first_ordinal = json_int(json_object_get(spec, "ordinals"), "start");
         return 0;
 }
 
-static int read_status(struct kube *k, struct absent_application *app, struct error *e) {
+/* Another API group may have a kind of the same name, and then there is no such object. */
+static int read_controller(struct kube *k, struct application *a, struct error *e) {
+        static const char *const kinds[] = { "DaemonSet", "Deployment", "ReplicaSet", "StatefulSet" };
         const struct kube_query q = {
-                .ref = { "apps/v1", app->id.kind, app->id.namespace, app->id.name },
-                .fields = "spec{replicas} status{readyReplicas numberReady desiredNumberScheduled}",
+                .ref = { "apps/v1", a->facts.id.kind, a->facts.id.namespace, a->facts.id.name },
+                .fields = "spec{replicas ordinals updateStrategy} status{readyReplicas updatedReplicas "
+                          "currentRevision updateRevision numberReady desiredNumberScheduled}",
         };
-        int r = kube_query_each(k, &q, on_controller, app, NULL, e);
+        int r = 0;
 
+        a->facts.by_pods = true;
+        for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+                if (!strcmp(a->facts.id.kind, kinds[i]))
+                        r = kube_query_each(k, &q, on_controller, a, NULL, e);
+        if (a->facts.daemon || (!a->facts.stateful && a->facts.wanted > 1))
+                a->facts.family = 0;
         return r == -EINVAL ? 0 : r; /* no object can have that name */
 }
 
-static void count_pod(struct absent_application *app, const struct survey_pod *pod) {
-        app->now.wanted += pod->role != SURVEY_POD_FINISHED;
-        app->now.ready += pod->ready;
-}
+/* Adds the recorded applications that are other replicas of this one, as Rook's monitors are. */
+static void add_siblings(const struct census *c, const struct rule_application *own) {
+        const struct survey_table *known = &c->facts->record.applications;
 
-static int on_own_pod(void *app, const struct survey_pod *pod) {
-        count_pod(app, pod);
-        return 0;
-}
+        for (size_t i = 0; own->family && i < known->n; i++) {
+                const struct absent_application *other = known->v[i];
+                struct application *a;
 
-static int read_pod(struct kube *k, struct absent_application *app, struct error *e) {
-        const struct survey_scope scope = { .namespace = app->id.namespace, .name = app->id.name };
-
-        app->now = (struct replicas){ 0 };
-        app->counted = true;
-        return survey_pods(k, scope, on_own_pod, app, e);
-}
-
-static int on_pod(void *absence, const struct survey_pod *pod) {
-        struct absent_application *app = absence_find(absence, &pod->application);
-
-        if (app && app->by_pods)
-                count_pod(app, pod);
-        return 0;
-}
-
-static int count_namespace(struct kube *k, struct absence *a, const char *namespace, struct error *e) {
-        const struct waiting limit = wait_begin(LIST_LIMIT_S * UINT64_C(1000000), 0);
-
-        for (size_t i = 0; i < a->applications.n; i++) {
-                struct absent_application *app = a->applications.v[i];
-
-                if (app->by_pods && !strcmp(app->id.namespace, namespace)) {
-                        app->now = (struct replicas){ 0 };
-                        app->counted = true;
-                }
-        }
-        return survey_pods(k, (struct survey_scope){ .namespace = namespace, .limit = &limit }, on_pod, a, e);
-}
-
-int replicas_count(struct kube *k, struct absence *a, struct absent_application *app, struct error *e) {
-        if (app->counted)
-                return 0;
-        if (survey_application_is_pod(&app->id))
-                return read_pod(k, app, e);
-        if (app->by_pods)
-                return count_namespace(k, a, app->id.namespace, e);
-        return read_status(k, app, e);
-}
-
-static int choose_source(struct kube *k, struct absent_application *app, struct error *e) {
-        int r = has_status(&app->id) ? read_status(k, app, e) : 0;
-
-        /* Another API group may have a kind of the same name, and then there is no such status. */
-        app->by_pods = app->now.ready < app->leaving;
-        app->counted = !app->by_pods || survey_application_is_pod(&app->id);
-        return r;
-}
-
-int replicas_choose_sources(struct kube *k, struct absence *a, struct error *e) {
-        int r = 0;
-
-        for (size_t i = 0; r == 0 && i < a->applications.n; i++) {
-                struct absent_application *app = a->applications.v[i];
-
-                if (!app->counted && !app->by_pods)
-                        r = choose_source(k, app, e);
-        }
-        return r;
-}
-
-int replicas_count_before(struct kube *k, struct absence *a, const struct absence *only, struct error *e) {
-        int r = 0;
-
-        for (size_t i = 0; r == 0 && i < a->applications.n; i++) {
-                struct absent_application *app = a->applications.v[i];
-
-                if (only && !absence_find(only, &app->id))
+                if (other->family != own->family || strcmp(other->id.namespace, own->id.namespace) != 0)
                         continue;
-                r = replicas_count(k, a, app, e);
-                app->ready_before = MAX(app->now.ready, app->leaving);
+                if (other->slots && !find(c, &other->id) && (a = ensure(c, &other->id)))
+                        a->facts.sibling = true;
+        }
+}
+
+static int read_node(struct census *c, const char *node, struct error *e) {
+        const struct survey_table *all = &c->facts->applications;
+        size_t next = all->n;
+        int r = survey_pods(c->kube, (struct survey_scope){ .node = node, .cached = true }, on_own_pod, c, e);
+
+        for (; r == 0 && next < all->n; next++) {
+                r = read_controller(c->kube, all->v[next], e);
+                add_siblings(c, all->v[next]);
         }
         return r;
 }
 
-struct stale_search {
-        const struct absence *absence;
-        const struct absent_application *found;
-};
+/* ---- their pods on other nodes ---- */
 
-static int on_rebooted_pod(void *userdata, const json_t *object, bool deleted) {
-        const struct survey_pod pod = survey_pod_parse(object);
-        struct stale_search *s = userdata;
+/* An ordered StatefulSet keeps the pods beyond its size until all others are ready. */
+static bool is_surplus(const struct application *a, const struct survey_pod *pod) {
+        const char *ordinal = strrchr(pod->ref.name, '-');
 
-        (void)deleted;
-        if (!s->found && pod.ready && absence_is_stale(s->absence, object))
-                s->found = absence_find(s->absence, &pod.application);
+        return !a->facts.by_pods && a->facts.stateful && ordinal &&
+               strtoll(ordinal + 1, NULL, 10) >= a->first_ordinal + a->facts.wanted;
+}
+
+static enum replica_state state_of(const struct survey_pod *pod) {
+        if (pod->terminating)
+                return REPLICA_TERMINATING;
+        if (pod->unschedulable)
+                return REPLICA_UNSCHEDULABLE;
+        return pod->running ? REPLICA_UNREADY : REPLICA_DOWN;
+}
+
+static int on_replica(void *userdata, const struct survey_pod *pod) {
+        const struct census *c = userdata;
+        struct application *a = find(c, &pod->application);
+        const enum replica_state state = state_of(pod);
+        struct rule_application *app;
+
+        if (!a || !a->is_listing || is_surplus(a, pod))
+                return 0;
+        app = &a->facts;
+        /* A ReplicaSet replaces a pod as soon as it terminates. */
+        if (pod->terminating ? !app->stateful && !app->by_pods : pod->role == SURVEY_POD_FINISHED)
+                return 0;
+        app->pods++;
+        a->listed_ready += pod->ready;
+        if (pod->ready)
+                return 0;
+        app->unschedulable += state == REPLICA_UNSCHEDULABLE;
+        if (state == REPLICA_UNREADY && (!app->standby_s || pod->changed < app->standby_s))
+                app->standby_s = pod->changed;
+        if (pod->crash_loops || !strcmp(pod->node, c->facts->self.node) ||
+            pod->changed <= app->missing[state].since_s)
+                return 0;
+        app->missing[state].since_s = pod->changed;
+        snprintf(app->missing[state].pod, sizeof app->missing[state].pod, "%s", pod->ref.name);
         return 0;
 }
 
-int replicas_find_stale(struct kube *k, const struct absence *a, const struct absent_application **ret,
-                        struct error *e) {
-        const struct kube_query q = {
-                .ref = { .api_version = "v1", .kind = "Pod" },
-                .node = a->node,
-                .cached = true,
-                .fields = "metadata{namespace name labels{pod-template-hash} annotations{" KUBE_MIRROR "} "
-                          "ownerReferences{kind name controller}} "
-                          "status{phase conditions{type status} containerStatuses{state{running}}}",
-        };
-        struct stale_search s = { .absence = a };
-        int r = a->stale_before_s ? kube_query_each(k, &q, on_rebooted_pod, &s, NULL, e) : 0;
+/* Lists the namespace of the application at `first`, for all that need it. */
+static int list_namespace(struct census *c, size_t first, const struct waiting *limit, struct error *e) {
+        const struct survey_table *all = &c->facts->applications;
+        const struct rule_application *own = all->v[first];
+        struct survey_scope scope = { .namespace = own->id.namespace, .label = SET_LABEL, .limit = limit };
+        int r;
 
-        *ret = s.found;
+        for (size_t i = first; i < all->n; i++) {
+                struct application *a = all->v[i];
+
+                a->is_listing = !strcmp(a->facts.id.namespace, scope.namespace) &&
+                                rule_needs_pods(c->facts, &a->facts);
+                if (a->is_listing && !a->has_set_label)
+                        scope.label = NULL;
+        }
+        r = survey_pods(c->kube, scope, on_replica, c, e);
+        for (size_t i = first; r == 0 && i < all->n; i++) {
+                struct application *a = all->v[i];
+
+                if (!a->is_listing)
+                        continue;
+                a->is_listing = false;
+                a->facts.listed = true;
+                a->facts.ready = a->listed_ready;
+                a->facts.wanted = a->facts.by_pods ? a->facts.pods : a->facts.wanted;
+        }
+        return r;
+}
+
+static int on_rebooted_pod(void *userdata, const struct survey_pod *pod) {
+        const struct census *c = userdata;
+        struct application *a = find(c, &pod->application);
+
+        if (a && !pod->terminating && pod->started > 0 && pod->started < c->stale_before)
+                a->facts.stale = true;
+        return 0;
+}
+
+static int on_node(void *userdata, const struct survey_node *node) {
+        struct rule_facts *f = userdata;
+
+        f->node_away |= (node->cordoned || !node->ready) && strcmp(node->name, f->self.node) != 0;
+        return 0;
+}
+
+static int read_others(struct census *c, struct error *e) {
+        const struct waiting limit = wait_begin(LISTS_LIMIT_S * UINT64_C(1000000), 0);
+        struct rule_facts *f = c->facts;
+        bool lacks_node = false;
+        int r = 0;
+
+        for (size_t i = 0; r == 0 && f->applications.n > 0 && i < ABSENCE_SLOTS; i++) {
+                const struct survey_scope scope = { .node = f->record.v[i].node, .cached = true };
+
+                c->stale_before = f->record.v[i].stale_before_s;
+                if (c->stale_before && !absence_is_same(&f->record.v[i], &f->self))
+                        r = survey_pods(c->kube, scope, on_rebooted_pod, c, e);
+        }
+        for (size_t i = 0; r == 0 && i < f->applications.n; i++) {
+                const struct rule_application *app = f->applications.v[i];
+
+                if (!app->listed && rule_needs_pods(f, app))
+                        r = list_namespace(c, i, &limit, e);
+                lacks_node |= app->unschedulable > 0;
+        }
+        return r == 0 && lacks_node ? survey_nodes(c->kube, NULL, on_node, f, e) : r;
+}
+
+/* ---- the batch ---- */
+
+static void add_share(const struct share *s, int sign) {
+        s->application->facts.here += sign * s->ready;
+        s->application->facts.unready_here += sign * s->unready;
+}
+
+/* Adds the shares from `begin` to `end`, which are those of one node, unless that node is postponed. */
+static void admit(const struct census *c, struct sequence_node *node, size_t begin, size_t end) {
+        for (size_t i = begin; i < end; i++) {
+                const struct share *s = c->shares.v[i];
+                const struct rule_application *app = &s->application->facts;
+                const bool is_shared = app->here + app->unready_here > 0;
+
+                add_share(s, 1);
+                if (s->node > 0 && !rule_admits(c->facts, app, is_shared && node->drains))
+                        node->postponed = true;
+        }
+        for (size_t i = begin; node->postponed && i < end; i++)
+                add_share(c->shares.v[i], -1);
+}
+
+int replicas_survey(struct kube *k, struct sequence_node *nodes, size_t n_nodes, struct rule_facts *f,
+                    struct error *e) {
+        const struct waiting limit = wait_begin(NODES_LIMIT_S * UINT64_C(1000000), 0);
+        CLEANUP(census_done) struct census c = { .kube = k, .facts = f };
+        int r = 0;
+
+        for (; c.node < n_nodes; c.node++) {
+                const bool is_late = c.node > 0 && (r < 0 || wait_is_over(&limit));
+
+                if (!is_late)
+                        r = read_node(&c, nodes[c.node].name, e);
+                nodes[c.node].postponed = is_late || (c.node > 0 && f->applications.n > ABSENCE_APPLICATIONS);
+        }
+        if (r == 0)
+                r = read_others(&c, e);
+        for (size_t i = 0; i < f->applications.n; i++)
+                ((struct rule_application *)f->applications.v[i])->here = 0;
+        for (size_t node = 0, begin = 0, end = 0; node < n_nodes; node++, begin = end) {
+                while (end < c.shares.n && ((const struct share *)c.shares.v[end])->node == node)
+                        end++;
+                admit(&c, &nodes[node], begin, end);
+        }
         return r;
 }

@@ -2,17 +2,19 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/common/monotonic.h"
-#include "agent/lifecycle/drain/recovering.h"
-#include "agent/lifecycle/drain/replicas.h"
-#include <assert.h>
+#include "agent/base/common/time_text.h"
+#include "agent/base/util/text.h"
 #include <errno.h>
 #include <sys/param.h>
 
-#define SECOND_US      INT64_C(1000000)
-#define CALL_US        (4 * SECOND_US) /* well below the validity of a probe, and the coordinator's takeover */
-#define RETRY_US       (30 * SECOND_US) /* for a list that fails */
-#define REST_FACTOR    4 /* times the duration of a check, so that a wait uses little of the API server */
-#define TIMEOUT_MAX_US (SECOND_US * 24 * 3600)
+#define SECOND_US       INT64_C(1000000)
+#define REST_FACTOR     4 /* times the duration of a survey, so that a wait uses little of the API server */
+#define REST_MAX_US     (8 * SECOND_US)
+#define RETURN_US       (2 * SECOND_US)
+#define RETURN_PAUSE_MS 50
+#define TIMEOUT_MAX_US  (SECOND_US * 24 * 3600)
+
+enum { RENEW_S = 60, RENEW_SOON_S = 5 }; /* the second is for a removal or a ticket: see rule_expire() */
 
 int sequence_parse_timeout(const char *text, int64_t *ret_us, struct error *e) {
         uint64_t us;
@@ -28,363 +30,230 @@ int sequence_parse_timeout(const char *text, int64_t *ret_us, struct error *e) {
         return 0;
 }
 
-static int64_t timeout_s_of(const struct sequence *s) {
-        return s->timeout_us ? s->timeout_us / SECOND_US : ABSENCE_TIMEOUT_S;
-}
-
-/* ---- the record ---- */
-
 /* An invalid record counts as none, because it would never expire. */
-static int load(const struct etcd_client *etcd, struct absence *ret, struct error *e) {
+static int load(const struct etcd_client *etcd, struct absences *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(etcd, ABSENCE_KEY, &v, e);
 
         if (r < 0 || !v.data)
                 return r;
-        r = absence_parse(v.data, v.size, ret);
+        r = absences_parse(v.data, v.size, ret);
         if (r < 0)
-                absence_done(ret);
+                absences_done(ret);
         ret->revision = v.revision;
         return r == -ENOMEM ? error_memory(e) : 0;
 }
 
-static int store(const struct etcd_client *etcd, struct absence *a, struct error *e) {
-        CLEANUP(freep) char *text = NULL;
+static int store(const struct etcd_client *etcd, const struct absences *all, struct error *e) {
+        CLEANUP(freep) char *text = absences_render(all);
         int r;
 
-        a->since_s = time(NULL);
-        if (!(text = absence_render(a)))
+        if (!text)
                 return error_memory(e);
-        r = etcd_put_if(etcd, ABSENCE_KEY, a->revision, text, strlen(text), e);
+        r = etcd_put_if(etcd, ABSENCE_KEY, all->revision, text, strlen(text), e);
         if (r == 0)
                 return error_file(e, -EAGAIN, NULL, "another node has just left or returned");
         return r < 0 ? r : 0;
 }
 
-static bool is_own(const struct sequence *s, const struct absence *a) {
-        return a->batch == s->batch && (s->batch || !strcmp(a->node, s->nodes[0].name));
+/* ---- asking the rule ---- */
+
+static void facts_done(struct rule_facts *f) {
+        absences_done(&f->record);
+        survey_table_done(&f->applications);
 }
 
-static int survey_node(struct kube *k, const char *node, struct absence *ret, struct error *e) {
-        return survey_pods(k, (struct survey_scope){ .node = node, .cached = true }, absence_add_pod, ret, e);
+static int begin_facts(const struct sequence *s, struct rule_facts *f, struct error *e) {
+        struct timespec now;
+        int r = load(s->etcd, &f->record, e);
+
+        clock_gettime(CLOCK_REALTIME, &now);
+        f->now_s = now.tv_sec;
+        /* Both clocks change their second together, so that a printed deadline does not flicker. */
+        f->uptime_s = f->now_s - (now.tv_sec * SECOND_US + now.tv_nsec / 1000 - monotonic_us()) / SECOND_US;
+        f->limit_s = s->timeout_us ? s->timeout_us / SECOND_US : RULE_LIMIT_S;
+        f->limit_given = s->timeout_us || s->removal;
+        f->repairs = s->repairs;
+        f->self = (struct absence){
+                .batch = s->batch, .removal = s->removal, .ticket = s->memory->ticket, .since_s = f->now_s
+        };
+        snprintf(f->self.node, sizeof f->self.node, "%s", s->nodes[0].name);
+        return r;
 }
 
-/* ---- the wait for the previous node ---- */
+static void describe(const struct rule_verdict *v, const char *failure, char *out, size_t size) {
+        const struct rule_application *app = v->application;
+        char name[SURVEY_APPLICATION_TEXT_SIZE] = "applications";
 
-enum previous {
-        PREVIOUS_BACK,
-        PREVIOUS_MISSING,   /* *e says what */
-        PREVIOUS_UNCHECKED, /* the next call continues */
-        PREVIOUS_UNKNOWN,   /* the API has failed */
-};
-
-static enum previous check_application(struct kube *k, struct absence *a, struct absent_application *app,
-                                       struct error *e) {
-        char name[SURVEY_APPLICATION_TEXT_SIZE];
-        int64_t needed;
-
-        if (replicas_count(k, a, app, e) < 0)
-                return PREVIOUS_UNKNOWN;
-        needed = absence_needs(app, time(NULL) - a->since_s);
-        if (app->now.ready >= needed)
-                return PREVIOUS_BACK;
-        error_set(e, EXIT_FAILED, "%s has %lld of %lld pods ready after the work on %s",
-                  survey_application_text(&app->id, name), (long long)app->now.ready, (long long)needed,
-                  a->node);
-        return PREVIOUS_MISSING;
+        if (app)
+                survey_application_text(&app->id, name);
+        if (v->reason == RULE_OUT)
+                snprintf(out, size, "%s is not back in service yet, and it also runs %s", v->absence->node,
+                         name);
+        else if (v->reason == RULE_QUEUED)
+                snprintf(out, size, "%s also runs on %s, which has waited longer", name, v->absence->node);
+        else if (v->reason == RULE_STALE)
+                snprintf(out, size, "%s has not restarted on %s since the reboot", name, v->absence->node);
+        else if (!app)
+                snprintf(out, size, "%.800s", failure);
+        else
+                snprintf(out, size, "%s has %lld of %lld pods ready", name, (long long)app->ready,
+                         (long long)MAX(app->wanted, v->wanted));
+        if (v->reason == RULE_SHORT && v->absence)
+                text_append(out, size, " after the work on %s", v->absence->node);
+        if (v->pod)
+                text_append(out, size, ", and %s is still recovering", v->pod);
 }
 
-static enum previous check_previous(const struct sequence *s, struct absence *a, struct error *e) {
-        const int64_t until_us = monotonic_us() + CALL_US;
-        const struct absent_application *stale;
-        char name[SURVEY_APPLICATION_TEXT_SIZE];
-
-        if (a->out) {
-                error_set(e, EXIT_FAILED, "%s is not back in service yet", a->node);
-                return PREVIOUS_MISSING;
-        }
-        if (replicas_find_stale(s->kube, a, &stale, e) < 0)
-                return PREVIOUS_UNKNOWN;
-        if (stale) {
-                error_set(e, EXIT_FAILED, "%s has not restarted on %s since the reboot",
-                          survey_application_text(&stale->id, name), a->node);
-                return PREVIOUS_MISSING;
-        }
-        while (s->memory->record.back < a->applications.n) {
-                enum previous result =
-                        check_application(s->kube, a, a->applications.v[s->memory->record.back], e);
-
-                if (result != PREVIOUS_BACK)
-                        return result;
-                s->memory->record.back++;
-                if (monotonic_us() > until_us) {
-                        error_set(e, EXIT_FAILED, "checking those of %s", a->node);
-                        return PREVIOUS_UNCHECKED;
-                }
-        }
-        return PREVIOUS_BACK;
-}
-
-/* Returns true in doubt, unless that would delay a repair. */
-static bool has_applications(const struct sequence *s) {
-        CLEANUP(absence_done) struct absence own = { 0 };
-        struct error unused;
-
-        for (size_t i = 0; i < s->n_nodes && own.applications.n == 0; i++)
-                if (survey_node(s->kube, s->nodes[i].name, &own, &unused) < 0)
-                        return !s->repairs;
-        return own.applications.n > 0;
-}
-
-/* Checks the previous node, unless the last check is too recent. m->missing then says what is not back. */
-static enum previous recheck_previous(const struct sequence *s, struct absence *a) {
-        const int64_t begin_us = monotonic_us();
+/* A broken API may be the reason for the work, so a failed survey ends in a warning. */
+static struct rule_verdict ask(const struct sequence *s, struct rule_facts *f) {
         struct sequence_memory *m = s->memory;
-        enum previous previous;
-        struct error why;
+        struct error failure = { 0 };
+        char deadline[TIME_TEXT_SIZE];
+        struct rule_verdict v;
+        int r;
 
-        if (begin_us < m->record.recheck_us)
-                return PREVIOUS_MISSING;
-        previous = check_previous(s, a, &why);
-        if (previous == PREVIOUS_BACK)
-                return previous;
-        snprintf(m->record.missing, sizeof m->record.missing, "%.800s", why.message);
-        if (previous == PREVIOUS_MISSING)
-                m->record.recheck_us = monotonic_us() + REST_FACTOR * (monotonic_us() - begin_us);
-        return previous;
+        rule_expire(f, &m->rule);
+        r = replicas_survey(s->kube, s->nodes, s->n_nodes, f, &failure);
+        f->api_fails = r == -EAGAIN;
+        v = rule_decide(f, &m->rule);
+        describe(&v, failure.message, m->reason, sizeof m->reason);
+        if (!v.waits && (v.reason != RULE_NONE || r < 0) && !m->warned)
+                snprintf(m->warning, sizeof m->warning, "%.63s no longer waits for applications: %s",
+                         f->self.node, m->reason);
+        m->warned = !v.waits && (v.reason != RULE_NONE || r < 0);
+        time_text((struct timespec){ .tv_sec = v.deadline_s }, deadline);
+        if (v.waits && v.deadline_s != INT64_MAX)
+                text_append(m->reason, sizeof m->reason, " (until %.8s UTC at most)",
+                            deadline + strlen("2000-01-01T"));
+        return v;
 }
 
-/* The limit runs from the previous node's return. Only the operator's own limit also ends the wait for a node
- * that is still out. */
-static bool has_reached_limit(const struct sequence *s, const struct absence *a) {
-        if (a->out && s->timeout_us && monotonic_us() - s->memory->waiting_us >= s->timeout_us)
-                return true;
-        return absence_is_overdue(a, timeout_s_of(s), time(NULL));
-}
+bool sequence_preview(struct kube *k, const struct etcd_client *etcd, const char *node, int64_t timeout_us,
+                      struct error *ret) {
+        struct sequence_memory memory = { 0 };
+        const struct sequence s = { k,
+                                    etcd,
+                                    &(struct sequence_node){ .name = node },
+                                    1,
+                                    .timeout_us = timeout_us,
+                                    .memory = &memory };
+        CLEANUP(facts_done) struct rule_facts f = { 0 };
 
-static void keep_waiting(const char *missing, struct error *e) {
-        error_set(e, EXIT_FAILED, "waiting for applications: %.800s. --application-timeout limits this wait",
-                  missing);
-}
-
-static void stop_waiting(const struct sequence *s, const char *missing) {
-        snprintf(s->memory->warning, sizeof s->memory->warning,
-                 "%.63s no longer waits for applications: %.800s", s->nodes[0].name, missing);
-}
-
-enum wait_result {
-        WAIT_OVER,      /* the record of the previous node may be replaced */
-        WAIT_EXEMPT,    /* these nodes have no applications */
-        WAIT_CONTINUES, /* *e says why */
-};
-
-static enum wait_result judge_wait(const struct sequence *s, struct absence *a, struct error *e) {
-        struct sequence_memory *m = s->memory;
-        enum previous previous;
-
-        if (m->record.passed || !*a->node || is_own(s, a))
-                return WAIT_OVER;
-        previous = recheck_previous(s, a);
-        if (previous == PREVIOUS_BACK)
-                return WAIT_OVER;
-        if (!has_applications(s))
-                return WAIT_EXEMPT;
-        if (!has_reached_limit(s, a)) {
-                keep_waiting(m->record.missing, e);
-                return WAIT_CONTINUES;
-        }
-        if (previous != PREVIOUS_UNCHECKED)
-                stop_waiting(s, m->record.missing);
-        return WAIT_OVER;
-}
-
-/* Loads the previous node's record into *a, and checks whether the wait for it is over. */
-static enum wait_result await_previous(const struct sequence *s, struct absence *a, struct error *e) {
-        struct sequence_memory *m = s->memory;
-        enum wait_result result;
-
-        assert(s->n_nodes > 0);
-        if (load(s->etcd, a, e) < 0)
-                return WAIT_CONTINUES;
-        if (m->record.revision != a->revision)
-                m->record = (struct sequence_record){ .revision = a->revision };
-        if (!m->waiting_us)
-                m->waiting_us = monotonic_us();
-        result = judge_wait(s, a, e);
-        m->record.passed = result == WAIT_OVER;
-        if (result != WAIT_CONTINUES)
-                m->waiting_us = 0;
-        return result;
+        if (begin_facts(&s, &f, ret) < 0 || !ask(&s, &f).waits || f.api_fails)
+                return false;
+        error_set(ret, EXIT_FAILED, "%.63s would now have to wait for applications: %s", node, memory.reason);
+        return true;
 }
 
 /* ---- leaving ---- */
 
-static int add_node(struct kube *k, struct sequence_node *node, struct absence *batch, struct error *e) {
-        CLEANUP(absence_done) struct absence own = { 0 };
-        int r = survey_node(k, node->name, &own, e);
+/* Without a ticket, a node would lose each race against the next batch of workers. */
+static void queue(const struct sequence *s, struct rule_facts *f) {
+        struct error unused; /* the next call tries again */
 
-        if (r < 0)
-                return r;
-        if (node->drains) {
-                if ((r = replicas_count_before(k, batch, &own, e)) < 0)
-                        return r;
-                node->postponed = !absence_admits(batch, &own);
-        }
-        if (node->postponed)
-                return 0;
-        absence_merge(batch, &own);
-        return replicas_choose_sources(k, batch, e);
+        for (const struct absence *a = f->record.v; a < f->record.v + ABSENCE_SLOTS; a++)
+                if (absence_is_same(a, &f->self) && a->ticket && llabs(f->now_s - a->since_s) < RENEW_SOON_S)
+                        return;
+        f->self.ticket = f->self.ticket ?: (int64_t)f->record.revision;
+        if (rule_enter(f) && store(s->etcd, &f->record, &unused) == 0)
+                s->memory->ticket = f->self.ticket;
 }
 
-static int add_nodes(const struct sequence *s, struct absence *batch, struct error *e) {
-        const int64_t until_us = monotonic_us() + CALL_US;
-        int r = 0;
-
-        for (size_t i = 0; i < s->n_nodes; i++) {
-                s->nodes[i].postponed = i > 0 && (r < 0 || monotonic_us() > until_us);
-                if (!s->nodes[i].postponed)
-                        r = add_node(s->kube, &s->nodes[i], batch, e);
-        }
-        /* Only now, so that a namespace is listed once for the whole batch. */
-        return r < 0 ? r : replicas_count_before(s->kube, batch, NULL, e);
-}
-
-/* A pod that fails again and again is always recent, so the wait itself has the same limit. */
-static bool is_recovery_overdue(const struct sequence *s, const struct recovering *pod) {
-        const int64_t since_us = s->memory->recovery.since_us;
-
-        if (since_us && monotonic_us() - since_us >= timeout_s_of(s) * SECOND_US)
-                return true;
-        return llabs(time(NULL) - pod->since) >= timeout_s_of(s);
-}
-
-/* Returns true, with the reason in *e, while the node must wait for the pod that recovering_find() found. */
-static bool awaits_recovery(const struct sequence *s, const struct recovering *found, struct error *e) {
-        char name[SURVEY_APPLICATION_TEXT_SIZE];
+static bool may_leave(const struct sequence *s, struct rule_facts *f, struct error *e) {
+        const int64_t begin_us = monotonic_us();
         struct sequence_memory *m = s->memory;
-        struct error why;
 
-        if (!found->application) {
-                m->recovery = (struct sequence_recovery){ 0 };
-                return false;
-        }
-        error_set(&why, EXIT_FAILED, "%s has %lld of %lld pods ready, and %s is still recovering",
-                  survey_application_text(&found->application->id, name),
-                  (long long)found->application->now.ready, (long long)found->application->now.wanted,
-                  found->pod);
-        if (is_recovery_overdue(s, found)) {
-                if (m->recovery.since_us && !m->recovery.warned)
-                        stop_waiting(s, why.message);
-                m->recovery.warned = true;
-                return false;
-        }
-        if (!m->recovery.since_us)
-                m->recovery.since_us = monotonic_us();
-        m->recovery.warned = false;
-        keep_waiting(why.message, e);
-        return true;
-}
+        if (begin_us >= m->rest_us) {
+                struct rule_verdict v;
 
-static int find_recovering(const struct sequence *s, const struct absence *own, struct recovering *ret,
-                           struct error *e) {
-        *ret = (struct recovering){ 0 };
-        return s->repairs ? 0 : recovering_find(s->kube, own, s->nodes[0].name, ret, e);
+                m->waits = false;
+                if (begin_facts(s, f, e) < 0)
+                        return false;
+                v = ask(s, f);
+                if (!v.waits)
+                        return true;
+                if (v.queues)
+                        queue(s, f);
+                m->waits = true;
+                m->rest_us = monotonic_us() + MIN(REST_FACTOR * (monotonic_us() - begin_us), REST_MAX_US);
+        }
+        error_set(e, EXIT_FAILED, "waiting for applications: %s. --application-timeout limits this wait",
+                  m->reason);
+        return false;
 }
 
 bool sequence_may_leave(const struct sequence *s, struct error *e) {
-        CLEANUP(absence_done) struct absence previous = { 0 }, own = { 0 };
-        const enum wait_result result = await_previous(s, &previous, e);
-        struct recovering found;
+        CLEANUP(facts_done) struct rule_facts f = { 0 };
 
-        if (result != WAIT_OVER)
-                return result == WAIT_EXEMPT;
-        /* sequence_leave() deals with a list that fails. */
-        if (s->repairs || add_nodes(s, &own, e) < 0 || find_recovering(s, &own, &found, e) < 0)
-                return true;
-        return !awaits_recovery(s, &found, e);
-}
-
-/* Decides whether to continue after a failed list, and then warns of the wait that is lost: `loss` precedes
- * the node's name. A broken API may be the reason for the work. */
-static bool skips_list(const struct sequence *s, int r, const char *loss, const struct error *why) {
-        struct sequence_memory *m = s->memory;
-
-        if (!m->failing_us)
-                m->failing_us = monotonic_us();
-        if (r == -EAGAIN && !s->repairs && monotonic_us() - m->failing_us < RETRY_US)
-                return false;
-        m->failing_us = 0;
-        snprintf(m->warning, sizeof m->warning, "%.100s %.63s: %.800s", loss, s->nodes[0].name, why->message);
-        return true;
-}
-
-/* Returns false, with the reason in *e, while a replica on another node recovers or may be recovering. */
-static bool passes_recovery(const struct sequence *s, const struct absence *own, struct error *e) {
-        struct recovering found;
-        const int r = find_recovering(s, own, &found, e);
-
-        if (r < 0)
-                return skips_list(s, r, "cannot wait for recovering replicas before the work on", e);
-        s->memory->failing_us = 0;
-        return !awaits_recovery(s, &found, e);
-}
-
-/* Checks whether the previous record's applications are still to come back: its node is out, or is the one
- * that leaves again. */
-static bool carries_over(const struct sequence *s, const struct absence *previous) {
-        const bool is_recent =
-                !absence_is_overdue(previous, MAX(timeout_s_of(s), ABSENCE_TIMEOUT_S), time(NULL));
-
-        if (is_own(s, previous))
-                return previous->out || is_recent;
-        return previous->out && is_recent;
+        return may_leave(s, &f, e);
 }
 
 bool sequence_leave(const struct sequence *s, struct error *e) {
-        CLEANUP(absence_done) struct absence previous = { 0 }, own = { .batch = s->batch, .out = true };
-        const enum wait_result result = await_previous(s, &previous, e);
-        int r;
+        CLEANUP(facts_done) struct rule_facts f = { 0 };
 
-        if (result != WAIT_OVER)
-                return result == WAIT_EXEMPT;
-        if ((r = add_nodes(s, &own, e)) < 0)
-                return skips_list(s, r, "the next node will not wait for the applications of", e);
-        if (!passes_recovery(s, &own, e))
+        if (!may_leave(s, &f, e))
                 return false;
-        s->memory->recovery = (struct sequence_recovery){ 0 };
-        /* A node without applications leaves the record of another node alone. */
-        if (carries_over(s, &previous) && (own.applications.n > 0 || is_own(s, &previous)))
-                absence_merge(&own, &previous);
-        if (own.applications.n == 0)
-                return true;
-        snprintf(own.node, sizeof own.node, "%s", s->nodes[0].name);
-        own.revision = previous.revision;
-        return store(s->etcd, &own, e) == 0;
+        f.self.out = true;
+        f.self.ticket = 0;
+        if (rule_enter(&f) && store(s->etcd, &f.record, e) < 0)
+                return false;
+        s->memory->rule = (struct rule_memory){ 0 };
+        s->memory->ticket = 0;
+        s->memory->warned = false;
+        return true;
 }
 
 /* ---- returning ---- */
 
-static bool is_out(const struct absence *a, const char *node) {
-        return a->out && (node ? !a->batch && !strcmp(a->node, node) : a->batch != 0);
+static bool is_of(const struct absence *a, const char *node) {
+        return node ? !a->batch && !strcmp(a->node, node) : a->batch != 0;
 }
 
 int sequence_renew(const struct etcd_client *etcd, const char *node, struct error *e) {
-        CLEANUP(absence_done) struct absence a = { 0 };
-        int r = load(etcd, &a, e);
+        CLEANUP(absences_done) struct absences all = { 0 };
+        const int r = load(etcd, &all, e);
 
-        if (r < 0 || !is_out(&a, node) || llabs(time(NULL) - a.since_s) < ABSENCE_RENEW_S)
-                return r;
-        return store(etcd, &a, e);
+        for (struct absence *a = all.v; a < all.v + ABSENCE_SLOTS; a++) {
+                /* A removal that was slow may have been taken for dead. */
+                if (!is_of(a, node) || a->ticket || !(a->out || a->removal))
+                        continue;
+                if (llabs(time(NULL) - a->since_s) < (a->removal ? RENEW_SOON_S : RENEW_S))
+                        continue;
+                a->out = true;
+                a->since_s = time(NULL);
+                return store(etcd, &all, e);
+        }
+        return r;
 }
 
+static int return_once(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
+                       struct error *e) {
+        CLEANUP(absences_done) struct absences all = { 0 };
+        const int r = load(etcd, &all, e);
+        bool changed = false;
+
+        for (struct absence *a = all.v; a < all.v + ABSENCE_SLOTS; a++) {
+                if (!is_of(a, node) || !(a->out || (a->ticket && node)))
+                        continue;
+                changed = true;
+                a->out = false;
+                a->since_s = time(NULL);
+                a->stale_before_s = stale_before_s;
+                if (a->ticket)
+                        absences_drop(&all, (size_t)(a - all.v));
+        }
+        return changed ? store(etcd, &all, e) : r;
+}
+
+/* The nodes that wait for this return renew their tickets, so the write may lose a race. */
 int sequence_return(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
                     struct error *e) {
-        CLEANUP(absence_done) struct absence a = { 0 };
-        int r = load(etcd, &a, e);
+        const struct waiting w = wait_begin(RETURN_US, RETURN_PAUSE_MS);
+        int r;
 
-        if (r < 0 || !is_out(&a, node))
-                return r;
-        a.out = false;
-        a.stale_before_s = stale_before_s;
-        return store(etcd, &a, e);
+        do
+                r = return_once(etcd, node, stale_before_s, e);
+        while (r == -EAGAIN && wait_more(&w));
+        return r;
 }

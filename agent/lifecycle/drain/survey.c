@@ -4,6 +4,7 @@
 #include "agent/base/common/time_text.h"
 #include "agent/base/util/text.h"
 #include <errno.h>
+#include <sys/param.h>
 
 struct visitor {
         union {
@@ -76,8 +77,37 @@ const char *survey_application_text(const struct survey_application *a,
         return out;
 }
 
-bool survey_application_is_pod(const struct survey_application *a) {
-        return !strcmp(a->kind, "Pod");
+static time_t transition_of(const json_t *pod, const char *type) {
+        return time_text_seconds(json_text(kube_condition(pod, type), "lastTransitionTime"));
+}
+
+/* A pod stays unready when its lost node returns, but its containers and its sandbox start again. */
+static time_t last_change(const struct survey_pod *pod) {
+        time_t changed = transition_of(pod->object, "Ready");
+
+        if (!changed)
+                changed = MAX(pod->created, transition_of(pod->object, "PodScheduled"));
+        changed = MAX(changed, transition_of(pod->object, "ContainersReady"));
+        changed = MAX(changed, transition_of(pod->object, "PodReadyToStartContainers"));
+        return MAX(changed, pod->grace_ends);
+}
+
+static void parse_containers(struct survey_pod *pod) {
+        const json_t *container;
+        size_t i;
+
+        /* Only the Ready condition is changed for a kubelet that does not respond. */
+        pod->running = !pod->pending && (pod->ready || !condition_is(pod->object, "ContainersReady", "True"));
+        json_array_foreach(json_at(pod->object, "status", "containerStatuses"), i, container) {
+                const json_t *running = json_at(container, "state", "running");
+                const time_t started = time_text_seconds(json_text(running, "startedAt"));
+
+                pod->running &= running != NULL;
+                pod->crash_loops |= !!strstr(json_text(json_at(container, "state", "waiting"), "message"),
+                                             "back-off 5m0s");
+                if (started && (!pod->started || started < pod->started))
+                        pod->started = started;
+        }
 }
 
 struct survey_pod survey_pod_parse(const json_t *object) {
@@ -92,8 +122,6 @@ struct survey_pod survey_pod_parse(const json_t *object) {
                 .unschedulable = condition_is(object, "PodScheduled", "False"),
                 .created = time_text_seconds(json_text(meta, "creationTimestamp")),
                 .grace_ends = time_text_seconds(json_text(meta, "deletionTimestamp")),
-                .ready_changed =
-                        time_text_seconds(json_text(kube_condition(object, "Ready"), "lastTransitionTime")),
                 .labels = json_object_get(meta, "labels"),
                 .object = object,
         };
@@ -101,11 +129,22 @@ struct survey_pod survey_pod_parse(const json_t *object) {
         pod.ready =
                 condition_is(object, "Ready", "True") && !pod.terminating && pod.role != SURVEY_POD_FINISHED;
         pod.application = application_of(&pod);
+        pod.changed = last_change(&pod);
+        parse_containers(&pod);
         return pod;
 }
 
 bool survey_pod_is_drained(const struct survey_pod *pod) {
         return pod->role == SURVEY_POD_BARE || pod->role == SURVEY_POD_JOB || pod->role == SURVEY_POD_REPLICA;
+}
+
+bool survey_pod_is_stateful(const struct survey_pod *pod) {
+        const char *kind = pod->application.kind;
+        char claim[SURVEY_NAME_SIZE];
+
+        if (!strcmp(kind, "Deployment") || !strcmp(kind, "ReplicaSet"))
+                return false;
+        return !strcmp(kind, "StatefulSet") || survey_pod_next_claim(pod, &(size_t){ 0 }, claim);
 }
 
 bool survey_pod_next_claim(const struct survey_pod *pod, size_t *position, char out[SURVEY_NAME_SIZE]) {
@@ -150,10 +189,13 @@ static int visit_pod(void *userdata, const json_t *object, bool deleted) {
 int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, void *userdata,
                 struct error *e) {
         const struct kube_query q = {
-                .ref = { "v1", "Pod", scope.namespace, scope.name },
+                .ref = { "v1", "Pod", scope.namespace, NULL },
+                .label = scope.label,
                 .node = scope.node,
                 .cached = scope.cached,
-                .fields = scope.requests ? POD_FIELDS(REQUESTS_SPEC, REQUESTS_STATUS) : POD_FIELDS("", ""),
+                .fields = scope.requests
+                                  ? POD_FIELDS(REQUESTS_SPEC, REQUESTS_STATUS)
+                                  : POD_FIELDS("", " containerStatuses{state{running waiting{message}}}"),
         };
         struct visitor v = { .pod = fn, .userdata = userdata, .limit = scope.limit };
         int r = kube_query_each(k, &q, visit_pod, &v, NULL, e);

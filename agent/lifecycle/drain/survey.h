@@ -33,7 +33,6 @@ enum { SURVEY_APPLICATION_TEXT_SIZE = sizeof(struct survey_application) };
 /* Formats "StatefulSet default/db", which also identifies the application. Returns `out`. */
 const char *survey_application_text(const struct survey_application *a,
                                     char out[SURVEY_APPLICATION_TEXT_SIZE]);
-bool survey_application_is_pod(const struct survey_application *a);
 
 struct survey_pod {
         struct kube_ref ref;
@@ -43,20 +42,25 @@ struct survey_pod {
         bool pending, terminating;
         bool ready;         /* and not terminating */
         bool unschedulable; /* the scheduler has found no node for it */
+        bool running;       /* all of its containers are, and its node has not been lost */
+        bool crash_loops;   /* so often that the kubelet's back-off has reached its maximum */
         time_t created;
-        time_t grace_ends;    /* of a terminating pod; otherwise 0 */
-        time_t ready_changed; /* the last transition of its Ready condition, or 0 */
+        time_t grace_ends; /* of a terminating pod; otherwise 0 */
+        time_t changed;    /* when it was last seen to stop, start or move */
+        time_t started;    /* of its oldest running container, or 0 */
         const json_t *labels;
         const json_t *object; /* with only the fields that the survey reads */
 };
 struct survey_pod survey_pod_parse(const json_t *object);
 /* Checks whether a drain has to remove the pod. */
 bool survey_pod_is_drained(const struct survey_pod *pod);
+/* A Deployment's pods are interchangeable even if they share a volume. An operator's own kind is not. */
+bool survey_pod_is_stateful(const struct survey_pod *pod);
 /* Iterates over the pod's claims, including those of ephemeral volumes. *position starts at 0. */
 bool survey_pod_next_claim(const struct survey_pod *pod, size_t *position, char out[SURVEY_NAME_SIZE]);
 
 struct survey_scope {
-        const char *node, *namespace, *name; /* NULL: all */
+        const char *node, *namespace, *label; /* NULL: all */
         bool cached;                 /* as in kube_query.h. Makes the list of one node cheap for etcd */
         bool requests;               /* also read the fields for requests.h */
         const struct waiting *limit; /* the list then fails with -ETIMEDOUT; may be NULL */

@@ -7,10 +7,11 @@
 
 enum { CALL_MS = 3000, PATIENCE_MS = 15000 };
 
-static void announce_drain(struct kube *k, const char *node) {
+/* `etcd` is NULL for a repair, which does not wait. */
+static void announce_drain(struct kube *k, const struct etcd_client *etcd, const char *node) {
         CLEANUP(impact_done) struct impact impact = { .outage = IMPACT_DRAIN };
         char text[IMPACT_TEXT_SIZE];
-        struct error unused;
+        struct error unused, wait;
 
         clean_line(stderr,
                    "%s runs applications, so it is drained before its removal. Its emptyDir volumes and any "
@@ -22,6 +23,8 @@ static void announce_drain(struct kube *k, const char *node) {
                 clean_line(stderr, "warning: %s", text);
         if (impact_warning(&impact, IMPACT_TWO_BUDGETS, text))
                 clean_line(stderr, "warning: %s", text);
+        if (etcd && sequence_preview(k, etcd, node, 0, &wait))
+                clean_line(stderr, "warning: %s", wait.message);
 }
 
 int removal_check_applications(const struct removal *r, const struct master_ref *old, bool *ret_drains,
@@ -45,7 +48,7 @@ int removal_check_applications(const struct removal *r, const struct master_ref 
                 clean_line(stderr, "warning: %s cannot be drained: %s", old->name, why.message);
         *ret_drains = state.need == EVACUATION_DRAIN;
         if (*ret_drains)
-                announce_drain(api, old->name);
+                announce_drain(api, m->up ? &r->x.client : NULL, old->name);
         return evacuation_check(&state, old->name, e);
 }
 

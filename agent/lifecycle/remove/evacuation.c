@@ -1,8 +1,9 @@
 #include "agent/lifecycle/remove/evacuation.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/common/progress.h"
+#include <signal.h>
 
-#define DEFAULT_WAIT_US (ABSENCE_TIMEOUT_S * INT64_C(1000000)) /* also while another node is out */
+#define SECOND_US INT64_C(1000000)
 
 enum { PAUSE_MS = 1000 };
 
@@ -23,16 +24,48 @@ static void flush_warning(char *text) {
         *text = '\0';
 }
 
-/* The sequence has the limit. If etcd fails meanwhile, the drain reports that. */
-static void await_previous(const struct sequence *s) {
-        const struct waiting w = wait_begin((uint64_t)s->timeout_us, PAUSE_MS);
+/* ---- interruptions ---- */
+
+static const int stop_signals[] = { SIGINT, SIGTERM, SIGHUP };
+static volatile sig_atomic_t stop;
+
+static void on_signal(int number) {
+        stop = number;
+}
+
+/* A second signal ends the process at once. One that is ignored, as under nohup, stays ignored. */
+static void catch_signals(struct sigaction old[ARRAY_SIZE(stop_signals)]) {
+        const struct sigaction action = { .sa_handler = on_signal,
+                                          .sa_flags = (int)(SA_RESETHAND | SA_RESTART) };
+
+        stop = 0;
+        for (size_t i = 0; i < ARRAY_SIZE(stop_signals); i++) {
+                sigaction(stop_signals[i], NULL, &old[i]);
+                if (old[i].sa_handler != SIG_IGN)
+                        sigaction(stop_signals[i], &action, NULL);
+        }
+}
+
+/* The exit status is that of the signal, so that a shell's loop over several nodes stops too. */
+static void deliver_signal(const struct sigaction old[ARRAY_SIZE(stop_signals)]) {
+        for (size_t i = 0; i < ARRAY_SIZE(stop_signals); i++)
+                sigaction(stop_signals[i], &old[i], NULL);
+        if (stop)
+                (void)raise(stop);
+}
+
+/* ---- the drain ---- */
+
+/* The rule has the limit. If etcd fails meanwhile, the drain reports that. */
+static void await_applications(const struct sequence *s) {
+        struct waiting w = wait_begin(0, PAUSE_MS);
         struct progress progress = { .phase = "drain", .verbose = true };
         struct error why;
 
-        while (!sequence_may_leave(s, &why)) {
-                progress_update(&progress, &w, "for the previous node", why.message);
-                if (!wait_more(&w))
-                        break;
+        while (!stop && !sequence_may_leave(s, &why) && s->memory->waits) {
+                w.end_us = s->memory->rule.deadline_s * SECOND_US;
+                progress_update(&progress, &w, "to begin", why.message);
+                wait_pause(PAUSE_MS);
         }
         flush_warning(s->memory->warning);
 }
@@ -53,8 +86,10 @@ static bool drain_once(const struct evacuation *x, const struct sequence *s, boo
                 return false;
         if (*must_record && !sequence_leave(s, e))
                 return false;
-        *must_record = false;
         flush_warning(s->memory->warning);
+        if (*must_record)
+                progress_print("[drain] cordoning %s and evicting its pods", x->node);
+        *must_record = false;
         (void)sequence_renew(x->etcd, x->node, e);
         drained = drain_node(x->kube, &d, e) > 0;
         flush_warning(report.warning);
@@ -71,19 +106,34 @@ static int give_up(const struct evacuation *x, const struct waiting *w, const st
                          evacuation_advice(x->kube, x->node, advice));
 }
 
+/* The cordon would keep pods with a local volume away, and other nodes would wait for them. */
+static int interrupt(const struct evacuation *x, bool has_begun, struct error *e) {
+        const bool cordoned = has_begun && drain_end(x->kube, x->node, e) < 0;
+
+        return error_set(e, EXIT_FAILED, "interrupted. %s was not removed%s", x->node,
+                         cordoned ? ", and is still cordoned" : "");
+}
+
 static int drain(const struct evacuation *x, const struct sequence *s, struct error *e) {
-        const struct waiting w = wait_begin(x->options.timeout_us, PAUSE_MS);
+        struct waiting w = wait_begin(x->options.timeout_us, PAUSE_MS);
         struct progress progress = { .phase = "drain", .verbose = true };
         bool must_record = true;
         struct error why;
 
-        progress_print("[drain] cordoning %s and evicting its pods", x->node);
-        while (!drain_once(x, s, &must_record, &why)) {
+        while (!stop) {
+                if (drain_once(x, s, &must_record, &why))
+                        return 0;
+                /* Another node was faster. That wait has its own limit, and is no part of the drain. */
+                if (s->memory->waits) {
+                        await_applications(s);
+                        w = wait_begin(x->options.timeout_us, PAUSE_MS);
+                        continue;
+                }
                 progress_update(&progress, &w, "for the pods to terminate", why.message);
                 if (!wait_more(&w))
                         return give_up(x, &w, &why, e);
         }
-        return 0;
+        return interrupt(x, !must_record, e);
 }
 
 int evacuation_run(const struct evacuation *x, struct error *e) {
@@ -93,15 +143,21 @@ int evacuation_run(const struct evacuation *x, struct error *e) {
                                     .etcd = x->etcd,
                                     .nodes = &node,
                                     .n_nodes = 1,
-                                    .timeout_us = x->options.application_timeout_us ?: DEFAULT_WAIT_US,
+                                    .timeout_us = x->options.application_timeout_us,
+                                    .removal = true,
                                     .memory = &memory };
+        struct sigaction old[ARRAY_SIZE(stop_signals)];
         struct error unused;
         int r;
 
-        await_previous(&s);
+        catch_signals(old);
+        await_applications(&s);
         r = drain(x, &s, e);
-        progress_clear();
-        /* The next node now waits for the evicted pods. If this fails, the record expires. */
+        /* The next node now waits for the evicted pods. If this fails, the record expires within seconds. */
         (void)sequence_return(x->etcd, x->node, 0, &unused);
+        progress_clear();
+        if (stop && r < 0)
+                progress_print("[drain] %s", e->message);
+        deliver_signal(old);
         return r;
 }

@@ -27,7 +27,8 @@ struct evacuation {
         int (*guard)(void *userdata, struct error *e);
         void *userdata;
 };
-/* Follows agent/lifecycle/drain/sequence.h. The node stays cordoned, unless the drain times out. */
+/* Follows agent/lifecycle/drain/sequence.h. The node stays cordoned, unless the drain times out or is
+ * interrupted by SIGINT, SIGTERM or SIGHUP. Such a signal is delivered after the cleanup. */
 int evacuation_run(const struct evacuation *x, struct error *e);
 
 #endif

@@ -48,7 +48,7 @@ PLANTS = {
     # The next master leaves although the database's member on the previous one is still starting.
     "no-wait": Plant(
         "database_kept", "took the database's member", MASTERS, step("upgrade"),
-        {"if (app->now.ready >= needed)": "if (true)"}),
+        {"v->waits = v->deadline_s > f->now_s;": "v->waits = false;"}),
     # An API server encrypts with the new key before the others have it.
     "early-key": Plant(
         "secrets_readable", "cannot read", MASTERS, step("encrypt"),

@@ -1,37 +1,37 @@
-/* The limits of the wait for a recovering replica, which need a list that fails or minutes of waiting.
- * tests/net/test_drain.sh has the wait itself, with a real API server. */
+/* The survey and the rule behind a real client, in cases that tests/sim/leave_sim.c does not model.
+ * tests/net/test_drain.sh has the wait with a real API server. */
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/lifecycle/drain/sequence.h"
 #include "tests/unit/kube_server.h"
 #include "tests/unit/tree_file.h"
 
-#define SECOND_US INT64_C(1000000)
-#define POD(name, node, status)                                                                              \
-        "HTTP/1.1 200 OK\r\n\r\n{\"metadata\": {}, \"items\": [{\"metadata\": {\"namespace\": \"a\", "       \
-        "\"name\": \"" name "\", \"ownerReferences\": [{\"kind\": \"StatefulSet\", \"name\": \"db\", "       \
-        "\"controller\": true}]}, \"spec\": {\"nodeName\": \"" node "\"}, "                                  \
-        "\"status\": {\"phase\": \"Running\", " status "}}]}"
+#define LIST(items) "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"metadata\": {}, \"items\": [" items "]}"
+#define POD(set, ordinal, node, status)                                                                      \
+        "{\"metadata\": {\"namespace\": \"a\", \"name\": \"" set "-" ordinal                                 \
+        "\", \"labels\": {\"app\": \"db\", "                                                                 \
+        "\"statefulset.kubernetes.io/pod-name\": \"x\"}, \"ownerReferences\": [{\"kind\": \"StatefulSet\", " \
+        "\"name\": \"" set "\", \"controller\": true}]}, \"spec\": {\"nodeName\": \"" node "\"}, "           \
+        "\"status\": {\"phase\": \"Running\", " status "}}"
+#define READY "\"conditions\": [{\"type\": \"Ready\", \"status\": \"True\"}]"
+#define SET(wanted, ready)                                                                                   \
+        LIST("{\"spec\": {\"replicas\": " wanted "}, \"status\": {\"readyReplicas\": " ready "}}")
+#define REPLIES(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
-static const char own_pods[] =
-        POD("db-1", "n1", "\"conditions\": [{\"type\": \"Ready\", \"status\": \"True\"}]");
-/* It closes the connection, because libcurl repeats a request that fails on a reused one. */
-static const char two_of_three[] =
-        "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"metadata\": {}, \"items\": [{\"spec\": "
-        "{\"replicas\": 3}, \"status\": {\"readyReplicas\": 2}}]}";
+/* Each reply closes its connection, because libcurl repeats a request that fails on a reused one. */
+static const char own_pods[] = LIST(POD("db", "0", "n1", READY));
+static char record[4096];
 
-static unsigned records;
-
-/* These replace etcd_kv.c: no node has left before. */
+/* These replace etcd_kv.c. */
 int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *ret, struct error *e) {
         (void)c, (void)key, (void)e;
-        *ret = (struct etcd_value){ 0 };
+        *ret = (struct etcd_value){ .data = *record ? record : NULL, .size = strlen(record), .revision = 1 };
         return 0;
 }
 
 int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision, const void *data,
                 size_t size, struct error *e) {
-        (void)c, (void)key, (void)revision, (void)data, (void)size, (void)e;
-        records++;
+        (void)c, (void)key, (void)revision, (void)e;
+        snprintf(record, sizeof record, "%.*s", (int)size, (const char *)data);
         return 1;
 }
 
@@ -39,95 +39,133 @@ void etcd_value_done(struct etcd_value *v) {
         (void)v;
 }
 
-/* Returns the list of a namespace in which db-2 has just crashed again. */
-static const char *just_crashed(void) {
-        static char reply[1024];
+/* Returns the list of a namespace in which db-1 has just crashed again. */
+static const char *just_crashed(const char *back_off) {
+        static char reply[2048];
         const time_t now = time(NULL);
         char text[32];
 
         assert_true(strftime(text, sizeof text, "%FT%TZ", gmtime(&now)) > 0);
-        snprintf(reply, sizeof reply,
-                 POD("db-2", "n2",
-                     "\"startTime\": \"2001-01-01T00:00:00Z\", "
-                     "\"containerStatuses\": [{\"restartCount\": 9}], \"conditions\": [{\"type\": \"Ready\", "
-                     "\"status\": \"False\", \"lastTransitionTime\": \"%s\"}]"),
-                 text);
+        snprintf(
+                reply, sizeof reply,
+                LIST(POD("db", "0", "n1", READY) "," POD("db", "1", "n2",
+                                                         "\"containerStatuses\": [{\"state\": {\"waiting\": "
+                                                         "{\"message\": \"back-off %s restarting\"}}}], "
+                                                         "\"conditions\": [{\"type\": \"Ready\", \"status\": "
+                                                         "\"False\", \"lastTransitionTime\": \"%s\"}]")),
+                back_off, text);
         return reply;
 }
 
 struct world {
         void *root;
+        const char *node;
         struct sequence_memory memory;
+        struct kube_server server;
         struct error why;
 };
 
 static struct world begin(void *root) {
         server_make_pki(root);
-        records = 0;
-        return (struct world){ .root = root };
+        *record = '\0';
+        return (struct world){ .root = root, .node = "n1" };
 }
 
-/* Runs one step for n1. `namespace` is the reply to the search for a recovering pod. */
 static bool call(struct world *w, bool (*step)(const struct sequence *, struct error *),
-                 const char *namespace) {
-        const char *const replies[] = { own_pods, two_of_three, namespace, NULL };
-        struct sequence_node node = { .name = "n1" };
+                 const char *const *replies) {
+        struct sequence_node node = { .name = w->node };
         struct sequence s = { .nodes = &node, .n_nodes = 1, .memory = &w->memory };
-        struct kube_server server;
         char path[PATH_MAX];
         bool complete;
 
         *w->memory.warning = '\0';
-        server_start(&server, w->root, replies);
+        w->memory.rest_us = 0;
+        server_start(&w->server, w->root, replies);
         assert_int_equal(
-                kube_open(tmp_path(w->root, KUBE_DIR "/admin.conf", path), server.url, &s.kube, &w->why), 0);
+                kube_open(tmp_path(w->root, KUBE_DIR "/admin.conf", path), w->server.url, &s.kube, &w->why),
+                0);
         kube_limits(s.kube, 30000, 0);
         complete = step(&s, &w->why);
         kube_free(s.kube);
-        server_stop(&server);
-        assert_contains(server.asked, "/namespaces/a/pods");
+        server_stop(&w->server);
         return complete;
+}
+
+static bool call_after_crash(struct world *w, bool (*step)(const struct sequence *, struct error *)) {
+        return call(w, step, REPLIES(own_pods, SET("2", "1"), just_crashed("10s")));
 }
 
 static void test_a_pod_that_keeps_failing_reaches_the_limit(void **state) {
         struct world w = begin(*state);
 
-        assert_false(call(&w, sequence_may_leave, just_crashed()));
-        assert_contains(w.why.message, "db-2 is still recovering");
-        w.memory.recovery.since_us -= ABSENCE_TIMEOUT_S / 2 * SECOND_US;
-        assert_false(call(&w, sequence_leave, just_crashed()));
-        assert_int_equal(records, 0);
+        assert_false(call_after_crash(&w, sequence_may_leave));
+        assert_contains(w.why.message, "db-1 is still recovering (until ");
+        assert_contains(w.server.asked, "/namespaces/a/pods?limit=100&labelSelector=statefulset");
+        w.memory.rule.begun_s -= RULE_LIMIT_S / 2;
+        assert_false(call_after_crash(&w, sequence_leave));
+        assert_string_equal(record, "");
 
-        w.memory.recovery.since_us -= ABSENCE_TIMEOUT_S / 2 * SECOND_US;
-        assert_true(call(&w, sequence_may_leave, just_crashed()));
-        assert_contains(w.memory.warning, "n1 no longer waits for applications: StatefulSet a/db has 2 of 3");
-        assert_true(call(&w, sequence_leave, just_crashed()));
+        w.memory.rule.begun_s -= RULE_LIMIT_S / 2;
+        assert_true(call_after_crash(&w, sequence_may_leave));
+        assert_contains(w.memory.warning, "n1 no longer waits for applications: StatefulSet a/db has 1 of 2");
+        assert_true(call_after_crash(&w, sequence_leave));
         assert_string_equal(w.memory.warning, "");
-        assert_int_equal(records, 1);
+        assert_contains(record, "\"out\":true");
 
         /* The next work on this node waits again. */
-        assert_false(call(&w, sequence_may_leave, just_crashed()));
+        assert_false(call_after_crash(&w, sequence_may_leave));
+}
+
+static void test_a_long_crash_loop_is_not_awaited(void **state) {
+        struct world w = begin(*state);
+
+        assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("2", "1"), just_crashed("5m0s"))));
+        assert_string_equal(w.memory.warning, "");
 }
 
 static void test_a_failed_list_is_retried_and_then_reported(void **state) {
         struct world w = begin(*state);
 
-        assert_true(call(&w, sequence_may_leave, HANG_UP));
-        assert_false(call(&w, sequence_leave, HANG_UP));
-        assert_false(call(&w, sequence_leave, just_crashed()));
-        assert_contains(w.why.message, "db-2 is still recovering");
+        assert_false(call(&w, sequence_may_leave, REPLIES(own_pods, SET("2", "1"), HANG_UP)));
+        w.memory.rule.failing_s -= RULE_API_S;
+        w.memory.rule.deadline_s -= RULE_API_S;
+        assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("2", "1"), HANG_UP)));
+        assert_contains(w.memory.warning, "n1 no longer waits for applications: ");
+        assert_contains(record, "\"name\":\"db\"");
+}
 
-        assert_false(call(&w, sequence_leave, HANG_UP));
-        w.memory.failing_us -= 30 * SECOND_US;
-        assert_true(call(&w, sequence_leave, HANG_UP));
-        assert_contains(w.memory.warning, "cannot wait for recovering replicas before the work on n1");
-        assert_int_equal(records, 1);
+static void test_replicas_with_a_controller_each(void **state) {
+        static const char other_pods[] = LIST(POD("other", "0", "n2", READY));
+        struct world w = begin(*state);
+
+        assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
+        w.node = "n2";
+        assert_false(call(&w, sequence_leave, REPLIES(other_pods, SET("1", "1"), SET("1", "0"), other_pods)));
+        assert_contains(w.why.message, "n1 is not back in service yet");
+        assert_int_equal(sequence_return(NULL, "n1", 0, &w.why), 0);
+        assert_false(call(&w, sequence_leave, REPLIES(other_pods, SET("1", "1"), SET("1", "0"), other_pods)));
+        assert_contains(w.why.message, "StatefulSet a/db has 0 of 1 pods ready after the work on n1");
+        assert_true(call(&w, sequence_leave, REPLIES(other_pods, SET("1", "1"), SET("1", "1"), other_pods)));
+}
+
+static void test_a_large_deployment_needs_no_list(void **state) {
+        static const char pods[] =
+                LIST("{\"metadata\": {\"namespace\": \"a\", \"ownerReferences\": [{\"kind\": \"ReplicaSet\", "
+                     "\"name\": \"web\", \"controller\": true}]}, \"status\": {" READY "}}");
+        struct world w = begin(*state);
+
+        assert_true(call(&w, sequence_leave, REPLIES(pods, SET("100", "90"))));
+        assert_string_equal(w.memory.warning, "");
+        assert_null(strstr(w.server.asked, "/namespaces/a/pods"));
 }
 
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_a_pod_that_keeps_failing_reaches_the_limit),
+                tmp_test(test_a_long_crash_loop_is_not_awaited),
                 tmp_test(test_a_failed_list_is_retried_and_then_reported),
+                tmp_test(test_replicas_with_a_controller_each),
+                tmp_test(test_a_large_deployment_needs_no_list),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

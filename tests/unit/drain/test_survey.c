@@ -230,24 +230,6 @@ static void test_warning_is_short(void **state) {
                                   "(n1), a/b-1 (n1), a/c-1 (n1), a/d-1 (n1) and 22 more");
 }
 
-static bool warning_names_the_wait(const char *pods) {
-        CLEANUP(impact_done) struct impact m = { .outage = IMPACT_DRAIN };
-        char text[IMPACT_TEXT_SIZE];
-
-        impact_add_node(&m, "n1");
-        for (const char *code = pods; *code; code += 2)
-                add_pod(&m, "StatefulSet", "db", code);
-        assert_true(impact_finish(&m));
-        assert_true(impact_warning(&m, IMPACT_MAJORITY, text));
-        return strstr(text, "triarch first waits") != NULL;
-}
-
-static void test_warning_names_the_wait_if_a_pod_is_down(void **state) {
-        (void)state;
-        assert_true(warning_names_the_wait("1r2u3r"));
-        assert_false(warning_names_the_wait("1r1r3r"));
-}
-
 static void test_table_is_bounded(void **state) {
         CLEANUP(survey_table_done) struct survey_table t = { 0 };
 
@@ -262,13 +244,9 @@ static void test_table_is_bounded(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                cmocka_unit_test(test_roles_and_applications),
-                cmocka_unit_test(test_label_selectors),
-                cmocka_unit_test(test_local_claims),
-                cmocka_unit_test(test_impact),
-                cmocka_unit_test(test_warning_is_short),
-                cmocka_unit_test(test_table_is_bounded),
-                cmocka_unit_test(test_warning_names_the_wait_if_a_pod_is_down),
+                cmocka_unit_test(test_roles_and_applications), cmocka_unit_test(test_label_selectors),
+                cmocka_unit_test(test_local_claims),           cmocka_unit_test(test_impact),
+                cmocka_unit_test(test_warning_is_short),       cmocka_unit_test(test_table_is_bounded),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

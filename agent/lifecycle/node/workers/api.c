@@ -9,7 +9,7 @@
 #define RBAC "rbac.authorization.k8s.io"
 #define ROLE "triarch:workers"
 
-enum { CALL_MS = 5000, ACT_MS = 3000, POLL_MS = 100 };
+enum { CALL_MS = 5000, ACT_MS = 3000, POLL_MS = 100, RESTART_S = 60 };
 
 /* ---- the Nodes ---- */
 
@@ -220,7 +220,7 @@ static bool leave(struct workers_api *a, struct workers_record *r, const struct 
                 struct workers_member *m = workers_member(r, nodes[i].name);
 
                 /* This wait has its own limit, and must not use up that of the step. */
-                if (has_left || time(NULL) - m->since_s > ABSENCE_RENEW_S)
+                if (has_left || time(NULL) - m->since_s > RESTART_S)
                         workers_enter(m, has_left && nodes[i].postponed ? WORKERS_RELEASE : WORKERS_CORDON,
                                       time(NULL));
                 if (!has_left)

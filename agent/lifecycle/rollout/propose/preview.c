@@ -227,6 +227,7 @@ int preview_make(const struct session *s, const struct proposal *proposal,
 
         *ret = (struct preview){ .options = *how,
                                  .no_eviction = options->no_eviction,
+                                 .application_timeout_us = options->application_timeout_us,
                                  .request = q,
                                  .proposal = proposal,
                                  .findings = proposal->findings };

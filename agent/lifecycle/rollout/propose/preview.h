@@ -51,6 +51,7 @@ struct preview_options {
 struct preview {
         struct preview_options options;
         bool no_eviction;
+        int64_t application_timeout_us;
         struct preview_request request;
         struct preview_generation generations[1 + RECORD_ROUTE]; /* the current one, then the route */
         struct preview_master masters[ETCD_MAX_MEMBERS];         /* in rollout order */

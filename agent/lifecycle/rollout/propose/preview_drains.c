@@ -1,6 +1,9 @@
 /* The effect of a change's drains on the applications. */
 #include "agent/lifecycle/drain/impact.h"
+#include "agent/lifecycle/drain/sequence.h"
 #include "agent/lifecycle/rollout/propose/preview_check.h"
+
+#define WAITS_LIMIT_US UINT64_C(2000000)
 
 static void add_drained_nodes(const struct preview_check *c, struct impact *m) {
         const struct preview *p = c->preview;
@@ -21,6 +24,20 @@ static void add_drained_nodes(const struct preview_check *c, struct impact *m) {
         }
 }
 
+/* Names the first node that would have to wait. In a large cluster, it checks only the first nodes. */
+static void check_waits(const struct preview_check *c, const struct survey_table *nodes) {
+        const struct waiting limit = wait_begin(WAITS_LIMIT_US, 0);
+        const struct etcd_client etcd = facts_store(&c->session->etcd);
+        struct error wait;
+
+        for (size_t i = 0; i < nodes->n && !wait_is_over(&limit); i++)
+                if (sequence_preview(c->kube, &etcd, nodes->v[i], c->preview->application_timeout_us,
+                                     &wait)) {
+                        finding_add(c->preview->findings, FINDING_WARNING, "%s", wait.message);
+                        return;
+                }
+}
+
 void preview_check_drains(const struct preview_check *c) {
         struct preview *p = c->preview;
         CLEANUP(impact_done) struct impact m = { .outage = p->no_eviction ? IMPACT_DELETE : IMPACT_DRAIN };
@@ -33,5 +50,6 @@ void preview_check_drains(const struct preview_check *c) {
         for (enum impact_reason reason = 0; reason < IMPACT_REASONS; reason++)
                 if (impact_warning(&m, reason, text))
                         finding_add(p->findings, FINDING_WARNING, "%s", text);
+        check_waits(c, &m.nodes);
         p->disruptions = impact_json(&m);
 }

@@ -1,0 +1,95 @@
+/* The rule that decides when a node may leave. Pure.
+ *
+ * A node may leave unless one of its own applications is short of a replica elsewhere that can still be
+ * expected back, or has a pod on a node that is out or has waited longer (absence.h). */
+#ifndef AGENT_DRAIN_RULE_H
+#define AGENT_DRAIN_RULE_H
+
+#include "agent/lifecycle/drain/absence.h"
+
+enum {
+        RULE_LIMIT_S = 900,   /* the default of --application-timeout */
+        RULE_DOUBT_S = 20,    /* for a controller or the scheduler to act, and for a command to renew */
+        RULE_API_S = 30,      /* for an API that fails */
+        RULE_RECREATE_S = 60, /* for a controller of an unknown kind to replace an evicted pod */
+        RULE_PAUSE_S = 180,   /* without a reason to wait, after which the next wait is a new one */
+};
+
+enum replica_state {
+        REPLICA_DOWN,
+        REPLICA_TERMINATING,
+        REPLICA_UNREADY,
+        REPLICA_UNSCHEDULABLE,
+        REPLICA_STATES
+};
+
+struct rule_application {
+        struct survey_application id;
+        bool daemon, stateful;
+        int64_t family; /* a hash of its name label, for replicas with a controller each; or 0 */
+        bool sibling;   /* it has no pod here, but is of the family of an application that has */
+        bool by_pods;   /* as in struct absent_application */
+        bool updating;  /* its controller is going to replace another pod */
+        bool listed;    /* its pods were read, and not only its controller's status */
+        bool stale;     /* a pod's status is from before a planned reboot */
+        int64_t wanted, ready, pods, unschedulable;
+        int64_t here, unready_here; /* its pods on the nodes that leave */
+        int64_t standby_s;          /* since when its oldest unready pod has been running; 0: it has none */
+        struct missing_replica {    /* of each state, the pod on another node that has changed last */
+                int64_t since_s;    /* 0: there is none */
+                char pod[64];
+        } missing[REPLICA_STATES];
+};
+
+struct rule_facts {
+        struct absence self;
+        struct absences record;
+        struct survey_table applications; /* of struct rule_application */
+        bool node_away;                   /* another node is cordoned or not ready */
+        bool api_fails;                   /* the facts are incomplete, and another attempt may help */
+        bool repairs;                     /* the node is unhealthy, so only triarch's own work delays it */
+        int64_t limit_s;
+        bool limit_given;        /* it then also ends the wait for a master that is out */
+        int64_t now_s, uptime_s; /* the wall clock, and the monotonic one */
+};
+
+struct rule_memory { /* initially zero. Its own times are of the monotonic clock */
+        int64_t begun_s, waited_s, asked_s, doubt_s, failing_s, deadline_s;
+        uint64_t out;       /* the slots of the nodes with these applications that are out */
+        int64_t returned_s; /* the last return of any node, by its clock */
+        unsigned doubts;
+        struct {
+                int64_t since_s, seen_s; /* the value in the record, and when it last changed */
+        } renewals[ABSENCE_SLOTS];
+        struct {
+                struct survey_application id;
+                int64_t pods, seen_s;
+        } terminating; /* only the pod itself shows that a controller without a status wants it */
+};
+
+enum rule_reason { RULE_NONE, RULE_API_FAILS, RULE_SHORT, RULE_STALE, RULE_QUEUED, RULE_OUT };
+struct rule_verdict { /* the pointers are borrowed from the facts, and may be NULL */
+        bool waits;
+        bool queues;             /* it waits for other departures, and takes a ticket */
+        enum rule_reason reason; /* without `waits`: the node leaves in spite of it */
+        const struct rule_application *application;
+        const struct absence *absence; /* the cause, if it is triarch's own work */
+        const char *pod;
+        int64_t wanted;     /* the pods that it had, if its controller has no status */
+        int64_t deadline_s; /* wall clock; INT64_MAX: until that master is back */
+};
+
+/* Removes from the record what no longer counts. Call it first. */
+void rule_expire(struct rule_facts *f, struct rule_memory *m);
+/* Returns the reason with the latest deadline. */
+struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *m);
+/* Enters `self` and its applications into the record. Returns false if there is nothing to store. */
+bool rule_enter(struct rule_facts *f);
+
+/* Checks whether the verdict depends on more than the status of the application's controller. */
+bool rule_needs_pods(const struct rule_facts *f, const struct rule_application *app);
+/* Checks whether one more worker, whose pods `app` includes, may be in the batch. Several workers together
+ * take only a minority, and an application that is short by itself delays only its own nodes. */
+bool rule_admits(const struct rule_facts *f, const struct rule_application *app, bool drains_several);
+
+#endif

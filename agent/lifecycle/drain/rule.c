@@ -145,10 +145,14 @@ static void judge_replicas(struct judgment *j, struct rule_verdict v) {
                 /* judge_return() does not see a standby, because it counts the ready pods. */
                 const int64_t since_s = MAX(replica->since_s, standbys && v.absence ? v.absence->since_s : 0);
 
+                /* Without a ready pod, there is no majority to keep, unless a standby is about to take over.
+                 */
+                if (!replica->since_s || (app->ready == 0 && state == REPLICA_UNREADY))
+                        continue;
                 v.pod = replica->pod;
-                if (replica->since_s && !is_standby && !has_no_node)
+                if (app->ready > 0 && !is_standby && !has_no_node)
                         propose(j, v, RULE_SHORT, since_s + f->limit_s);
-                else if (replica->since_s && f->now_s - since_s < f->limit_s)
+                else if (f->now_s - since_s < f->limit_s)
                         doubt(j, v);
         }
 }

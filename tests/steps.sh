@@ -79,6 +79,7 @@ download() {
 prefetch() {
 	! wants '^lab/lifecycle ' || tests/lab/released latest
 	! wants '^lab/lifecycle-oldest ' || tests/lab/released oldest
+	! wants '^net/drain ' || tests/lab/released 7e4660d3
 	! wants '^lab/(vm_|any_bundle)' || tests/lab/tree-vm
 } >"$TRIARCH_LOG/prefetch.log" 2>&1
 

@@ -3,7 +3,8 @@
 # The test plays the kubelets and the controllers, so pods have no grace period.
 # Level: ci, untimed
 . "$(dirname "$0")/workers.sh"
-needs containerd ctr
+needs containerd ctr dpkg-deb
+released=$("$here/../lab/released" 7e4660d3) || exit # 0.6.0
 isolate "$@"
 cd "$dir" || exit 1
 
@@ -230,18 +231,21 @@ at_once() {
 
 absence() { etcd_ctl get /triarch/upkeep/absence --print-value-only | json "$1"; } # EXPRESSION
 older_release() {
-	local record='{"format": 1, "node": "old", "batch": 0, "out": %s, "sinceS": %s, "staleBeforeS": 0, "applications": []}'
 	section="with 0.6.0"
-	node mixed
-	pod mixed-1 mixed Mixed
-	# shellcheck disable=SC2059
-	printf "$record" true "$EPOCHSECONDS" | etcd_put /triarch/upkeep/absence
-	spawn mixed "$triarch" node remove mixed
-	eventually "a node waits for its absence" logs mixed 'old is not back in service yet'
+	must dpkg-deb -x "$released" previous
+	node old
+	node new
+	pod mixed-1 old Mixed
+	pod mixed-2 new Mixed
+	pod blocker old
+	spawn old previous/usr/bin/triarch node remove old --application-timeout 1s
+	must wait_for 60 is_deleted pod mixed-1
+	pod mixed-3 elsewhere Mixed
+	spawn new "$triarch" node remove new
+	eventually "a node waits for its removal" logs new 'old is not back in service yet'
 	check "and leaves its record alone" prints False absence '"absences" in s'
-	# shellcheck disable=SC2059
-	printf "$record" false "$EPOCHSECONDS" | etcd_put /triarch/upkeep/absence
-	eventually "until it is back" is_deleted node mixed
+	must kubectl delete pod blocker
+	eventually "until that has ended" is_deleted node new
 }
 
 maintenance() {
@@ -271,7 +275,7 @@ maintenance() {
 	check "after the eviction" is_deleted pod db-1
 	set_status node/n1 'volumesInUse: null'
 	eventually "the work begins" logs begin '"result".*"ok":true'
-	check "0.6.0 sees the master and its database" prints 'n1 True [3]' absence 's["node"], s["out"], [a["ready"] for a in s["applications"] if a["name"] == "db"]'
+	check "the record has the master and its database" prints 'n1 True [3]' absence 's["node"], s["out"], [a["ready"] for a in s["applications"] if a["name"] == "db"]'
 }
 
 limit() {
@@ -283,7 +287,8 @@ limit() {
 	pod exporter-2 w1 DaemonSet
 	run timeout 120 "$triarch" node remove w1
 	expect "a node that shares only a DaemonSet with that master does not wait" 'was removed' '!waiting for applications|warning'
-	check "and the master stays out" prints 'n1 True' absence 's["node"], s["out"]'
+	run timeout 120 previous/usr/bin/triarch node remove w2 --application-timeout 2s
+	expect "0.6.0 still waits for that master" 'waiting for applications: n1 is not back' 'was removed'
 }
 
 start_master --disable-admission-plugins ServiceAccount --storage-media-type application/json

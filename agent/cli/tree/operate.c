@@ -286,8 +286,8 @@ const struct command tree_operate[] = {
           .summary = "run a command while holding the maintenance lock",
           .usage = "[OPTIONS] -- COMMAND [ARGUMENT...]",
           .description = "Waits until the maintenance lock is free, the other etcd members form a quorum, "
-                         "another API server responds, and the applications of the previous node are ready "
-                         "again. It then moves the VIP and the CoreDNS pods to other nodes, runs COMMAND, "
+                         "another API server responds, and this master's applications have their other "
+                         "replicas. It then moves the VIP and the CoreDNS pods to other nodes, runs COMMAND, "
                          "and exits with its status.\n"
                          "The lock is released when this master has been healthy for two minutes, also after "
                          "a reboot. If the command is interrupted before COMMAND starts, it releases the "

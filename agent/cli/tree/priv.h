@@ -33,7 +33,7 @@
         VALUE("max-unavailable", "N", "number or percentage of workers to update at a time; default: 10%")
 #define APPLICATION_TIMEOUT                                                                                  \
         VALUE("application-timeout", "DURATION",                                                             \
-              "time that a node's applications get to become ready again before the next node stops; "       \
+              "time that a missing replica gets to return before a node of its application stops; "          \
               "default: 15m")
 #define YES                                                                                                  \
         { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }

@@ -157,7 +157,7 @@ enum lock_why {
         LOCK_WHY_UNVERIFIED,   /* * verification is long overdue, and the step cannot be rolled back */
         LOCK_WHY_DRIFT,        /* * the step's files were changed externally */
         LOCK_WHY_STOPPED,      /* the unit `whom` is stopped. The service stays, to notice its start */
-        LOCK_WHY_APPLICATIONS, /* the previous node or its applications are not back */
+        LOCK_WHY_APPLICATIONS, /* an application of this master lacks a replica */
         LOCK_WHY_LATER,        /* the step was inconclusive and will be retried */
         LOCK_WHYS,             /* * marks reasons that need the operator: lock_why_needs_operator() */
 };

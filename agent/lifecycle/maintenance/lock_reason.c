@@ -76,7 +76,7 @@ static const struct {
         [LOCK_WHY_DRIFT] = { "files of this step were changed externally while it was in progress",
                              "Fix the files, then run `triarch maintenance end`" },
         [LOCK_WHY_STOPPED] = { "%s is stopped. The step continues when you start it", NULL },
-        [LOCK_WHY_APPLICATIONS] = { "the applications of the previous node are not ready yet", NULL },
+        [LOCK_WHY_APPLICATIONS] = { "an application of this master lacks a replica", NULL },
         [LOCK_WHY_LATER] = { "the step did not complete and will be retried within an hour", NULL },
 };
 

@@ -135,7 +135,7 @@
  *     because nothing would start a component again. A step that has begun is neither failed nor rolled
  *     back while its unit is stopped. tests/unit/maintenance checks this rule; the simulation does not.
  *
- * 14. Work that takes a master's applications away waits until those of the previous node are back
+ * 14. Work that takes a master's applications away waits until their other replicas are back
  *     (agent/lifecycle/drain/sequence.h). It waits without the lock, so other steps are not delayed. A drain
  *     needs the lock, and the budget for the machine. tests/net/test_drain.sh checks this rule; the
  *     simulation does not. */

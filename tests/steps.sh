@@ -123,8 +123,8 @@ run_asan() { units asan "$1"; }
 
 # Each seed selects a range of histories of its own.
 run_sim() { # NAME
-	local -A histories=([lease]=300000 [turn]=50000 [leaf]=50000 [key]=5000 [rotation]=2500 [loss]=10000 [usability]=3300 [decision]=2000 [roles]=3300)
-	local -A divisors=([lease]=20 [turn]=50 [leaf]=50 [decision]=40) # CI runs a tenth of the others
+	local -A histories=([lease]=300000 [turn]=50000 [leaf]=50000 [key]=5000 [rotation]=2500 [loss]=10000 [leave]=15000 [usability]=3300 [decision]=2000 [roles]=3300)
+	local -A divisors=([lease]=20 [turn]=50 [leaf]=50 [decision]=40 [leave]=20) # CI runs a tenth of the others
 	local count=${histories[$1]:-0} first command=("build/release/tests/$1")
 	is_full || count=$((count / ${divisors[$1]:-10}))
 	first=$(((TEST_SEED - 1) % 5000 * count + 1))

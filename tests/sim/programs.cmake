@@ -61,6 +61,19 @@ add_executable(loss_sim sim/loss_sim.c sim/loss_world.c ../agent/failover/nodes/
 target_compile_definitions(loss_sim PRIVATE LOSS_SWITCHES)
 target_link_libraries(loss_sim PRIVATE triarch-agent-nodes)
 
+# The wait for applications (agent/lifecycle/drain/rule.h). The copies with planted faults replace those in the libraries.
+set(leave_planted planted_rule.c planted_replicas.c planted_sequence.c planted_evacuation.c planted_table.c)
+set(leave_originals drain/rule.c drain/replicas.c drain/sequence.c remove/evacuation.c)
+list(TRANSFORM leave_originals PREPEND ${CMAKE_SOURCE_DIR}/agent/lifecycle/)
+add_custom_command(OUTPUT ${leave_planted} DEPENDS sim/leave_plants.py ${leave_originals}
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim/leave_plants.py ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
+add_executable(leave_sim sim/leave_sim.c sim/leave_api.c sim/leave_cluster.c sim/leave_oracle.c sim/leave_work.c ${leave_planted})
+target_link_libraries(leave_sim PRIVATE triarch-agent-remove)
+foreach(name kube_query_each etcd_get etcd_put_if drain_node drain_end evacuation_advice rule_decide progress_update progress_print
+             wait_pause wait_more time clock_gettime sigaction raise)
+  target_link_options(leave_sim PRIVATE -Wl,--wrap=${name})
+endforeach()
+
 # Where the VIP is (agent/failover/decision/vip.h), with the lease: stories about the clients' view, and all pairs of faults.
 add_executable(usability_sim sim/usability_sim.c)
 add_executable(decision_sim sim/decision_sim.c sim/decision_claims.c)

@@ -148,7 +148,7 @@ char *absences_render(const struct absences *all) {
         for (size_t i = 0; i < ABSENCE_SLOTS; i++) {
                 used |= (int64_t)(*all->v[i].node != '\0') << i;
                 out |= (int64_t)all->v[i].out << i;
-                if (!all->v[i].ticket && matters_more(&all->v[i], top))
+                if (*all->v[i].node && !all->v[i].ticket && matters_more(&all->v[i], top))
                         top = &all->v[i];
         }
         for (size_t i = 0; used >> i; i++)

@@ -228,7 +228,6 @@ void oracle_leaves(unsigned nodes) {
                         count_overtakes(w, a, &counted);
         }
         w->out = nodes;
-        w->was_blind = is_blind;
         w->seen = (struct observation){ .drains_s = world.now_s };
         world.departure_s = world.now_s;
 }
@@ -238,7 +237,8 @@ void oracle_returns(struct work *w) {
         trace("work %d: the nodes %#x return", (int)(w - world.works), w->out);
         for (struct app *a = world.apps; a < world.apps + world.n_apps; a++)
                 for (struct replica *r = a->replicas; r < a->replicas + a->wanted; r++)
-                        if (r->planned && a->pinned && (w->out >> r->home & 1) && !w->was_blind)
+                        if (r->planned && a->pinned && (w->out >> r->home & 1) &&
+                            (w->out_apps >> (a - world.apps) & 1))
                                 r->down_s = world.now_s;
         w->out = 0;
         world.departure_s = world.now_s;

@@ -138,6 +138,9 @@ static void judge_replicas(struct judgment *j, struct rule_verdict v) {
                 return;
         if (app->pods < app->wanted || (app->updating && app->ready >= app->wanted))
                 doubt(j, v);
+        /* However long the pod has waited for that node, the scheduler may be about to place it. */
+        if (app->unschedulable > 0 && v.absence && f->now_s - v.absence->since_s < RULE_PAUSE_S)
+                doubt(j, v);
         for (enum replica_state state = 0; state < REPLICA_STATES; state++) {
                 const struct missing_replica *replica = &app->missing[state];
                 const bool is_standby = state == REPLICA_UNREADY && standbys;

@@ -7,12 +7,12 @@
 #include <errno.h>
 #include <sys/param.h>
 
-#define SECOND_US       INT64_C(1000000)
-#define REST_FACTOR     4 /* times the duration of a survey, so that a wait uses little of the API server */
-#define REST_MAX_US     (8 * SECOND_US)
-#define RETURN_US       (2 * SECOND_US)
-#define RETURN_PAUSE_MS 50
-#define TIMEOUT_MAX_US  (SECOND_US * 24 * 3600)
+#define SECOND_US      INT64_C(1000000)
+#define REST_FACTOR    4 /* times the duration of a survey, so that a wait uses little of the API server */
+#define REST_MAX_US    (8 * SECOND_US)
+#define RETRY_US       (2 * SECOND_US)
+#define RETRY_PAUSE_MS 50
+#define TIMEOUT_MAX_US (SECOND_US * 24 * 3600)
 
 enum { RENEW_S = 60, RENEW_SOON_S = 5 }; /* the second is for a removal or a ticket: see rule_expire() */
 
@@ -206,54 +206,54 @@ bool sequence_leave(const struct sequence *s, struct error *e) {
 
 /* ---- returning ---- */
 
-static bool is_of(const struct absence *a, const char *node) {
-        return node ? !a->batch && !strcmp(a->node, node) : a->batch != 0;
+struct update {
+        const char *node;
+        bool returns;
+        int64_t stale_before_s;
+};
+
+/* Returns true if it has changed the absence. A slow removal may have been taken for dead, and is out again.
+ */
+static bool apply(const struct update *u, struct absence *a) {
+        const bool is_due = llabs(time(NULL) - a->since_s) >= (a->removal ? RENEW_SOON_S : RENEW_S);
+
+        if (u->node ? a->batch || strcmp(a->node, u->node) != 0 : !a->batch)
+                return false;
+        if (a->ticket && u->returns && u->node) {
+                *a = (struct absence){ 0 };
+                return true;
+        }
+        if (a->ticket || !(u->returns ? a->out : is_due && (a->out || a->removal)))
+                return false;
+        a->out = !u->returns;
+        a->since_s = time(NULL);
+        a->stale_before_s = u->stale_before_s;
+        return true;
+}
+
+/* The nodes that wait for this one renew their tickets, so the write may lose a race. */
+static int update(const struct etcd_client *etcd, struct update u, struct error *e) {
+        const struct waiting w = wait_begin(RETRY_US, RETRY_PAUSE_MS);
+        int r;
+
+        do {
+                CLEANUP(absences_done) struct absences all = { 0 };
+                bool changed = false;
+
+                if ((r = load(etcd, &all, e)) < 0)
+                        return r;
+                for (size_t i = 0; i < ABSENCE_SLOTS; i++)
+                        changed |= apply(&u, &all.v[i]);
+                r = changed ? store(etcd, &all, e) : 0;
+        } while (r == -EAGAIN && wait_more(&w));
+        return r;
 }
 
 int sequence_renew(const struct etcd_client *etcd, const char *node, struct error *e) {
-        CLEANUP(absences_done) struct absences all = { 0 };
-        const int r = load(etcd, &all, e);
-
-        for (struct absence *a = all.v; a < all.v + ABSENCE_SLOTS; a++) {
-                /* A removal that was slow may have been taken for dead. */
-                if (!is_of(a, node) || a->ticket || !(a->out || a->removal))
-                        continue;
-                if (llabs(time(NULL) - a->since_s) < (a->removal ? RENEW_SOON_S : RENEW_S))
-                        continue;
-                a->out = true;
-                a->since_s = time(NULL);
-                return store(etcd, &all, e);
-        }
-        return r;
+        return update(etcd, (struct update){ .node = node }, e);
 }
 
-static int return_once(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
-                       struct error *e) {
-        CLEANUP(absences_done) struct absences all = { 0 };
-        const int r = load(etcd, &all, e);
-        bool changed = false;
-
-        for (struct absence *a = all.v; a < all.v + ABSENCE_SLOTS; a++) {
-                if (!is_of(a, node) || !(a->out || (a->ticket && node)))
-                        continue;
-                changed = true;
-                a->out = false;
-                a->since_s = time(NULL);
-                a->stale_before_s = stale_before_s;
-                if (a->ticket)
-                        absences_drop(&all, (size_t)(a - all.v));
-        }
-        return changed ? store(etcd, &all, e) : r;
-}
-
-/* The nodes that wait for this return renew their tickets, so the write may lose a race. */
 int sequence_return(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
                     struct error *e) {
-        const struct waiting w = wait_begin(RETURN_US, RETURN_PAUSE_MS);
-        int r;
-
-        do
-                r = return_once(etcd, node, stale_before_s, e);
-        while (r == -EAGAIN && wait_more(&w));
-        return r;
+        return update(etcd, (struct update){ node, true, stale_before_s }, e);
 }

@@ -171,8 +171,14 @@ static bool is_ready_and_serves(const struct pod *p) {
         return pod_serves(p) && is_running(p) && (p->status.ready || p->app->kind == APP_VAULT);
 }
 
+static bool was_surveyed_as_ready(const struct pod *p) {
+        return is_ready_and_serves(p) &&
+               (p->app->kind == APP_VAULT || p->status.ready_s < world.now_s - LATENCY_S);
+}
+
 static void check_safe(const struct work *w, const struct app *a, unsigned nodes) {
-        const int here = count_on(a, nodes, is_ready_and_serves), all = count_on(a, ~0U, is_ready_and_serves);
+        const int here = count_on(a, nodes, was_surveyed_as_ready),
+                  all = count_on(a, ~0U, is_ready_and_serves);
         const bool has_majority = 2 * all > a->wanted || a->wanted == 2;
         int unnoticed = 0;
 

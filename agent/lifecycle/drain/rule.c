@@ -204,6 +204,7 @@ static void judge_failure(struct judgment *j, struct rule_memory *m, int64_t off
         const struct rule_facts *f = j->facts;
         const struct absence *back = judge_absences(j, NULL, -1);
 
+        m->doubts = 0; /* their seconds begin again when the pods can be seen */
         m->failing_s = m->failing_s ?: f->uptime_s;
         propose(j, (struct rule_verdict){ 0 }, RULE_API_FAILS,
                 offset_s + MAX(m->failing_s + RULE_API_S, m->deadline_s));

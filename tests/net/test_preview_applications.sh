@@ -107,3 +107,9 @@ kinds='pods|nodes|poddisruptionbudgets|persistentvolumes'
 before=$(reads $kinds)
 ask_master upgrade plan v1.34.3
 is "63 nodes and 125 pods need fewer than 20 requests" $(($(reads $kinds) - before)) '1?[0-9]'
+node zeta 4000 "$syncs"
+pod queue-0 zeta Queue ''
+pod queue-1 elsewhere Queue ''
+must kubectl patch pod queue-1 --subresource status -p 'status: {conditions: [{type: Ready, status: "False"}]}'
+ask_master upgrade plan v1.34.3
+expect "the plan also names the wait of the last node" 'zeta would now have to wait for applications: Queue default/queue has 1 of 2'

@@ -34,7 +34,7 @@
 #define APPLICATION_TIMEOUT                                                                                  \
         VALUE("application-timeout", "DURATION",                                                             \
               "time that a missing replica gets to return before a node of its application stops; "          \
-              "default: 15m")
+              "also raises the limit of a rollout's drain; default: 15m")
 #define YES                                                                                                  \
         { "yes", 'y', OPT_FLAG, NULL, "do not ask for confirmation" }
 #define CONTROL_OPTIONS                                                                                      \

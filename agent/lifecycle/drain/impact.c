@@ -215,3 +215,13 @@ bool impact_finish(struct impact *m) {
         return !m->items.incomplete && !m->nodes.incomplete && !m->budgets.incomplete &&
                !m->applications.incomplete && !m->shares.incomplete;
 }
+
+const char *impact_next_short(const struct impact *m, size_t *position) {
+        while (*position < m->applications.n) {
+                const struct application *a = m->applications.v[(*position)++];
+
+                if (a->largest.node && a->ready < a->pods)
+                        return a->largest.node;
+        }
+        return NULL;
+}

@@ -51,6 +51,9 @@ int impact_add_budget(void *impact, const struct survey_budget *budget);
 void impact_add_pod(struct impact *m, const struct survey_pod *pod);
 bool impact_finish(struct impact *m);
 
+/* Iterates over one node for each application that has both ready and unready pods. *position starts at 0. */
+const char *impact_next_short(const struct impact *m, size_t *position);
+
 /* Formats the warning for one reason, with the first few names. Returns false if there is none. Pure. */
 enum { IMPACT_TEXT_SIZE = 4096 };
 bool impact_warning(const struct impact *m, enum impact_reason reason, char out[IMPACT_TEXT_SIZE]);

@@ -5,6 +5,8 @@
 
 #define WAITS_LIMIT_US UINT64_C(2000000)
 
+enum { FIRST_NODES = 3, ASKED_NODES = 12 };
+
 static void add_drained_nodes(const struct preview_check *c, struct impact *m) {
         const struct preview *p = c->preview;
         const unsigned from = rendered_minor(c->from.config->kubernetes_version);
@@ -24,15 +26,22 @@ static void add_drained_nodes(const struct preview_check *c, struct impact *m) {
         }
 }
 
-/* Names the first node that would have to wait. In a large cluster, it checks only the first nodes. */
-static void check_waits(const struct preview_check *c, const struct survey_table *nodes) {
+/* Names a node that would have to wait. Each question costs requests, so it is asked only for the nodes that
+ * leave first, and for a few whose applications lack a pod. */
+static void check_waits(const struct preview_check *c, const struct impact *m) {
         const struct waiting limit = wait_begin(WAITS_LIMIT_US, 0);
         const struct etcd_client etcd = facts_store(&c->session->etcd);
+        CLEANUP(survey_table_done) struct survey_table nodes = { 0 };
+        size_t position = 0;
+        const char *node;
         struct error wait;
 
-        for (size_t i = 0; i < nodes->n && !wait_is_over(&limit); i++)
-                if (sequence_preview(c->kube, &etcd, nodes->v[i], c->preview->application_timeout_us,
-                                     &wait)) {
+        for (size_t i = 0; i < m->nodes.n && i < FIRST_NODES; i++)
+                survey_table_add_text(&nodes, m->nodes.v[i]);
+        while (nodes.n < ASKED_NODES && (node = impact_next_short(m, &position)))
+                survey_table_add_text(&nodes, node);
+        for (size_t i = 0; i < nodes.n && !wait_is_over(&limit); i++)
+                if (sequence_preview(c->kube, &etcd, nodes.v[i], c->preview->application_timeout_us, &wait)) {
                         finding_add(c->preview->findings, FINDING_WARNING, "%s", wait.message);
                         return;
                 }
@@ -50,6 +59,6 @@ void preview_check_drains(const struct preview_check *c) {
         for (enum impact_reason reason = 0; reason < IMPACT_REASONS; reason++)
                 if (impact_warning(&m, reason, text))
                         finding_add(p->findings, FINDING_WARNING, "%s", text);
-        check_waits(c, &m.nodes);
+        check_waits(c, &m);
         p->disruptions = impact_json(&m);
 }

@@ -43,10 +43,12 @@ freed() { has vmac4-8-100002 10.1.1.5 || has vm4-8-186a2 10.1.1.5 || has vm4-08-
 wait_for 20 freed && ok "it is gone: the group begins" || bad "it is gone" "$(ip -o link show type macvlan); $(tail -n 3 "$dir/log")"
 changes=$(transitions) || exit 1
 
+# The kernel's thread changes an address before the event loop logs that.
+logged() { out=$(tail -n "$1" "$dir/log"); [[ $out =~ $2 ]]; } # LINES PATTERN
 stays() { # WHAT PATTERN
 	wait_for 5 all_there || bad "$1" "$(ip -o addr); $(tail -n 5 "$dir/log")"
 	[ "$(transitions)" = "$changes" ] || bad "$1" "it moved: $(grep "state: " "$dir/log" | tail -n 3)"
-	out=$(tail -n 8 "$dir/log")
+	wait_for 5 logged 8 "$2"
 	expect "$1" "$2"
 }
 ip link set vm4-ff-186a1 down
@@ -60,13 +62,13 @@ stays "all addresses of the interface go and come back: no change of owner" "res
 
 ip link del vm4-ff-186a1
 wait_for 10 all_there || bad "the macvlan is deleted" "$(cat "$dir/log")"
-out=$(tail -n 4 "$dir/log")
+wait_for 5 logged 4 "the virtual MAC interface was removed"
 expect "the macvlan is deleted: made again" "the virtual MAC interface was removed"
 
 ip addr del 10.1.0.2/24 dev eth0
 left() { ! has eth0 10.1.0.4; }
 wait_for 5 left || bad "its own address is gone for good" "$(ip -o addr)"
-out=$(tail -n 4 "$dir/log")
+wait_for 5 logged 4 "the interface has no primary address"
 expect "its own address is gone for good: it leaves" "the interface has no primary address"
 reported() { out=$("$triarch" status --socket "$dir/sock" -o json); [[ $out = *'"obstacle": "eth0 has no node IP'* ]]; }
 wait_for 10 reported || bad "the group's obstacle" "$out"

@@ -176,6 +176,12 @@ static bool was_surveyed_as_ready(const struct pod *p) {
                (p->app->kind == APP_VAULT || p->status.ready_s < world.now_s - LATENCY_S);
 }
 
+static bool is_out_with(const struct work *w, const struct app *a) {
+        if (w->out_apps >> (a - world.apps) & 1)
+                return true;
+        return w->kind == WORK_MAINTENANCE && w->recorded && count_on(a, w->out, was_surveyed_as_ready) > 0;
+}
+
 static void check_safe(const struct work *w, const struct app *a, unsigned nodes) {
         const int here = count_on(a, nodes, was_surveyed_as_ready),
                   all = count_on(a, ~0U, is_ready_and_serves);
@@ -183,8 +189,8 @@ static void check_safe(const struct work *w, const struct app *a, unsigned nodes
         int unnoticed = 0;
 
         for (const struct work *other = world.works; here > 0 && other < world.works + WORKS; other++)
-                if (other != w && other->running && !(other->out & nodes) &&
-                    (other->out_apps >> (a - world.apps) & 1) && other->out)
+                if (other != w && other->running && !(other->out & nodes) && other->out &&
+                    is_out_with(other, a))
                         violate(INVARIANT_SAFE, "app%d is also on a node that is out", (int)(a - world.apps));
         for (const struct replica *r = a->replicas; r < a->replicas + a->wanted; r++)
                 unnoticed += r->down_s && !r->planned && !is_shown(r);
@@ -234,6 +240,7 @@ void oracle_leaves(unsigned nodes) {
                         count_overtakes(w, a, &counted);
         }
         w->out = nodes;
+        w->recorded = w->out_apps != 0;
         w->seen = (struct observation){ .drains_s = world.now_s };
         world.departure_s = world.now_s;
 }

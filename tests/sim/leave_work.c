@@ -54,7 +54,7 @@ static void come_back(const char *name, int64_t stale_before_s) {
 
 /* The master is silent meanwhile. */
 static void reboot(int node) {
-        node_power_off(node, between(5, one_in(2) ? 30 : 400), true);
+        node_power_off(node, between(5, one_in(2) ? 30 : 400), world.current->recorded);
         work_sleep(world.nodes[node].boots_s - world.now_s);
 }
 

@@ -76,6 +76,7 @@ struct work {
         int node, master;      /* the first node that leaves, and where the command runs */
         unsigned members, out; /* bits of nodes */
         unsigned out_apps;     /* bits of the applications that have left with them */
+        bool recorded;         /* there were any. Otherwise the next node cannot know of this one */
         bool lost_write;       /* its last write to etcd has lost a race */
         int64_t timeout_s;     /* --application-timeout; 0: the default */
         int64_t wakes_s, ended_s;

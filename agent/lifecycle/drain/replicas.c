@@ -28,7 +28,8 @@ struct census {
         struct rule_facts *facts;
         struct survey_table shares; /* in the order of the nodes */
         size_t node;                /* whose pods are being listed */
-        time_t stale_before;        /* of that node */
+        size_t slot;                /* in the record, likewise */
+        bool is_batch;
 };
 
 static void census_done(struct census *c) {
@@ -187,6 +188,7 @@ static int on_replica(void *userdata, const struct survey_pod *pod) {
         struct application *a = find(c, &pod->application);
         const enum replica_state state = state_of(pod);
         struct rule_application *app;
+        bool is_here;
 
         if (!a || !a->is_listing || is_surplus(a, pod))
                 return 0;
@@ -201,8 +203,9 @@ static int on_replica(void *userdata, const struct survey_pod *pod) {
         app->unschedulable += state == REPLICA_UNSCHEDULABLE;
         if (state == REPLICA_UNREADY && (!app->standby_s || pod->changed < app->standby_s))
                 app->standby_s = pod->changed;
-        if (pod->crash_loops || !strcmp(pod->node, c->facts->self.node) ||
-            pod->changed <= app->missing[state].since_s)
+        /* In a batch, a pod that the first node's share lacks is missing for the other nodes. */
+        is_here = !strcmp(pod->node, c->facts->self.node) && (!c->is_batch || is_own(pod));
+        if (pod->crash_loops || is_here || pod->changed <= app->missing[state].since_s)
                 return 0;
         app->missing[state].since_s = pod->changed;
         snprintf(app->missing[state].pod, sizeof app->missing[state].pod, "%s", pod->ref.name);
@@ -238,12 +241,17 @@ static int list_namespace(struct census *c, size_t first, const struct waiting *
         return r;
 }
 
-static int on_rebooted_pod(void *userdata, const struct survey_pod *pod) {
+/* Without a drain, a master also gets new pods while it is out. */
+static int on_absent_pod(void *userdata, const struct survey_pod *pod) {
         const struct census *c = userdata;
+        const struct absence *absence = &c->facts->record.v[c->slot];
         struct application *a = find(c, &pod->application);
+        const bool is_stale = pod->started > 0 && pod->started < absence->stale_before_s;
 
-        if (a && !pod->terminating && pod->started > 0 && pod->started < c->stale_before)
-                a->facts.stale = true;
+        if (!a || pod->terminating || !(absence->out || is_stale))
+                return 0;
+        a->facts.stale |= is_stale;
+        a->facts.slots |= INT64_C(1) << c->slot;
         return 0;
 }
 
@@ -260,12 +268,13 @@ static int read_others(struct census *c, struct error *e) {
         bool lacks_node = false;
         int r = 0;
 
-        for (size_t i = 0; r == 0 && f->applications.n > 0 && i < ABSENCE_SLOTS; i++) {
-                const struct survey_scope scope = { .node = f->record.v[i].node, .cached = true };
+        for (c->slot = 0; r == 0 && f->applications.n > 0 && c->slot < ABSENCE_SLOTS; c->slot++) {
+                const struct absence *a = &f->record.v[c->slot];
+                const struct survey_scope scope = { .node = a->node, .cached = true };
+                const bool is_master_out = a->out && !a->batch && !a->removal;
 
-                c->stale_before = f->record.v[i].stale_before_s;
-                if (c->stale_before && !absence_is_same(&f->record.v[i], &f->self))
-                        r = survey_pods(c->kube, scope, on_rebooted_pod, c, e);
+                if ((is_master_out || a->stale_before_s) && !absence_is_same(a, &f->self))
+                        r = survey_pods(c->kube, scope, on_absent_pod, c, e);
         }
         for (size_t i = 0; r == 0 && i < f->applications.n; i++) {
                 const struct rule_application *app = f->applications.v[i];
@@ -302,7 +311,7 @@ static void admit(const struct census *c, struct sequence_node *node, size_t beg
 int replicas_survey(struct kube *k, struct sequence_node *nodes, size_t n_nodes, struct rule_facts *f,
                     struct error *e) {
         const struct waiting limit = wait_begin(NODES_LIMIT_S * UINT64_C(1000000), 0);
-        CLEANUP(census_done) struct census c = { .kube = k, .facts = f };
+        CLEANUP(census_done) struct census c = { .kube = k, .facts = f, .is_batch = n_nodes > 1 };
         int r = 0;
 
         for (; c.node < n_nodes; c.node++) {

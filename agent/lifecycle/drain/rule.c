@@ -43,6 +43,7 @@ struct judgment {
         struct rule_verdict latest;
         struct rule_verdict doubt; /* a replica that is expected only if something changes within seconds */
         unsigned doubts;
+        bool is_due;  /* the printed deadline has come, so no new ticket or doubt extends the wait */
         uint64_t out; /* the slots that share an application */
         int64_t returned_s;
 };
@@ -81,7 +82,7 @@ static const struct absence *judge_absences(struct judgment *j, const struct rul
                 j->out |= (uint64_t)a->out << i;
                 if (a->out) /* the wait's own limit applies to all but a master */
                         propose(j, v, RULE_OUT, INT64_MAX - (a->batch || a->removal || f->limit_given));
-                else if (is_first && !f->repairs && !f->self.out)
+                else if (is_first && !j->is_due && !f->repairs && !f->self.out)
                         propose(j, v, RULE_QUEUED, INT64_MAX - 2);
                 else if (!a->ticket && (!back || a->since_s > back->since_s))
                         back = a;
@@ -167,9 +168,9 @@ static void judge_application(struct judgment *j, const struct rule_application 
 
         if (!is_here(app) && !app->sibling) /* its node is postponed */
                 return;
-        v.absence = judge_absences(j, app, (known ? known->slots : 0) | awaits_legacy(f));
-        if (known && v.absence)
-                judge_return(j, v, known->ready_before);
+        v.absence = judge_absences(j, app, (known ? known->slots : 0) | app->slots | awaits_legacy(f));
+        if (v.absence)
+                judge_return(j, v, known ? known->ready_before : 0);
         judge_replicas(j, v);
         if (app->pods < j->memory->terminating.pods &&
             !memcmp(&app->id, &j->memory->terminating.id, sizeof app->id))
@@ -214,8 +215,8 @@ static void judge_failure(struct judgment *j, struct rule_memory *m, int64_t off
 
 static void judge_all(struct judgment *j, struct rule_memory *m, int64_t offset_s) {
         const struct rule_facts *f = j->facts;
-        const bool is_due = m->waited_s == m->asked_s && m->deadline_s && f->uptime_s >= m->deadline_s;
 
+        j->is_due = m->waited_s == m->asked_s && m->deadline_s && f->uptime_s >= m->deadline_s;
         for (size_t i = 0; i < f->applications.n; i++) {
                 const struct rule_application *app = f->applications.v[i];
 
@@ -224,7 +225,7 @@ static void judge_all(struct judgment *j, struct rule_memory *m, int64_t offset_
                     is_at_risk(f, app))
                         m->terminating = (typeof(m->terminating)){ app->id, app->pods, f->uptime_s };
         }
-        if (j->latest.deadline_s >= f->now_s + RULE_DOUBT_S || (j->doubts > m->doubts && !is_due))
+        if (j->latest.deadline_s >= f->now_s + RULE_DOUBT_S || (j->doubts > m->doubts && !j->is_due))
                 m->doubt_s = f->uptime_s;
         if (j->doubts > 0)
                 propose(j, j->doubt, RULE_SHORT, offset_s + m->doubt_s + RULE_DOUBT_S);

@@ -32,6 +32,8 @@ struct rule_application {
         bool updating;  /* its controller is going to replace another pod */
         bool listed;    /* its pods were read, and not only its controller's status */
         bool stale;     /* a pod's status is from before a planned reboot */
+        int64_t slots;  /* the masters that are out or stale, and have a pod that may be newer than the record
+                         */
         int64_t wanted, ready, pods, unschedulable;
         int64_t here, unready_here; /* its pods on the nodes that leave */
         int64_t standby_s;          /* since when its oldest unready pod has been running; 0: it has none */

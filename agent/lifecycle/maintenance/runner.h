@@ -75,7 +75,7 @@ void runner_unlock(struct runner *r);
 /* Runs one round while the file lock is held: probes, then performs the next action, which is returned in
  * *ret. For LOCK_WAIT the caller does the waiting (runner_wait()). *e says why an action failed. */
 enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct error *e);
-/* Takes back `maintenance end` during the verification that follows it. Needs the file lock. */
+/* Undoes `maintenance end` during the verification that follows it. Needs the file lock. */
 int runner_reopen_work(struct runner *r, struct error *e);
 /* Publishes this master's progress and what it is waiting for (node_state.h). This is for display only. */
 void runner_publish_state(struct runner *r, const char *why);

@@ -9,7 +9,7 @@ make_certificate() { # I
 	local d=$dir/a$1
 	mkdir -p "$d"
 	certificate -keyout "$d/key" -out "$d/crt" -subj "/CN=n$1" -CA "$dir/ca.crt" -CAkey "$dir/ca.key" \
-		-addext "subjectAltName=IP:10.77.0.$1,IP:10.77.0.100,DNS:api.example.test" -addext basicConstraints=CA:FALSE
+		-addext "subjectAltName=IP:10.77.0.$1,IP:10.77.0.100,IP:fd77::$1,IP:fd77::100,DNS:api.example.test" -addext basicConstraints=CA:FALSE
 	cat "$d/crt" "$d/key" >"$d/server.pem"
 }
 # Of the configuration: the address 10.77.0.100 and the check. More lines for the group on standard input.

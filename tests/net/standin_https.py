@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """An HTTPS service to be checked: answers every GET, 500 while the file DIR/sick exists, late while DIR/slow
 has a number of seconds. DIR/overloaded has the seconds that it needs for each connection, one after the other.
-DIR/kms has "+" or "-", the result of a KMS check in /readyz.
+DIR/kms has "+" or "-", the result of a KMS check in /readyz. DIR/etcd has the seconds that a request for an object takes.
+The server uses IPv6 if DIR/ipv6 exists.
 
 usage: standin_https.py PORT DIR [MIB]    (DIR/server.pem: certificate and key; MIB: memory it holds)
 """
 import http.server
 import os
+import socket
 import socketserver
 import ssl
 import sys
@@ -31,6 +33,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         delay("slow")
+        if self.path.startswith("/apis/"):
+            delay("etcd")
         body = b"ok\n"
         if self.path.startswith("/readyz") and os.path.exists(DIR + "/kms"):
             with open(DIR + "/kms", "rb") as file:
@@ -45,6 +49,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Server(socketserver.ThreadingMixIn, http.server.HTTPServer):
+    address_family = socket.AF_INET6 if os.path.exists(DIR + "/ipv6") else socket.AF_INET
     daemon_threads = True
     request_queue_size = 256
     allow_reuse_address = True
@@ -60,4 +65,4 @@ class Server(socketserver.ThreadingMixIn, http.server.HTTPServer):
 
 CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 CONTEXT.load_cert_chain(DIR + "/server.pem")
-Server(("0.0.0.0", PORT), Handler).serve_forever()
+Server(("", PORT), Handler).serve_forever()

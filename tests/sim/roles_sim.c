@@ -21,6 +21,16 @@ struct scene {
         const char *violated;
 };
 
+enum disturbance {
+        ELECTION,
+        SLOW_LEADER,
+        LINK_DROP,
+        DEFRAGMENTATION,
+        SLOW_SERVER,
+        STALLING_SERVER,
+        LOAD_ON_VIP
+};
+
 static void claim(struct scene *s, bool holds, const char *text) {
         if (!holds && !s->violated)
                 s->violated = text;
@@ -119,7 +129,88 @@ static void not_serving(struct scene *s, unsigned fault) {
         expect_return(s);
 }
 
+/* A client of client-go's leader election exits after 10 s, and needs some of them to reconnect. */
+static void operators_leave(struct scene *s) {
+        CLAIM(within(s, 6, pods_have_left) && s->took_us <= MS(5500));
+        CLAIM(s->w.holder != s->sick);
+}
+
+static void stuck(struct scene *s, unsigned fault) {
+        us_set_fault(&s->w, s->sick, fault, true);
+        operators_leave(s);
+}
+
+static void stuck_on_disk(struct scene *s, unsigned ms) {
+        make_follower(s);
+        set_disks(s, ms, 2);
+        operators_leave(s);
+}
+
+static bool diverts(const struct scene *s) {
+        return s->w.m[s->sick].roles.diverts;
+}
+
+static void holder_diverts(struct scene *s, unsigned fault) {
+        s->sick = s->w.holder;
+        us_set_fault(&s->w, s->sick, fault, true);
+        CLAIM(within(s, 1, diverts));
+}
+
 /* ---- no harm ---- */
+
+static void disturb(struct scene *s, enum disturbance what) {
+        static const enum us_fault loads[] = {
+                [SLOW_SERVER] = US_SLOW, [STALLING_SERVER] = US_STALLS, [LOAD_ON_VIP] = US_LOAD_STALLS
+        };
+
+        if (what == ELECTION)
+                s->w.etcd_elects_until_us = s->w.now_us + US_SEC(4);
+        else if (what == SLOW_LEADER)
+                set_disks(s, 700, 2);
+        else if (what == LINK_DROP)
+                us_set_fault(&s->w, s->sick, US_ISOLATED, true);
+        else if (what == DEFRAGMENTATION)
+                s->its->busy = true;
+        else
+                us_set_fault(&s->w, s->sick, loads[what], true);
+        if (what == DEFRAGMENTATION)
+                us_set_fault(&s->w, s->sick, US_ETCD_HANGS, true);
+        us_run(&s->w, US_SEC(what == LINK_DROP ? 1 : 20));
+        for (enum us_fault fault = 0; fault < US_FAULTS; fault++)
+                if (us_has(&s->w, s->sick, fault))
+                        us_set_fault(&s->w, s->sick, fault, false);
+        set_disks(s, 2, 2);
+        us_run(&s->w, US_SEC(30));
+}
+
+/* Runs the same history with and without the reads. */
+static void no_more_than_before(struct scene *s, unsigned what) {
+        static struct scene start;
+        unsigned moves, aborts;
+
+        start = *s;
+        for (size_t i = 0; i < s->w.n; i++) {
+                s->w.m[i].without_reads = true;
+                s->w.m[i].reads = (struct reads){ 0 };
+                memset(s->w.m[i].reads_us, 0, sizeof s->w.m[i].reads_us);
+        }
+        disturb(s, what);
+        moves = s->w.moves;
+        aborts = totals(s).aborts;
+        *s = start;
+        disturb(s, what);
+        CLAIM(s->w.moves <= moves);
+        CLAIM(totals(s).aborts == 0 || aborts > 0); /* a slow leader loses its pods by the slower rule */
+}
+
+/* Without a comparison, the slower rule applies. */
+static void others_do_not_read(struct scene *s, unsigned fault) {
+        for (size_t i = 0; i < s->w.n; i++)
+                s->w.m[i].without_reads = i != s->sick;
+        us_set_fault(&s->w, s->sick, fault, true);
+        CLAIM(nothing_happens(s, 5));
+        CLAIM(within(s, 15, pods_have_left));
+}
 
 static void equal_disks(struct scene *s, unsigned ms) {
         set_disks(s, ms, ms);
@@ -337,6 +428,20 @@ static const struct story {
         STORY(not_serving, US_CLIENT_CA),
         STORY(not_serving, US_HANG),
         STORY(not_serving, US_CRASH),
+        STORY(stuck, US_HANG),
+        STORY(stuck, US_NO_ETCD),
+        STORY(stuck, US_ETCD_HANGS),
+        STORY(stuck, US_ETCD_EXITS),
+        STORY(stuck_on_disk, 2000),
+        STORY(holder_diverts, US_NO_ETCD),
+        STORY(no_more_than_before, ELECTION),
+        STORY(no_more_than_before, SLOW_LEADER),
+        STORY(no_more_than_before, LINK_DROP),
+        STORY(no_more_than_before, DEFRAGMENTATION),
+        STORY(no_more_than_before, SLOW_SERVER),
+        STORY(no_more_than_before, STALLING_SERVER),
+        STORY(no_more_than_before, LOAD_ON_VIP),
+        STORY(others_do_not_read, US_NO_ETCD),
         STORY(equal_disks, 300),
         STORY(equal_disks, 700), /* only the leader stays ready */
         STORY(equal_disks, 2000),

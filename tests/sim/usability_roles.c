@@ -1,6 +1,6 @@
 #include "tests/sim/usability_world.h"
 
-enum { LEADER_POLL_US = 500000, ENDPOINT_POLL_US = 900000, ROUND_US = 300000, SLOW_DISK_US = 300000 };
+enum { LEADER_POLL_US = 500000, ROUND_US = 300000, SLOW_DISK_US = 300000 };
 
 uint64_t us_fsync_us(const struct us_world *w, size_t i) {
         const uint64_t fault_us = us_has(w, i, US_SLOW_DISK) ? SLOW_DISK_US : 0;
@@ -74,10 +74,8 @@ static void transfer(struct us_world *w, size_t i) {
 
 static void withdraw(struct us_world *w, size_t i) {
         struct us_member *m = &w->m[i];
-        const bool is_active = w->now_us < m->roles.withdrew_us + ENDPOINT_POLL_US;
 
-        if (w->now_us % (is_active ? ROUND_US : ENDPOINT_POLL_US) != 0 || !writes(w, i) ||
-            !w->roles[i].in_service)
+        if (w->now_us % ROUND_US != 0 || !writes(w, i) || !w->roles[i].in_service)
                 return;
         for (size_t k = 0; k < w->n; k++) {
                 if (k == i || !roles_withdraws(&m->roles, &m->takeover, k))

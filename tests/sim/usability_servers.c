@@ -163,6 +163,37 @@ struct us_reply us_request(struct us_world *w, size_t from, size_t master, bool 
         return readyz(w, master);
 }
 
+/* ---- the reads ---- */
+
+/* TCP retransmits after 0.2, 0.6, 1.4 and 3 s. */
+static bool has_resumed(const struct us_world *w, size_t i, enum us_fault fault, uint64_t started_us) {
+        uint64_t sent_us = started_us;
+
+        for (uint64_t pause_us = 200000; sent_us < w->servers[i].since_us[fault]; pause_us *= 2)
+                sent_us += pause_us;
+        return !us_has(w, i, fault) && w->now_us >= sent_us;
+}
+
+bool us_read(const struct us_world *w, size_t i, uint64_t started_us, enum read_result *ret) {
+        const uint64_t age_us = w->now_us - started_us, api_us = api_latency_us(w, i);
+        const bool is_stalled = api_us > SLOW_US || w->etcd_elects_until_us > w->now_us;
+
+        if (us_has(w, i, US_CRASH))
+                *ret = READ_DOWN;
+        else if (age_us >= READS_TIMEOUT_US)
+                *ret = READ_FAILED;
+        else if (us_has(w, i, US_CLIENT_CA) && age_us >= api_us)
+                *ret = READ_REFUSED;
+        else if (is_stalled || !has_resumed(w, i, US_NO_ETCD, started_us) ||
+                 !has_resumed(w, i, US_ISOLATED, started_us))
+                return false;
+        else if (age_us >= api_us + etcd_latency_us(w, i))
+                *ret = READ_COMPLETED;
+        else
+                return false;
+        return true;
+}
+
 bool us_can_serve(const struct us_world *w, size_t i) {
         const unsigned fatal = 1U << US_CRASH | 1U << US_HANG | 1U << US_NO_ETCD | 1U << US_CLIENT_CA |
                                1U << US_FIREWALL | 1U << US_CERTIFICATE | 1U << US_VIP_FIREWALL |

@@ -3,7 +3,7 @@
 #define TESTS_SIM_USABILITY_SERVERS_H
 
 #include "agent/failover/health/checks.h"
-#include "agent/failover/health/takeover_wire.h"
+#include "agent/failover/health/reads.h"
 
 enum us_fault {
         /* Of any member: */
@@ -55,6 +55,8 @@ bool us_has(const struct us_world *w, size_t i, enum us_fault fault);
 struct health_result us_check(const struct us_world *w, size_t i, enum health_check c);
 /* Returns the result of a request for /readyz that starts now. */
 struct us_reply us_request(struct us_world *w, size_t from, size_t master, bool by_vip);
+/* Tells whether a read that began at started_us has its result by now. */
+bool us_read(const struct us_world *w, size_t i, uint64_t started_us, enum read_result *ret);
 /* Tells whether a client could write through the VIP if this master held it. */
 bool us_can_serve(const struct us_world *w, size_t i);
 bool us_etcd_works(const struct us_world *w, size_t i);

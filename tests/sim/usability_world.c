@@ -191,7 +191,7 @@ static void send_if_changed(struct us_member *m) {
                                 (struct takeover_blocked){ i + 1, 1U << TAKEOVER_ETCD };
         if (!m->old) {
                 report.answers = usability_probes_answers(&m->probes, &m->takeover, m->world->now_us);
-                report.roles = roles_report(&m->roles, &m->disk, m->world->now_us);
+                report.roles = roles_report(&m->roles, &m->disk, &m->reads, m->world->now_us);
         }
         size = takeover_encode(&report, message);
         if (size == m->sent_size && !memcmp(message, m->sent, size))
@@ -200,6 +200,18 @@ static void send_if_changed(struct us_member *m) {
         m->sent_size = size;
         on_send(m, 0, message, size);
         takeover_store(&m->takeover, m->index + 1, &report);
+}
+
+static void start_read(struct us_member *m) {
+        struct reads_actions actions;
+
+        m->next_read_us = 0;
+        if (m->without_reads || is_witness(m->world, m->index))
+                return;
+        actions = reads_step(&m->reads, &m->takeover, m->index, m->world->now_us);
+        m->next_read_us = actions.next_us;
+        if (actions.start)
+                m->reads_us[m->n_reads++ % READS_PENDING] = m->world->now_us;
 }
 
 static void update(struct us_member *m) {
@@ -214,7 +226,28 @@ static void update(struct us_member *m) {
         for (size_t target = 0; target < USABILITY_TARGETS; target++)
                 if (actions.start >> target & 1)
                         start_request(m, target);
-        roles_step(&m->roles, &m->node, &m->takeover, &m->disk, m->world->now_us);
+        start_read(m);
+        roles_step(&m->roles, &m->node, &m->takeover, &m->disk, &m->reads, m->world->now_us);
+        send_if_changed(m);
+}
+
+static void finish_reads(struct us_member *m) {
+        const uint64_t now_us = m->world->now_us;
+
+        for (size_t i = 0; i < READS_PENDING; i++) {
+                const uint64_t started_us = m->reads_us[i];
+                enum read_result result;
+
+                if (!started_us || !us_read(m->world, m->index, started_us, &result))
+                        continue;
+                m->reads_us[i] = 0;
+                if (result != READ_FAILED)
+                        memset(m->reads_us, 0, sizeof m->reads_us);
+                reads_result(&m->reads, result, started_us, now_us);
+                update(m);
+        }
+        if (m->next_read_us && now_us >= m->next_read_us)
+                update(m);
 }
 
 static void run_round(struct us_member *m) {
@@ -283,6 +316,7 @@ static void tick(struct us_member *m) {
         if (now_us >= m->node.deadline_us)
                 health_node_tick(&m->node, when(m));
         finish_requests(m);
+        finish_reads(m);
         if (now_us >= m->next_round_us)
                 run_round(m);
         if (m->world->trace && m->traced_rank != m->node.standing.facts.rank)
@@ -343,6 +377,7 @@ static void start_member(struct us_world *w, size_t i, const struct vrrp_list *l
                                  .own_check_us = REQUEST_US,
                                  .next_round_us = w->now_us + sim_splitmix(random) % TAKEOVER_ROUND_US,
                                  .takeover.list = *list,
+                                 .reads.late_us = READS_LATE_US,
                                  .probes = { .timeout_us = USABILITY_TIMEOUT_US, .reaches_vip = true } };
         start_health(m, params.priority);
         params.class = (uint8_t)m->health.published;

@@ -17,6 +17,7 @@ enum { US_MEMBERS = 5, US_NONE = US_MEMBERS, US_MESSAGES = 512, US_FLIGHTS = 8 }
 struct us_member {
         struct us_world *world;
         size_t index;          /* its ID is index + 1 */
+        bool without_reads;    /* its release is 0.6.0 or older */
         bool old;              /* its release neither probes nor applies the rule */
         uint32_t own_check_us; /* the duration of its apiServer check */
         uint64_t next_round_us;
@@ -35,6 +36,9 @@ struct us_member {
         struct usability_probes probes;
         struct etcd_disk disk;
         struct roles roles;
+        struct reads reads;
+        uint64_t reads_us[READS_PENDING], next_read_us; /* the starts of the pending reads; 0: none */
+        size_t n_reads;
         struct {
                 uint64_t done_us;
                 enum takeover_answer answer;

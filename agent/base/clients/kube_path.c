@@ -38,6 +38,7 @@ static const struct kind {
         { "certificates.k8s.io/v1", "CertificateSigningRequest", "certificatesigningrequests", false },
         { "coordination.k8s.io/v1", "Lease", "leases", true },
         { "discovery.k8s.io/v1", "EndpointSlice", "endpointslices", true },
+        { "flowcontrol.apiserver.k8s.io/v1", "FlowSchema", "flowschemas", false },
         { "networking.k8s.io/v1", "NetworkPolicy", "networkpolicies", true },
         { "policy/v1", "PodDisruptionBudget", "poddisruptionbudgets", true },
         { "rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles", false },

@@ -38,6 +38,10 @@ bool balance_spreads(const struct balance *b) {
                (b->n_targets > 1 || (b->n_targets == 1 && !vrrp_ip_equal(&b->targets[0], &b->self)));
 }
 
+bool balance_translates(const struct balance *b) {
+        return balance_spreads(b) || b->n_members > 0;
+}
+
 static bool same(const struct vrrp_ip *a, size_t na, const struct vrrp_ip *b, size_t nb) {
         if (na != nb)
                 return false;
@@ -50,15 +54,36 @@ static bool same(const struct vrrp_ip *a, size_t na, const struct vrrp_ip *b, si
 bool balance_equal(const struct balance *a, const struct balance *b) {
         return a->port == b->port && vrrp_ip_equal(&a->self, &b->self) &&
                same(a->vips, a->n_vips, b->vips, b->n_vips) &&
-               same(a->targets, a->n_targets, b->targets, b->n_targets);
+               same(a->targets, a->n_targets, b->targets, b->n_targets) &&
+               same(a->members, a->n_members, b->members, b->n_members);
+}
+
+/* A forwarded connection does not pass this machine's input chains, and reaches its target from a master's
+ * address. So a client is diverted only after one of its packets has passed all of those chains. */
+static void put_admission(struct writer *w, const struct balance *b, const char *ip) {
+        put(w, "set clients { type %s; flags dynamic; size 65535; }\n",
+            b->self.family == AF_INET6 ? "ipv6_addr" : "ipv4_addr");
+        put(w, "chain admit { type filter hook input priority 10000; %s daddr ", ip);
+        put_list(w, b->vips, b->n_vips, NULL);
+        put(w, " tcp dport %u iif != lo %s saddr != ", b->port, ip);
+        put_list(w, b->members, b->n_members, NULL);
+        put(w, " add @clients { %s saddr }; }\n", ip);
 }
 
 /* Writes the NAT rules. A target must reply through this machine, or the client would get a reply from an
  * unexpected address. Connections are therefore masqueraded, except for those that stay on this machine. */
 static void put_rules(struct writer *w, const struct balance *b, const char *ip) {
-        put(w, "chain spread { %s daddr ", ip);
+        if (b->n_members > 0)
+                put_admission(w, b, ip);
+        put(w, "chain spread { ");
+        if (b->n_members > 0)
+                put(w, "%s saddr @clients ", ip);
+        put(w, "%s daddr ", ip);
         put_list(w, b->vips, b->n_vips, NULL);
-        put(w, " tcp dport %u dnat to numgen inc mod %zu map { ", b->port, b->n_targets);
+        /* Any other packet without a conntrack entry is of a lost connection, which this machine must reset.
+         */
+        put(w, " tcp dport %u tcp flags & (syn | ack) == syn dnat to numgen inc mod %zu map { ", b->port,
+            b->n_targets);
         for (size_t i = 0; i < b->n_targets; i++)
                 put(w, "%s%zu : %s", i ? ", " : "", i, vrrp_ip_text(&b->targets[i]).v);
         put(w,
@@ -80,9 +105,14 @@ int balance_text(const struct balance *b, char *out, size_t size) {
         /* Add the table first, so that the deletion succeeds whether or not the table existed. */
         put(&w, "add table %s " BALANCE_TABLE " { flags owner; }\ndelete table %s " BALANCE_TABLE "\n", ip,
             ip);
-        if (balance_spreads(b)) {
+        if (balance_translates(b)) {
                 put(&w, "table %s " BALANCE_TABLE " {\nflags owner;\n", ip);
-                put_rules(&w, b, ip);
+                if (balance_spreads(b))
+                        put_rules(&w, b, ip);
+                else /* the kernel translates only while there is a NAT chain, and a rule that needs conntrack
+                      */
+                        put(&w,
+                            "chain in { type nat hook prerouting priority -100; ct status dnat accept; }\n");
                 put(&w, "}\n");
         }
         return w.used < w.size ? 0 : -ENOBUFS;

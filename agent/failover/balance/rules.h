@@ -1,5 +1,6 @@
-/* The nftables rules of apiServerLoadBalancing. The owner of the control plane's VIP distributes new API
- * server connections among the healthy masters by destination NAT. The rules are in a dedicated table,
+/* The nftables rules with which the owner of the control plane's VIP distributes new API server connections
+ * among the healthy masters by destination NAT: always with apiServerLoadBalancing, and otherwise as a
+ * "diversion" while its own API server stalls (decision/roles.h). The rules are in a dedicated table,
  * which the kernel removes when our socket closes, even if the process crashes. Generating the rules is
  * pure. Applying them uses libnftables, which is loaded on first use and blocks, so it belongs in the
  * worker thread. */
@@ -21,13 +22,20 @@ struct balance {
         uint16_t port;
         struct vrrp_ip self, targets[BALANCE_TARGETS]; /* targets include self if it is eligible */
         size_t n_targets;
+        /* Only a diversion has these. It leaves out the members, whose requests decide about the VIP, and
+         * clients that this machine's firewall does not admit. Without targets, it keeps its open
+         * connections. */
+        struct vrrp_ip members[BALANCE_TARGETS];
+        size_t n_members;
 };
 
 /* Returns true if new connections have a target other than this machine. */
 bool balance_spreads(const struct balance *b);
+/* Returns true if any rules are needed. */
+bool balance_translates(const struct balance *b);
 bool balance_equal(const struct balance *a, const struct balance *b);
 /* Writes one nft transaction that replaces any previous rules with these, or with none unless
- * balance_spreads(). Existing connections keep their target, because each has its own NAT entry, so no
+ * balance_translates(). Existing connections keep their target, because each has its own NAT entry, so no
  * state needs to be kept in sync. Returns 0 or -ENOBUFS. */
 int balance_text(const struct balance *b, char *out, size_t size);
 

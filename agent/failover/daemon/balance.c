@@ -1,6 +1,6 @@
 /* Load balancing of the API server. The owner of the control plane's VIP distributes new connections among
- * the reachable, healthy masters. The loop selects the targets. The worker applies them, because that may
- * block. */
+ * the reachable, healthy masters (balance/rules.h). The loop selects the targets. The worker applies them,
+ * because that may block. */
 #include "agent/base/config/follow.h"
 #include "agent/failover/balance/rules.h"
 #include "agent/failover/daemon/priv.h"
@@ -9,7 +9,7 @@
 #include <errno.h>
 
 enum { TICK_US = 100000, RETRY_TICKS = 50, TICK_ACCURACY_US = 10000, REACHABLE_INTERVALS = 5 };
-enum { FORWARDING_TICKS = 10 };
+enum { FORWARDING_TICKS = 10, SETTLE_US = 1000000, LOG_US = 600000000 };
 
 struct agent_balance {
         struct agent *agent;
@@ -17,7 +17,9 @@ struct agent_balance {
         struct balance_kernel *kernel; /* used only by the worker */
         struct balance wanted, given;  /* given: last passed to the worker */
         bool busy, checking_forwarding;
-        unsigned ticks; /* ticks since the last attempt */
+        uint64_t diverted_us; /* the last time; 0 once no diverted connection is left */
+        uint64_t logged_us;   /* of the last diversion that was logged */
+        unsigned ticks;       /* ticks since the last attempt */
         char problem[BALANCE_ERROR];
 };
 struct job {
@@ -52,6 +54,9 @@ static bool is_eligible(const struct agent *a, const struct agent_transport *t,
 
         if (m->witness || agent_takeover_fails(a, m->id))
                 return false;
+        if (!a->config->api_load_balancing &&
+            !(agent_roles_diverts(a) && agent_roles_reads_quickly(a, m->id)))
+                return false;
         if (m->id == t->self)
                 return a->health.published == VRRP_HEALTHY;
         x = exchange_find(&a->node.exchange, m->id);
@@ -69,6 +74,8 @@ static void add_targets(const struct agent_group *g, const struct vrrp_router_st
                         b->self = m->address;
                 if (is_eligible(g->agent, t, s, m) && b->n_targets < BALANCE_TARGETS)
                         b->targets[b->n_targets++] = m->address;
+                if (!g->agent->config->api_load_balancing && b->n_members < BALANCE_TARGETS)
+                        b->members[b->n_members++] = m->address;
         }
 }
 
@@ -78,12 +85,13 @@ static void decide(const struct agent *a, struct balance *ret) {
         const struct agent_group *g = group_of(a);
         struct vrrp_router_status s;
 
-        *ret = (struct balance){ .port = a->config->bind_port };
-        if (!g)
+        /* Even without rules, the address selects the family of the table that is removed. */
+        *ret = (struct balance){ .port = a->config->bind_port, .self = a->balance->wanted.self };
+        if (!g || !(a->config->api_load_balancing || a->balance->diverted_us))
                 return;
         vrrp_router_status(g->router, &s);
         if (s.state != VRRP_ACTIVE) {
-                if (s.keeps_connections && a->balance)
+                if (s.keeps_connections)
                         *ret = a->balance->given;
                 return;
         }
@@ -119,7 +127,40 @@ static int work(void *arg) {
         return balance_kernel_set(b->kernel, &j->want, j->why);
 }
 
+/* A diversion is often due to a slow disk, which must not block the worker then. */
+static int load_library(void *arg) {
+        struct agent_balance *b = arg;
+        char unused[BALANCE_ERROR];
+
+        return b->kernel ? 0 : balance_kernel_new(&b->kernel, unused);
+}
+
+/* A failure is reported when the library is needed. */
+static void library_loaded(void *arg, int r) {
+        (void)arg;
+        (void)r;
+}
+
+static void keep(void *arg) {
+        (void)arg;
+}
+
 static void update(struct agent_balance *b);
+
+/* Brief stalls can be frequent. */
+static void log_diversion(struct agent_balance *b, int r, const char *why) {
+        const uint64_t now_us = vrrp_now_us();
+        char text[HISTORY_REASON] =
+                "sending new connections to the other API servers, because this one's reads stall";
+
+        if (!balance_spreads(&b->given) || (b->logged_us && now_us < b->logged_us + LOG_US))
+                return;
+        b->logged_us = now_us;
+        if (r < 0)
+                snprintf(text, sizeof text, "cannot send new connections to the other API servers: %.150s",
+                         why);
+        agent_note(b->agent, r < 0 ? LOG_WARNING : LOG_NOTICE, "balance", text);
+}
 
 static void log_result(struct agent_balance *b, int r, const char *why) {
         char text[HISTORY_REASON] = "sending all API server connections to this master";
@@ -144,7 +185,10 @@ static void done(void *arg, int r) {
 
         b->busy = false;
         b->ticks = 0;
-        log_result(b, r, j->why);
+        if (b->agent->config->api_load_balancing)
+                log_result(b, r, j->why);
+        else
+                log_diversion(b, r, j->why);
         free(j);
         update(b);
 }
@@ -168,7 +212,11 @@ static struct job *job_new(struct agent_balance *b) {
 static void update(struct agent_balance *b) {
         struct job *j;
 
+        if (agent_roles_diverts(b->agent))
+                b->diverted_us = vrrp_now_us();
         decide(b->agent, &b->wanted);
+        if (!b->wanted.n_vips)
+                b->diverted_us = 0;
         if (b->busy || balance_equal(&b->wanted, &b->given) || !(j = job_new(b)))
                 return;
         if (worker_run(b->agent->worker, &(struct worker_job){ work, done, drop, j }) < 0) {
@@ -230,30 +278,39 @@ void agent_balance_changed(struct agent *a) {
 }
 
 int agent_balance_init(struct agent *a) {
+        const struct config *c = a->config;
         struct agent_balance *b;
-        int r;
 
-        if (!a->config->api_load_balancing)
+        if (!c->api_load_balancing && (!c->cluster || c->witness || c->vips.n == 0))
                 return 0;
-        if (!(b = calloc(1, sizeof *b)))
+        if (!(b = a->balance = calloc(1, sizeof *b)))
                 return -ENOMEM;
         b->agent = a;
         decide(a, &b->given);
-        r = sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, agent_now_us(a), TICK_ACCURACY_US,
-                              on_timer, b);
-        if (r < 0) {
-                free(b);
-                return r;
-        }
-        a->balance = b;
-        return 0;
+        if (!c->api_load_balancing)
+                return worker_run(a->worker, &(struct worker_job){ load_library, library_loaded, keep, b });
+        return sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, agent_now_us(a), TICK_ACCURACY_US,
+                                 on_timer, b);
 }
 
 const struct balance *agent_balance_now(const struct agent *a, const char **ret_problem) {
-        const struct agent_balance *b = a->balance;
+        const struct agent_balance *b = a->config->api_load_balancing ? a->balance : NULL;
 
         *ret_problem = b ? b->problem : "";
         return b && !b->busy && !*b->problem ? &b->given : NULL;
+}
+
+bool agent_balance_translates(const struct agent *a) {
+        return a->balance && balance_translates(&a->balance->given);
+}
+
+void agent_balance_unused(struct agent *a, uint64_t begun_us) {
+        struct agent_balance *b = a->balance;
+
+        if (!b->diverted_us || begun_us < b->diverted_us + SETTLE_US)
+                return;
+        b->diverted_us = 0;
+        update(b);
 }
 
 /* Call this after the worker has stopped, because the worker uses the state. */

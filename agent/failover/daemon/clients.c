@@ -6,8 +6,11 @@
 #include "agent/base/util/file.h"
 #include "agent/failover/daemon/clients_wire.h"
 #include "agent/failover/daemon/priv.h"
+#include "agent/machine/host/conntrack.h"
+#include "vrrp/link/clock.h"
 #include <errno.h>
 #include <limits.h>
+#include <sys/param.h>
 
 enum {
         TICK_US = 5000,
@@ -16,6 +19,7 @@ enum {
         /* Packets get lost, and Linux answers such segments at most once in 500 ms. */
         TICKLE_ROUNDS = 3,
         TICKLE_US = 600000,
+        REST_FACTOR = 20, /* a huge conntrack table must not keep the worker busy */
         MAX_CLIENTS = CLIENTS_PAGES * CLIENTS_PER_PAGE,
 };
 
@@ -33,6 +37,7 @@ struct agent_clients {
         unsigned round;           /* of tickling */
         bool listing;             /* the worker has a job */
         bool urgent;              /* a handover is likely */
+        uint64_t rest_us;         /* after the last list */
         int error;                /* the last one that was logged */
 };
 
@@ -41,6 +46,9 @@ struct job {
         struct vrrp_endpoint servers[VRRP_MAX_VIPS];
         size_t n_servers;
         struct pages pages;
+        bool translates; /* the holder may have forwarded connections, which have no socket here */
+        size_t forwarded;
+        uint64_t begun_us;
 };
 
 static int resize(struct pages *p, size_t n) {
@@ -102,14 +110,44 @@ static int add_pages(struct pages *p, const struct vrrp_endpoint *server, const 
         return 0;
 }
 
+struct search {
+        const struct vrrp_endpoint *server;
+        struct vrrp_endpoint *clients;
+        size_t n;
+};
+
+static bool add_forwarded(void *userdata, const struct conntrack_entry *entry) {
+        struct search *s = userdata;
+
+        if (entry->service.port == s->server->port && vrrp_ip_equal(&entry->service.ip, &s->server->ip) &&
+            s->n < MAX_CLIENTS)
+                s->clients[s->n++] = entry->client;
+        return false;
+}
+
+static int list_server(struct job *j, const struct vrrp_endpoint *server, struct vrrp_endpoint *clients) {
+        struct search s = { server, clients, 0 };
+        const int served = vrrp_tickle_list(server, clients, MAX_CLIENTS);
+
+        if (served < 0)
+                return served;
+        s.n = (size_t)served;
+        /* Without the kernel's module, the others are still worth a reset, and the rules must stay. */
+        if (j->translates &&
+            conntrack_sweep(CONNTRACK_OPEN, &(struct conntrack_visitor){ add_forwarded, NULL, &s }) < 0)
+                j->forwarded++;
+        j->forwarded += s.n - (size_t)served;
+        return add_pages(&j->pages, server, clients, s.n);
+}
+
 static int list(void *arg) {
         CLEANUP(freep) struct vrrp_endpoint *clients = malloc(MAX_CLIENTS * sizeof *clients);
         struct job *j = arg;
         int r = clients ? 0 : -ENOMEM;
 
+        j->begun_us = vrrp_now_us();
         for (size_t i = 0; i < j->n_servers && r >= 0; i++)
-                if ((r = vrrp_tickle_list(&j->servers[i], clients, MAX_CLIENTS)) >= 0)
-                        r = add_pages(&j->pages, &j->servers[i], clients, (size_t)r);
+                r = list_server(j, &j->servers[i], clients);
         return r;
 }
 
@@ -136,6 +174,9 @@ static void listed(void *arg, int r) {
 
         c->listing = false;
         report(c, r, "list");
+        c->rest_us = j->translates ? MIN(REST_FACTOR * (vrrp_now_us() - j->begun_us), 10U * LIST_US) : 0;
+        if (r >= 0 && j->translates && j->forwarded == 0)
+                agent_balance_unused(c->agent, j->begun_us);
         if (r >= 0 && !c->theirs.n && held_group(c->agent)) {
                 free(c->own.v);
                 c->own = (struct pages){ TAKE_PTR(j->pages.v), j->pages.n };
@@ -157,6 +198,7 @@ static bool submit(struct agent_clients *c, int (*work)(void *), void (*done)(vo
         if (!j)
                 return false;
         j->owner = c;
+        j->translates = agent_balance_translates(c->agent);
         for (size_t i = 0; i < vip->n_addresses && i < ARRAY_SIZE(j->servers); i++)
                 j->servers[j->n_servers++] =
                         (struct vrrp_endpoint){ vip->addresses[i].ip, c->agent->config->bind_port };
@@ -194,7 +236,7 @@ static uint64_t send_page(struct agent_clients *c) {
         agent_exchange_send(c->agent, 0, message, clients_encode(page, message));
         if (c->next < c->own.n)
                 return TICK_US;
-        return c->urgent && c->own.n * URGENT_US < LIST_US ? c->own.n * URGENT_US : LIST_US;
+        return MAX(c->urgent ? MIN(c->own.n * URGENT_US, (uint64_t)LIST_US) : LIST_US, c->rest_us);
 }
 
 static int on_tick(sd_event_source *s, uint64_t usec, void *userdata) {
@@ -244,7 +286,7 @@ void agent_clients_health_changed(struct agent *a) {
         const struct standing *s = &a->node.standing;
         const bool hangs = s->failing >> HEALTH_API_SERVER & 1 &&
                            a->health.item[HEALTH_API_SERVER].last == HEALTH_TIMEOUT;
-        const bool urgent = !rank_serves(s->facts.rank) || hangs;
+        const bool urgent = !rank_serves(s->facts.rank) || hangs || agent_roles_diverts(a);
         struct agent_clients *c = a->clients;
 
         if (!c || urgent == c->urgent)

@@ -170,6 +170,9 @@ void agent_takeover_amend(const struct agent *a, enum health_check c, struct hea
 const struct takeover_problems *agent_takeover_problems(const struct agent *a);
 /* Tells whether a member's API server fails on its node IP, for this node or for most members. */
 bool agent_takeover_fails(const struct agent *a, uint64_t id);
+/* Tell whether the VIP's new connections should avoid this master, and whether another one can take them. */
+bool agent_roles_diverts(const struct agent *a);
+bool agent_roles_reads_quickly(const struct agent *a, uint64_t id);
 void agent_takeover_done(struct agent *a); /* before agent_probes_close() */
 
 /* roles.c: the request of nodes/orders.h */
@@ -181,6 +184,10 @@ void agent_balance_changed(struct agent *a); /* after a change of role or of any
 /* Returns the active rules, or NULL if balancing is disabled or its state is unknown. Sets *ret_problem to
  * the reason why balancing fails, or to "". */
 const struct balance *agent_balance_now(const struct agent *a, const char **ret_problem);
+/* Tells whether connections to the VIP may have a translated destination. */
+bool agent_balance_translates(const struct agent *a);
+/* Reports that there was no such connection in a list that began at begun_us. */
+void agent_balance_unused(struct agent *a, uint64_t begun_us);
 void agent_balance_done(struct agent *a);
 
 /* clients.c: a new holder of the VIP resets the connections of the previous one */

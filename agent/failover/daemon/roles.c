@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <sys/param.h>
 
-enum { ABORT_EVERY_US = 3000000, ABORT_STEPS = 5 };
+enum { ABORT_EVERY_US = 3000000, ABORT_STEPS = 5, EARLY_ABORT_US = 1000000, EARLY_ABORTS = 4 };
 
 PRINTF_LIKE(3, 4) static void note(struct agent *a, int priority, const char *format, ...) {
         char text[HISTORY_REASON];
@@ -90,6 +90,10 @@ static void abort_connections(struct agent *a) {
 static uint64_t abort_pause_us(const struct agent *a) {
         const unsigned steps = a->node.standing.view.node_ip.unusable ? 0 : a->takeover->aborts;
 
+        /* A kube-proxy that used this API server learns of the withdrawal only after the first reset, and
+         * sends some pods back here until then. */
+        if (a->takeover->roles.stuck && a->takeover->aborts < EARLY_ABORTS)
+                return EARLY_ABORT_US;
         return (uint64_t)ABORT_EVERY_US << 2 * MIN(steps, (unsigned)ABORT_STEPS);
 }
 
@@ -104,8 +108,11 @@ const struct etcd_disk *agent_roles_disk(const struct agent *a) {
 
 void agent_roles_step(struct agent *a, uint64_t now_us) {
         struct agent_takeover *t = a->takeover;
+        const bool diverted = t->roles.diverts;
 
-        roles_step(&t->roles, &a->node, &t->state, agent_roles_disk(a), now_us);
+        roles_step(&t->roles, &a->node, &t->state, agent_roles_disk(a), &t->reads, now_us);
+        if (diverted || t->roles.diverts)
+                agent_balance_changed(a);
         for (size_t i = 0; i < t->state.list.n; i++)
                 t->withdrawal_logged[i] &= roles_withdraws(&t->roles, &t->state, i);
         if (!t->roles.endpoint_fault) {
@@ -117,6 +124,17 @@ void agent_roles_step(struct agent *a, uint64_t now_us) {
                 t->aborts++;
                 abort_connections(a);
         }
+}
+
+bool agent_roles_diverts(const struct agent *a) {
+        return a->takeover && a->takeover->roles.diverts;
+}
+
+bool agent_roles_reads_quickly(const struct agent *a, uint64_t id) {
+        const struct takeover *t = &a->takeover->state;
+        const size_t node = takeover_index(t, id);
+
+        return node < t->list.n && roles_reads_quickly(t, node);
 }
 
 /* ---- the orders ---- */

@@ -140,6 +140,16 @@ static void start_requests(const struct agent *a, size_t self, uint64_t now_us) 
         }
 }
 
+static void start_reads(const struct agent *a, size_t self, uint64_t now_us) {
+        struct agent_takeover *t = a->takeover;
+        const struct reads_actions actions = reads_step(&t->reads, &t->state, self, now_us);
+
+        if (actions.start && reads_probe_start(&t->reads_probe, a->http, a->config, now_us) < 0)
+                reads_result(&t->reads, READ_DOWN, now_us, now_us);
+        sd_event_source_set_time(t->reads_timer, actions.next_us);
+        sd_event_source_set_enabled(t->reads_timer, SD_EVENT_ONESHOT);
+}
+
 /* ---- the report ---- */
 
 static void send_if_changed(struct agent *a, size_t self, uint64_t now_us) {
@@ -151,7 +161,7 @@ static void send_if_changed(struct agent *a, size_t self, uint64_t now_us) {
         if (t->probing)
                 t->report.answers = usability_probes_answers(&t->probes, &t->state, now_us);
         memcpy(t->report.not_ready, t->ready[self].fault, sizeof t->report.not_ready);
-        t->report.roles = roles_report(&t->roles, agent_roles_disk(a), now_us);
+        t->report.roles = roles_report(&t->roles, agent_roles_disk(a), &t->reads, now_us);
         size = takeover_encode(&t->report, message);
         if (size == t->sent_size && !memcmp(message, t->sent, size))
                 return;
@@ -173,13 +183,31 @@ static void update(struct agent *a) {
                 return;
         t->state.holder = agent_takeover_holder(a);
         t->state.shuts_down = t->ready[self].shuts_down;
+        t->state.balances = a->config->api_load_balancing;
         send_if_changed(a, self, now.us);
         if (t->probing) {
                 health_node_view(&a->node, &t->state, now);
                 start_requests(a, self, now.us);
                 agent_health_arm(a);
         }
+        if (t->probing && !a->config->witness)
+                start_reads(a, self, now.us);
         agent_roles_step(a, now.us);
+        send_if_changed(a, self, now.us); /* with the new verdict on the roles */
+}
+
+static void on_read(void *userdata, enum read_result result, uint64_t started_us) {
+        struct agent *a = userdata;
+
+        reads_result(&a->takeover->reads, result, started_us, agent_health_now().us);
+        update(a);
+}
+
+static int on_reads_timer(sd_event_source *s, uint64_t usec, void *userdata) {
+        (void)s;
+        (void)usec;
+        update(userdata);
+        return 0;
 }
 
 /* Release 0.3.0 has no check of its own for the KMS, and hands the VIP over only if the members confirm that
@@ -244,9 +272,15 @@ int agent_takeover_init(struct agent *a) {
         }
         t->probes.timeout_us =
                 MAX(TIMEOUT_FACTOR * c->health.api_server.timeout_us, (uint32_t)USABILITY_TIMEOUT_US);
+        t->reads.late_us = MAX(c->health.api_server.timeout_us / 5 * 4, (uint32_t)READS_LATE_US);
+        t->reads_probe = (struct reads_probe){ .done = on_read, .userdata = a };
         t->started_s = time(NULL);
         snprintf(t->endpoint_host, sizeof t->endpoint_host, "%s", c->endpoint_host ? c->endpoint_host : "");
         t->endpoint_port = c->endpoint_port;
+        r = sd_event_add_time(a->loop, &t->reads_timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US,
+                              on_reads_timer, a);
+        if (r < 0)
+                return r;
         r = sd_event_add_time_relative(a->loop, &t->timer, CLOCK_MONOTONIC, 0, ACCURACY_US, on_timer, a);
         return r < 0 ? r : sd_event_source_set_priority(t->timer, SD_EVENT_PRIORITY_IDLE);
 }
@@ -283,6 +317,8 @@ void agent_takeover_done(struct agent *a) {
         if (!t)
                 return;
         cancel_probes(t);
+        reads_probe_reset(&t->reads_probe);
+        sd_event_source_disable_unref(t->reads_timer);
         sd_event_source_disable_unref(t->timer);
         free(t);
 }

@@ -6,14 +6,17 @@
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/decision/roles.h"
 #include "agent/failover/health/probe_kms.h"
+#include "agent/failover/health/probe_reads.h"
 #include "agent/failover/health/usability_probes.h"
 
 struct agent_takeover {
-        sd_event_source *timer;
+        sd_event_source *timer, *reads_timer;
         struct takeover state;
         struct port_probe ports[VRRP_LIST_MEMBERS][TAKEOVER_PORTS]; /* in the order of state.list */
         struct ready_probe ready[USABILITY_TARGETS];
         struct usability_probes probes;
+        struct reads reads;
+        struct reads_probe reads_probe;
         struct kms_probe kms;
         struct port_probe balancer, own_balancer; /* on the VIP, and on the node IP */
         uint64_t balancer_holder;

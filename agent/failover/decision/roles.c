@@ -14,9 +14,13 @@ enum {
 #define DROPS_US    MS(1000) /* the members have already waited for 2 s */
 #define UNUSABLE_US MS(4000)
 #define PATIENT_US  MS(60000) /* for faults that overload, a start or planned work can explain */
-#define PROXY_US    MS(1500)  /* kube-proxy updates its rules once a second */
-#define RETRY_US    MS(3000)
-#define FORGET_US   MS(3600000)
+#define PROXY_US    MS(1000)  /* kube-proxy updates its rules once a second */
+#define STUCK_US    MS(2200) /* of late reads: longer than TCP needs to resume after a second without a link */
+#define ALONE_US    MS(1200) /* of quick reads elsewhere: after an election, etcd repeats a read within 0.5 s \
+                              */
+#define DIVERT_US MS(10000)  /* the members' verdict must not depend on the diversion for good */
+#define RETRY_US  MS(3000)
+#define FORGET_US MS(3600000)
 
 struct view {
         const struct health_node *node;
@@ -228,6 +232,41 @@ void roles_transferred(struct roles *r, uint64_t successor, enum transfer_result
         r->successor = 0;
 }
 
+/* ---- the reads ---- */
+
+bool roles_reads_quickly(const struct takeover *t, size_t node) {
+        return t->members[node].reachable && t->members[node].report.roles.reads == TAKEOVER_READS_QUICK;
+}
+
+static bool another_reads_quickly(const struct view *v) {
+        for (size_t i = 0; i < v->n; i++)
+                if (peer_at(v, i) && roles_reads_quickly(v->takeover, i))
+                        return true;
+        return false;
+}
+
+static bool load_explains(const struct roles *r, const struct view *v, enum takeover_answer failure) {
+        return !r->slow_since_us &&
+               standing_is_overloaded(&v->node->standing, v->node->health, failure, v->now_us);
+}
+
+static void judge_reads(struct roles *r, const struct view *v, const struct reads *reads) {
+        const bool stalls = reads_state(reads, v->now_us) == TAKEOVER_READS_STALL;
+        const bool is_alone = stalls && another_reads_quickly(v);
+        const bool is_overloaded = load_explains(r, v, TAKEOVER_ANSWER_TIMEOUT);
+        const bool is_excused = is_overloaded || !r->started || v->takeover->shuts_down ||
+                                is_within(r->busy_us, SLOW_US, v->now_us) || v->now_us < r->resets.until_us;
+
+        track(&r->stalls_since_us, stalls, v->now_us);
+        track(&r->alone_since_us, is_alone && reads_are_late(reads, v->now_us), v->now_us);
+        if (has_lasted(r->alone_since_us, ALONE_US, v->now_us) && !is_excused &&
+            has_lasted(reads->waiting_us, reads->late_us + STUCK_US, v->now_us))
+                r->stuck = true;
+        else if (!stalls || !is_within(reads->long_wait_us, HEALTH_RECOVERY_US, v->now_us))
+                r->stuck = false;
+        r->diverts = is_alone && !is_overloaded && is_within(r->stalls_since_us, DIVERT_US, v->now_us);
+}
+
 /* ---- the endpoint ---- */
 
 /* Disks that delay all members fail the followers' /readyz first, although the leader is no better. */
@@ -246,7 +285,7 @@ static enum role_fault find_fault(const struct roles *r, const struct view *v) {
                 return ROLE_FAULT_DOWN;
         if (r->very_slow_disk)
                 return ROLE_FAULT_DISK;
-        if (s->view.node_ip.unusable && !waits_for_shared_disks(r, v))
+        if (s->view.node_ip.stuck || (s->view.node_ip.unusable && !waits_for_shared_disks(r, v)))
                 return ROLE_FAULT_UNUSABLE;
         /* The members' requests are anonymous, so only the local check finds a wrong client CA. */
         if (s->rejects && v->api->last == HEALTH_ERROR && (s->status == 401 || s->status >= 500))
@@ -257,17 +296,15 @@ static enum role_fault find_fault(const struct roles *r, const struct view *v) {
 static uint64_t endpoint_delay_us(const struct roles *r, const struct view *v, enum role_fault fault) {
         const struct standing *s = &v->node->standing;
         const bool is_paused = v->now_us < r->resets.until_us;
-        const bool load_explains =
-                fault == ROLE_FAULT_UNUSABLE && !r->slow_since_us &&
-                standing_is_overloaded(s, v->node->health, s->view.node_ip.cause, v->now_us);
+        const bool is_overloaded = fault == ROLE_FAULT_UNUSABLE && load_explains(r, v, s->view.node_ip.cause);
 
-        if (r->endpoint_fault)
+        if (r->endpoint_fault || r->stuck)
                 return 0;
         if (fault == ROLE_FAULT_DISK)
                 return is_paused && !s->view.node_ip.unusable ? PATIENT_US : 0;
         if (fault == ROLE_FAULT_UNUSABLE && is_paused && v->api->fault == HEALTH_TIMEOUT)
                 return VRRP_NEVER;
-        return load_explains || !r->started ? PATIENT_US : delay_us(r, UNUSABLE_US, v->now_us);
+        return is_overloaded || !r->started ? PATIENT_US : delay_us(r, UNUSABLE_US, v->now_us);
 }
 
 /* A server that starts is not in the Service yet, and must not be withdrawn just as it adds itself. */
@@ -284,10 +321,13 @@ static void follow_start(struct roles *r, const struct view *v) {
         r->started |= takeover_answer_works(answer) || answer == TAKEOVER_ANSWER_UNTRUSTED;
 }
 
-/* A hang or a slow disk that ends soon after the reset was probably a pod's load, which is now elsewhere. */
+/* A hang, a stall or a slow disk that ends soon after the reset was probably a pod's load, which is now
+ * elsewhere. */
 static void review_reset(struct roles *r, const struct view *v, enum role_fault fault) {
         const bool hang_ended = v->api->fault == HEALTH_TIMEOUT && (!fault || v->api->last == HEALTH_OK);
-        const bool is_cured = hang_ended || (r->endpoint_fault == ROLE_FAULT_DISK && !r->very_slow_disk);
+        const bool stall_ended = r->was_stuck && !r->stalls_since_us && !r->slow_since_us;
+        const bool is_cured =
+                hang_ended || stall_ended || (r->endpoint_fault == ROLE_FAULT_DISK && !r->very_slow_disk);
 
         if (is_cured && is_within(r->withdrawn_since_us, PENALTY_US, v->now_us))
                 back_off(&r->resets, true, PENALTY_US, v->now_us);
@@ -314,6 +354,7 @@ static void judge_endpoint(struct roles *r, const struct view *v) {
         track(&r->unusable_since_us, fault && has_better, v->now_us);
         is_due = has_lasted(r->unusable_since_us, endpoint_delay_us(r, v, fault), v->now_us);
         r->endpoint_fault = is_due ? fault : ROLE_FAULT_NONE;
+        r->was_stuck = r->endpoint_fault && (r->stuck || r->was_stuck);
         track(&r->withdrawn_since_us, r->endpoint_fault && is_withdrawn, v->now_us);
         /* A server that shuts down finishes its requests. One that has crashed has no connections. */
         r->aborts = has_lasted(r->withdrawn_since_us, PROXY_US, v->now_us) && !is_ending;
@@ -329,7 +370,7 @@ void roles_withdrew(struct roles *r, uint64_t now_us) {
 }
 
 void roles_step(struct roles *r, const struct health_node *n, const struct takeover *t,
-                const struct etcd_disk *disk, uint64_t now_us) {
+                const struct etcd_disk *disk, const struct reads *reads, uint64_t now_us) {
         const size_t self = takeover_index(t, n->exchange.self);
         const struct view v = {
                 n, t, t->members, &n->health->item[HEALTH_API_SERVER], self, t->list.n, now_us
@@ -343,13 +384,17 @@ void roles_step(struct roles *r, const struct health_node *n, const struct takeo
         follow_start(r, &v);
         judge_disk(r, &v, etcd_disk_fsync_ms(disk, now_us));
         judge_leadership(r, &v, disk->leads);
+        judge_reads(r, &v, reads);
         judge_endpoint(r, &v);
         assert(r->successor != n->exchange.self && (r->endpoint_fault || !r->aborts));
 }
 
-struct takeover_roles roles_report(const struct roles *r, const struct etcd_disk *disk, uint64_t now_us) {
+struct takeover_roles roles_report(const struct roles *r, const struct etcd_disk *disk,
+                                   const struct reads *reads, uint64_t now_us) {
         return (struct takeover_roles){ .leads = disk->leads,
                                         .withdrew = is_within(r->withdrew_us, EXCHANGE_FRESH_US, now_us),
+                                        .stuck = r->stuck,
+                                        .reads = reads_state(reads, now_us),
                                         .fault = r->endpoint_fault,
                                         .fsync_ms = etcd_disk_fsync_ms(disk, now_us) };
 }

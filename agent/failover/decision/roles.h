@@ -4,6 +4,10 @@
  * As with the VIP, a master gives a role up by itself, and only to members that are better by the same ranks
  * and votes. So a fault that all share changes nothing, and neither does a master without an agent.
  *
+ * A client of client-go's leader election exits after 10 s without a write, so one verdict is fast: an API
+ * server is "stuck" if its reads stall for seconds while another master's are quick (reads.h). Overload, a
+ * start and planned work are left to the slower rules.
+ *
  * An endpoint goes in three steps, which the TAKEOVER message connects: the master states its fault; another
  * master withdraws the endpoint, and confirms that; the first one aborts its connections. */
 #ifndef AGENT_DECISION_ROLES_H
@@ -11,6 +15,7 @@
 
 #include "agent/failover/decision/node.h"
 #include "agent/failover/health/etcd_disk.h"
+#include "agent/failover/health/reads.h"
 
 struct backoff {           /* of an action that may only have moved the load to another member */
         uint64_t until_us; /* the end of the pause */
@@ -22,13 +27,17 @@ struct roles { /* starts zeroed */
         enum role_fault leader_fault;   /* the reason for the last successor */
         enum role_fault endpoint_fault; /* why pods must leave this API server */
         bool aborts;                    /* abort their connections: they can connect elsewhere by now */
-        bool very_slow_disk;            /* the disk is so slow that clients notice it */
-        uint16_t usual_fsync_ms;        /* of a majority of the others; 0 unless the local fsync is slow */
+        bool stuck;                     /* the VIP and the pods must leave this API server at once */
+        bool diverts;            /* it may be stuck: send the VIP's new connections to the quick ones */
+        bool very_slow_disk;     /* the disk is so slow that clients notice it */
+        uint16_t usual_fsync_ms; /* of a majority of the others; 0 unless the local fsync is slow */
 
         /* Since when: */
         uint64_t slow_since_us;         /* the disk is much slower than those of the others */
         uint64_t disk_changed_since_us; /* the measurements contradict very_slow_disk */
         uint64_t drops_since_us;        /* this member loses packets, and another one could lead */
+        uint64_t stalls_since_us;       /* the reads are late or slow */
+        uint64_t alone_since_us;        /* no read completes, but those of another master do */
         uint64_t unusable_since_us;     /* the API server has a fault, and another one serves */
         uint64_t withdrawn_since_us;    /* another master confirms that it has withdrawn this endpoint */
 
@@ -39,6 +48,7 @@ struct roles { /* starts zeroed */
         uint64_t withdrew_us;     /* this master had withdrawn the endpoints of all sick members */
 
         bool refused;              /* the API server refused its last check */
+        bool was_stuck;            /* at some time of the current endpoint_fault */
         bool started;              /* it has answered as a started server since it last refused one */
         uint64_t transferred_us;   /* when the last transfer succeeded; 0 once its effect is reviewed */
         uint64_t failed_successor; /* the target of the last transfer, if that failed */
@@ -48,9 +58,12 @@ struct roles { /* starts zeroed */
 
 /* Decides. Call it after health_node_view(). `disk` is zeroed without a local etcd. */
 void roles_step(struct roles *r, const struct health_node *n, const struct takeover *t,
-                const struct etcd_disk *disk, uint64_t now_us);
+                const struct etcd_disk *disk, const struct reads *reads, uint64_t now_us);
 /* Returns this member's part of its TAKEOVER message. */
-struct takeover_roles roles_report(const struct roles *r, const struct etcd_disk *disk, uint64_t now_us);
+struct takeover_roles roles_report(const struct roles *r, const struct etcd_disk *disk,
+                                   const struct reads *reads, uint64_t now_us);
+/* Tells whether the member at the position `node` has just shown that its API server can read. */
+bool roles_reads_quickly(const struct takeover *t, size_t node);
 /* Adds a slow disk to the result of the etcd check, which then borrows `text`. */
 void roles_amend(const struct roles *r, unsigned fsync_ms, struct health_result *result,
                  char text[HEALTH_REASON]);

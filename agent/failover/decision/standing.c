@@ -165,6 +165,8 @@ static void add_view(struct standing *s, const struct health *h, uint64_t now_us
         /* Load would cause relapses on one master after another. */
         if (!(is_overloaded && is_within(s->lost_us, HEALTH_MOVES_WINDOW_US, now_us)))
                 add_cause(&s->facts, CAUSE_RELAPSES, s->unusable_since_us);
+        if (h->holds && s->view.own.stuck)
+                add_cause(&s->facts, CAUSE_STUCK, s->unusable_since_us);
         if (is_overloaded)
                 return;
         if (takeover_etcd_can_cause(answer) && s->view.fails_itself)

@@ -26,6 +26,7 @@ static const struct rule {
         [CAUSE_DROPS] = { MS(2000), PROOF_QUICK, false },
         [CAUSE_REJECTS] = { MS(2500), PROOF_QUICK, false },
         [CAUSE_UNUSABLE_BACKUP] = { MS(5000), PROOF_QUICK, false },
+        [CAUSE_STUCK] = { 0, PROOF_QUICK, false }, /* roles.c has confirmed it */
         /* Any fault that may stop the service, even under overload; and one that keeps returning: */
         [CAUSE_LASTING] = { MS(25000), PROOF_WORKS, false },
         [CAUSE_RELAPSES] = { MS(25000), PROOF_STEADY, true },

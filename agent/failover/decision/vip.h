@@ -24,6 +24,7 @@ enum cause {
         CAUSE_KMS,       /* the API server answers, but its KMS does not */
         /* Found by the members' requests, unless overload explains the failure: */
         CAUSE_NOT_READY,       /* the holder's own request fails too, and etcd may be the reason */
+        CAUSE_STUCK,           /* its reads have stalled for seconds, while another master's were quick */
         CAUSE_DROPS,           /* the requests to the holder time out, as with a firewall or a wrong MTU */
         CAUSE_REJECTS,         /* they fail in another way, as with a wrong certificate */
         CAUSE_UNUSABLE_BACKUP, /* the requests to a backup fail, and none of its checks explains that */

@@ -94,11 +94,16 @@ static bool can_observe(const struct takeover *t, size_t observer, size_t node) 
         return !to->fresh_rounds || from->report.vips == to->report.vips;
 }
 
+static bool is_stuck(const struct takeover *t, size_t node) {
+        return t->members[node].report.roles.stuck;
+}
+
 enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, size_t node,
                                      enum takeover_route route) {
         const struct takeover_report *report = &t->members[observer].report;
         const struct takeover_answers *a = &report->answers;
         const uint64_t id = t->list.v[node].id;
+        enum takeover_answer answer = TAKEOVER_ANSWER_NONE;
 
         if (!can_observe(t, observer, node))
                 return TAKEOVER_ANSWER_NONE;
@@ -111,8 +116,10 @@ enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, 
                 return TAKEOVER_ANSWER_NONE;
         for (size_t i = 0; i < a->n_nodes; i++)
                 if (a->nodes[i].id == id)
-                        return a->nodes[i].answer;
-        return TAKEOVER_ANSWER_NONE;
+                        answer = a->nodes[i].answer;
+        if (observer == node && is_stuck(t, node) && !takeover_answer_fails(answer))
+                return TAKEOVER_ANSWER_TIMEOUT;
+        return answer;
 }
 
 struct tally {
@@ -146,7 +153,8 @@ struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum
                 v.cause = takeover_answer(t, node, node, route);
                 v.observer = node;
         }
-        v.unusable = 2 * others.failing > others.reachable || (own.failing && !others.working);
+        v.stuck = own.failing && is_stuck(t, node) && !(route == TAKEOVER_BY_VIP && t->balances);
+        v.unusable = v.stuck || 2 * others.failing > others.reachable || (own.failing && !others.working);
         v.works = !v.unusable && (others.working || !others.probing);
         v.quick = others.quick && 2 * (own.quick + others.quick) > own.probing + others.probing;
         return v;

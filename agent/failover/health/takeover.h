@@ -54,6 +54,7 @@ struct takeover { /* set the first three fields, and zero the rest */
         uint16_t election_port;
         uint64_t holder; /* the member that holds the control plane's VIP now; 0: unknown */
         bool shuts_down; /* set by the caller: this node's API server is in its graceful shutdown */
+        bool balances; /* set by the caller: the holder spreads the VIP's connections over the API servers */
         uint8_t vip_rounds;
         struct takeover_member members[VRRP_LIST_MEMBERS]; /* in the order of the list */
         struct takeover_problems problems;
@@ -80,7 +81,9 @@ enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, 
 
 /* What the reachable members say about one API server. */
 struct takeover_votes {
-        bool unusable; /* most others fail to use it; or its own master fails, and no other succeeds */
+        bool unusable; /* it is stuck; most others fail to use it; or its own master fails, and no other
+                          succeeds */
+        bool stuck;    /* its master says so (decision/roles.h). The others may still get a cached /readyz */
         bool works;    /* not unusable, and another member uses it, unless none probes it */
         bool quick;    /* it answers quickly for most members that probe it, and for one on another machine */
         enum takeover_answer cause; /* if unusable: its own failure, or else the lowest of the others */

@@ -4,7 +4,7 @@
 
 #define FNV_BASIS UINT32_C(2166136261)
 #define FNV_PRIME UINT32_C(16777619)
-enum { LEADS = 1, WITHDREW = 2 };
+enum { LEADS = 1, WITHDREW = 2, READS_STALL = 4, READS_QUICK = 8, STUCK = 16 };
 
 uint32_t takeover_checksum(uint8_t vrid, const struct vrrp_ip *vip) {
         uint32_t hash = (FNV_BASIS ^ vrid) * FNV_PRIME;
@@ -25,7 +25,11 @@ static void write_answers(struct vrrp_writer *w, const struct takeover_answers *
 }
 
 static void write_rest(struct vrrp_writer *w, uint8_t routes, const struct takeover_roles *roles) {
-        const unsigned flags = (roles->leads ? LEADS : 0U) | (roles->withdrew ? WITHDREW : 0U);
+        static const unsigned reads[] = {
+                [TAKEOVER_READS_STALL] = READS_STALL, [TAKEOVER_READS_QUICK] = READS_QUICK
+        };
+        const unsigned flags = (roles->leads ? LEADS : 0U) | (roles->withdrew ? WITHDREW : 0U) |
+                               reads[roles->reads] | (roles->stuck ? STUCK : 0U);
 
         if (!routes && !flags && !roles->fault && !roles->fsync_ms)
                 return;
@@ -81,10 +85,18 @@ static struct takeover_answers read_answers(struct vrrp_reader *from) {
         return a;
 }
 
+static enum takeover_reads reads_of(uint8_t flags) {
+        if (flags & READS_STALL)
+                return TAKEOVER_READS_STALL;
+        return flags & READS_QUICK ? TAKEOVER_READS_QUICK : TAKEOVER_READS_NONE;
+}
+
 static struct takeover_roles read_roles(struct vrrp_reader r) {
         const uint8_t flags = vrrp_read_u8(&r), fault = vrrp_read_u8(&r);
         const struct takeover_roles roles = { .leads = flags & LEADS,
                                               .withdrew = flags & WITHDREW,
+                                              .stuck = flags & STUCK,
+                                              .reads = reads_of(flags),
                                               .fault = fault < ROLE_FAULTS ? (enum role_fault)fault
                                                                            : ROLE_FAULT_NONE,
                                               .fsync_ms = vrrp_read_u16(&r) };

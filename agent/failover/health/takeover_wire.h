@@ -25,7 +25,8 @@
  * mistaken for it:
  *
  *   1  flags: 1 the sender has a default route for IPv4, 2 for IPv6
- *   1  flags: 1 it leads etcd, 2 it has withdrawn the endpoints of all members that state a fault (roles.h)
+ *   1  flags: 1 it leads etcd, 2 it has withdrawn the endpoints of all members that state a fault (roles.h),
+ *      4 its reads stall, 8 they are quick (reads.h), 16 its API server alone is stuck
  *   1  why pods must leave its API server: enum role_fault
  *   2  the recent fsync time of its etcd in milliseconds; 0: unknown
  *
@@ -88,10 +89,17 @@ enum role_fault {
         ROLE_FAULT_DISK,
         ROLE_FAULTS,
 };
+enum takeover_reads {
+        TAKEOVER_READS_NONE,
+        TAKEOVER_READS_STALL,
+        TAKEOVER_READS_QUICK, /* and one of them began after another member had reported a stall */
+};
 struct takeover_roles {
         bool leads, withdrew;
         enum role_fault fault;
         uint16_t fsync_ms;
+        enum takeover_reads reads;
+        bool stuck;
 };
 
 enum { TAKEOVER_ROUTE_IPV4 = 1, TAKEOVER_ROUTE_IPV6 = 2 };

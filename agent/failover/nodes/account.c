@@ -3,6 +3,7 @@
 #include "agent/base/clients/kube_apply.h"
 #include "agent/base/clients/kube_watch.h"
 #include "agent/base/common/jread.h"
+#include "agent/failover/health/reads.h"
 #include <errno.h>
 
 #define FALLBACK LOSS_OBJECT "-votes"
@@ -71,6 +72,23 @@ static const char *const objects[] = {
                 BINDING("RoleBinding", "Role", NOTICE, IN("kube-system"))
                 OBJECT("v1", "ConfigMap", ENABLED, IN("kube-system")),
 };
+
+/* The permission comes last: a read that waits behind a tenant's requests would look like a fault. */
+#define AGENT "triarch-healthcheck"
+static const char probe_objects[] =
+        OBJECT("coordination.k8s.io/v1", "Lease", READS_LEASE, IN("kube-system"))
+        OBJECT("flowcontrol.apiserver.k8s.io/v1", "FlowSchema", READS_LEASE, "")
+        "spec:\n"
+        "  matchingPrecedence: 3\n" /* after Kubernetes' own schema for /livez and /readyz */
+        "  priorityLevelConfiguration: {name: exempt}\n"
+        "  rules:\n"
+        "  - subjects: [{kind: User, user: {name: " AGENT "}}]\n"
+        "    resourceRules: [{apiGroups: [coordination.k8s.io], resources: [leases], namespaces: [kube-system], verbs: [get]}]\n"
+        RBAC("Role", READS_LEASE, IN("kube-system"))
+        "rules: [{" ON_LEASE(READS_LEASE, "get") "}]\n"
+        RBAC("RoleBinding", READS_LEASE, IN("kube-system"))
+        "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: " READS_LEASE "}\n"
+        "subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: " AGENT "}]\n";
 // clang-format on
 
 static int reconcile_object(struct kube *k, const json_t *object, bool wanted, struct error *e) {
@@ -82,6 +100,19 @@ static int reconcile_object(struct kube *k, const json_t *object, bool wanted, s
         if ((r = kube_ref_of(object, &ref, e)) == 0)
                 r = kube_delete(k, &ref, e);
         return r == -ENOENT ? 0 : r;
+}
+
+static int reconcile_objects(struct kube *k, const char *yaml, bool wanted, struct error *e) {
+        CLEANUP(jread_decref) json_t *list = NULL;
+        int r = kube_objects_parse(yaml, strlen(yaml), LOSS_OBJECT, &list, e);
+
+        for (size_t i = 0; i < json_array_size(list) && r == 0; i++)
+                r = reconcile_object(k, json_array_get(list, i), wanted, e);
+        return r;
+}
+
+int loss_probe_prepare(struct kube *admin, struct error *e) {
+        return reconcile_objects(admin, probe_objects, true, e);
 }
 
 /* Removes the Role and RoleBinding that older releases have in `default`, unless a tenant has replaced or
@@ -137,13 +168,8 @@ int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret
         const struct kube_ref account = { "v1", "ServiceAccount", "kube-system", LOSS_OBJECT };
         int r = 0;
 
-        for (size_t level = 0; level < ARRAY_SIZE(objects) && r == 0; level++) {
-                CLEANUP(jread_decref) json_t *list = NULL;
-
-                r = kube_objects_parse(objects[level], strlen(objects[level]), LOSS_OBJECT, &list, e);
-                for (size_t i = 0; i < json_array_size(list) && r == 0; i++)
-                        r = reconcile_object(admin, json_array_get(list, i), level <= access, e);
-        }
+        for (size_t level = 0; level < ARRAY_SIZE(objects) && r == 0; level++)
+                r = reconcile_objects(admin, objects[level], level <= access, e);
         if (r < 0)
                 return r;
         remove_old_event_role(admin);

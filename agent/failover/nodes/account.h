@@ -16,6 +16,9 @@ extern const struct kube_ref loss_notice_ref;                     /* see notice.
 /* Grants this access, revokes any wider one, and requests a token. *ret_token is malloc'ed and secret. Errors
  * are as in agent/base/clients/kube.h. */
 int loss_account_prepare(struct kube *admin, enum loss_access access, char **ret_token, struct error *e);
+/* Creates READS_LEASE (health/reads.h), and lets the agents read it without queuing. It is separate from the
+ * account, because a failover must work even if an admission policy rejects these objects. */
+int loss_probe_prepare(struct kube *admin, struct error *e);
 /* Notes in the workers' ConfigMap, if that exists, whether nodeFailover is enabled. */
 int loss_publish_enabled(struct kube *admin, bool enabled, struct error *e);
 /* Reads that note with a kubelet's credentials. Sends a request only if `workers_map` is NULL or has no note.

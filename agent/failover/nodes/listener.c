@@ -36,7 +36,8 @@ static int on_lease(void *userdata, const json_t *lease, bool deleted) {
         const char *serial = loss_notice_read(deleted ? NULL : lease, &notice);
         struct loss_listener *l = userdata;
 
-        /* The first notice may be of any age, so it must not break a connection. A master will repeat it. */
+        /* The first notice may be of any age, so it must not break an application's connection. A master will
+         * repeat it. */
         if (!l->has_baseline)
                 loss_notice_drop_dead(&notice);
         l->has_baseline = true;
@@ -51,7 +52,7 @@ static int on_lease(void *userdata, const json_t *lease, bool deleted) {
 }
 
 static bool has_work(const struct loss_listener *l) {
-        return l->notice.silent.n + l->notice.dead.n > 0 && !wait_is_over(&l->life);
+        return l->notice.silent.n + l->notice.dead.n + l->notice.n_api_servers > 0 && !wait_is_over(&l->life);
 }
 
 static void receive(struct loss_listener *l) {

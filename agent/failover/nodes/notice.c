@@ -4,15 +4,17 @@
 #include "agent/failover/nodes/selection.h"
 #include <inttypes.h>
 
-#define SILENT "triarch.dev/silent"
-#define DEAD   "triarch.dev/dead"
-#define SERIAL "triarch.dev/serial"
+#define SILENT   "triarch.dev/silent"
+#define DEAD     "triarch.dev/dead"
+#define SERIAL   "triarch.dev/serial"
+#define API_MARK "api"
 
-enum { AFTER_NOT_READY_S = 30, WORD_SIZE = INET6_ADDRSTRLEN + sizeof ",65535" };
+enum { AFTER_NOT_READY_S = 30, WORD_SIZE = INET6_ADDRSTRLEN + sizeof ",65535," API_MARK };
 
 void loss_notice_done(struct loss_notice *n) {
         ip_set_done(&n->silent);
         loss_notice_drop_dead(n);
+        n->n_api_servers = 0;
 }
 
 void loss_notice_drop_dead(struct loss_notice *n) {
@@ -20,11 +22,27 @@ void loss_notice_drop_dead(struct loss_notice *n) {
         n->n_dead_ports = 0;
 }
 
-bool loss_notice_is_dead(const struct loss_notice *n, const struct vrrp_endpoint *backend) {
-        for (const struct vrrp_endpoint *p = n->dead_ports; p < n->dead_ports + n->n_dead_ports; p++)
+static bool has_endpoint(const struct vrrp_endpoint *v, size_t n, const struct vrrp_endpoint *backend) {
+        for (const struct vrrp_endpoint *p = v; p < v + n; p++)
                 if (p->port == backend->port && vrrp_ip_equal(&p->ip, &backend->ip))
                         return true;
-        return ip_set_has(&n->dead, &backend->ip);
+        return false;
+}
+
+bool loss_notice_is_dead(const struct loss_notice *n, const struct vrrp_endpoint *backend) {
+        return has_endpoint(n->dead_ports, n->n_dead_ports, backend) || ip_set_has(&n->dead, &backend->ip);
+}
+
+bool loss_notice_is_api_server(const struct loss_notice *n, const struct vrrp_endpoint *backend) {
+        return has_endpoint(n->api_servers, n->n_api_servers, backend);
+}
+
+static void add_api_server(struct loss_notice *n, const struct vrrp_ip *ip, uint16_t port) {
+        const struct vrrp_endpoint backend = { *ip, port };
+
+        if (port != 0 && n->n_api_servers < LOSS_NOTICE_API_SERVERS &&
+            !loss_notice_is_api_server(n, &backend))
+                n->api_servers[n->n_api_servers++] = backend;
 }
 
 static void add_dead_port(struct loss_notice *n, const struct vrrp_ip *ip, uint16_t port) {
@@ -134,7 +152,8 @@ static void release_ports(const struct keeping *k, const struct cached_slice *s,
                 add_dead_port(k->notice, ip, s->ports[i]);
 }
 
-/* Uses the Nodes, because a withdrawn API server is no longer in its slice. */
+/* Uses the Nodes, because a withdrawn API server is no longer in its slice. Only the nodes with a release up
+ * to 0.6.0 need these ports. */
 static void release_api_servers(const struct keeping *k, const struct cached_slice *s) {
         for (size_t i = 0; s->owner == SLICE_OF_API_SERVERS && i < k->cache->nodes.n; i++) {
                 const struct cached_node *n = k->cache->nodes.v[i];
@@ -166,6 +185,17 @@ static int spare_kept_endpoints(const struct cache *c, struct loss_notice *notic
         return 0;
 }
 
+static void add_api_servers(const struct cache *c, struct loss_notice *notice) {
+        const struct cached_slice *s = cache_find(&c->slices, API_SLICE);
+
+        for (size_t i = 0; s && s->owner == SLICE_OF_API_SERVERS && i < c->nodes.n; i++) {
+                const struct cached_node *n = c->nodes.v[i];
+
+                if (n->member && n->stage != LOSS_STAGE_NONE && !vrrp_ip_none(&n->ip))
+                        add_api_server(notice, &n->ip, s->ports[0]);
+        }
+}
+
 void loss_notice_make(struct cache *c, struct loss_notice *ret) {
         each_address(c, remember, ret);
         for (size_t i = 0; i < c->nodes.n; i++) {
@@ -176,62 +206,79 @@ void loss_notice_make(struct cache *c, struct loss_notice *ret) {
                         ip_set_add(set, &n->addresses.v[j], LOSS_NOTICE_ADDRESSES);
         }
         each_address(c, spare, ret);
+        add_api_servers(c, ret);
         if (ret->dead.n > 0 && spare_kept_endpoints(c, ret) < 0)
                 loss_notice_drop_dead(ret);
 }
 
 /* ---- the format ---- */
 
-static json_t *write_words(const struct ip_set *s, const struct vrrp_endpoint *ports, size_t n_ports) {
-        CLEANUP(freep) char *text = calloc(s->n + n_ports + 1, WORD_SIZE);
+static char *write_ports(const char *text, char *end, const struct vrrp_endpoint *v, size_t n,
+                         const char *suffix) {
+        for (size_t i = 0; i < n; i++)
+                end += snprintf(end, WORD_SIZE, "%s%s,%u%s", end > text ? " " : "", vrrp_ip_text(&v[i].ip).v,
+                                v[i].port, suffix);
+        return end;
+}
+
+/* `ports` may be NULL. */
+static json_t *write_words(const struct ip_set *s, const struct loss_notice *ports) {
+        CLEANUP(freep) char *text = calloc(s->n + LOSS_NOTICE_PORTS + LOSS_NOTICE_API_SERVERS, WORD_SIZE);
         char *end = text;
 
         if (!text)
                 return NULL;
         for (size_t i = 0; i < s->n; i++)
                 end = stpcpy(stpcpy(end, i > 0 ? " " : ""), vrrp_ip_text(&s->v[i]).v);
-        for (size_t i = 0; i < n_ports; i++)
-                end += snprintf(end, WORD_SIZE, "%s%s,%u", end > text ? " " : "",
-                                vrrp_ip_text(&ports[i].ip).v, ports[i].port);
+        if (ports) {
+                end = write_ports(text, end, ports->dead_ports, ports->n_dead_ports, "");
+                write_ports(text, end, ports->api_servers, ports->n_api_servers, "," API_MARK);
+        }
         return json_string(text);
 }
 
 json_t *loss_notice_patch(const struct loss_notice *n, int64_t serial) {
         return json_pack("{s:{s:{s:o, s:o, s:o}}}", "metadata", "annotations", SILENT,
-                         write_words(&n->silent, NULL, 0), DEAD,
-                         write_words(&n->dead, n->dead_ports, n->n_dead_ports), SERIAL,
+                         write_words(&n->silent, NULL), DEAD, write_words(&n->dead, n), SERIAL,
                          json_sprintf("%" PRId64, serial));
 }
 
-static void read_silent(const char *address, const char *port, struct loss_notice *ret) {
+struct word { /* ADDRESS[,PORT[,MARK]] */
         struct vrrp_ip ip;
+        const char *port, *mark; /* may be NULL */
+};
 
-        if (!port && vrrp_ip_parse(address, &ip) == 0)
-                ip_set_add(&ret->silent, &ip, LOSS_NOTICE_ADDRESSES);
+static void read_silent(const struct word *w, struct loss_notice *ret) {
+        if (!w->port)
+                ip_set_add(&ret->silent, &w->ip, LOSS_NOTICE_ADDRESSES);
 }
 
-static void read_dead(const char *address, const char *port, struct loss_notice *ret) {
-        struct vrrp_ip ip;
+static void read_dead(const struct word *w, struct loss_notice *ret) {
         uint64_t number;
 
-        if (vrrp_ip_parse(address, &ip) < 0)
+        if (!w->port)
+                ip_set_add(&ret->dead, &w->ip, LOSS_NOTICE_ADDRESSES);
+        else if (!decimal_parse(w->port, 1, UINT16_MAX, &number))
                 return;
-        if (!port)
-                ip_set_add(&ret->dead, &ip, LOSS_NOTICE_ADDRESSES);
-        else if (decimal_parse(port, 1, UINT16_MAX, &number))
-                add_dead_port(ret, &ip, (uint16_t)number);
+        else if (!w->mark)
+                add_dead_port(ret, &w->ip, (uint16_t)number);
+        else if (!strcmp(w->mark, API_MARK))
+                add_api_server(ret, &w->ip, (uint16_t)number);
 }
 
-static void read_words(const char *text,
-                       void (*fn)(const char *address, const char *port, struct loss_notice *ret),
+static void read_words(const char *text, void (*fn)(const struct word *w, struct loss_notice *ret),
                        struct loss_notice *ret) {
         while (*text) {
                 const size_t length = strcspn(text, " ");
-                char word[WORD_SIZE], *port = word; /* a truncated word is too long to be valid */
+                char word[WORD_SIZE], *rest = word;
+                struct word w;
 
                 snprintf(word, sizeof word, "%.*s", (int)length, text);
-                strsep(&port, ",");
-                fn(word, port, ret);
+                strsep(&rest, ",");
+                w.port = strsep(&rest, ",");
+                w.mark = rest;
+                if (length < sizeof word && vrrp_ip_parse(word, &w.ip) == 0)
+                        fn(&w, ret);
                 text += length + strspn(text + length, " ");
         }
 }

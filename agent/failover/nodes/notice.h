@@ -10,6 +10,10 @@
  * with hostNetwork share an address, so `dead` then has the withdrawn ones as ADDRESS,PORT. Older releases
  * skip those words.
  *
+ * A connection to an API server holds no transaction, and its client may exit after 10 s without it. So
+ * `dead` has the API server of each withdrawn master at once, as ADDRESS,PORT,api. Releases up to 0.6.0 skip
+ * it.
+ *
  * A notice is a message, not a state. Each master with a verdict repeats its own, and a node uses the latest
  * one for LOSS_NOTICE_LIFE_MS. So a notice that no master has cleared expires, and no clocks are compared. */
 #ifndef AGENT_NODES_NOTICE_H
@@ -24,17 +28,21 @@ enum {
         LOSS_NOTICE_ADDRESSES = 3000, /* in each set, because annotations are limited to 256 KiB */
         LOSS_NODE_ADDRESSES = 512,    /* so that one node cannot fill the notice */
         LOSS_NOTICE_PORTS = 256,
+        LOSS_NOTICE_API_SERVERS = 16,
 };
 
 struct loss_notice {
         struct ip_set silent, dead;
         struct vrrp_endpoint dead_ports[LOSS_NOTICE_PORTS];
         size_t n_dead_ports;
+        struct vrrp_endpoint api_servers[LOSS_NOTICE_API_SERVERS];
+        size_t n_api_servers;
 };
 void loss_notice_done(struct loss_notice *n);
-/* Removes everything that would break an open connection. */
+/* Removes everything that would break an open connection of an application. */
 void loss_notice_drop_dead(struct loss_notice *n);
 bool loss_notice_is_dead(const struct loss_notice *n, const struct vrrp_endpoint *backend);
+bool loss_notice_is_api_server(const struct loss_notice *n, const struct vrrp_endpoint *backend);
 
 /* Sets the stage of each node from its verdict. Returns true if one has changed. `now` is the wall clock. */
 bool loss_stages_update(struct cache *c, int64_t now_ms, time_t now);

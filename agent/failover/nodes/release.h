@@ -4,9 +4,11 @@
  * - An open connection is released only if the address is dead, and does not answer a probe from this node
  *   either. That protects a pod that only the masters cannot reach, and a new pod with the same address. Its
  *   entry is deleted, and the client is tickled (vrrp/link/tickle.h). Another endpoint then answers with a
- * reset.
+ *   reset.
+ * - An open connection to a lost API server is released likewise, but after a shorter probe.
  *
- * Both are repeated, because kube-proxy may still have the old rules. Needs CAP_NET_ADMIN and CAP_NET_RAW. */
+ * All this is repeated, because kube-proxy may still have the old rules. Needs CAP_NET_ADMIN and CAP_NET_RAW.
+ */
 #ifndef AGENT_NODES_RELEASE_H
 #define AGENT_NODES_RELEASE_H
 
@@ -15,14 +17,18 @@
 
 enum { RELEASE_STEP_MS = 100, RELEASE_PROBES = 512 };
 
-struct release {                         /* starts zeroed */
-        struct waiting connecting, open; /* until the next sweep of each phase */
-        struct ip_set probed;
-        struct release_probe {
-                struct vrrp_ip ip;
-                int fd;
-        } probes[RELEASE_PROBES]; /* those that were sent */
-        size_t n_probes;
+enum release_kind { RELEASE_API_SERVERS, RELEASE_APPLICATIONS, RELEASE_KINDS };
+struct release {                   /* starts zeroed */
+        struct waiting connecting; /* until the next sweep */
+        struct release_open {
+                struct waiting pause; /* likewise */
+                struct ip_set probed;
+                struct release_probe {
+                        struct vrrp_ip ip;
+                        int fd;
+                } probes[RELEASE_PROBES]; /* those that were sent */
+                size_t n_probes;
+        } open[RELEASE_KINDS];
 };
 /* Abandons the probes. The struct can be used again. */
 void release_done(struct release *r);

@@ -8,6 +8,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/base/config/service_loop.h"
 #include "agent/base/util/file.h"
+#include "agent/failover/health/reads.h"
 #include "agent/failover/nodes/leadership.h"
 #include "agent/failover/nodes/listener.h"
 #include "agent/failover/nodes/monitor.h"
@@ -26,7 +27,6 @@ enum {
         REJECTED_RETRY_MS = 10000, /* an admission webhook may keep rejecting one write */
         RELOAD_ROUNDS = 200,       /* until admin.conf is read again, and the token is checked */
         RECHECK_ROUNDS = 10,
-        ORDER_ROUNDS = 3,
         INFORM_ATTEMPTS = 5,
         QUIET_MS = 10, /* without a change, until the cache counts as current */
         CA_MAX = 1 << 20,
@@ -47,6 +47,7 @@ struct service {
         bool has_quorum;          /* at the last check; a watch stays open without one */
         int64_t connected_us;     /* the end of the last attempt */
         unsigned inform_attempts; /* left until the configuration is read again */
+        bool probe_is_ready;      /* its objects were applied since this connection began */
         unsigned round;
         struct loss_state published;
 };
@@ -58,7 +59,7 @@ static void disconnect(struct service *s) {
         kube_free(TAKE_PTR(s->monitor.kube));
         free(TAKE_PTR(s->ca));
         secret_free(TAKE_PTR(s->token));
-        s->monitor.rejected = false;
+        s->monitor.rejected = s->probe_is_ready = false;
 }
 
 static void service_done(struct service *s) {
@@ -232,14 +233,26 @@ static void withdraw_sick_masters(struct service *s, bool urgent) {
 
         if (s->monitor.access != LOSS_ACCESS_ACT || c->witness || !s->watch)
                 return;
-        if (s->orders.n_withdraw == 0 && s->round % ORDER_ROUNDS != 0)
-                return;
         orders_exchange(c->socket_path, &result, &s->orders);
         result.all_withdrawn = s->orders.n_withdraw > 0;
         for (size_t i = 0; i < s->orders.n_withdraw; i++)
                 result.all_withdrawn &= withdraw_sick_master(s, &s->orders.withdraw[i], urgent);
         if (result.all_withdrawn)
                 orders_exchange(c->socket_path, &result, &s->orders);
+}
+
+static void prepare_probe(struct service *s) {
+        struct monitor *m = &s->monitor;
+        struct error e;
+        int r;
+
+        if (s->probe_is_ready || s->inform_attempts == 0 || !s->watch || m->config->witness)
+                return;
+        kube_limits(m->admin, CHECK_MS, 0);
+        r = loss_probe_prepare(m->admin, &e);
+        s->probe_is_ready = r == 0;
+        if (r < 0 && !admission_api_is_down(r, &e))
+                monitor_log(m, "failed to let the agents read the Lease " READS_LEASE ": %s", e.message);
 }
 
 static void inform_workers(struct service *s) {
@@ -295,6 +308,7 @@ static void run_round(struct service *s) {
         if (urgent)
                 return;
         spread_dns(s);
+        prepare_probe(s);
         inform_workers(s);
         if (s->round % (s->has_quorum && !is_detour(s) ? RELOAD_ROUNDS : RECHECK_ROUNDS) == 0)
                 check_connection(s);

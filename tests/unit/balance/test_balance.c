@@ -6,7 +6,8 @@
 
 #include <cmocka.h>
 
-#define NONE "add table ip triarch_api { flags owner; }\ndelete table ip triarch_api\n"
+#define NONE     "add table ip triarch_api { flags owner; }\ndelete table ip triarch_api\n"
+#define ONLY_SYN "tcp flags & (syn | ack) == syn"
 
 static struct vrrp_ip ip(const char *text) {
         struct vrrp_ip a;
@@ -39,7 +40,8 @@ static void test_three(void **state) {
         assert_text(
                 &b, NONE
                 "table ip triarch_api {\nflags owner;\n"
-                "chain spread { ip daddr { 10.0.0.9 } tcp dport 6443 dnat to numgen inc mod 3 map "
+                "chain spread { ip daddr { 10.0.0.9 } tcp dport 6443 " ONLY_SYN
+                " dnat to numgen inc mod 3 map "
                 "{ 0 : 10.0.0.1, 1 : 10.0.0.2, 2 : 10.0.0.3 }; }\n"
                 "chain in { type nat hook prerouting priority -100; jump spread; }\n"
                 "chain out { type nat hook output priority -100; jump spread; }\n"
@@ -58,7 +60,8 @@ static void test_only_another(void **state) {
         assert_true(balance_spreads(&b));
         assert_text(&b,
                     NONE "table ip triarch_api {\nflags owner;\n"
-                         "chain spread { ip daddr { 10.0.0.9 } tcp dport 6443 dnat to numgen inc mod 1 map "
+                         "chain spread { ip daddr { 10.0.0.9 } tcp dport 6443 " ONLY_SYN
+                         " dnat to numgen inc mod 1 map "
                          "{ 0 : 10.0.0.2 }; }\n"
                          "chain in { type nat hook prerouting priority -100; jump spread; }\n"
                          "chain out { type nat hook output priority -100; jump spread; }\n"
@@ -93,7 +96,8 @@ static void test_ipv6(void **state) {
         (void)state;
         assert_int_equal(balance_text(&b, text, sizeof text), 0);
         assert_non_null(strstr(text, "table ip6 triarch_api {\n"));
-        assert_non_null(strstr(text, "ip6 daddr { fd00::9 } tcp dport 443 dnat to numgen inc mod 2 map "
+        assert_non_null(strstr(text, "ip6 daddr { fd00::9 } tcp dport 443 " ONLY_SYN
+                                     " dnat to numgen inc mod 2 map "
                                      "{ 0 : fd00::1, 1 : fd00::2 }; }\n"));
 }
 
@@ -106,6 +110,8 @@ static void test_the_most_fits(void **state) {
                 b.vips[b.n_vips] = ip("fd00:1111:2222:3333:4444:5555:6666:8888");
         for (b.n_targets = 0; b.n_targets < BALANCE_TARGETS; b.n_targets++)
                 b.targets[b.n_targets] = ip("fd00:1111:2222:3333:4444:5555:6666:9999");
+        memcpy(b.members, b.targets, sizeof b.members);
+        b.n_members = b.n_targets;
         assert_int_equal(balance_text(&b, text, sizeof text), 0);
         assert_int_equal(balance_text(&b, text, 200), -ENOBUFS);
 }

@@ -16,6 +16,7 @@ enum { STEP_MS = 250, MEMBERS_MAX = 5, CHECK_TIMEOUT_US = 500000 };
 struct fake_member {
         enum takeover_answer own, others; /* the answers of its API server on the node IP */
         struct takeover_roles roles;      /* of the first member, only `leads` and `fsync_ms` count */
+        enum read_result read;            /* of the first member. READ_FAILED: they stall */
         struct exchange_report report;
         bool silent, maintenance;
 };
@@ -29,6 +30,7 @@ struct members {
         struct health_node node;
         struct takeover takeover; /* the test may set `holder` */
         struct etcd_disk disk;
+        struct reads reads;
         struct roles roles;
         char moved_for[HEALTH_REASON];
 };
@@ -56,6 +58,7 @@ static inline void report_answers(struct members *w, size_t i) {
         struct takeover *t = &w->takeover;
         struct takeover_report r = { .ports = { 2380, 6443 }, .roles = w->m[i].roles };
 
+        r.roles.stuck = i == 0 && w->roles.stuck;
         r.answers = (struct takeover_answers){ .present = true, .holder = t->holder, .n_nodes = t->list.n };
         r.answers.vip = w->vip ? w->vip : w->m[t->holder - 1].others;
         for (size_t k = 0; k < t->list.n; k++)
@@ -92,10 +95,13 @@ static inline void step(struct members *w) {
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
                 if (w->health.params.enabled[c])
                         health_node_result(&w->node, c, &w->checks[c], when);
+        w->reads.late_us = READS_LATE_US;
         w->disk.leads = w->m[0].roles.leads;
         w->disk.mean_us = MS(w->m[0].roles.fsync_ms - 1);
         w->disk.measured_us = w->now_us;
-        roles_step(&w->roles, &w->node, &w->takeover, &w->disk, w->now_us);
+        if (reads_step(&w->reads, &w->takeover, 0, w->now_us).start)
+                reads_result(&w->reads, w->m[0].read, w->now_us, w->now_us);
+        roles_step(&w->roles, &w->node, &w->takeover, &w->disk, &w->reads, w->now_us);
 }
 
 static inline void run(struct members *w, unsigned ms) {

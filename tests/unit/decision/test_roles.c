@@ -267,7 +267,7 @@ static void test_resets_follow_the_withdrawal(void **state) {
         (void)state;
         EXPECT(aborts, false, 3, not_ready, );
         w.m[1].roles.withdrew = true;
-        EXPECT_AFTER(&w, 1500, w.roles.aborts);
+        EXPECT_AFTER(&w, 1000, w.roles.aborts);
         EXPECT(aborts, false, 3, not_ready, w.m[1].roles.withdrew = true, w.takeover.shuts_down = true);
         EXPECT(aborts, false, 3, crash, w.m[1].roles.withdrew = true);
 }
@@ -285,7 +285,7 @@ static void test_resets_back_off_if_the_hang_ends_with_them(void **state) {
         set_hang(&w, true);
         end_hang_after(40000);
         set_hang(&w, true);
-        EXPECT_AFTER(&w, 5500, w.roles.aborts);
+        EXPECT_AFTER(&w, 5000, w.roles.aborts);
         for (unsigned pause_ms = 120000; pause_ms <= 480000; pause_ms *= 4) {
                 end_hang_after(5000);
                 set_hang(&w, true);
@@ -321,7 +321,7 @@ static void test_withdrawal_of_another_master(void **state) {
         w.takeover.members[1].reachable = false;
         assert_false(roles_withdraws(&w.roles, &w.takeover, 1));
         roles_withdrew(&w.roles, w.now_us);
-        EXPECT_AFTER(&w, 3000 - STEP_MS, !roles_report(&w.roles, &w.disk, w.now_us).withdrew);
+        EXPECT_AFTER(&w, 3000 - STEP_MS, !roles_report(&w.roles, &w.disk, &w.reads, w.now_us).withdrew);
         crash();
         EXPECT_AFTER(&w, 4000, !roles_withdraws(&w.roles, &w.takeover, 1));
 }
@@ -355,6 +355,79 @@ static void test_only_a_reset_that_ended_load_starts_a_pause(void **state) {
         assert_int_equal(w.roles.resets.count, 1);
 }
 
+/* ---- the reads ---- */
+
+static void stall(void) {
+        w.m[0].read = READ_FAILED;
+        w.m[1].roles.reads = TAKEOVER_READS_QUICK;
+}
+
+static void test_a_stall_counts_only_beside_quick_reads(void **state) {
+        (void)state;
+        EXPECT(endpoint_fault, ROLE_FAULT_UNUSABLE, 3, stall, );
+        EXPECT(stuck, false, 3, stall, w.m[1].roles.reads = TAKEOVER_READS_STALL);
+        EXPECT(stuck, false, 3, stall, w.m[1].roles.reads = TAKEOVER_READS_NONE);
+        EXPECT(stuck, false, 3, stall, w.m[1].silent = true);
+        EXPECT(stuck, false, 3, stall, w.m[0].read = READ_REFUSED);
+        EXPECT(stuck, false, 3, stall, w.m[0].read = READ_DOWN);
+}
+
+static void test_overload_and_planned_work_excuse_a_stall(void **state) {
+        (void)state;
+        EXPECT(stuck, false, 3, stall, w.m[0].maintenance = true);
+        EXPECT(stuck, false, 3, stall, w.disk.busy = true);
+        EXPECT(stuck, false, 3, stall, w.takeover.shuts_down = true);
+        EXPECT(stuck, false, 3, stall, w.checks[HEALTH_API_SERVER].took_us = CHECK_TIMEOUT_US / 2);
+        assert_false(w.roles.diverts);
+}
+
+static void test_a_stall_is_diverted_first_and_moves_the_vip_later(void **state) {
+        (void)state;
+        start(&w, 3, 1);
+        stall();
+        run(&w, 1000);
+        assert_true(w.roles.diverts);
+        run(&w, 1500);
+        assert_int_equal(w.takeover.holder, 1);
+        run(&w, 1000);
+        assert_int_not_equal(w.takeover.holder, 1);
+        run(&w, 8000);
+        assert_false(w.roles.diverts);
+
+        start(&w, 3, 1);
+        w.takeover.balances = true;
+        stall();
+        run(&w, 10000);
+        assert_true(w.roles.stuck && w.takeover.holder == 1);
+}
+
+static void test_a_stall_that_ends_with_the_reset_is_left_to_the_slower_rule(void **state) {
+        (void)state;
+        EXPECT(aborts, true, 3, stall, w.m[1].roles.withdrew = true);
+        w.m[0].read = READ_COMPLETED;
+        run(&w, 2000);
+        assert_int_equal(w.roles.endpoint_fault, ROLE_FAULT_NONE);
+        stall();
+        run(&w, 110000);
+        assert_false(w.roles.stuck);
+        run(&w, 10000);
+        assert_true(w.roles.stuck);
+}
+
+static void test_only_a_read_after_the_question_is_an_answer(void **state) {
+        (void)state;
+        start(&w, 3, 2);
+        assert_int_equal(reads_state(&w.reads, w.now_us), TAKEOVER_READS_NONE);
+        w.m[1].roles.reads = TAKEOVER_READS_STALL;
+        w.m[0].read = READ_FAILED;
+        step(&w);
+        assert_int_equal(reads_state(&w.reads, w.now_us), TAKEOVER_READS_NONE);
+        start(&w, 3, 2);
+        w.m[1].roles.reads = TAKEOVER_READS_STALL;
+        step(&w);
+        assert_int_equal(reads_state(&w.reads, w.now_us), TAKEOVER_READS_QUICK);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_disk_limits),
@@ -377,6 +450,11 @@ int main(void) {
                 cmocka_unit_test(test_withdrawal_of_another_master),
                 cmocka_unit_test(test_transfer_is_canceled_with_its_fault),
                 cmocka_unit_test(test_only_a_reset_that_ended_load_starts_a_pause),
+                cmocka_unit_test(test_a_stall_counts_only_beside_quick_reads),
+                cmocka_unit_test(test_overload_and_planned_work_excuse_a_stall),
+                cmocka_unit_test(test_a_stall_is_diverted_first_and_moves_the_vip_later),
+                cmocka_unit_test(test_a_stall_that_ends_with_the_reset_is_left_to_the_slower_rule),
+                cmocka_unit_test(test_only_a_read_after_the_question_is_an_answer),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -229,7 +229,8 @@ static void test_answers_follow_the_released_message(void **state) {
 }
 
 static void test_roles_end_the_message(void **state) {
-        struct takeover_report report = { .roles = { true, true, ROLE_FAULT_DISK, 700 } }, decoded = { 0 };
+        struct takeover_report report = { .roles = { true, true, ROLE_FAULT_DISK, .fsync_ms = 700 } },
+                               decoded = { 0 };
         uint8_t buf[TAKEOVER_MESSAGE_MAX];
 
         (void)state;
@@ -247,6 +248,10 @@ static void test_roles_end_the_message(void **state) {
                 }
                 assert_true(decoded.roles.leads && decoded.roles.withdrew && decoded.roles.fsync_ms == 700);
         }
+        report.roles = (struct takeover_roles){ .reads = TAKEOVER_READS_STALL, .stuck = true };
+        assert_true(takeover_decode(buf, takeover_encode(&report, buf), &decoded));
+        assert_true(decoded.roles.reads == TAKEOVER_READS_STALL && decoded.roles.stuck &&
+                    !decoded.roles.leads);
 }
 
 /* Sets what a member gets from the holder n0, on its node IP and through the VIP. */

@@ -267,7 +267,7 @@ static void test_a_pod_that_stays_in_a_service_is_not_dead(void **state) {
                           "web", "80",
                           ON_HOST("web") "," SURVIVOR) "," MANAGED("", "kubernetes", "6443",
                                                                    "{'addresses': ['192.0.2.2']}") "]",
-                  "192.0.2.1", "192.0.2.1,6443 192.0.2.1,80" },
+                  "192.0.2.1", "192.0.2.1,6443 192.0.2.1,80 192.0.2.1,6443,api" },
         };
 
         (void)state;
@@ -287,6 +287,32 @@ static void test_a_pod_that_stays_in_a_service_is_not_dead(void **state) {
                 a->evidence.lost = a->progress.confirmed = true;
                 expect_notice(&c, 18000, rows[i].silent, rows[i].dead);
         }
+}
+
+static void test_only_an_api_server_is_released_before_the_loss_is_confirmed(void **state) {
+        CLEANUP(jread_decref)
+        json_t *lease = parse("{'metadata': {'annotations': {'triarch.dev/dead': "
+                              "'192.0.2.1,6443,api fd00::1,443,api 192.0.2.2,6443,other 192.0.2.3,,api'}}}");
+        CLEANUP(loss_notice_done) struct loss_notice notice = { 0 };
+        CLEANUP(cache_done) struct cache c = { 0 };
+        struct cached_node *a;
+
+        (void)state;
+        deliver(&c, cache_node, THREE_NODES);
+        deliver(&c, cache_slice, "[" MANAGED("", "kubernetes", "6443", "{'addresses': ['192.0.2.2']}") "]");
+        a = cache_find(&c.nodes, "a");
+        play(&a->evidence, "+-----", 1000);
+        expect_notice(&c, 3000, "", "");
+        a->evidence.lost = true;
+        expect_notice(&c, 3000, "192.0.2.1", "192.0.2.1,6443,api");
+        a->member = false;
+        expect_notice(&c, 3000, "192.0.2.1", "");
+
+        loss_notice_read(lease, &notice);
+        loss_notice_drop_dead(&notice);
+        assert_int_equal(notice.n_api_servers, 2);
+        assert_true(loss_notice_is_api_server(&notice, &(struct vrrp_endpoint){ a->ip, 6443 }));
+        assert_false(loss_notice_is_api_server(&notice, &(struct vrrp_endpoint){ a->ip, 443 }));
 }
 
 static void test_notice_fits_its_lease(void **state) {
@@ -578,6 +604,7 @@ int main(void) {
                 cmocka_unit_test(test_each_member_has_one_vote),
                 cmocka_unit_test(test_notice_follows_the_verdict),
                 cmocka_unit_test(test_a_pod_that_stays_in_a_service_is_not_dead),
+                cmocka_unit_test(test_only_an_api_server_is_released_before_the_loss_is_confirmed),
                 cmocka_unit_test(test_notice_fits_its_lease),
                 cmocka_unit_test(test_a_withdrawal_leaves_a_ready_endpoint),
                 cmocka_unit_test(test_many_endpoints_do_not_delay_another_namespace),

@@ -17,6 +17,10 @@ has_inputs lab/lifecycle tests/lab/{test_upgrade.sh,test_life_recover.sh,rotatio
 has_inputs lab/first_cluster docs/getting-started/first-cluster.md 'README.md#Quick start'
 has_inputs net/recover-full tests/net/{test_recover.sh,fixture.sh,checks.sh} agent/main.c
 is "a scenario depends on no other, and not on the manual" "" "$("$top/tests/gate" inputs lab/failover | grep -E 'test_[^f]|^docs/|^CHANGELOG')"
+has_inputs lab/database agent/lifecycle/{drain/evict.c,rollout/apply/pace.c} agent/base/clients/kube.h packaging/systemd/triarch-agent.service.in
+has_inputs net/rotate_ca tests/net/rotatestage.c
+has_inputs suites/arm64 agent/lifecycle/drain/evict.c
+is "a long test depends on no other folder or helper" "" "$("$top/tests/gate" inputs net/rotate_ca | grep -E 'lifecycle/drain/|/flood\.c')"
 is "the gate has all tests of CI" "" "$("$top/tests/catalog" ci | grep -vxFf <("$top/tests/catalog" release))"
 
 # ---- the commands that the lab notes ----
@@ -36,13 +40,14 @@ is "and notes the successes of this version beside a real kubelet" "status,vip m
 
 # ---- a checkout with the real runner, four tests, and a program with three commands ----
 
-mkdir -p "$state" "$dir"/source/{agent,docs,packaging,build/release,tests/{lab,tools}}
+mkdir -p "$state" "$dir"/source/{agent/{base,one/deep,two},docs,packaging,build/release,tests/{lab,tools}}
 cd "$dir/source"
-cp "$top"/tests/{run,gate,gate.sh,machine.sh,needs.sh,packages.sh,report.sh,steps.sh} tests
+cp "$top"/tests/{run,by_folder,gate,gate.sh,machine.sh,needs.sh,packages.sh,report.sh,steps.sh} tests
 cp "$top"/packaging/{mark,version.cmake} packaging
 echo /build/ >.gitignore
 echo 'project(triarch VERSION 0.1.0 LANGUAGES C' >CMakeLists.txt
-echo '# old' | tee agent/main.c docs/page.md tests/lab/shared.sh >/dev/null
+echo '# old' | tee agent/main.c agent/{base,one,one/deep,two}/x.c docs/page.md tests/lab/shared.sh tests/gate.record >/dev/null
+printf '%s\n' 'lab/a two' 'lab/b one' 'lab/c two' >tests/subjects
 script() { { echo '#!/bin/bash'; cat; } | install /dev/stdin "$1"; } # FILE <CODE
 script tests/catalog <<<'printf "%s untimed\n" "lab/a ci" "tools/d ci"; [ "$1" = ci ] || printf "%s long untimed\n" lab/b lab/c
 	[[ $1 =~ ci|release ]] || echo lab/e long untimed'
@@ -90,9 +95,10 @@ runs "the gate uses CI's passes" "b c: 1" --release
 says "neither a failed nor a skipped test has passed, and the failed one is next run last" '^not passed: lab/c lab/b$'
 says "help, a dry run and a failed test complete no command" '^never completed: token delete$'
 holds "packaging/mark refuses" grep 'gate is not complete' <(packaging/mark 2>&1)
-holds "and writes nothing" test ! -e packaging/marker
+is "and changes nothing" "" "$(git status --porcelain)"
 holds "unless it is told to" packaging/mark --incomplete-gate
-rm packaging/marker "$state"/do.[bc]
+git reset -q --hard
+rm "$state"/do.[bc]
 touch "$state/unable.c"
 runs "a test that the host cannot run has not passed" "b: 1" --release
 says "a failure is still reported after a pass" '^failed: lab/b at .*FLAKY'
@@ -104,8 +110,21 @@ echo 'echo "token delete x" >>"$TRIARCH_COMPLETED"' >>tests/lab/test_b.sh
 runs "a changed test runs again, and the tests of the tools" "b d: 0" --release
 says "the summary has the commit" "gate is complete for $(git rev-parse --short=12 HEAD).modified: 4 of 4 tests .* 3 of 3 commands"
 says "and the old failure" '^failed: lab/b at .*inputs have changed'
+is "and no older pass" "" "$(grep older "$dir/output")"
 holds "packaging/mark accepts" packaging/mark
 runs "and invalidates nothing" ": 0" --release
+
+# ---- a fix ----
+
+echo fixed >>agent/two/x.c
+holds "after a fix, packaging/mark refuses" grep 'gate is not complete' <(packaging/mark 2>&1)
+runs "until CI and the long tests of that folder have run again" "a c d: 0" --release
+says "the summary names the older pass" '^  older than the last change.*: lab/b$'
+git checkout -q HEAD tests/gate.record
+holds "packaging/mark accepts the fix" packaging/mark
+git -c user.name=n -c user.email=n@example commit -q --all --file build/release.message
+is "the release's commit removes the record" "D	tests/gate.record" "$(git show --name-status --format= -- tests/gate.record)"
+holds "and its message has the summary" grep -z '^release 0.1.0.*older than the last change.*gate is complete' <(git log -1 --format=%B)
 
 # ---- what invalidates a pass ----
 
@@ -116,6 +135,10 @@ invalidates() { # FILE SED-SCRIPT TESTS
 	cp "$dir/saved" "$1"
 }
 invalidates agent/main.c s/old/new/ "lab/a tools/d lab/b lab/c"
+invalidates agent/base/x.c s/old/new/ "lab/a tools/d lab/b lab/c"
+invalidates agent/one/x.c s/old/new/ "lab/a tools/d lab/b"
+invalidates agent/one/deep/x.c s/old/new/ "lab/a tools/d"
+invalidates tests/subjects 's/c two/c two one/' "tools/d lab/c"
 invalidates tests/lab/shared.sh s/old/new/ "lab/a tools/d lab/b"
 invalidates docs/page.md s/old/new/ tools/d
 invalidates CMakeLists.txt 's/ C$/ CXX/' "lab/a tools/d lab/b lab/c"
@@ -139,6 +162,10 @@ rm "$state/do.a"
 TRIARCH_DEB=other.deb runs "the gate refuses another package" ": 1" --release
 TRIARCH_DEB=other.deb runs "CI accepts it" "a d: 0" --ci
 is "but records nothing" lab/a "$(pending)"
+
+echo worse >>agent/one/deep/x.c
+echo "9999-01-01T00:00:00Z 0 FAILED 1 $(tests/gate digests | grep lab/c) -" >>build/gate.record
+is "a failure after a change in another folder cancels the older pass" "lab/a tools/d lab/c" "$(pending)"
 
 # ---- interruptions ----
 

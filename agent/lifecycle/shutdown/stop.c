@@ -1,5 +1,6 @@
 #include "agent/lifecycle/shutdown/stop.h"
 #include "agent/base/clients/kube_parallel.h"
+#include "agent/base/common/child.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/drain/evict.h"
@@ -10,10 +11,8 @@
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/state/generation/record.h"
 #include <errno.h>
-#include <signal.h>
-#include <sys/wait.h>
 
-enum { POLL_MS = 1000, CHILD_POLL_MS = 50 };
+enum { POLL_MS = 1000 };
 /* The limit for errors in a row, and for the wait for the lock. It covers a restart of the API server. */
 #define PATIENCE_US UINT64_C(30000000)
 
@@ -67,11 +66,11 @@ static void warn_about_file(const char *path, const char *text) {
         clean_line(stderr, "warning: %s: %s", path, text);
 }
 
-static bool save_snapshot(const struct config *c) {
+static bool save_snapshot(const void *config) {
         CLEANUP(freep) struct snapshot_day *day = calloc(1, sizeof *day);
         const char *why = NULL;
         struct error e;
-        int r = day ? snapshot_for_shutdown(c, warn_about_file, day, &why, &e) : error_memory(&e);
+        int r = day ? snapshot_for_shutdown(config, warn_about_file, day, &why, &e) : error_memory(&e);
 
         if (why)
                 clean_line(stdout, "Skipped the snapshot: %s.", why);
@@ -85,21 +84,11 @@ static bool save_snapshot(const struct config *c) {
 
 /* Uses a child process, because a disk or the network share for the copy can block without a limit. */
 static bool save_snapshot_within(const struct config *c, uint64_t limit_us) {
-        struct waiting w = wait_begin(limit_us, CHILD_POLL_MS);
-        int status = -1;
-        pid_t child;
+        const enum child_result result = child_run(save_snapshot, c, limit_us);
 
-        fflush(stdout);
-        if ((child = fork()) == 0)
-                _exit(save_snapshot(c) ? EXIT_DONE : EXIT_FAILED);
-        while (child > 0 && waitpid(child, &status, WNOHANG) == 0)
-                if (!wait_more(&w)) {
-                        kill(child, SIGKILL);
-                        clean_line(stderr,
-                                   "warning: the snapshot has not completed in a quarter of the timeout");
-                        return false;
-                }
-        return status == 0;
+        if (result == CHILD_TIMED_OUT)
+                clean_line(stderr, "warning: the snapshot has not completed in a quarter of the timeout");
+        return result == CHILD_SUCCEEDED;
 }
 
 /* ---- the steps ---- */

@@ -1,6 +1,6 @@
 /* The encrypted copies in the directory of `snapshotCopies`. */
+#include "agent/base/common/child.h"
 #include "agent/base/common/state_file.h"
-#include "agent/lifecycle/snapshot/child.h"
 #include "agent/lifecycle/snapshot/run.h"
 #include "agent/lifecycle/snapshot/space.h"
 #include <errno.h>
@@ -163,7 +163,7 @@ void snapshot_copy_within(struct snapshot_run *x, uint64_t limit_us) {
 
         snapshot_outcome_load(x->root, x->config->snapshot_copies, o);
         *o->copy_error = '\0';
-        if (snapshot_in_child(copy_in_child, x, limit_us) > 0) {
+        if (child_run(copy_in_child, x, limit_us) == CHILD_SUCCEEDED) {
                 (void)snapshot_store_name(&x->copies, x->time_s, x->day->copy);
                 return;
         }

@@ -1,6 +1,5 @@
 /* The directory of the daily snapshots: which files are its own, which go and when, and that no part of one
  * ever has its name. */
-#include "agent/lifecycle/snapshot/child.h"
 #include "agent/lifecycle/snapshot/out.h"
 #include "agent/lifecycle/snapshot/space.h"
 #include "agent/lifecycle/snapshot/store.h"
@@ -249,22 +248,6 @@ static void test_limits(void **state) {
         }
 }
 
-static bool succeeds_if_given(const void *userdata) {
-        return userdata != NULL;
-}
-
-static bool hangs(const void *userdata) {
-        (void)userdata;
-        return sleep(60) == 0;
-}
-
-static void test_time_limit(void **state) {
-        (void)state;
-        assert_int_equal(snapshot_in_child(succeeds_if_given, "", 60000000), 1);
-        assert_int_equal(snapshot_in_child(succeeds_if_given, NULL, 60000000), 0);
-        assert_int_equal(snapshot_in_child(hangs, NULL, 50000), -ETIMEDOUT);
-}
-
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_names),
@@ -276,7 +259,6 @@ int main(void) {
                 tmp_test(test_interrupted),
                 tmp_test(test_little_room),
                 cmocka_unit_test(test_limits),
-                cmocka_unit_test(test_time_limit),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

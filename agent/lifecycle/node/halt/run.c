@@ -2,6 +2,7 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/shutdown.h"
 #include "agent/base/clients/unit.h"
+#include "agent/base/common/child.h"
 #include "agent/base/common/progress.h"
 #include "agent/lifecycle/node/halt/stop.h"
 #include "agent/lifecycle/node/halt/volumes.h"
@@ -12,7 +13,6 @@
 #include <errno.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 
 enum {
         /* From the start until the first pod is stopped. No more than 5 s are promised. */
@@ -37,44 +37,18 @@ static const struct {
         [HALT_SYSTEM] = { "network and system pods", 200 },
 };
 
-/* ---- child processes ---- */
+/* ---- the steps ---- */
 
-/* A child puts a hard limit on calls that may block for longer. Returns -1 if it cannot be started. */
-static pid_t child_start(void (*fn)(const void *), const void *argument) {
-        pid_t pid;
-
-        fflush(stdout);
-        pid = fork();
-        if (pid == 0) {
-                fn(argument);
-                _exit(0);
-        }
-        return pid;
-}
-
-/* Returns false if it has killed the child. It does not wait then, because the child may hang in the kernel.
- */
-static bool child_await(pid_t pid, const struct waiting *limit) {
-        while (pid > 0 && waitpid(pid, NULL, WNOHANG) == 0) {
-                if (!wait_more(limit)) {
-                        kill(pid, SIGKILL);
-                        return false;
-                }
-        }
-        return true;
-}
-
-static void child_run(const char *task, void (*fn)(const void *), const void *argument, uint64_t limit_us) {
+/* A step reports its own failure, and none may delay the next one. */
+static void run_step(const char *task, child_fn step, const void *argument, uint64_t limit_us) {
         const struct waiting limit = wait_begin(limit_us, PAUSE_MS);
-        const pid_t pid = child_start(fn, argument);
+        const pid_t pid = child_start(step, argument);
 
         if (pid < 0)
-                progress_print("warning: failed to start a process for %s: %s", task, strerror(errno));
-        if (!child_await(pid, &limit))
+                progress_print("warning: failed to start a process for %s: %s", task, strerror(-pid));
+        if (child_await(pid, &limit) == CHILD_TIMED_OUT)
                 progress_print("warning: stopped waiting for %s after %.0f s", task, wait_seconds(&limit));
 }
-
-/* ---- the steps ---- */
 
 static bool kubelet_has_exited(struct unit_bus *b, uint64_t limit_us) {
         const struct waiting limit = wait_begin(limit_us, PAUSE_MS);
@@ -88,19 +62,19 @@ static bool kubelet_has_exited(struct unit_bus *b, uint64_t limit_us) {
 
 /* The kubelet would restart the containers, and report the pods as ready. Its stop job waits for this
  * service, so only a signal ends it now. systemd does not restart a unit that has a stop job. */
-static void stop_kubelet(const void *unused) {
+static bool stop_kubelet(const void *unused) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         struct error e;
 
         (void)unused;
         if (unit_bus_open(&b, &e) < 0) {
                 progress_print("warning: failed to stop the kubelet: %s", e.message);
-                return;
+                return false;
         }
         if (unit_kill(b, UNIT_KUBELET, SIGTERM, NULL) < 0 || kubelet_has_exited(b, KUBELET_TERM_US))
-                return;
+                return true;
         (void)unit_kill(b, UNIT_KUBELET, SIGKILL, NULL);
-        (void)kubelet_has_exited(b, KUBELET_TERM_US);
+        return kubelet_has_exited(b, KUBELET_TERM_US);
 }
 
 struct announcement {
@@ -109,20 +83,22 @@ struct announcement {
         struct halt_pods *pods;
 };
 
-static void announce(const void *argument) {
+static bool announce(const void *argument) {
         const struct announcement *a = argument;
 
         halt_announce(a->api, a->limit, a->pods);
+        return true;
 }
 
 /* The agent moves the VIP and the Service addresses when it stops. Until now, a move would have interrupted
  * the watches of kube-proxy. */
-static void stop_agent(const void *unused) {
+static bool stop_agent(const void *unused) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
 
         (void)unused;
-        if (unit_bus_open(&b, NULL) == 0)
-                (void)unit_kill(b, UNIT_AGENT, SIGTERM, NULL);
+        if (unit_bus_open(&b, NULL) < 0)
+                return false;
+        return unit_kill(b, UNIT_AGENT, SIGTERM, NULL) >= 0;
 }
 
 static int find_containers(const char *socket, struct cri_running_list *ret, struct error *e) {
@@ -148,18 +124,20 @@ struct stage_run {
         unsigned limit_s;
 };
 
-static void stop_stage(const void *argument) {
+static bool stop_stage(const void *argument) {
         const struct waiting clock = wait_begin(0, 0);
         const struct stage_run *s = argument;
         const struct halt_result r = halt_stop_stage(s->plan, s->stage, s->limit_s);
 
         progress_print("%s: stopped %zu of %zu containers in %.1f s", stages[s->stage].name, r.stopped,
                        r.stopped + r.failed, wait_seconds(&clock));
+        return r.failed == 0;
 }
 
-static void release_volumes(const void *unused) {
+static bool release_volumes(const void *unused) {
         (void)unused;
         halt_release_volumes();
+        return true;
 }
 
 static bool has_stage(const struct halt_plan *plan, enum halt_stage stage) {
@@ -177,12 +155,12 @@ static void stop_pods(const struct halt_plan *plan) {
 
                 /* Also without storage pods, because their server may be a service of this machine. */
                 if (stage == HALT_FILE_SERVERS)
-                        child_run("the release of the volumes", release_volumes, NULL, RELEASE_US);
+                        run_step("the release of the volumes", release_volumes, NULL, RELEASE_US);
                 if (!has_stage(plan, stage))
                         continue;
                 if (wait_seconds(&clock) + STAGE_MIN_S < stages[stage].until_s)
                         s.limit_s = stages[stage].until_s - (unsigned)wait_seconds(&clock);
-                child_run(stages[stage].name, stop_stage, &s, (s.limit_s + AFTER_KILL_S) * UINT64_C(1000000));
+                run_step(stages[stage].name, stop_stage, &s, (s.limit_s + AFTER_KILL_S) * UINT64_C(1000000));
         }
 }
 
@@ -239,12 +217,12 @@ static int leave(const struct node *n, const struct waiting *limit, struct halt_
 
         if (n->master) /* its own API server may be the reason for the reboot */
                 plan.api.servers[1] = config_endpoint_url(n->config, endpoint);
-        child_run("the kubelet", stop_kubelet, NULL, UNIT_US);
+        run_step("the kubelet", stop_kubelet, NULL, UNIT_US);
         child = child_start(announce, &(struct announcement){ &plan.api, limit, pods });
         r = find_containers(plan.socket, &containers, e);
         (void)child_await(child, limit);
         if (n->master)
-                child_run("the agent", stop_agent, NULL, UNIT_US);
+                run_step("the agent", stop_agent, NULL, UNIT_US);
         if (r < 0)
                 return r;
         stop_pods(&plan);

@@ -132,10 +132,16 @@ static bool omits_default_reserve(const struct tmpl_values *v, const struct ynod
         for (size_t i = 0; i < v->n_kubelet_extra_args; i++)
                 if (tmpl_reserve_is_flag(v->kubelet_extra_args[i].name, v->kubelet_extra_args[i].value))
                         return true;
-        if (!v->n_patches || !(shared = ynode_copy(config)))
+        if (!v->n_patches)
+                return false;
+        shared = ynode_copy(config);
+        if (!shared)
                 return false;
         tmpl_reserve_remove(shared);
-        if (!(own = ynode_copy(shared)) || apply_patches(v, &own, &unused) < 0)
+        own = ynode_copy(shared);
+        if (!own)
+                return false;
+        if (apply_patches(v, &own, &unused) < 0)
                 return false;
         return tmpl_reserve_node_declines(shared, own);
 }

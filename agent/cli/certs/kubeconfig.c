@@ -61,7 +61,11 @@ static int run(const struct common *common, const char *config_file, const char 
         time_t ends;
         int r;
 
-        if ((ttl && (r = parse_ttl(ttl, &ttl_s, e)) < 0) || (r = load(common, config_file, &c, e)) < 0)
+        if (ttl) {
+                if ((r = parse_ttl(ttl, &ttl_s, e)) < 0)
+                        return r;
+        }
+        if ((r = load(common, config_file, &c, e)) < 0)
                 return r;
         p = leaves_params(common->root, c);
         p.leaf_s = ttl_s ? ttl_s : p.leaf_s;

@@ -150,8 +150,10 @@ int cmd_rollout(int argc, char **argv) {
         };
         int r = command_parse_verb(argc, argv, "rollout", table, &common, &e);
 
-        if (r != 0 || (r = needs_check(&common, &e)) < 0 || (r = change_open(&s, &e)) < 0)
+        if (r != 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
+        if (needs_check(&common, &e) < 0 || change_open(&s, &e) < 0)
+                return error_print(&e);
         f.json = common.json;
         if (!strcmp(common.args[0], "undo"))
                 r = undo(&s.record, argc, argv, &e);

@@ -150,8 +150,10 @@ int cmd_check(int argc, char **argv) {
         struct error e;
         int r = command_parse_only(argc, argv, "check", table, &common, &e);
 
-        if (r || (r = read_options(timeout, &options, &e)) || (r = needs_check(&common, &e)))
+        if (r != 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
+        if (read_options(timeout, &options, &e) < 0 || needs_check(&common, &e) < 0)
+                return error_print(&e);
         options.quiet = common.json;
         curl_global_init(CURL_GLOBAL_DEFAULT);
         if ((r = check(&options, common.json, &e)) < 0)

@@ -237,10 +237,12 @@ int cmd_maintenance(int argc, char **argv) {
         if (own < argc)
                 m.command = argv + own + 1;
         r = command_parse_verb(own, argv, "maintenance", table, &common, &e);
-        if (r != 0 || (r = check_arguments(common.args[0], &m, &e)) < 0 ||
-            (r = sequence_parse_timeout(timeout, &m.application_timeout_us, &e)) < 0 ||
-            (r = needs_check(&common, &e)) < 0 || (r = maintenance_config(&config, &e)) < 0)
+        if (r != 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
+        if (check_arguments(common.args[0], &m, &e) < 0 ||
+            sequence_parse_timeout(timeout, &m.application_timeout_us, &e) < 0 ||
+            needs_check(&common, &e) < 0 || maintenance_config(&config, &e) < 0)
+                return error_print(&e);
         m.json = common.json;
         m.config = config;
         r = dispatch(common.args[0], &m, &e);

@@ -43,8 +43,10 @@ static int read_kept(struct kube *k, struct shutdown_volumes *v, const struct wa
         int r;
 
         shutdown_volumes_done(v); /* an earlier attempt may have failed */
-        if ((r = survey_nodes(k, NULL, add_node, v, e)) < 0 || v->nodes.n == 0)
+        if ((r = survey_nodes(k, NULL, add_node, v, e)) < 0)
                 return r;
+        if (v->nodes.n == 0)
+                return 0;
         if ((r = survey_pods(k, (struct survey_scope){ .limit = limit }, add_pod, v, e)) < 0)
                 return r;
         return survey_volumes(k, add_volume, v, e);

@@ -71,7 +71,8 @@ static enum lookup find_field(const char *root, const struct service_command *c,
                 kubelet_file_load(root, i > 0 ? g.gl_pathv[i - 1] : config, KUBELET_KIND_CONFIG, &f);
                 if (f.state != KUBELET_FILE_VALID)
                         return LOOKUP_UNKNOWN;
-                if (!field || !(n = ynode_get(f.document, field)))
+                n = field ? ynode_get(f.document, field) : NULL;
+                if (!n)
                         continue;
                 if (n->kind == YNODE_SCALAR && n->type == YTYPE_NULL)
                         return LOOKUP_UNSET;
@@ -96,7 +97,8 @@ const char *host_kubelet_setting(const char *root, const char *flag, const char 
         load_command(root, &c);
         if (c.unknown)
                 return NULL;
-        if (flag && (value = service_command_flag(&c, flag))) {
+        value = flag ? service_command_flag(&c, flag) : NULL;
+        if (value) {
                 snprintf(out, PATH_MAX, "%s", value);
                 return out;
         }

@@ -29,6 +29,10 @@ static void add(struct service *s, struct str_list *list, const char *word) {
                 s->unknown = true;
 }
 
+static const char *skip(const char *text, const char *characters) {
+        return text + strspn(text, characters);
+}
+
 static char *trim(char *text) {
         size_t n = strlen(text);
 
@@ -41,8 +45,11 @@ static char *trim(char *text) {
 static void add_words(struct service *s, struct str_list *list, const char *text) {
         CLEANUP(freep) char *word = malloc(strlen(text) + 1);
 
-        s->unknown |= !word;
-        while (word && *(text += strspn(text, BLANKS))) {
+        if (!word) {
+                s->unknown = true;
+                return;
+        }
+        for (text = skip(text, BLANKS); *text; text = skip(text, BLANKS)) {
                 char quote = '\0', *out = word;
 
                 for (; *text && (quote || !strchr(BLANKS, *text)); text++) {
@@ -144,7 +151,7 @@ static const char *copy_until(const char *text, char end, char **out) {
 
 /* Quotes count only at the start of a value, and may span lines. A # does not end it. */
 static const char *copy_value(const char *text, char *out) {
-        while (*(text += strspn(text, " \t")) && strchr("\"'", *text))
+        for (text = skip(text, " \t"); *text == '"' || *text == '\''; text = skip(text, " \t"))
                 text = copy_until(text + 1, *text, &out);
         text = copy_until(text, '\n', &out);
         *out = '\0';
@@ -155,7 +162,9 @@ static void read_environment(struct service *s, const char *file) {
         CLEANUP(freep) char *text = read_file(s, file), *entry = text ? strdup(text) : NULL;
 
         s->unknown |= text && !entry;
-        for (const char *at = text; entry && *(at += strspn(at, BLANKS));) {
+        if (!entry)
+                return;
+        for (const char *at = skip(text, BLANKS); *at; at = skip(at, BLANKS)) {
                 size_t n = strcspn(at, strchr("#;", *at) ? "\n" : "=\n");
 
                 memcpy(entry, at, n);
@@ -187,10 +196,15 @@ static void expand(struct service *s, const char *word, struct str_list *out) {
                 add_words(s, out, variable(s, word + 1, strlen(word + 1)));
                 return;
         }
-        for (const char *open, *close; (open = strstr(word, "${")) && (close = strchr(open, '}'));
-             word = close + 1)
+        for (const char *open; (open = strstr(word, "${"));) {
+                const char *close = strchr(open, '}');
+
+                if (!close)
+                        break;
                 text_append(text, sizeof text, "%.*s%s", (int)(open - word), word,
                             variable(s, open + 2, (size_t)(close - open - 2)));
+                word = close + 1;
+        }
         text_append(text, sizeof text, "%s", word);
         add(s, out, text);
 }

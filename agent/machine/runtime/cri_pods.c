@@ -71,10 +71,14 @@ static int read_item(struct listing *l, struct pb_in in) {
 
 static int read_items(void *target, struct pb_in *in) {
         struct pb_value item;
-        int r = 0;
+        int r;
 
-        while (r == 0 && (r = pb_next(in, &item)) > 0)
-                r = item.field == 1 ? read_item(target, pb_within(&item)) : 0;
+        while ((r = pb_next(in, &item)) > 0) {
+                if (item.field != 1)
+                        continue;
+                if ((r = read_item(target, pb_within(&item))) < 0)
+                        return r;
+        }
         return r;
 }
 

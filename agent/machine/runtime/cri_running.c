@@ -90,10 +90,14 @@ static int read_container(struct cri_running_list *l, struct pb_in in) {
 
 int cri_running_read_list(void *list, struct pb_in *in) {
         struct pb_value item;
-        int r = 0;
+        int r;
 
-        while (r == 0 && (r = pb_next(in, &item)) > 0)
-                r = item.field == 1 ? read_container(list, pb_within(&item)) : 0;
+        while ((r = pb_next(in, &item)) > 0) {
+                if (item.field != 1)
+                        continue;
+                if ((r = read_container(list, pb_within(&item))) < 0)
+                        return r;
+        }
         return r;
 }
 
@@ -114,11 +118,14 @@ int cri_running_list(struct cri *c, struct cri_running_list *ret, struct error *
 
 /* Follows a path of field numbers, which ends with 0. Returns the same values as pb_find(). */
 static int find_nested(struct pb_in in, const unsigned *path, struct pb_value *ret) {
-        int r;
+        for (; *path; path++) {
+                const int r = pb_find(in, *path, ret);
 
-        while ((r = pb_find(in, *path, ret)) > 0 && *++path)
+                if (r <= 0)
+                        return r;
                 in = pb_within(ret);
-        return r;
+        }
+        return 1;
 }
 
 static int add_mount(struct cri_running *x, const struct pb_value *mount) {
@@ -146,9 +153,12 @@ static int read_repeated(struct cri_running *x, const struct pb_in *in, unsigned
         if (r <= 0)
                 return r;
         fields = pb_within(&status);
-        r = 0;
-        while (r == 0 && (r = pb_next(&fields, &f)) > 0)
-                r = f.field == field ? read(x, &f) : 0;
+        while ((r = pb_next(&fields, &f)) > 0) {
+                if (f.field != field)
+                        continue;
+                if ((r = read(x, &f)) < 0)
+                        return r;
+        }
         return r;
 }
 

@@ -64,7 +64,10 @@ static struct curl_slist *headers_of(const json_t *get) {
 
                 if (asprintf(&line, "%s: %s", json_text(header, "name"), json_text(header, "value")) < 0)
                         line = NULL;
-                if (line && !strpbrk(line, "\r\n") && (longer = curl_slist_append(list, line)))
+                if (!line || strpbrk(line, "\r\n"))
+                        continue;
+                longer = curl_slist_append(list, line);
+                if (longer)
                         list = longer;
         }
         return list;

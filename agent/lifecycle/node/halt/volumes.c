@@ -32,7 +32,10 @@ static void find_mounts(struct mounts *ret) {
         while ((m = getmntent(table))) {
                 if (!halt_is_served_volume(m->mnt_dir) && !is_staged_volume(m->mnt_dir))
                         continue;
-                if (ARRAY_RESIZE(ret->v, ret->n + 1) && (ret->v[ret->n] = strdup(m->mnt_dir)))
+                if (!ARRAY_RESIZE(ret->v, ret->n + 1))
+                        continue;
+                ret->v[ret->n] = strdup(m->mnt_dir);
+                if (ret->v[ret->n])
                         ret->n++;
         }
         endmntent(table);

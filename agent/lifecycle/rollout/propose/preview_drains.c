@@ -33,13 +33,17 @@ static void check_waits(const struct preview_check *c, const struct impact *m) {
         const struct etcd_client etcd = facts_store(&c->session->etcd);
         CLEANUP(survey_table_done) struct survey_table nodes = { 0 };
         size_t position = 0;
-        const char *node;
         struct error wait;
 
         for (size_t i = 0; i < m->nodes.n && i < FIRST_NODES; i++)
                 survey_table_add_text(&nodes, m->nodes.v[i]);
-        while (nodes.n < ASKED_NODES && (node = impact_next_short(m, &position)))
+        while (nodes.n < ASKED_NODES) {
+                const char *node = impact_next_short(m, &position);
+
+                if (!node)
+                        break;
                 survey_table_add_text(&nodes, node);
+        }
         for (size_t i = 0; i < nodes.n && !wait_is_over(&limit); i++)
                 if (sequence_preview(c->kube, &etcd, nodes.v[i], c->preview->application_timeout_us, &wait)) {
                         finding_add(c->preview->findings, FINDING_WARNING, "%s", wait.message);

@@ -46,11 +46,11 @@ bool pki_kubelet_pair_is_partial(const char *root) {
         const enum pem_state crt = read_pem(root, PKI_KUBELET_CRT, &crt_text);
         const enum pem_state key = read_pem(root, PKI_KUBELET_KEY, &key_text);
 
+        if (key == PEM_OTHER)
+                return false;
         if (crt == PEM_MISSING)
                 return key == PEM_CUT;
-        if (crt == PEM_CUT)
-                return key != PEM_OTHER || key_text; /* not beside a symlink */
-        return key != PEM_OTHER && is_self_signed(crt_text);
+        return crt == PEM_CUT || is_self_signed(crt_text);
 }
 
 int pki_kubelet_pair_remove(const char *root, struct pki_error *e) {

@@ -42,7 +42,7 @@ static void test_each_interruption_counts(void **state) {
         assert_false(is_partial(*state, own, KEY));
         assert_true(is_partial(*state, own, NULL));
         assert_true(is_partial(*state, NULL, ""));
-        assert_true(is_partial(*state, "", KEY));
+        assert_true(is_partial(*state, "", ""));
         for (int n = (int)strlen(KEY) - 2; n >= 0; n -= 5) {
                 key[n] = '\0';
                 assert_true(is_partial(*state, own, key));
@@ -58,6 +58,9 @@ static void test_files_of_the_operator_never_count(void **state) {
         assert_false(is_partial(*state, issued, NULL));
         assert_false(is_partial(*state, issued, ""));
         assert_false(is_partial(*state, NULL, KEY));
+        assert_false(is_partial(*state, "", KEY));
+        issued[100] = '\0';
+        assert_false(is_partial(*state, issued, KEY));
         assert_false(is_partial(*state, "another format", ""));
         assert_false(is_partial(*state, NULL, NULL));
         tree_put(*state, PKI_KUBELET_DIR "/empty", "");

@@ -62,6 +62,7 @@ must ip -n h3 address add 10.77.0.2/32 dev eth0
 expect_spared "a clone with the same address" 3 'another machine also has the node IP'
 check "its repair service detects that too" says 'another machine also has the node IP' repair_copy
 check "and may open the socket for ARP" says AF_PACKET repair_setting RestrictAddressFamilies
+check "so may the service that retires a master" grep -q '^RestrictAddressFamilies=.*AF_PACKET' "$here/../../packaging/systemd/triarch-retire.service.in"
 must ip -n h3 address del 10.77.0.2/32 dev eth0
 
 echo 00000000000000aa >"$copy/etc/triarch/master.id"

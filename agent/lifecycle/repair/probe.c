@@ -237,14 +237,6 @@ static int probe_cluster(struct repair *x, struct error *e) {
         return probe_versions(x, e);
 }
 
-/* A clone's data soon looks damaged, and its repair would remove the original's member. */
-static int refuse_copy(const struct config *c, struct error *e) {
-        struct self_facts self = self_facts_of_master("", c);
-
-        self_probe_shared(&self);
-        return self_refuse(&self, e);
-}
-
 int repair_probe(struct repair *x, struct error *e) {
         struct repair_facts *f = &x->facts;
         bool has_majority = false;
@@ -259,7 +251,8 @@ int repair_probe(struct repair *x, struct error *e) {
                                  "the cluster uses an external etcd. Repair it with its own tools");
         if ((r = retired_refuse("", e)) < 0)
                 return r;
-        if ((r = refuse_copy(x->config, e)) < 0)
+        /* A clone's data soon looks damaged, and its repair would remove the original's member. */
+        if ((r = self_require_unique(x->config, e)) < 0)
                 return r;
         if ((r = repair_journal_load(&f->journal, e)) < 0)
                 return r;

@@ -95,7 +95,7 @@ static int confirm(const struct reconcile *x, struct retired *note, struct error
 
         /* A clone cannot confirm that the original has stopped. */
         if (!is_offline_root(x->root)) {
-                if ((r = self_require(x->config, e)) < 0)
+                if ((r = self_require_unique(x->config, e)) < 0)
                         return r;
         }
         client.tenant = x->client.tenant;

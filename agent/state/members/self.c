@@ -194,3 +194,10 @@ int self_require(const struct config *c, struct error *e) {
 
         return self_refuse(&f, e);
 }
+
+int self_require_unique(const struct config *c, struct error *e) {
+        struct self_facts f = self_facts_of_master("", c);
+
+        self_probe_shared(&f);
+        return self_refuse(&f, e);
+}

@@ -49,5 +49,7 @@ uint64_t self_stored_id(const char *root);
 
 /* Fails unless this master has its node IP. It is cheap, so a service can call it in every round. */
 int self_require(const struct config *c, struct error *e);
+/* Also fails if another host has that address, as self_probe_shared() finds. */
+int self_require_unique(const struct config *c, struct error *e);
 
 #endif

@@ -1,11 +1,22 @@
 /* The confirmation that a removed master has stopped, after which the cluster forgets it.
  * tests/net/test_gone.sh has a real etcd. */
+#include "agent/base/common/program.h"
 #include "agent/setup/reset/retire.h"
 #include "agent/state/members/retired.h"
 #include "tests/unit/private_master.h"
 #include "tests/unit/unit_states.h"
 #include "tests/unit/virtual_clock.h"
 #include <errno.h>
+
+/* Replaces the function of the C library, so that the wait for ARP replies ends on the virtual clock too. */
+int poll(struct pollfd *fds, nfds_t n, int timeout_ms) {
+        const struct timespec timeout = { timeout_ms / 1000, timeout_ms % 1000 * 1000000L };
+        const int r = ppoll(fds, n, timeout_ms < 0 ? NULL : &timeout, NULL);
+
+        if (r == 0)
+                nanosleep(&timeout, NULL);
+        return r;
+}
 
 /* Answers as a systemd without any unit file, in which each job is done at once. */
 static int answer(sd_bus_message *m, void *userdata, sd_bus_error *error) {
@@ -46,6 +57,35 @@ int sd_bus_open_system(sd_bus **ret) {
         return sd_bus_start(*ret);
 }
 
+/* Gives the node IP to a second host on the link of add_interface(). Returns the process that keeps it. */
+static pid_t start_twin(void) {
+        static const char script[] = "ip link set eth1 up && ip address add 192.0.2.1/24 dev eth1";
+        char pid[16], output[256];
+        int status;
+        const pid_t twin = fork();
+
+        assert_return_code(twin, errno);
+        if (twin == 0) {
+                if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && unshare(CLONE_NEWNET) == 0)
+                        raise(SIGSTOP);
+                _exit(1);
+        }
+        assert_int_equal(waitpid(twin, &status, WUNTRACED), twin);
+        assert_true(WIFSTOPPED(status));
+        snprintf(pid, sizeof pid, "%d", twin);
+        assert_int_equal(
+                program_all_output((const char *[]){ "ip", "link", "set", "eth1", "netns", pid, NULL }, 60000,
+                                   output, sizeof output),
+                0);
+        assert_string_equal(output, "");
+        assert_int_equal(
+                program_all_output((const char *[]){ "nsenter", "-n", "-t", pid, "sh", "-c", script, NULL },
+                                   60000, output, sizeof output),
+                0);
+        assert_string_equal(output, "");
+        return twin;
+}
+
 /* No etcd runs, so the original gets only as far as its first request. */
 static void test_only_the_original_confirms(void **state) {
         const struct retired note = { .reason = "it was removed", .told_by = "https://127.0.0.1:2479" };
@@ -53,6 +93,7 @@ static void test_only_the_original_confirms(void **state) {
         struct config c = *parsed;
         struct reconcile x;
         struct error e;
+        pid_t twin;
 
         c.cri_socket = (char[]){ "/run/absent.sock" };
         assert_int_equal(file_mkdir_p("/etc/triarch", 0700), 0);
@@ -64,6 +105,12 @@ static void test_only_the_original_confirms(void **state) {
         assert_int_equal(add_interface(state), 0);
         assert_true(retire_run(&x, &e) < 0);
         assert_contains(e.message, note.told_by);
+
+        twin = start_twin();
+        assert_true(retire_run(&x, &e) < 0);
+        kill(twin, SIGKILL);
+        waitpid(twin, NULL, 0);
+        assert_contains(e.message, "another machine also has the node IP 192.0.2.1");
 }
 
 int main(void) {

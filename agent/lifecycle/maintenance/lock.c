@@ -2,14 +2,30 @@
 #include "agent/lifecycle/maintenance/lock.h"
 #include "agent/lifecycle/maintenance/lock_priv.h"
 
-void lock_wait(const struct lock_facts *f, struct lock_action *a, enum lock_why why, const char *whom) {
-        /* The agents' reports change within seconds, and no change in etcd signals that. */
-        bool soon = (why >= LOCK_WHY_STANDBY && why < LOCK_WHY_LATER) || why == LOCK_WHY_BUSY ||
-                    why == LOCK_WHY_AGENTS || why == LOCK_WHY_LEAVING || why == LOCK_WHY_SLOW ||
-                    why == LOCK_WHY_SNAPSHOT;
+/* Returns true if the reason can end within seconds, and no change of the lock's record signals that. This
+ * includes all that depend on the health of another master, which may be booting. */
+static bool may_end_unnoticed(enum lock_why why) {
+        switch (why) {
+        case LOCK_WHY_ETCD:
+        case LOCK_WHY_DEAD:
+        case LOCK_WHY_STUCK:
+        case LOCK_WHY_LOST:
+        case LOCK_WHY_BUSY:
+        case LOCK_WHY_APISERVER:
+        case LOCK_WHY_VOTERS:
+        case LOCK_WHY_SLOW:
+        case LOCK_WHY_AGENTS:
+        case LOCK_WHY_LEAVING:
+        case LOCK_WHY_SNAPSHOT:
+                return true;
+        default:
+                return why >= LOCK_WHY_STANDBY && why < LOCK_WHY_LATER;
+        }
+}
 
+void lock_wait(const struct lock_facts *f, struct lock_action *a, enum lock_why why, const char *whom) {
         *a = (struct lock_action){ .what = LOCK_WAIT, .why = why };
-        a->until_us = f->now_us + (soon ? LOCK_SOON_US : LOCK_IDLE_US);
+        a->until_us = f->now_us + (may_end_unnoticed(why) ? LOCK_SOON_US : LOCK_IDLE_US);
         lock_copy(a->whom, sizeof a->whom, whom);
 }
 

@@ -131,6 +131,34 @@ static void test_restart_of_an_api_server(void **state) {
                             "standby off\nturn free\njournal idle\n");
 }
 
+static void expect_next_probe(struct host *h, enum lock_why why, unsigned after_s) {
+        struct lock_action a;
+
+        lock_next(&h->lock_state, &h->facts, &a);
+        assert_int_equal(a.what, LOCK_WAIT);
+        assert_int_equal(a.why, why);
+        assert_int_equal(a.until_us - h->facts.now_us, S(after_s));
+}
+
+/* The masters return from a power loss, which changes nothing in the lock's record. */
+static void test_a_recovering_cluster_is_probed_often(void **state) {
+        struct host h;
+
+        (void)state;
+        host_init(&h, LOCK_STEP_MAINTENANCE);
+        h.facts.due.by_command = true;
+        h.facts.read = LOCK_RECORD_UNREAD;
+        expect_next_probe(&h, LOCK_WHY_ETCD, 10);
+        h.facts.read = LOCK_RECORD_READ;
+        h.facts.masters[1].answers = h.facts.masters[2].answers = false;
+        expect_next_probe(&h, LOCK_WHY_APISERVER, 10);
+        h.facts.masters[1].answers = true;
+        h.facts.masters[2].in_sync = false;
+        expect_next_probe(&h, LOCK_WHY_VOTERS, 10);
+        h.facts.due = (struct lock_due){ 0 };
+        expect_next_probe(&h, LOCK_WHY_NOTHING, 60);
+}
+
 /* Also with two voters, and while the other has the turn. */
 static void test_a_full_etcd_heals_without_a_put(void **state) {
         struct host h;
@@ -517,6 +545,7 @@ int main(void) {
                 cmocka_unit_test(test_a_stopped_unit_delays_the_verification_and_the_rollback),
                 cmocka_unit_test(test_applications_are_awaited_without_the_lock),
                 cmocka_unit_test(test_budgets),
+                cmocka_unit_test(test_a_recovering_cluster_is_probed_often),
                 cmocka_unit_test(test_a_step_that_broke_etcd_rolls_back_without_a_member_list),
         };
 

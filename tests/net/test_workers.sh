@@ -26,7 +26,12 @@ echo 'podPidsLimit: 500' >>"$dir/w2/var/lib/kubelet/config.yaml"
 
 # --- the first contact; w4 never syncs
 for name in w1 w2 w3; do sync_now $name; done
+must kubectl delete clusterrolebinding admins # as on an API server that has not read it yet
+must wait_for 60 says Forbidden "$triarch" node list
 coordinate
+eventually "a denial that lasts is logged" grep -qs 'HTTP 403' "$dir/coordinator.log"
+check "but not at once" says '^waiting: the API server does not accept requests yet$' head -n 1 "$dir/coordinator.log"
+authorize_admins
 wait_for 60 is_published 1
 for name in w1 w2 w3; do sync_now $name; done
 await "workers that have the configuration are not changed" '^w3 +worker +Ready +v1.33.4 +[0-9][^ ]+ +1 +synced$'

@@ -18,7 +18,9 @@ static const struct verdict {
         { NULL, 401, -EACCES,
           ". Authentication failed. Check whether the certificate or token has expired or belongs to another "
           "cluster" },
-        { NULL, 403, -EPERM, ". Grant this user the permission, or use a kubeconfig that has it" },
+        { NULL, 403, -EPERM,
+          ". An API server that is starting denies access briefly. Otherwise, grant this user the "
+          "permission" },
         { NULL, 404, -ENOENT, "" },
         { NULL, 409, -EBUSY, ". Run the command again" },
         { NULL, 410, -ESTALE, ". Run the command again" },

@@ -122,7 +122,7 @@ static void test_verdicts(void **state) {
                 { 403,
                   STATUS(403, "Forbidden", "nodes is forbidden: User \\\"x\\\" cannot", "{}"),
                   -EPERM,
-                  { "User \"x\" cannot. Grant this user the permission" } },
+                  { "User \"x\" cannot. An API server that is starting", "grant this user the permission" } },
                 { 404,
                   STATUS(404, "NotFound", "nodes \\\"n1\\\" not found", "{}"),
                   -ENOENT,

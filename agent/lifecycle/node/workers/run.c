@@ -12,6 +12,7 @@ enum {
         BEAT_S = 5,
         TAKEOVER_S = 15,
         GIVE_UP_S = 60,
+        DENIAL_S = 10,
         STANDBY_MS = 1000,
         REST_MS = 1000,
         BUSY_MS = 100,
@@ -275,20 +276,29 @@ static int run_round(struct coordinator *c, struct error *e) {
         return 1;
 }
 
+/* An API server denies all access from its start until it has read the RBAC objects. */
+static const char *describe_failure(int result, const struct waiting *denial, const struct error *e) {
+        if (result == -EPERM && !wait_is_over(denial))
+                return "the API server does not accept requests yet";
+        return e->message;
+}
+
 int workers_run(struct session *s, struct error *e) {
         CLEANUP(coordinator_done) struct coordinator c = { .s = s };
-        struct waiting patience = SECONDS(GIVE_UP_S);
+        struct waiting patience = SECONDS(GIVE_UP_S), denial = SECONDS(DENIAL_S);
         int r = facts_etcd_init(&s->etcd, s->own, e);
 
         if (r < 0 || s->own->witness)
                 return r;
         s->etcd.client.kept = &s->connection;
         while ((r = run_round(&c, e)) != 0) {
+                if (r != -EPERM)
+                        denial = SECONDS(DENIAL_S);
                 if (r > 0) {
                         patience = SECONDS(GIVE_UP_S);
                         continue;
                 }
-                say(&c, "waiting", e->message);
+                say(&c, "waiting", describe_failure(r, &denial, e));
                 if (wait_is_over(&patience)) /* triarch-watch.service starts it again */
                         break;
                 workers_api_done(&c.api);

@@ -113,3 +113,14 @@ pod queue-1 elsewhere Queue ''
 must kubectl patch pod queue-1 --subresource status -p 'status: {conditions: [{type: Ready, status: "False"}]}'
 ask_master upgrade plan v1.34.3
 expect "the plan also names the wait of the last node" 'zeta would now have to wait for applications: Queue default/queue has 1 of 2'
+
+section=rollback
+with_kubelet 'evictionHard: {memory.available: 10Mi}'
+ask_master config apply -f change.yaml --yes --no-wait
+expect "a change raises the allocatable memory" '!no longer fit' 'status 0'
+record=$(etcd_ctl get --print-value-only /triarch/declared/state | json '__import__("json").dumps(s | {"stage": "masters", "touched": ["n1"]})')
+must etcd_ctl put /triarch/declared/state "$record" # n1 has applied it
+must kubectl patch node n1 --subresource status -p 'status: {allocatable: {memory: 3990Mi}}'
+pod web-3 n1 ReplicaSet 'memory: 450Mi'
+invoke rollout undo --no-wait
+expect "its rollback names the node that has used it" '^warning: the pods on n1 .*3950Mi requested, 3900Mi allocatable' '!pods on (small|big)' 'status 0'

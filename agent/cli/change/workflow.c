@@ -1,6 +1,7 @@
 #include "agent/cli/change/workflow.h"
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/duration.h"
+#include "agent/base/common/jread.h"
 #include "agent/cli/change/content.h"
 #include "agent/cli/change/follow.h"
 #include "agent/cli/change/preview_text.h"
@@ -9,6 +10,7 @@
 #include "agent/cli/common/print_json.h"
 #include "agent/lifecycle/drain/sequence.h"
 #include "agent/lifecycle/node/workers/preview.h"
+#include "agent/lifecycle/rollout/core/feature.h"
 #include "agent/state/generation/fields.h"
 #include <errno.h>
 
@@ -295,6 +297,15 @@ static int request_rollback(struct session *s, const void *userdata, struct erro
         return r < 0 ? r : rollout_roll_back(s, e);
 }
 
+static void warn_of_rollback(const struct session *s, struct reporter *reporter) {
+        CLEANUP(jread_decref) json_t *findings = json_array();
+        const char *text;
+
+        FEATURE_CALL(check_rollback, s, findings);
+        for (size_t at = 0; (text = finding_next(findings, FINDING_WARNING, &at));)
+                reporter_say(reporter, "note", "warning: %s", text);
+}
+
 /* Says what the rollback will do, by trying it on the record in memory. rollout_update() reloads the record.
  */
 static int announce_rollback(struct session *s, const struct change_flags *f, struct error *e) {
@@ -311,6 +322,8 @@ static int announce_rollback(struct session *s, const struct change_flags *f, st
                 rec->back ? reverts
                           : "the intermediate etcd version cannot be rolled back any more. It is completed, "
                             "and the rest of the upgrade is dropped");
+        if (rec->back)
+                warn_of_rollback(s, &reporter);
         report_steps_left(s, f);
         return 0;
 }

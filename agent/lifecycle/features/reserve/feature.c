@@ -49,6 +49,7 @@ static void add_answer(const struct plan *plan, json_t *answer) {
 
 const struct feature reserve_feature = {
         .check_nodes = check_nodes,
+        .check_rollback = reserve_preview_rollback,
         .answer = add_answer,
         /* An older release would also give the default to a witness, whose kubelet might then not start. */
         .mark = "memoryReserve",

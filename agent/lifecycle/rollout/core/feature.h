@@ -46,6 +46,8 @@ struct feature {
         void (*check_config)(const struct preview_check *c);
         void (*check_nodes)(const struct preview_check *c);
         void (*check_last)(const struct preview_check *c);
+        /* Adds warnings for a requested rollback of the rollout in progress, which has no preview. */
+        void (*check_rollback)(const struct session *s, json_t *findings);
         /* Explains a generation that the feature has added. */
         void (*describe)(const struct transition *t, struct preview_generation *ret);
         const char *mark;    /* the field of a master's answer which shows that its release has the feature */

@@ -136,6 +136,7 @@ expect "status begins with the verdict" poll 60 verdict_is host1 \
         "Control plane is healthy and can tolerate the failure of 1 master. No action is needed."
 sed 's/^/    /' "$log"
 expect "each master reports a leader for the scheduler and the controller manager" poll 120 all_report_their_components
+expect "node list has the triarch version of each" poll 60 on host1 sh -c 'triarch node list | grep -Ec " master +[^ ]+ +v[^ ]+ +[0-9]+[.]" | grep -x 3'
 expect "status -v lists both add-ons as ready" poll 60 on host1 sh -c 'triarch status -v | grep -Ec "^add-on +(kube-proxy|CoreDNS) is ready" | grep -x 2'
 for name in "${machines[@]}"; do
         expect "$name: the agent runs as its own user" on "$name" bash -c \

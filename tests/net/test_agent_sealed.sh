@@ -22,6 +22,8 @@ observe 10.77.0.100 $hosts
 settle
 # Health reports can arrive before the first lease message, which a move needs too.
 wait_for 5 field_is $owner 'sum(p.get("ageMs") is not None for p in s["peers"])' 2 || bad "lease peers" "$(field $owner 's["peers"]')"
+version=$(json_of 's["version"]' "$triarch" version -o json)
+eventually "the members report their versions" field_is "$other" '[m.get("version") for m in s["members"]].count("'"$version"'")' 3
 moved() { # WHAT WHERE-TO I ARGUMENTS: the command returns when it is there
 	ctl "${@:3}" >"$dir/text" && $2 && ok "$1" "$(cat "$dir/text")" || bad "$1" "$(cat "$dir/text") $(owners)"
 }

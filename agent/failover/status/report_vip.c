@@ -251,6 +251,8 @@ static json_t *member_json(const struct report *r, const struct report_transport
                 set(o, "losesPackets", json_boolean(m->loses_packets));
                 add_checks(o, m);
         }
+        if (info)
+                set(o, "version", json_string(info->version));
         if (info && r->config->cluster) {
                 set(o, "components", components_json(&info->components));
                 set(o, "registration", json_string(registration_words[info->registration]));

@@ -1,4 +1,6 @@
 #include "agent/lifecycle/node/workers/nodes.h"
+#include "agent/base/clients/agent.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/common/progress.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/remove/claims.h"
@@ -11,11 +13,13 @@
 void node_list_done(struct node_list *l) {
         node_cache_done(&l->nodes);
         workers_state_done(&l->workers);
+        json_decref(l->agent);
 }
 
 int node_list_load(const struct session *s, struct node_list *ret, struct error *e) {
         CLEANUP(node_spec_done) struct node_spec spec = { 0 };
         CLEANUP(kube_freep) struct kube *k = NULL;
+        struct error unused;
         int r;
 
         ret->session = s;
@@ -24,14 +28,23 @@ int node_list_load(const struct session *s, struct node_list *ret, struct error 
             (r = kube_open_local(s->own, &k, e)) < 0)
                 return r;
         memcpy(ret->current, spec.id, sizeof ret->current);
+        (void)agent_status(s->own->socket_path, &ret->agent, &unused);
         return kube_each(k, &(struct kube_ref){ "v1", "Node", NULL, NULL }, node_cache_update, &ret->nodes,
                          NULL, e);
 }
 
-static struct node_row master_row(const struct session *s, const struct node_info *n) {
+/* The agents tell each other their versions. That of an unreachable master is unknown. */
+static const char *master_release(const struct node_list *l, const char *name) {
+        if (!strcmp(name, l->session->own->node_name))
+                return TRIARCH_VERSION;
+        return json_text(json_find(json_object_get(l->agent, "members"), "name", name), "version");
+}
+
+static struct node_row master_row(const struct node_list *l, const struct node_info *n) {
+        const struct session *s = l->session;
         const struct record *rec = &s->record;
         struct node_row row = { .role = n->role == NODE_WITNESS ? "witness" : "master",
-                                .release = strcmp(n->name, s->own->node_name) ? "" : TRIARCH_VERSION,
+                                .release = master_release(l, n->name),
                                 .state = sync_state_word(SYNC_DONE),
                                 .why = "",
                                 .generation = generation_number(rec->current_gen) };
@@ -57,7 +70,7 @@ struct node_row node_row_of(const struct node_list *l, const struct node_info *n
                                 report->generation };
 
         if (n->role != NODE_WORKER)
-                return master_row(l->session, n);
+                return master_row(l, n);
         if (!n->syncs)
                 return (struct node_row){ "worker", "", "manual", "", 0 };
         if (updated || !strcmp(report->applied, l->current))

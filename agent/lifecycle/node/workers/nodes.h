@@ -10,6 +10,7 @@ struct node_list { /* must be zero-initialized */
         const struct session *session;
         struct node_cache nodes;
         struct workers_state workers;
+        json_t *agent;              /* the local agent's status report, or NULL */
         char current[NODE_SPEC_ID]; /* the spec of the current generation */
 };
 void node_list_done(struct node_list *l);

@@ -44,7 +44,7 @@ static const struct phase phases[] = {
           "enable rotation of the kubelet's client certificate", .run = phase_kubelet_finalize },
         { "addon", NULL, "all coredns kube-proxy flannel", "install CoreDNS, kube-proxy and flannel",
           .run = phase_addon },
-        { "wait-addons", NULL, NULL, "wait up to 20 s for the add-ons, and name those that do not work",
+        { "wait-addons", NULL, NULL, "wait up to 20 s for the add-ons (90 s with flannel), and name failures",
           .run = phase_wait_addons },
         { "content", NULL, NULL, "apply the manifests, and list the bundle's own images for all nodes",
           .run = phase_content },

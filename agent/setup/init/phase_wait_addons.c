@@ -6,21 +6,33 @@
 #include "agent/setup/init/addon_health.h"
 #include "agent/setup/init/phase_kube.h"
 
-enum { LIMIT_S = 20, CALL_MS = 10000, PAUSE_MS = 500 };
+/* With flannel, CoreDNS starts only after flannel's containers and the Node's next status update. The
+ * readiness probes of both add up to 25 s. */
+enum { LIMIT_S = 20, FLANNEL_LIMIT_S = 90 };
+enum { CALL_MS = 10000, PAUSE_MS = 500 };
 enum { STEADY_ROUNDS = 4 }; /* a pod without a readiness probe is ready for a moment before it crashes */
 
 /* A repeated init does not wait for the add-ons of an earlier run. */
 static const struct addon_health *find_new(const struct addon_healths *all, enum addon_state state,
-                                           time_t now) {
+                                           time_t created_after) {
         for (size_t i = 0; i < all->n; i++)
-                if (all->v[i].state == state && now - all->v[i].created < LIMIT_S)
+                if (all->v[i].state == state && all->v[i].created > created_after)
                         return &all->v[i];
         return NULL;
 }
 
+/* The add-ons that need a failing one will not start either. */
+static bool is_hopeless(const struct addon_healths *all, const struct waiting *w) {
+        for (size_t i = 0; i < all->n; i++)
+                if (all->v[i].state == ADDON_FAILING)
+                        return wait_seconds(w) >= LIMIT_S;
+        return false;
+}
+
 static int wait_for_addons(const struct phase_ctx *ctx, struct kube *k, struct addon_healths *ret,
                            struct error *e) {
-        struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
+        const unsigned limit_s = ctx->config->cni == CNI_FLANNEL ? FLANNEL_LIMIT_S : LIMIT_S;
+        struct waiting w = wait_begin(limit_s * UINT64_C(1000000), PAUSE_MS);
         struct progress progress = { .phase = "wait-addons", .verbose = ctx->verbose };
         unsigned steady = 0;
         int r;
@@ -31,10 +43,12 @@ static int wait_for_addons(const struct phase_ctx *ctx, struct kube *k, struct a
 
                 if ((r = addon_health_read(&q, ret, e)) < 0)
                         continue;
-                if ((starting = find_new(ret, ADDON_STARTING, q.now))) {
+                if (is_hopeless(ret, &w))
+                        break;
+                if ((starting = find_new(ret, ADDON_STARTING, q.now - limit_s))) {
                         steady = 0;
                         progress_update(&progress, &w, "for the add-ons", starting->cause);
-                } else if (!find_new(ret, ADDON_READY, q.now) || ++steady == STEADY_ROUNDS)
+                } else if (!find_new(ret, ADDON_READY, q.now - limit_s) || ++steady == STEADY_ROUNDS)
                         break;
         } while (wait_more(&w));
         progress_clear();

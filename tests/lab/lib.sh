@@ -482,7 +482,10 @@ on() {
                 return
         fi
         shift
-        nsenter -t "$pid" -m -u -i -n -p -C -- /usr/bin/env -i HOME=/root LANG=C.UTF-8 TERM="${TERM:-dumb}" \
+        # systemd briefly stops all processes at shutdown. A forking nsenter would then stop itself for good, and its unreaped child would
+        # keep the machine from ending. timeout, without a limit, is a parent that only waits.
+        nsenter -t "$pid" -m -u -i -n -p -C --no-fork -- /usr/bin/timeout --foreground 0 \
+                /usr/bin/env -i HOME=/root LANG=C.UTF-8 TERM="${TERM:-dumb}" \
                 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@" || return
         [ "${1:-}" != timeout ] || shift 2
         if [ "${1:-}" = triarch ] && machine_is_node "$machine" 2>/dev/null; then

@@ -1,4 +1,5 @@
 """Tests of the parts of tests/lab/chaos.d that need no lab; run by test_chaos.sh."""
+import os
 import signal
 import subprocess
 import types
@@ -186,20 +187,29 @@ class Plants(unittest.TestCase):
 
 class Commands(unittest.TestCase):
     def test_a_machine_ends_although_its_command_was_stopped(self):
-        """The machine's first process stops all others before it ends, as systemd does."""
+        status = self.end_machine(lambda pid, *words: Machine.command(types.SimpleNamespace(pid=lambda: pid), *words))
+        self.assertEqual(status, -signal.SIGKILL)
+
+    def test_so_it_does_with_a_command_of_a_scenario(self):
+        library = os.path.join(os.path.dirname(__file__), "../lab/lib.sh")
+        script = 'source "$0"; first=$1; machine_pid() { echo "$first"; }; on host1 A=b "${@:2}" 2>/dev/null'
+        self.assertEqual(self.end_machine(lambda *words: ["bash", "-c", script, library, *words]), 128 + signal.SIGKILL)
+
+    def end_machine(self, enter):
+        """Returns the command's status. The machine's first process stops all others before it ends, as systemd does."""
         init = "echo; read; kill -STOP -1; sleep 0.2"
         with subprocess.Popen(["unshare", "-mpuinC", "--kill-child", "bash", "-c", init], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as machine:
             machine.stdout.readline()
             pid = read(f"/proc/{machine.pid}/task/{machine.pid}/children").strip()
-            line = Machine.command(types.SimpleNamespace(pid=lambda: pid), "sh", "-c", "echo; exec sleep 600")
-            with subprocess.Popen(line, stdout=subprocess.PIPE) as command:
+            line = enter(pid, "sh", "-c", "echo; exec sleep 600")
+            with subprocess.Popen(line, stdout=subprocess.PIPE, start_new_session=True) as command:
                 command.stdout.readline()
                 machine.stdin.close()
                 try:
                     self.assertEqual(machine.wait(60), 0)
                 finally:
-                    command.send_signal(signal.SIGCONT)
-            self.assertEqual(command.returncode, -signal.SIGKILL)
+                    os.killpg(command.pid, signal.SIGCONT)
+            return command.returncode
 
 
 unittest.main()

@@ -7,9 +7,9 @@ lab_enter "$@"
 worker=${workers[0]}
 
 # Path, kind, mode and size from a list of disk_list, without the state that the kubelet keeps for itself, and the two files
-# that flannel's pod installs.
+# that flannel's pod installs, if it runs.
 of_triarch() { # FILE
-        awk '$1 ~ "^(/opt/cni(/bin(/flannel)?)?|/etc/cni/net.d/10-flannel.conflist)$" { next }
+        awk -v flannel="$(lab_has_flannel && echo 1)" 'flannel && $1 ~ "^(/opt/cni(/bin(/flannel)?)?|/etc/cni/net.d/10-flannel.conflist)$" { next }
                 $1 !~ "^/var/lib/kubelet" || $1 ~ /config\.yaml|kubeadm-flags|kubelet-client/ { print $1, $2, $3, $4 }' "$1"
 }
 

@@ -113,8 +113,8 @@ static void print_result(const struct reset *r) {
                 return;
         clean_line(stdout,
                    "Not changed: the data of local volumes, container images, logs, the pods' directories in "
-                   "%s/pods, the CNI "
-                   "configuration in /etc/cni/net.d, and your own kubeconfig.",
+                   "%s/pods, the pod network's "
+                   "files in /etc/cni/net.d and /opt/cni/bin, and your own kubeconfig.",
                    reset_kubelet_dir(r->config));
         puts("kube-proxy's rules (iptables, nftables or IPVS) and any remaining interfaces and routes of the "
              "pod network "

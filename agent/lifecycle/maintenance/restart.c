@@ -5,7 +5,7 @@
 #include "agent/lifecycle/certs/verify_file.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/machine/runtime/cri_container.h"
-#include "agent/state/render/static_pod.h"
+#include "agent/setup/pods/control.h"
 #include <sys/stat.h>
 #include <time.h>
 
@@ -171,15 +171,6 @@ static void start_cert_verification(void) {
         unit_wake(UNIT_CERTS, 0);
 }
 
-bool restart_api_stops_quickly(void) {
-        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
-
-        return static_pod_load("", "kube-apiserver", &pod, NULL) == 0 &&
-               !static_pod_flag(&pod, "shutdown-delay-duration") &&
-               !static_pod_flag(&pod, "shutdown-watch-termination-grace-period") &&
-               !ynode_get(ynode_get(pod.docs.items[0], "spec"), "terminationGracePeriodSeconds");
-}
-
 enum lock_result restart_act(const struct config *c, enum lock_step step, uint64_t until_us,
                              struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
@@ -198,8 +189,8 @@ enum lock_result restart_act(const struct config *c, enum lock_step step, uint64
                 error_set(e, EXIT_FAILED, "the health probe expired before the restart could begin");
                 return LOCK_ERROR;
         }
-        quick = step == LOCK_STEP_APISERVER && restart_api_stops_quickly();
-        r = cri_container_stop(cri, container.id, quick ? RESTART_API_DRAIN_S : GRACE_S, e);
+        quick = step == LOCK_STEP_APISERVER && control_api_stops_quickly();
+        r = cri_container_stop(cri, container.id, quick ? CONTROL_API_DRAIN_S : GRACE_S, e);
         if (lock_step_stops(step) >= LOCK_STOPS_APISERVER)
                 start_cert_verification();
         return r < 0 ? LOCK_IN_DOUBT : LOCK_OK;

@@ -38,11 +38,4 @@ enum lock_result restart_act(const struct config *c, enum lock_step step, uint64
  * several weeks, so that servers that started together are not due together. Pure. */
 int64_t restart_api_due(const char *node, int64_t started_s);
 
-/* The time that a stopping API server gets for its requests in flight. After them it would only wait for its
- * watches, which never end; their clients reconnect to another server. */
-enum { RESTART_API_DRAIN_S = 3 };
-/* Returns true if the API server has a manifest in which the operator has not asked for a slower shutdown, as
- * an external load balancer needs. */
-bool restart_api_stops_quickly(void);
-
 #endif

@@ -52,6 +52,13 @@ int control_pod_unpark(const char *root, enum control_pod p, struct error *e);
 /* Finds etcd's manifest in any place. Writes its path without the root, or "". */
 void control_pod_find_etcd(const char *root, char out[PATH_MAX]);
 
+/* The time that a stopping API server gets for its requests in flight. After them it would only wait for its
+ * watches, which never end; their clients reconnect to another server. */
+enum { CONTROL_API_DRAIN_S = 3 };
+/* Returns true if the API server has a manifest in which the operator has not asked for a slower shutdown, as
+ * an external load balancer needs. */
+bool control_api_stops_quickly(void);
+
 /* ---- the container of one pod ---- */
 
 struct cri;

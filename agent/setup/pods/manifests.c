@@ -1,4 +1,5 @@
-/* The moves of a manifest between the kubelet's directory and the three places in control.h. */
+/* The moves of a manifest between the kubelet's directory and the three places in control.h, and what it says
+ * about a stop. */
 #include "agent/base/common/clean.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
@@ -239,4 +240,13 @@ int control_pod_retire(const char *root, enum control_pod p, struct error *e) {
                 return error_errno(e, r, at.shown, "failed to move to " KUBE_RETIRED_DIR);
         printf("[retire] moved %s to " KUBE_RETIRED_DIR "\n", at.shown);
         return 0;
+}
+
+bool control_api_stops_quickly(void) {
+        CLEANUP(static_pod_done) struct static_pod pod = { 0 };
+
+        return static_pod_load("", "kube-apiserver", &pod, NULL) == 0 &&
+               !static_pod_flag(&pod, "shutdown-delay-duration") &&
+               !static_pod_flag(&pod, "shutdown-watch-termination-grace-period") &&
+               !ynode_get(ynode_get(pod.docs.items[0], "spec"), "terminationGracePeriodSeconds");
 }

@@ -170,7 +170,19 @@ void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd) {
                            port);
 }
 
+/* Ends an API server that has closed its port, and would wait for its watches until the kubelet kills it. */
+static void end_api_server(const struct reset *r) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct error unused;
+
+        if (!r->config || !r->config->cri_socket || !r->config->node_name || busy_port(r, false))
+                return;
+        if (cri_new(r->config->cri_socket, &cri, &unused) == 0)
+                (void)control_pod_stop(cri, r->config->node_name, POD_APISERVER, CONTROL_API_DRAIN_S);
+}
+
 int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e) {
+        const bool ends_api = b && control_api_stops_quickly(); /* while the manifest exists */
         int k = b ? agent_off(r, b, e) : 0;
 
         if (k < 0)
@@ -181,6 +193,8 @@ int reset_control_plane_off(struct reset *r, struct unit_bus *b, struct error *e
                 return k;
         if (b)
                 reset_wait_for_pods(r, b, false);
+        if (ends_api)
+                end_api_server(r);
         return 0;
 }
 

@@ -105,7 +105,7 @@ static int stop(struct restarting *x, unsigned pods, struct error *e) {
                         return r;
         }
         if (pods & PACE_PART(PLAN_APISERVER))
-                control_pod_stop(x->cri, x->config->node_name, POD_APISERVER, RESTART_API_DRAIN_S);
+                control_pod_stop(x->cri, x->config->node_name, POD_APISERVER, CONTROL_API_DRAIN_S);
         if (pods & PACE_PART(PLAN_ETCD)) {
                 if ((r = hide_etcd(x, e)) < 0)
                         return r;
@@ -149,7 +149,7 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
         pods = x.parts | (etcd_first ? PACE_PART(PLAN_APISERVER) : 0);
         if (!pods)
                 return 0;
-        if (pods & PACE_PART(PLAN_APISERVER) && !restart_api_stops_quickly())
+        if (pods & PACE_PART(PLAN_APISERVER) && !control_api_stops_quickly())
                 return overwrite(&x, x.parts, e);
         if (cri_new(c->cri_socket, &cri, e) < 0)
                 return overwrite(&x, x.parts, e);

@@ -14,6 +14,7 @@
 #include "agent/lifecycle/rollout/core/rollout_bundle.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/parts.h"
+#include "agent/setup/pods/control.h"
 #include "agent/state/generation/progress.h"
 #include <assert.h>
 #include <errno.h>
@@ -268,7 +269,7 @@ static bool is_transient(int r) {
 
 /* etcd may stop some seconds after the API server, and the probe must still be valid then. */
 static bool in_time(enum plan_part p, uint64_t until_us, struct error *e) {
-        uint64_t lead_us = p == PLAN_ETCD ? (RESTART_API_DRAIN_S + 1) * UINT64_C(1000000) : 0;
+        uint64_t lead_us = p == PLAN_ETCD ? (CONTROL_API_DRAIN_S + 1) * UINT64_C(1000000) : 0;
 
         error_set(e, EXIT_FAILED, "the health probe expired before the step could start");
         return facts_now_us() + lead_us < until_us;

@@ -22,6 +22,7 @@ INDEX = DOCS / "README.md"
 IMAGES = (".svg", ".png")
 POINTER = "# This page has moved\n"
 RELATIVE_LINK = re.compile(r'(?P<attribute>href|src)="(?![a-z]+:)(?P<path>[^"#]+)(?P<anchor>[^"]*)"')
+PROMPT = re.compile(r"\w+[#$] ")
 ALLOWED_HTML = re.compile(r"\s*(<!--|</?(a|br|img|details|summary)[\s/>])")
 
 log = logging.getLogger("mkdocs.hooks")  # in strict mode, a warning fails the build
@@ -56,6 +57,22 @@ def render(path):
             log.warning("%s: %s would be invisible, also on GitHub. Put it in backticks", path, token.content.strip())
     headings = add_anchors(tokens)
     return parser.renderer.render(tokens, parser.options, {}), headings
+
+
+def quotations(path):
+    """Returns the code and the quoted text of each section by its anchor. The search recognizes a pasted message by them."""
+    tokens = parser.parse(path.read_text())
+    add_anchors(tokens)
+    found, section = {}, []
+    for token in tokens:
+        if token.type == "heading_open":
+            section = found[token.attrGet("id")] = []
+        elif token.type == "fence" and token.info in ("console", "text"):
+            section += [line for line in token.content.splitlines() if not PROMPT.match(line)]
+        elif token.type == "inline":
+            section += [child.content for child in token.children if child.type == "code_inline"]
+            section += re.findall(r'"([^"`]+)"', token.content)
+    return found
 
 
 def resolve(page, link):
@@ -146,7 +163,10 @@ def on_post_build(config):
     # A page's keywords are its file name and its line in docs/README.md.
     keywords = {name: f"{pathlib.Path(name).name} {title} {rest}"
                 for title, name, rest in re.findall(r"^- \[(.*?)\]\(([^)]+)\.md\)([^[\n]*)", INDEX.read_text(), re.M)}
+    quoted = {site_name(page).removesuffix(".md"): quotations(page) for page in linked_files() if page.suffix == ".md"}
     for entry in index["docs"]:
-        entry["keywords"] = keywords.get(entry["location"].partition(".html")[0], "")
+        page, _, anchor = entry["location"].partition(".html#")
+        entry["keywords"] = keywords.get(page, "")
+        entry["quotations"] = quoted.get(page, {}).get(anchor, [])
     path.with_suffix(".js").write_text(f"const searchIndex = {json.dumps(index)};\n")
     path.unlink()

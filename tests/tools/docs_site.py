@@ -34,6 +34,11 @@ TASKS = {
     "change the IP address of a node": "operations/shutdown-and-move.html",
     "EXTERNAL-IP pending": "operations/load-balancer.html#if-it-fails",
     "kube-prometheus-stack": "operations/monitoring.html#kube-prometheus-stack",
+    "update the linux kernel on a master": "operations/maintenance.html",
+    "give a colleague kubectl access": "operations/certificates.html#create-a-kubeconfig-for-an-administrator",
+    "etcd disk is full": "operations/etcd-space.html",
+    "upgrade failed": "operations/upgrade-kubernetes.html#if-the-upgrade-stops",
+    "how do I move the cluster to another network without losing data": "operations/shutdown-and-move.html",
     "集群": "getting-started/first-cluster.zh-CN.html",
 }
 PASTED = {
@@ -62,7 +67,23 @@ PASTED = {
     "context deadline exceeded": "operations/admission-webhooks.html",
     'Error from server: Get "https://192.168.7.21:10250/containerLogs/default/web/web": remote error: tls: internal error':
         "operations/kubelet-certificates.html#if-kubectl-logs-fails",
+    "coredns-674b8bbfcf-x2v7k 0/1 CrashLoopBackOff 7 (2m ago) 14m": "troubleshooting.html#a-pod-does-not-start",
+    "The node was low on resource: ephemeral-storage. Threshold quantity: 1520Mi": "troubleshooting.html#a-pod-does-not-start",
+    'failed to set bridge addr: "cni0" already has an IP address different from 10.244.1.1/24': "troubleshooting.html#a-pod-does-not-start",
+    "[ERROR Port-10259]: Port 10259 is in use": "troubleshooting.html#a-port-or-the-container-runtime-is-unavailable",
+    "[ERROR CRI]: container runtime is not running: output: E0110": "troubleshooting.html#a-port-or-the-container-runtime-is-unavailable",
+    "exec /usr/bin/app: exec format error": "reference/bundles.html#repair-a-damaged-image",
 }
+# No page has these messages, although most of their words occur in the manual.
+UNKNOWN = [
+    "Error: INSTALLATION FAILED: cannot re-use a name that is still in use",
+    'error: unable to upgrade connection: container not found ("app")',
+    "open /etc/nginx/nginx.conf: no such file or directory",
+    "Readiness probe failed: dial tcp 10.244.1.7:8080: connect: connection refused",
+    "kernel: nf_conntrack: table full, dropping packet",
+    "bash: helm: command not found",
+    "OOMKilled",
+]
 # Several pages answer these queries, so the page must only be among the first three.
 AMBIGUOUS = {
     "--schedule-on-masters": "getting-started/first-cluster.html",
@@ -123,12 +144,19 @@ class Reader(Browser):
         return value
 
     def search(self, query):
-        """Pastes the query into the search box, and returns a list for each page that it finds: the URLs of the page and its sections."""
+        """Pastes the query, and returns a list for each page that it finds: the URLs of the page and its sections."""
         self.wait_for("!document.querySelector('.md-search-result__meta').textContent.includes('Initializing')")
-        self.evaluate("document.forms.search.query.select(); document.querySelector('.md-search-result__list').replaceChildren()")
+        self.evaluate("document.forms.search.query.select(); "
+                      "document.querySelectorAll('.md-search-result__list, .md-search-result__meta').forEach(e => e.replaceChildren())")
         self.call("Input.insertText", text=query)
-        return self.wait_for("[...document.querySelectorAll('.md-search-result__item')]"
+        self.wait_for("!!document.querySelector('.md-search-result__item, .md-search-result__meta a')")
+        return self.evaluate("[...document.querySelectorAll('.md-search-result__item')]"
                              ".map(item => [...item.querySelectorAll('a')].map(a => a.href))")
+
+    def notice(self):
+        """Returns the line above the results, and the targets of its links."""
+        return self.evaluate("(line => [line.textContent, ...[...line.querySelectorAll('a')].map(a => a.href)])"
+                             "(document.querySelector('.md-search-result__meta'))")
 
     def close(self):
         self.process.terminate()
@@ -171,9 +199,16 @@ class Site(unittest.TestCase):
         reader = Reader(temporary_directory())
         self.addCleanup(reader.close)
         reader.open((self.site / "getting-started/first-cluster.html").as_uri())
+        for query in UNKNOWN:
+            with self.subTest(query):
+                self.assertEqual(self.search(reader, query), [])
+                text, link = reader.notice()
+                self.assertIn("No page has this message", text)
+                self.assertEqual(link, (self.site / "troubleshooting.html").as_uri())
         for query, wanted in (TASKS | PASTED).items():
             with self.subTest(query):
                 self.assertIn(wanted, self.search(reader, query)[0][:2])
+        self.assertNotIn("No page", reader.notice()[0])
         for query, wanted in AMBIGUOUS.items():
             with self.subTest(query):
                 self.assertIn(wanted, [page[0] for page in self.search(reader, query)[:3]])

@@ -6,11 +6,21 @@ function searchWorker() {
   const ADDRESS = /\b\d+(\.\d+){3}(\/\d+)?|\b[\da-f]{1,4}(:[\da-f]{0,4}){2,}(\/\d+)?/gi; // IPv4 or IPv6, without the port
   const FILLER = /^(a|an|the|is|are|has|do|how|i|my)$/i;
   const WEIGHTS = { reference: 0.7, examples: 0.7, repository: 0.5, contributing: 0.4, "index.html": 0.4 };
+  // The punctuation and the words of a program's message. A reader's own question rarely has them.
+  const MESSAGE = /: |["[\]=]|\b(error|fail(ed|ure)|cannot|could not|unable|refused|denied|invalid|forbidden|not found)\b/i;
+  const QUESTION = /^\s*(how|what|why|where|when|which|can|i|my)\b/i;
+  const NAME = /^([A-Z][a-z]+){2,}$/, COMMAND = /^(triarch|kubectl) /;
+  const DISTINCTIVE = 9; // the rarity of two rare words, or of about four common ones
+  const TROUBLESHOOTING = "troubleshooting.html";
   const stem = word => word.toLowerCase().replace(/(?<=...)(ing|ed|es|e|(?<!s)s)$/, "");
   const stems = text => (text.match(WORD) ?? []).filter(word => !FILLER.test(word)).map(stem);
   const normalize = text => ` ${stems(text).join(" ")} `;
   const count = (text, term) => text.split(" " + term).length - 1;
   const escape = text => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+  const withoutNumbers = words => words.filter(word => !/^\d+$/.test(word));
+  const sum = numbers => numbers.reduce((a, b) => a + b, 0);
+  const frequency = term => sections.filter(section => count(section.body, term)).length;
+  const rarity = term => Math.log(1 + sections.length / (1 + frequency(term)));
   let sections;
 
   // Ignores the addresses in a pasted message, whose digits would match the manual's figures. An address alone is searched for.
@@ -23,22 +33,50 @@ function searchWorker() {
   // A term ends with a space, unless it occurs only as the beginning of a longer word.
   function termsOf(words) {
     const pairs = words.slice(1).map((word, i) => `${words[i]} ${word}`);
-    const frequency = term => sections.filter(section => count(section.body, term)).length;
     return [...new Set([...words, ...pairs, words.join(" ")])]
       .map(term => frequency(term + " ") ? term + " " : term)
-      .map(term => ({ term, weight: Math.log(1 + sections.length / (1 + frequency(term))) }));
+      .map(term => ({ term, weight: rarity(term) }));
+  }
+
+  // Returns the words that a quotation shares with the query, in runs of two or more. A name such as ImagePullBackOff suffices alone.
+  function sharedWords({ words, isName }, phrase) {
+    const startsPair = i => phrase.includes(` ${words[i]} ${words[i + 1]} `);
+    return words.filter((word, i) => isName ? phrase.includes(` ${word} `) : startsPair(i) || startsPair(i - 1));
+  }
+
+  // A section has a message if it quotes a distinctive part of it. "connection refused" alone occurs in too many messages.
+  function quotes(section, words) {
+    const phrase = ` ${withoutNumbers(words).join(" ")} `;
+    const weight = list => sum(list.map(word => rarity(word + " ")));
+    return section.quotations.some(quotation => {
+      const shared = sharedWords(quotation, phrase);
+      if (!shared.length) return false;
+      if (shared.length == quotation.words.length && section.page == TROUBLESHOOTING) return true;
+      return weight(shared) >= Math.max(DISTINCTIVE, 0.6 * weight(quotation.words));
+    });
+  }
+
+  // A few words are keywords, and a longer text without the form of a message may still be a task in the reader's own words.
+  function isMessage(query, words) {
+    return words.length > 3 && !QUESTION.test(query) && (MESSAGE.test(query) || words.length > 6);
+  }
+
+  // Finds a message that the manual does not mark as one: a short one by all of its words, and a longer one as a phrase.
+  function mentions(section, words) {
+    const terms = words.length > 5 ? [words.join(" ")] : words;
+    return terms.every(term => count(section.body, term + " "));
   }
 
   // Scores as BM25 does, with a bonus for headings. The pages for operators come before the others.
   function score(section, terms) {
-    let sum = 0;
+    let total = 0;
     for (const { term, weight } of terms) {
       const hits = count(section.body, term);
-      sum += weight * hits / (hits + 0.6 + section.body.length / 10000);
-      if (count(section.heading, term)) sum += weight * (section.isTop ? 1 : 0.5);
+      total += weight * hits / (hits + 0.6 + section.body.length / 10000);
+      if (count(section.heading, term)) total += weight * (section.isTop ? 1 : 0.5);
     }
-    if (section.page.includes(".zh-CN")) sum /= 2; // its commands would otherwise match an English query first
-    return sum * (WEIGHTS[section.page.split("/")[0]] ?? 1);
+    if (section.page.includes(".zh-CN")) total /= 2; // its commands would otherwise match an English query first
+    return total * (WEIGHTS[section.page.split("/")[0]] ?? 1);
   }
 
   // Returns the text around the rarest term that it contains, as HTML.
@@ -51,10 +89,15 @@ function searchWorker() {
   }
 
   // Returns a list of sections for each page, best first. Material needs the top of the page in each list.
-  function search(words) {
-    if (!words.length) return [];
+  // Returns nothing for a message that no page has, because pages that share a few of its words would mislead the reader.
+  function search(query) {
+    const words = wordsOf(query);
+    const quoting = new Set(sections.filter(section => quotes(section, words)));
+    const isUnknown = isMessage(query, words) && !quoting.size && !sections.some(section => mentions(section, words));
+    if (!words.length || isUnknown) return [];
     const terms = termsOf(words);
-    const ranked = sections.map(section => ({ ...section, score: score(section, terms) })).sort((a, b) => b.score - a.score);
+    const bonus = section => quoting.has(section) && words.length > 4 ? 3 : 1;
+    const ranked = sections.map(section => ({ ...section, score: score(section, terms) * bonus(section) })).sort((a, b) => b.score - a.score);
     const isRelevant = section => section.score > ranked[0].score / 5;
     const result = ({ isTop, page, location, title, text, score }) =>
       ({ location: isTop ? page : location, title, text: excerpt(text, terms), score, terms: {} });
@@ -62,11 +105,17 @@ function searchWorker() {
     return [...pages].map(page => ranked.filter(section => section.page == page && (section.isTop || isRelevant(section))).map(result));
   }
 
+  // A single word in code, such as a path, an option or a module, occurs in many messages. It counts only if it is a name in camel case.
+  function prepareQuotations(texts) {
+    const prepared = text => ({ words: withoutNumbers(stems(text.replace(/<\w+>/g, " ").replace(ADDRESS, " "))), isName: NAME.test(text) });
+    return texts.filter(text => NAME.test(text) || text.includes(" ") && !COMMAND.test(text)).map(prepared);
+  }
+
   function prepare(entry, i, entries) {
     const page = entry.location.split("#")[0];
     const isTop = !entries[i - 1]?.location.startsWith(page);
     const heading = normalize(isTop ? `${entry.title} ${entry.keywords}` : entry.title);
-    return { ...entry, page, isTop, heading, body: heading + normalize(entry.text) };
+    return { ...entry, page, isTop, heading, body: heading + normalize(entry.text), quotations: prepareQuotations(entry.quotations) };
   }
 
   onmessage = ({ data: message }) => {
@@ -74,13 +123,23 @@ function searchWorker() {
       sections = message.data.docs.map(prepare);
       postMessage({ type: READY });
     } else {
-      postMessage({ type: RESULT, data: { items: sections ? search(wordsOf(message.data)) : [] } });
+      postMessage({ type: RESULT, data: { items: sections ? search(message.data) : [] } });
     }
   };
 }
 
 // Material reads this variable. A worker from a Blob also loads from file://.
 var __search = { index: Promise.resolve(searchIndex), worker: URL.createObjectURL(new Blob([`(${searchWorker})()`], { type: "text/javascript" })) };
+
+// Material only says that there is no result. Its text for that is in its configuration.
+{
+  const link = Object.assign(document.createElement("a"), { href: new URL("troubleshooting.html", document.currentScript.src), text: "troubleshooting" });
+  const none = JSON.parse(document.getElementById("__config").textContent).translations["search.result.none"];
+  const line = document.querySelector(".md-search-result__meta");
+  new MutationObserver(() => {
+    if (line.textContent == none) line.replaceChildren("No page has this message or these words. Try fewer words, or begin with ", link, ".");
+  }).observe(line, { childList: true });
+}
 
 // Material searches only after a key, so it would miss text that is pasted with the mouse.
 document.forms.search.addEventListener("input", event => event.target.dispatchEvent(new Event("keyup")));

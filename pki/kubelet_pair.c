@@ -46,18 +46,37 @@ bool pki_kubelet_pair_is_partial(const char *root) {
         const enum pem_state crt = read_pem(root, PKI_KUBELET_CRT, &crt_text);
         const enum pem_state key = read_pem(root, PKI_KUBELET_KEY, &key_text);
 
-        if (key == PEM_OTHER)
-                return false;
         if (crt == PEM_MISSING)
                 return key == PEM_CUT;
-        return crt == PEM_CUT || is_self_signed(crt_text);
+        if (crt == PEM_CUT)
+                return key != PEM_OTHER || key_text; /* not beside a symlink */
+        return key != PEM_OTHER && is_self_signed(crt_text);
+}
+
+/* A power loss can leave the kubelet's own key beside an empty certificate, but the key may also be the
+ * operator's only copy. */
+static int save_complete_key(const char *root, struct pki_error *e) {
+        CLEANUP(secret_freep) char *text = NULL;
+        char path[PATH_MAX];
+        int r = -EEXIST;
+
+        if (read_pem(root, PKI_KUBELET_KEY, &text) != PEM_OTHER || !text)
+                return 0;
+        for (unsigned i = 1; r == -EEXIST; i++) {
+                if (snprintf(path, sizeof path, "%s" PKI_KUBELET_KEY ".saved-%u", root, i) >= PATH_MAX)
+                        return pki_fail(e, -ENAMETOOLONG, root, NULL, "the path is too long");
+                r = file_write(path, 0600, (gid_t)-1, text, strlen(text), FILE_EXCL);
+        }
+        return r < 0 ? pki_fail_errno(e, r, path, "write the file") : 0;
 }
 
 int pki_kubelet_pair_remove(const char *root, struct pki_error *e) {
         static const char *const files[] = { PKI_KUBELET_KEY, PKI_KUBELET_CRT };
         char path[PATH_MAX];
-        int r;
+        int r = save_complete_key(root, e);
 
+        if (r < 0)
+                return r;
         for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
                 if (snprintf(path, sizeof path, "%s%s", root, files[i]) >= PATH_MAX)
                         return pki_fail(e, -ENAMETOOLONG, root, NULL, "the path is too long");

@@ -9,10 +9,12 @@
 #define PKI_KUBELET_CRT PKI_KUBELET_DIR "/kubelet.crt"
 #define PKI_KUBELET_KEY PKI_KUBELET_DIR "/kubelet.key"
 
-/* Returns true if the kubelet has written only a part of its pair. A complete key, a certificate of another
- * issuer, a symlink and a file in another format may belong to the operator, and never count. */
+/* Returns true if the kubelet has written only a part of its pair. A certificate of another issuer, a key
+ * without a certificate file, a symlink and a file in another format belong to the operator, and never count.
+ */
 bool pki_kubelet_pair_is_partial(const char *root);
-/* Removes both files. An interrupted call leaves a pair that is still partial. */
+/* Removes both files, but keeps a complete key as kubelet.key.saved-N. An interrupted call leaves a pair that
+ * is still partial. */
 int pki_kubelet_pair_remove(const char *root, struct pki_error *e);
 
 #endif

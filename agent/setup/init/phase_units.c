@@ -137,7 +137,8 @@ static int restart_kubelet(struct phase_ctx *ctx, const char *phase, struct erro
 
 static int remove_partial_pair(struct phase_ctx *ctx, struct error *e) {
         static const char action[] = "removed the incomplete " PKI_KUBELET_CRT
-                                     " and its key, so that the kubelet creates them again";
+                                     " and its key, so that the kubelet creates them again. A complete key "
+                                     "is kept as kubelet.key.saved-N";
         struct pki_error pe = { 0 };
 
         if (!pki_kubelet_pair_is_partial(ctx->root))

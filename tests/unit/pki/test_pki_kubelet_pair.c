@@ -58,9 +58,6 @@ static void test_files_of_the_operator_never_count(void **state) {
         assert_false(is_partial(*state, issued, NULL));
         assert_false(is_partial(*state, issued, ""));
         assert_false(is_partial(*state, NULL, KEY));
-        assert_false(is_partial(*state, "", KEY));
-        issued[100] = '\0';
-        assert_false(is_partial(*state, issued, KEY));
         assert_false(is_partial(*state, "another format", ""));
         assert_false(is_partial(*state, NULL, NULL));
         tree_put(*state, PKI_KUBELET_DIR "/empty", "");
@@ -70,9 +67,26 @@ static void test_files_of_the_operator_never_count(void **state) {
         assert_false(pki_kubelet_pair_is_partial(*state));
 }
 
+static void test_a_complete_key_is_kept(void **state) {
+        static const char *const copies[] = { PKI_KUBELET_KEY ".saved-1", PKI_KUBELET_KEY ".saved-2" };
+
+        for (size_t i = 0; i < ARRAY_SIZE(copies); i++) {
+                CLEANUP(freep) char *text = NULL;
+                struct pki_error e;
+                char path[PATH_MAX];
+
+                assert_true(is_partial(*state, "", KEY));
+                assert_int_equal(pki_kubelet_pair_remove(*state, &e), 0);
+                snprintf(path, sizeof path, "%s%s", (const char *)*state, copies[i]);
+                assert_int_equal(file_read(path, sizeof KEY, &text, NULL), 0);
+                assert_string_equal(text, KEY);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_each_interruption_counts),
+                tmp_test(test_a_complete_key_is_kept),
                 tmp_test(test_files_of_the_operator_never_count),
         };
 

@@ -75,7 +75,7 @@ operators_exits() {
         local name
 
         for name in "${!operator_node[@]}"; do
-                echo "$name $(grep -c 'has exited' "$(operator_log "$name")")"
+                echo "$name $(grep -c 'has exited' "$(operator_log "$name")" || true)"
         done | sort
 }
 

@@ -141,3 +141,11 @@ check "a Service's only pod keeps its connections" is_untouched $last 109
 check "an address that answers keeps its connections" is_untouched $reused 107
 check "so does a silent pod that is merely not ready" is_untouched $not_ready 108
 check "and the node whose link was down" is_untouched $interrupted 105
+
+# The silent pod stands for the API server of a master that has just been withdrawn. A master repeats its notice, and so does this.
+announce_api_server() {
+	api PATCH apis/coordination.k8s.io/v1/namespaces/kube-system/leases/triarch-node-loss-addresses \
+		"{\"metadata\": {\"annotations\": {\"triarch.dev/dead\": \"10.77.0.108,8080,api fd77::108,8080,api\", \"triarch.dev/serial\": \"$RANDOM\"}}}"
+	all_are broken $not_ready
+}
+check_within 5 "open connections to a lost API server get an error at once, also idle ones" announce_api_server

@@ -86,7 +86,7 @@ outage() {
 
 stuck() {
         watch_for 30
-        value=$(figure gap kept 0 30) target=20000
+        value=$(figure gap kept 0 30) target=10000
         result="a kept connection has no write for $value ms of 30 s"
 }
 

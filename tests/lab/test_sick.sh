@@ -55,6 +55,18 @@ stall() {
         heal
 }
 
+election() {
+        freeze etcd
+        sleep 2
+        heal
+}
+
+link_drop() {
+        ip link set "vb-$broken" down
+        sleep 1
+        ip link set "vb-$broken" up
+}
+
 succeeds() { # ARGUMENT...
         shown=1 run "$broken" "$@"
         expect "triarch $1 succeeds" exited 0
@@ -85,14 +97,24 @@ stays_in_service() {
 }
 
 run_harmless() {
+        local holder
+
         nothing_happens "the joins" 0 true
         expect "the idle cluster's etcd and API servers log no warning" is_quiet
         choose_sick_master leader
         start_clients
         nothing_happens "all disks take 300 ms" 30 on_all slow_disk 300ms
         choose_sick_master leader
+        holder=$(vip_holders)
         nothing_happens "the leader's disk takes 15 ms, and the others 1 ms" 20 usable_disks
         nothing_happens "one stall of 2 s" 15 stall
+        choose_sick_master leader
+        nothing_happens "an election in etcd" 10 election
+        choose_sick_master leader
+        nothing_happens "the leader's link drops for a second" 10 link_drop
+        choose_sick_master follower
+        nothing_happens "a follower's link drops for a second" 10 link_drop
+        expect "none of these has moved the VIP" holder_is "$holder"
         choose_sick_master leader
         nothing_happens "overload" 30 overload
         cluster_settle

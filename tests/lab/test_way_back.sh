@@ -46,8 +46,6 @@ step init --bundle /root/old.tar "${init_options[@]}"
 worker_join
 worker_syncs_often
 bundle_give host1 "$kube_minor" /root/next.tar
-# A drain moves CoreDNS only if a pod is ready. Kubelet 1.33 would try to resize a pod that stays, and panics without the memory cgroup.
-k -n kube-system rollout status deployment coredns --timeout 120s >/dev/null || give_up "CoreDNS becomes ready"
 # The snapshot before a point of no return has a drained master. This upgrade has no such point, so the test adds the marks.
 k cordon host1 >/dev/null
 k annotate node host1 triarch.dev/cordoned=upgrade "triarch.dev/drained-since=$(date -u +%FT%TZ)" >/dev/null

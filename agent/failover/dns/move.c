@@ -160,8 +160,8 @@ static void describe(const struct dns_plan *plan, struct error *e) {
                           p->replaces, p->name,
                           p->unschedulable ? "cannot be scheduled on any node" : "did not become ready");
         else if (plan->action == DNS_EVICT || plan->action == DNS_CORDON)
-                error_set(e, EXIT_FAILED,
-                          "evicting CoreDNS pod %s, because it cannot be moved to another node", p->name);
+                error_set(e, EXIT_FAILED, "evicting CoreDNS pod %s, because it %s", p->name,
+                          p->ready ? "cannot be moved to another node" : "is not ready");
         else if (plan->action == DNS_STAYS)
                 error_set(e, EXIT_FAILED,
                           "no other node can run CoreDNS, so DNS lookups in pods fail while %s is down",

@@ -132,14 +132,23 @@ static const struct dns_pod *pod_on(const struct dns_pods *pods, const char *nod
         return terminating;
 }
 
+/* No lookup depends on the pod. But it may become ready, and a drain must leave nothing behind. */
+static struct dns_plan plan_without_ready_pod(const struct dns_pod *p, const struct dns_node *self) {
+        if (!p || !self->cordoned)
+                return step(DNS_DONE, NULL);
+        return step(p->terminating ? DNS_TERMINATING : DNS_EVICT, p);
+}
+
 struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nodes, const char *node,
                                   time_t now) {
         const struct dns_pod *p = pod_on(pods, node), *surge = surge_pod(pods);
         struct dns_plan plan = { DNS_SURGE, p, { node, "" } };
         struct dns_node self = node_named(nodes, node);
 
-        if (!self.ready || !ready_pod(pods, ""))
+        if (!self.ready)
                 return step(DNS_DONE, NULL);
+        if (!ready_pod(pods, ""))
+                return plan_without_ready_pod(p, &self);
         if (surge && (p || !*surge->node)) /* an unscheduled surge pod may still land on this node */
                 return continue_move(surge, now);
         if (!p || p->terminating)
@@ -158,9 +167,9 @@ enum dns_scope dns_spread_scope(const struct dns_pods *pods) {
 enum dns_scope dns_evacuate_scope(const struct dns_pods *pods, const char *node) {
         const struct dns_pod *p = pod_on(pods, node), *surge = surge_pod(pods);
 
-        if (!ready_pod(pods, "") || (!p && !surge))
+        if (!p && !surge)
                 return DNS_NO_NODE;
-        return surge || p->terminating ? DNS_OWN_NODE : DNS_ALL_NODES;
+        return surge || p->terminating || !ready_pod(pods, "") ? DNS_OWN_NODE : DNS_ALL_NODES;
 }
 
 bool dns_is_drained(const struct dns_pods *pods, const struct dns_pod *pod, time_t now) {

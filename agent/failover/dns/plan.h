@@ -20,7 +20,7 @@ enum dns_action {
         DNS_SURGE,       /* create a surge pod that replaces `pod`, on any node except `avoid` */
         DNS_ADOPT,       /* hand the surge pod `pod` over to its ReplicaSet */
         DNS_ABANDON,     /* delete the surge pod `pod`, which did not become ready */
-        DNS_EVICT,       /* evict `pod` without a replacement: another node has a ready pod */
+        DNS_EVICT,       /* evict `pod` without a replacement: another node has a ready pod, or none has */
         DNS_CORDON, /* like DNS_EVICT, but the caller must cordon the node first, or the pod would return */
         DNS_STAYS,  /* `pod` cannot move, and no other node has a ready pod */
 };
@@ -38,8 +38,8 @@ bool dns_needs_spreading(const struct dns_pods *pods);
  * the maintenance lock, or "". Never returns DNS_TERMINATING, DNS_EVICT, DNS_CORDON or DNS_STAYS. */
 struct dns_plan dns_plan_spread(const struct dns_pods *pods, const json_t *nodes, const char *busy,
                                 time_t now);
-/* Plans to have no pod on `node`. Returns DNS_DONE, too, if the node is not ready or the cluster has no ready
- * pod, because no lookup depends on the node then. */
+/* Plans to have no pod on `node`. Returns DNS_DONE, too, if the node is not ready, or if it is not cordoned
+ * and the cluster has no ready pod, because no lookup depends on the node then. */
 struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nodes, const char *node,
                                   time_t now);
 

@@ -138,6 +138,12 @@ static const struct row evacuate_rows[] = {
         { "no room elsewhere, cordoned",
           { { POD("p1", "a", .failed_ago = 1), POD("p2", "b") }, { NODE("a", .cordoned = true), NODE("b") } }, "a", DNS_EVICT, "p1" },
         { "no pod network", { { POD("p1", "a", .unready = true) }, { A_B } }, "a", DNS_DONE, "" },
+        { "a drain before any pod is ready",
+          { { POD("p1", "a", .unready = true) }, { NODE("a", .cordoned = true), NODE("b") } }, "a", DNS_EVICT, "p1" },
+        { "and after that eviction",
+          { { POD("p1", "a", .terminating = true), POD("p2", "b", .unready = true) }, { NODE("a", .cordoned = true), NODE("b") } }, "a", DNS_TERMINATING, "p1" },
+        { "no kubelet could stop that pod",
+          { { POD("p1", "a", .unready = true) }, { NODE("a", .cordoned = true, .down = true), NODE("b") } }, "a", DNS_DONE, "" },
         { "the kubelet is down",
           { { POD("p1", "a", .terminating = true), POD("p2", "b") }, { NODE("a", .down = true), NODE("b") } }, "a", DNS_DONE, "" },
 };

@@ -12,6 +12,8 @@
 /* Declares the replacement with the type of the original. */
 #define WRAPPED(name) typeof(name) sim_##name __asm__("__wrap_" #name)
 WRAPPED(kube_query_each);
+WRAPPED(survey_pods);
+WRAPPED(absences_parse);
 WRAPPED(etcd_get);
 WRAPPED(etcd_put_if);
 WRAPPED(drain_node);
@@ -26,6 +28,7 @@ WRAPPED(time);
 WRAPPED(clock_gettime);
 WRAPPED(sigaction);
 WRAPPED(raise);
+typeof(absences_parse) real_absences_parse __asm__("__real_absences_parse");
 typeof(rule_decide) real_rule_decide __asm__("__real_rule_decide");
 
 static const char *const kinds[APP_KINDS] = { "StatefulSet", "StatefulSet", "StatefulSet", "Cluster",
@@ -103,6 +106,11 @@ static json_t *controller_object(const struct app *a) {
                          a->revision ? "new" : "");
 }
 
+static const json_t *cached_controller(struct app *a) {
+        a->object = a->object ?: controller_object(a);
+        return a->object;
+}
+
 static json_t *node_object(int node) {
         const struct node *n = &world.nodes[node];
 
@@ -120,22 +128,35 @@ static int deliver(json_t *object, kube_object_fn fn, void *userdata) {
 
 int sim_kube_query_each(struct kube *k, const struct kube_query *q, kube_object_fn fn, void *userdata,
                         char ret_version[KUBE_VERSION_SIZE], struct error *e) {
-        const bool of_pods = !strcmp(q->ref.kind, "Pod");
         int r = 0;
 
         (void)k, (void)ret_version;
         if (world.now_s < world.api_fails_until_s)
                 return error_file(e, -EAGAIN, NULL, "connection refused");
         if (q->ref.name)
-                return deliver(controller_object(&world.apps[q->ref.name[3] - '0']), fn, userdata);
-        for (int node = 0; !of_pods && r == 0 && node < NODES; node++)
+                return fn(userdata, cached_controller(&world.apps[q->ref.name[3] - '0']), false);
+        for (int node = 0; r == 0 && node < NODES; node++)
                 if (world.nodes[node].exists)
                         r = deliver(node_object(node), fn, userdata);
-        for (struct pod *p = world.pods; of_pods && r == 0 && p < world.pods + PODS; p++) {
-                if (!p->app || (q->node && strcmp(q->node, node_name(p->node)) != 0))
+        return r;
+}
+
+/* The product parses an object only when it has changed, because that is most of the cost of a history. */
+int sim_survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, void *userdata,
+                    struct error *e) {
+        int r = 0;
+
+        (void)k;
+        if (world.now_s < world.api_fails_until_s)
+                return error_file(e, -EAGAIN, NULL, "connection refused");
+        for (struct pod *p = world.pods; r == 0 && p < world.pods + PODS; p++) {
+                if (!p->app || (scope.node && node_by_name(scope.node) != p->node))
                         continue;
-                p->object = p->object ?: pod_object(p);
-                r = fn(userdata, p->object, false);
+                if (!p->object) {
+                        p->object = pod_object(p);
+                        p->parsed = survey_pod_parse(p->object);
+                }
+                r = fn(userdata, &p->parsed);
         }
         return r;
 }
@@ -173,6 +194,28 @@ int sim_etcd_get(const struct etcd_client *c, const char *key, struct etcd_value
                 *ret = (struct etcd_value){ .data = strdup(world.record),
                                             .size = strlen(world.record),
                                             .revision = world.revision };
+        return 0;
+}
+
+/* Likewise. */
+int sim_absences_parse(const char *text, size_t size, struct absences *ret) {
+        const struct absences *parsed = &world.parsed_record;
+        char key[SURVEY_APPLICATION_TEXT_SIZE];
+
+        if (parsed->revision != world.revision) {
+                absences_done(&world.parsed_record);
+                if (real_absences_parse(text, size, &world.parsed_record) < 0)
+                        abort();
+                world.parsed_record.revision = world.revision;
+        }
+        *ret = *parsed;
+        ret->applications = (struct survey_table){ 0 };
+        for (size_t i = 0; i < parsed->applications.n; i++) {
+                const struct absent_application *app = parsed->applications.v[i];
+
+                *(struct absent_application *)survey_table_ensure(
+                        &ret->applications, survey_application_text(&app->id, key), sizeof *app) = *app;
+        }
         return 0;
 }
 

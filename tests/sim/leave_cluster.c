@@ -5,6 +5,7 @@ enum { TOLERATION_S = 300, FLAP_S = 200 };
 
 static void touch(struct pod *p) {
         json_decref(TAKE_PTR(p->object));
+        json_decref(TAKE_PTR(p->app->object));
         world.changed_s = world.now_s;
         if (!p->replaced)
                 p->app->replicas[p->ordinal].touched_s = world.now_s;
@@ -81,6 +82,8 @@ void node_power_off(int node, int64_t for_s, bool planned) {
 
 void node_delete(int node) {
         world.nodes[node].exists = false;
+        for (struct app *a = world.apps; a < world.apps + APPS; a++)
+                json_decref(TAKE_PTR(a->object));
         world.changed_s = world.now_s;
         for (struct pod *p = world.pods; p < world.pods + PODS; p++)
                 if (p->app && p->node == node)
@@ -330,6 +333,7 @@ static void disturb_app(struct app *a) {
         if (a->kind == APP_DAEMON || (a->kind == APP_VAULT && event > 0))
                 return;
         trace("app%d: event %d for replica %d", (int)(a - world.apps), event, ordinal);
+        json_decref(TAKE_PTR(a->object));
         if (event == 0 && r->pod)
                 pod_delete(r->pod);
         else if (event == 1)

@@ -27,12 +27,33 @@ void trace(const char *format, ...) {
         va_end(ap);
 }
 
+static void trace_replica(const struct app *a, const struct replica *r) {
+        const struct pod *p = r->pod ?: &(struct pod){ .node = NO_NODE };
+
+        trace("  app%d-%d: pod %d on \"%s\", running %d, ready %d, created %lld, deleted %lld, changed %lld, "
+              "down since %lld, planned %d",
+              (int)(a - world.apps), (int)(r - a->replicas), r->pod != NULL, node_name(p->node),
+              p->status.running, p->status.ready, (long long)p->created_s, (long long)p->deleted_s,
+              (long long)r->touched_s, (long long)r->down_s, r->planned);
+}
+
+static void trace_state(void) {
+        for (int node = 0; node < MASTERS; node++)
+                trace("  the clock of %s is %lld s ahead", node_name(node),
+                      (long long)world.nodes[node].skew_s);
+        for (const struct app *a = world.apps; a < world.apps + world.n_apps; a++)
+                for (int i = 0; a->kind != APP_JOB && i < a->wanted; i++)
+                        trace_replica(a, &a->replicas[i]);
+        trace("  %s", world.record ?: "no record");
+}
+
 void violate(enum invariant invariant, const char *format, ...) {
         va_list ap;
 
         if (world.violated)
                 return;
         world.violated = invariant;
+        trace_state();
         trace("work %d violates \"%s\":", (int)(world.current - world.works), invariants[invariant]);
         va_start(ap, format);
         if (world.traces)
@@ -43,6 +64,9 @@ void violate(enum invariant invariant, const char *format, ...) {
 static void world_done(void) {
         for (struct pod *p = world.pods; p < world.pods + PODS; p++)
                 json_decref(p->object);
+        for (struct app *a = world.apps; a < world.apps + APPS; a++)
+                json_decref(a->object);
+        absences_done(&world.parsed_record);
         free(world.record);
 }
 

@@ -44,7 +44,8 @@ struct pod {
                 bool reported, running, ready, containers_ready, unschedulable;
                 int64_t started_s, ready_s, containers_s, scheduled_s, sandbox_s;
         } status;
-        json_t *object; /* a cache for leave_api.c */
+        json_t *object; /* with `parsed`, a cache for leave_api.c */
+        struct survey_pod parsed;
 };
 
 struct replica {
@@ -67,6 +68,7 @@ struct app {
         int64_t start_s, stop_s, recreate_s;
         int64_t short_s; /* when it last lacked a replica */
         struct replica replicas[NODES];
+        json_t *object; /* a cache for leave_api.c */
 };
 
 enum work_kind { WORK_MAINTENANCE, WORK_UPGRADE, WORK_REMOVAL };
@@ -106,6 +108,7 @@ struct world {
         struct pod pods[PODS];
         struct work works[WORKS], *current, *lock;
         char *record;
+        struct absences parsed_record; /* a cache for leave_api.c */
         uint64_t revision;
         enum invariant violated;
         struct totals *totals;

@@ -69,8 +69,8 @@ add_custom_command(OUTPUT ${leave_planted} DEPENDS sim/leave_plants.py ${leave_o
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim/leave_plants.py ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
 add_executable(leave_sim sim/leave_sim.c sim/leave_api.c sim/leave_cluster.c sim/leave_oracle.c sim/leave_work.c ${leave_planted})
 target_link_libraries(leave_sim PRIVATE triarch-agent-remove)
-foreach(name kube_query_each etcd_get etcd_put_if drain_node drain_end evacuation_advice rule_decide progress_update progress_print
-             wait_pause wait_more time clock_gettime sigaction raise)
+foreach(name kube_query_each survey_pods absences_parse etcd_get etcd_put_if drain_node drain_end evacuation_advice rule_decide
+             progress_update progress_print wait_pause wait_more time clock_gettime sigaction raise)
   target_link_options(leave_sim PRIVATE -Wl,--wrap=${name})
 endforeach()
 

@@ -8,7 +8,7 @@ import sys
 
 FILES = ("drain/rule.c", "drain/replicas.c", "drain/sequence.c", "remove/evacuation.c")
 IGNORED = "pod->crash_loops"  # the pods that are not awaited
-UNJUDGED = "!is_at_risk(f, app)"  # the applications whose replicas are not looked at
+UNJUDGED = "!app->listed || @!is_at_risk(f, app)@"  # the applications whose replicas are not looked at
 
 # The invariant that must fail, the fault, and the expressions that it replaces.
 PLANTS = (
@@ -26,9 +26,9 @@ PLANTS = (
     ("NECESSARY", "a node waits for a replica that has long been broken", {"RULE_SHORT, @since_s + f->limit_s@": "f->now_s + f->limit_s"}),
     ("NECESSARY", "a repair waits for a broken application", {"f->repairs || app->sibling": "app->sibling"}),
     ("BOUNDED", "a blocked batch delays a master without a limit", {"a->batch || a->removal": "a->removal"}),
-    ("BOUNDED", "a pod that keeps failing renews the wait", {"m->begun_s && v->deadline_s != INT64_MAX": "false"}),
+    ("BOUNDED", "a pod that keeps failing renews the wait", {"m->begun_s && v->deadline_s != RULE_NO_DEADLINE": "false"}),
     ("CLEAN", "Ctrl-C leaves a removal in the record", {"old[i].sa_handler != SIG_IGN": "false"}),
-    ("CLEAN", "a killed removal does not expire", {"a->removal && silent": "false"}),
+    ("CLEAN", "a killed removal does not expire", {"a->removal && is_silent": "false"}),
     ("FAIR", "the wait for other removals counts as the drain", {"@s->memory->waits@) { await": "false"}),
     ("FAIR", "a master loses each race against the workers", {"v.queues": "false"}),
 )

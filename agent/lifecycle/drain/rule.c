@@ -1,21 +1,30 @@
 #include "agent/lifecycle/drain/rule.h"
 #include <sys/param.h>
 
-/* A removal or a ticket ends with its process, so it is renewed every few seconds. Its silence is measured by
- * this node's own clock. A master is silent while it reboots. */
+/* The deadlines of the reasons that only the wait's own limit ends. A node that is out is named first. */
+#define UNTIL_RETURN (RULE_NO_DEADLINE - 1)
+#define UNTIL_TURN   (RULE_NO_DEADLINE - 2)
+
+static int64_t wall_time(const struct rule_facts *f, int64_t uptime_s) {
+        return f->now_s - f->uptime_s + uptime_s;
+}
+
+/* A removal or a ticket ends with its process, so it is renewed every few seconds. A master is silent while
+ * it reboots. */
 void rule_expire(struct rule_facts *f, struct rule_memory *m) {
         for (size_t i = 0; i < ABSENCE_SLOTS; i++) {
                 struct absence *a = &f->record.v[i];
-                const int64_t age_s = llabs(f->now_s - a->since_s); /* its clock may be ahead */
-                bool silent;
+                struct rule_sighting *seen = &m->sightings[i];
+                const bool is_old = llabs(f->now_s - a->since_s) >= MAX(f->limit_s, (int64_t)RULE_LIMIT_S);
+                bool is_silent;
 
-                if (m->renewals[i].since_s != a->since_s)
-                        m->renewals[i].seen_s = f->uptime_s;
-                m->renewals[i].since_s = a->since_s;
-                silent = f->uptime_s - m->renewals[i].seen_s >= RULE_DOUBT_S || age_s >= RULE_PAUSE_S;
-                if (a->removal && silent)
+                if (seen->since_s != a->since_s)
+                        *seen = (struct rule_sighting){ a->since_s, f->uptime_s };
+                a->seen_s = MIN(wall_time(f, seen->uptime_s), a->since_s + RULE_SKEW_S);
+                is_silent = f->now_s - a->seen_s >= RULE_DOUBT_S;
+                if (a->removal && is_silent)
                         a->out = false;
-                if (*a->node && ((a->ticket && silent) || age_s >= MAX(f->limit_s, (int64_t)RULE_LIMIT_S)))
+                if (*a->node && (is_old || (a->ticket && is_silent)))
                         absences_drop(&f->record, i);
                 f->self.out |= a->out && absence_is_same(a, &f->self);
         }
@@ -39,13 +48,10 @@ static bool is_here(const struct rule_application *app) {
 
 struct judgment {
         const struct rule_facts *facts;
-        const struct rule_memory *memory;
         struct rule_verdict latest;
         struct rule_verdict doubt; /* a replica that is expected only if something changes within seconds */
-        unsigned doubts;
-        bool is_due;  /* the printed deadline has come, so no new ticket or doubt extends the wait */
-        uint64_t out; /* the slots that share an application */
-        int64_t returned_s;
+        uint64_t out;              /* the slots that share an application */
+        int64_t returned_s;        /* the last return of such a slot */
 };
 
 static void propose(struct judgment *j, struct rule_verdict v, enum rule_reason reason, int64_t deadline_s) {
@@ -55,15 +61,26 @@ static void propose(struct judgment *j, struct rule_verdict v, enum rule_reason 
                 j->latest = v;
 }
 
-static void doubt(struct judgment *j, struct rule_verdict v) {
-        j->doubt = v;
-        j->doubts++;
-}
-
 /* ---- other departures ---- */
 
-/* Judges the absences that have a pod of the application, and returns the last of those that are back. A
- * DaemonSet's pod serves its own node, and stays in a drain. So only the next node of the same sort waits. */
+/* A DaemonSet's pod serves its own node, and stays in a drain. So only the next node of the same sort waits.
+ */
+static bool concerns(const struct rule_facts *f, const struct rule_application *app,
+                     const struct absence *a) {
+        if (!*a->node || absence_is_same(a, &f->self))
+                return false;
+        if (app && app->daemon)
+                return absence_is_back(a) && !a->batch == !f->self.batch;
+        return true;
+}
+
+static bool is_ahead(const struct rule_facts *f, const struct absence *a) {
+        if (!a->ticket || f->repairs || f->self.out)
+                return false;
+        return !f->self.ticket || a->ticket < f->self.ticket;
+}
+
+/* Judges the absences that have a pod of the application, and returns the last of those that are back. */
 static const struct absence *judge_absences(struct judgment *j, const struct rule_application *app,
                                             int64_t slots) {
         const struct rule_facts *f = j->facts;
@@ -72,18 +89,15 @@ static const struct absence *judge_absences(struct judgment *j, const struct rul
         for (size_t i = 0; i < ABSENCE_SLOTS; i++) {
                 const struct absence *a = &f->record.v[i];
                 const struct rule_verdict v = { .application = app, .absence = a };
-                const bool is_daemon = app && app->daemon;
-                const bool is_first = a->ticket && (!f->self.ticket || a->ticket < f->self.ticket);
+                const bool has_limit = a->batch || a->removal || f->limit_given;
 
-                if (!(slots >> i & 1) || !*a->node || absence_is_same(a, &f->self))
-                        continue;
-                if (is_daemon && (!absence_is_back(a) || !a->batch != !f->self.batch))
+                if (!(slots >> i & 1) || !concerns(f, app, a))
                         continue;
                 j->out |= (uint64_t)a->out << i;
-                if (a->out) /* the wait's own limit applies to all but a master */
-                        propose(j, v, RULE_OUT, INT64_MAX - (a->batch || a->removal || f->limit_given));
-                else if (is_first && !j->is_due && !f->repairs && !f->self.out)
-                        propose(j, v, RULE_QUEUED, INT64_MAX - 2);
+                if (a->out)
+                        propose(j, v, RULE_OUT, has_limit ? UNTIL_RETURN : RULE_NO_DEADLINE);
+                else if (is_ahead(f, a))
+                        propose(j, v, RULE_QUEUED, UNTIL_TURN);
                 else if (!a->ticket && (!back || a->since_s > back->since_s))
                         back = a;
         }
@@ -94,18 +108,18 @@ static const struct absence *judge_absences(struct judgment *j, const struct rul
 /* A replica may have been missing for hours of planned work, so its limit counts from the node's return. */
 static void judge_return(struct judgment *j, struct rule_verdict v, int64_t before) {
         const struct rule_application *app = v.application;
-        const int64_t needed = MIN(before, app->wanted), limit_s = j->facts->limit_s;
+        const int64_t needed = MIN(before, app->wanted), deadline_s = v.absence->since_s + j->facts->limit_s;
         const bool may_fit = j->facts->node_away || !v.absence->removal;
 
         if (app->stale)
-                propose(j, v, RULE_STALE, v.absence->since_s + limit_s);
+                propose(j, v, RULE_STALE, deadline_s);
         v.wanted = app->by_pods ? before : 0;
         if (app->by_pods && app->listed && app->pods < before)
-                propose(j, v, RULE_SHORT, v.absence->since_s + MIN(limit_s, (int64_t)RULE_RECREATE_S));
+                propose(j, v, RULE_SHORT, MIN(deadline_s, v.absence->seen_s + RULE_RECREATE_S));
         if (app->ready >= needed || app->ready + app->unready_here >= app->wanted)
                 return;
         if (may_fit || app->ready + app->unschedulable < needed)
-                propose(j, v, RULE_SHORT, v.absence->since_s + limit_s);
+                propose(j, v, RULE_SHORT, deadline_s);
 }
 
 /* ---- the present state ---- */
@@ -130,18 +144,26 @@ static bool has_standbys(const struct rule_facts *f, const struct rule_applicati
                (app->standby_s && f->now_s - app->standby_s >= f->limit_s);
 }
 
+/* Checks whether a controller or the scheduler may be about to act. */
+static bool is_unsettled(const struct rule_facts *f, const struct rule_verdict *v) {
+        const struct rule_application *app = v->application;
+
+        if (app->pods < app->wanted || (app->updating && app->ready >= app->wanted))
+                return true;
+        /* It does not matter how long the pod has waited for that node. */
+        return app->unschedulable > 0 && v->absence && f->now_s - v->absence->seen_s < RULE_RECREATE_S;
+}
+
 static void judge_replicas(struct judgment *j, struct rule_verdict v) {
         const struct rule_application *app = v.application;
         const struct rule_facts *f = j->facts;
         const bool standbys = has_standbys(f, app);
+        const bool serves = app->ready > 0 || app->here > 0; /* only the latter counts a surplus pod */
 
         if (!app->listed || !is_at_risk(f, app))
                 return;
-        if (app->pods < app->wanted || (app->updating && app->ready >= app->wanted))
-                doubt(j, v);
-        /* However long the pod has waited for that node, the scheduler may be about to place it. */
-        if (app->unschedulable > 0 && v.absence && f->now_s - v.absence->since_s < RULE_PAUSE_S)
-                doubt(j, v);
+        if (is_unsettled(f, &v))
+                j->doubt = v;
         for (enum replica_state state = 0; state < REPLICA_STATES; state++) {
                 const struct missing_replica *replica = &app->missing[state];
                 const bool is_standby = state == REPLICA_UNREADY && standbys;
@@ -149,15 +171,14 @@ static void judge_replicas(struct judgment *j, struct rule_verdict v) {
                 /* judge_return() does not see a standby, because it counts the ready pods. */
                 const int64_t since_s = MAX(replica->since_s, standbys && v.absence ? v.absence->since_s : 0);
 
-                /* Without a ready pod, there is no majority to keep, unless a standby is about to take over.
-                 */
-                if (!replica->since_s || (app->ready == 0 && state == REPLICA_UNREADY))
+                /* Without a ready pod there is no majority to keep, unless a standby is about to lead. */
+                if (!replica->since_s || (!serves && state == REPLICA_UNREADY))
                         continue;
                 v.pod = replica->pod;
-                if (app->ready > 0 && !is_standby && !has_no_node)
+                if (serves && !is_standby && !has_no_node)
                         propose(j, v, RULE_SHORT, since_s + f->limit_s);
                 else if (f->now_s - since_s < f->limit_s)
-                        doubt(j, v);
+                        j->doubt = v;
         }
 }
 
@@ -172,10 +193,6 @@ static void judge_application(struct judgment *j, const struct rule_application 
         if (v.absence)
                 judge_return(j, v, known ? known->ready_before : 0);
         judge_replicas(j, v);
-        if (app->pods < j->memory->terminating.pods &&
-            !memcmp(&app->id, &j->memory->terminating.id, sizeof app->id))
-                propose(j, v, RULE_SHORT,
-                        f->now_s + j->memory->terminating.seen_s + RULE_DOUBT_S - f->uptime_s);
 }
 
 bool rule_needs_pods(const struct rule_facts *f, const struct rule_application *app) {
@@ -190,87 +207,129 @@ bool rule_needs_pods(const struct rule_facts *f, const struct rule_application *
 }
 
 bool rule_admits(const struct rule_facts *f, const struct rule_application *app, bool drains_several) {
-        struct judgment j = { .facts = f, .memory = &(struct rule_memory){ 0 } };
+        struct judgment j = { .facts = f };
 
         if (drains_several && !app->daemon && 2 * (app->here + app->unready_here) >= app->ready)
                 return false;
         judge_application(&j, app);
-        return (j.latest.deadline_s <= f->now_s || j.latest.absence) && (j.doubts == 0 || j.doubt.absence);
+        if (j.doubt.application && !j.doubt.absence)
+                return false;
+        return j.latest.deadline_s <= f->now_s || j.latest.absence;
 }
 
-/* ---- the limits ---- */
+/* ---- the course of a wait ---- */
 
-/* Nothing is known, so the last verdict stays, and every absence may concern this node. */
-static void judge_failure(struct judgment *j, struct rule_memory *m, int64_t offset_s) {
-        const struct rule_facts *f = j->facts;
-        const struct absence *back = judge_absences(j, NULL, -1);
-
-        m->doubts = 0; /* their seconds begin again when the pods can be seen */
-        m->failing_s = m->failing_s ?: f->uptime_s;
-        propose(j, (struct rule_verdict){ 0 }, RULE_API_FAILS,
-                offset_s + MAX(m->failing_s + RULE_API_S, m->deadline_s));
-        if (back)
-                propose(j, (struct rule_verdict){ 0 }, RULE_API_FAILS, back->since_s + f->limit_s);
+/* Only a pod itself shows that a controller without a status wants it, so its deletion leaves no trace. */
+static void judge_deletion(struct judgment *j, struct rule_memory *m, const struct rule_application *app) {
+        if (app->pods < m->terminating.pods && !memcmp(&app->id, &m->terminating.id, sizeof app->id))
+                j->doubt = (struct rule_verdict){ .application = app, .wanted = m->terminating.pods };
+        if (app->by_pods && app->missing[REPLICA_TERMINATING].since_s)
+                m->terminating = (struct rule_deletion){ app->id, app->pods };
 }
 
-static void judge_all(struct judgment *j, struct rule_memory *m, int64_t offset_s) {
+static uint64_t add_to_digest(uint64_t digest, const struct rule_application *app) {
+        const int64_t counts[] = { app->wanted, app->ready, app->pods, app->here, app->updating };
+
+        for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
+                digest = digest * 65599 + (uint64_t)counts[i];
+        for (enum replica_state state = 0; state < REPLICA_STATES; state++)
+                digest = digest * 65599 + (uint64_t)app->missing[state].since_s;
+        return digest;
+}
+
+/* Each departure of another node gives its replicas the whole limit, however many came first. Any change
+ * gives the controllers their seconds again, and withdraws the printed deadline. */
+static void note_changes(const struct judgment *j, struct rule_memory *m, uint64_t digest) {
         const struct rule_facts *f = j->facts;
+        const bool has_departure = j->out != m->out || j->returned_s > m->returned_s;
 
-        j->is_due = m->waited_s == m->asked_s && m->deadline_s && f->uptime_s >= m->deadline_s;
-        for (size_t i = 0; i < f->applications.n; i++) {
-                const struct rule_application *app = f->applications.v[i];
-
-                judge_application(j, app);
-                if (app->by_pods && app->missing[REPLICA_TERMINATING].since_s + f->limit_s > f->now_s &&
-                    is_at_risk(f, app))
-                        m->terminating = (typeof(m->terminating)){ app->id, app->pods, f->uptime_s };
-        }
-        if (j->latest.deadline_s >= f->now_s + RULE_DOUBT_S || (j->doubts > m->doubts && !j->is_due))
-                m->doubt_s = f->uptime_s;
-        if (j->doubts > 0)
-                propose(j, j->doubt, RULE_SHORT, offset_s + m->doubt_s + RULE_DOUBT_S);
-        m->doubts = j->doubts;
-        m->failing_s = 0;
-        /* Each departure of another node gives its replicas the whole limit, however many came first. */
-        if (j->out != m->out || j->returned_s > m->returned_s)
+        if (has_departure)
                 m->begun_s = 0;
+        if (has_departure || digest != m->digest) {
+                m->changed_s = f->uptime_s;
+                m->deadline_s = 0;
+        }
+        m->digest = digest;
         m->out = j->out;
         for (const struct absence *a = f->record.v; a < f->record.v + ABSENCE_SLOTS; a++)
                 m->returned_s = MAX(m->returned_s, absence_is_back(a) ? a->since_s : 0);
 }
 
-struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *m) {
-        const int64_t offset_s = f->now_s - f->uptime_s;
-        struct judgment j = { .facts = f, .memory = m };
-        struct rule_verdict *v = &j.latest;
+static void judge_all(struct judgment *j, struct rule_memory *m) {
+        const struct rule_facts *f = j->facts;
+        uint64_t digest = 1 + f->node_away;
 
-        if (f->uptime_s - m->asked_s > RULE_PAUSE_S) {
-                m->doubts = 0;
-                m->failing_s = m->deadline_s = 0;
+        for (size_t i = 0; i < f->applications.n; i++) {
+                const struct rule_application *app = f->applications.v[i];
+
+                judge_application(j, app);
+                if (!is_here(app) || !is_at_risk(f, app))
+                        continue;
+                judge_deletion(j, m, app);
+                digest = add_to_digest(digest, app);
         }
-        if (f->uptime_s - m->waited_s > RULE_PAUSE_S)
-                m->begun_s = 0;
-        if (!f->api_fails)
-                judge_all(&j, m, offset_s);
-        else if (!f->repairs)
-                judge_failure(&j, m, offset_s);
-        m->asked_s = f->uptime_s;
+        note_changes(j, m, digest);
+        if (j->doubt.application)
+                propose(j, j->doubt, RULE_SHORT, wall_time(f, m->changed_s) + RULE_DOUBT_S);
+        /* The record may change by itself: it forgets which pods are standbys, or a ticket appears late. A
+         * replica that has not changed is no reason to wait longer, and a ticket only before the deadline. */
+        if (m->deadline_s && (j->latest.pod || f->uptime_s >= m->deadline_s))
+                j->latest.deadline_s = MIN(j->latest.deadline_s, wall_time(f, m->deadline_s));
+        m->failing_s = 0;
+}
+
+/* Nothing is known, so the last verdict stays, and every absence may concern this node. */
+static void judge_failure(struct judgment *j, struct rule_memory *m) {
+        const struct rule_facts *f = j->facts;
+        const struct absence *back = judge_absences(j, NULL, -1);
+        const struct rule_verdict v = { 0 };
+
+        m->digest = 0; /* anything may change meanwhile */
+        m->failing_s = m->failing_s ?: f->uptime_s;
+        propose(j, v, RULE_API_FAILS, wall_time(f, MAX(m->failing_s + RULE_API_S, m->deadline_s)));
+        if (back)
+                propose(j, v, RULE_API_FAILS, back->since_s + f->limit_s);
+}
+
+/* A tenant can make pods fail again and again, and a wrong clock can date them in the future. */
+static void apply_limit(const struct rule_facts *f, struct rule_memory *m, struct rule_verdict *v) {
         if (v->deadline_s > f->now_s) {
                 m->begun_s = m->begun_s ?: f->uptime_s;
                 m->waited_s = f->uptime_s;
         }
-        /* A tenant can make pods fail again and again, and a wrong clock can date them in the future. */
-        if (m->begun_s && v->deadline_s != INT64_MAX)
-                v->deadline_s = MIN(v->deadline_s, offset_s + m->begun_s + f->limit_s);
+        if (m->begun_s && v->deadline_s != RULE_NO_DEADLINE)
+                v->deadline_s = MIN(v->deadline_s, wall_time(f, m->begun_s) + f->limit_s);
+}
+
+/* A reason that had expired before the wait or the last return is not worth a warning. */
+static bool is_old(const struct rule_facts *f, const struct rule_memory *m, const struct rule_verdict *v) {
+        if (m->begun_s)
+                return v->deadline_s < wall_time(f, m->begun_s);
+        return !v->absence || v->deadline_s < v->absence->since_s;
+}
+
+struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *m) {
+        struct judgment j = { .facts = f };
+        struct rule_verdict *v = &j.latest;
+
+        if (f->uptime_s - m->asked_s > RULE_PAUSE_S)
+                m->digest = m->failing_s = m->deadline_s = 0;
+        if (f->uptime_s - m->waited_s > RULE_PAUSE_S)
+                m->begun_s = 0;
+        m->asked_s = f->uptime_s;
+        if (!f->api_fails)
+                judge_all(&j, m);
+        else if (!f->repairs)
+                judge_failure(&j, m);
+        apply_limit(f, m, v);
         v->waits = v->deadline_s > f->now_s;
-        v->queues = v->absence && v->deadline_s != INT64_MAX && !f->self.out && !f->api_fails &&
+        v->queues = v->absence && v->deadline_s != RULE_NO_DEADLINE && !f->self.out && !f->api_fails &&
                     !awaits_legacy(f);
-        /* An old failure is not worth a warning. */
-        if (m->begun_s ? v->deadline_s < offset_s + m->begun_s
-                       : !v->absence || v->deadline_s < v->absence->since_s)
-                *v = (struct rule_verdict){ 0 };
-        m->deadline_s = v->deadline_s == INT64_MAX ? 0 : v->deadline_s - offset_s;
-        return *v;
+        /* A deadline that has passed still holds when a master asks again, with the lock. */
+        if (v->waits || m->deadline_s > f->uptime_s)
+                m->deadline_s =
+                        v->waits && v->deadline_s != RULE_NO_DEADLINE ? v->deadline_s - wall_time(f, 0) : 0;
+        return is_old(f, m, v) ? (struct rule_verdict){ 0 } : *v;
 }
 
 /* ---- the record ---- */

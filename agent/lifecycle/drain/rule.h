@@ -13,7 +13,9 @@ enum {
         RULE_API_S = 30,      /* for an API that fails */
         RULE_RECREATE_S = 60, /* for a controller of an unknown kind to replace an evicted pod */
         RULE_PAUSE_S = 180,   /* without a reason to wait, after which the next wait is a new one */
+        RULE_SKEW_S = 180,    /* by which another master's clock may be behind */
 };
+#define RULE_NO_DEADLINE INT64_MAX
 
 enum replica_state {
         REPLICA_DOWN,
@@ -56,17 +58,21 @@ struct rule_facts {
 };
 
 struct rule_memory { /* initially zero. Its own times are of the monotonic clock */
-        int64_t begun_s, waited_s, asked_s, doubt_s, failing_s, deadline_s;
+        int64_t begun_s, waited_s,
+                asked_s;    /* the first and the last verdict to wait, and the last of any kind */
+        int64_t failing_s;  /* since when the API fails */
+        int64_t deadline_s; /* as it was printed; 0: none */
+        uint64_t digest;    /* of the applications that are at risk; 0: unknown */
         uint64_t out;       /* the slots of the nodes with these applications that are out */
         int64_t returned_s; /* the last return of any node, by its clock */
-        unsigned doubts;
-        struct {
-                int64_t since_s, seen_s; /* the value in the record, and when it last changed */
-        } renewals[ABSENCE_SLOTS];
-        struct {
+        int64_t changed_s;  /* when one of those three last changed */
+        struct rule_sighting {
+                int64_t since_s, uptime_s; /* the value in the record, and when it was first seen */
+        } sightings[ABSENCE_SLOTS];
+        struct rule_deletion {
                 struct survey_application id;
-                int64_t pods, seen_s;
-        } terminating; /* only the pod itself shows that a controller without a status wants it */
+                int64_t pods;
+        } terminating;
 };
 
 enum rule_reason { RULE_NONE, RULE_API_FAILS, RULE_SHORT, RULE_STALE, RULE_QUEUED, RULE_OUT };
@@ -78,7 +84,7 @@ struct rule_verdict { /* the pointers are borrowed from the facts, and may be NU
         const struct absence *absence; /* the cause, if it is triarch's own work */
         const char *pod;
         int64_t wanted;     /* the pods that it had, if its controller has no status */
-        int64_t deadline_s; /* wall clock; INT64_MAX: until that master is back */
+        int64_t deadline_s; /* wall clock; RULE_NO_DEADLINE: until that master is back */
 };
 
 /* Removes from the record what no longer counts. Call it first. */

@@ -123,7 +123,7 @@ static struct rule_verdict ask(const struct sequence *s, struct rule_facts *f) {
                          f->self.node, m->reason);
         m->warned = !v.waits && (v.reason != RULE_NONE || r < 0);
         time_text((struct timespec){ .tv_sec = v.deadline_s }, deadline);
-        if (v.waits && v.deadline_s != INT64_MAX)
+        if (v.waits && v.deadline_s != RULE_NO_DEADLINE)
                 text_append(m->reason, sizeof m->reason, " (until %.8s UTC at most)",
                             deadline + strlen("2000-01-01T"));
         return v;

@@ -17,10 +17,14 @@ static const char *mark_of(const json_t *object, const char *name) {
         return kube_string(object, "metadata", "annotations", name, NULL);
 }
 
+static const char *now_text(char out[TIME_TEXT_SIZE]) {
+        return time_text((struct timespec){ .tv_sec = time(NULL) }, out);
+}
+
 /* Updates the node only if it is unchanged since it was read, because the operator may cordon it at the
  * same time. `since` NULL removes all marks. `reason` is NULL if the cordon is the operator's. */
 static int write_marks(struct kube *k, const struct kube_ref *ref, const json_t *node, const char *reason,
-                       const char *since, struct error *e) {
+                       const char *since, json_t **ret, struct error *e) {
         CLEANUP(jread_decref) json_t *patch = NULL;
 
         patch = json_pack("{s:{s:s, s:{s:s?, s:s?, s:n, s:n}}}", "metadata", "resourceVersion",
@@ -31,32 +35,31 @@ static int write_marks(struct kube *k, const struct kube_ref *ref, const json_t 
                                                      json_pack("{s:o}", "unschedulable",
                                                                since ? json_true() : json_null())) < 0))
                 return error_memory(e);
-        return kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e);
+        return kube_patch(k, ref, KUBE_PATCH_MERGE, patch, ret, e);
 }
 
-static int cordon(struct kube *k, const struct drain *d, char since[TIME_TEXT_SIZE], struct error *e) {
+/* Returns the Node with its marks, unless it has been deleted. */
+static int cordon(struct kube *k, const struct drain *d, json_t **ret, struct error *e) {
         const struct kube_ref ref = { "v1", "Node", NULL, d->node };
         CLEANUP(jread_decref) json_t *node = NULL;
-        struct timespec now;
+        char now[TIME_TEXT_SIZE];
         bool cordoned;
         int r = kube_get(k, &ref, &node, e);
 
-        clock_gettime(CLOCK_REALTIME, &now);
-        time_text(now, since);
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        cordoned = json_flag(json_object_get(node, "spec"), "unschedulable");
+        cordoned = survey_node_parse(node).cordoned;
         if (!cordoned || !mark_of(node, DRAIN_SINCE))
                 return write_marks(k, &ref, node, !cordoned || mark_of(node, DRAIN_MARK) ? d->reason : NULL,
-                                   since, e);
-        snprintf(since, TIME_TEXT_SIZE, "%s", mark_of(node, DRAIN_SINCE));
+                                   now_text(now), ret, e);
+        *ret = TAKE_PTR(node);
         return 0;
 }
 
 int drain_cordon(struct kube *k, const struct drain *d, struct error *e) {
-        char since[TIME_TEXT_SIZE];
+        CLEANUP(jread_decref) json_t *unused = NULL;
 
-        return cordon(k, d, since, e);
+        return cordon(k, d, &unused, e);
 }
 
 /* Evicts or deletes a pod. Returns true if it is terminating or gone. Otherwise *e says what blocks it. */
@@ -98,28 +101,13 @@ static bool evict(struct kube *k, const struct survey_pod *pod, const struct dra
         return false;
 }
 
-static bool is_movable_dns(const json_t *object) {
-        struct dns_pod pod;
-
-        return dns_pod_parse(object, &pod) && *pod.replica_set;
-}
-
-/* Returns true, with the reason in *e, while the drain has to wait for CoreDNS. */
-static bool waits_for_dns(struct kube *k, const struct drain *d, const char *since, struct error *e) {
-        int r;
-
-        if (!d->moves_dns || time(NULL) - time_text_seconds(since) > DNS_EVACUATE_S)
-                return false;
-        r = dns_evacuate_step(k, d->node, e);
-        return r != DNS_DONE && r != DNS_STAYS;
-}
-
 /* One pass over the node's pods. */
 struct pass {
         struct kube *kube;
         const struct drain *drain;
-        time_t since, grace_ends;          /* the latter is the latest of all pods */
-        const struct survey_table *spared; /* UIDs; may be NULL */
+        const json_t *node;                           /* NULL if it has been deleted */
+        time_t since, grace_ends;                     /* the latter is the latest of all pods */
+        const struct survey_table *driver_namespaces; /* unless it is NULL, the storage pods stay */
         struct storage_kept kept;
         bool left; /* a pod has not terminated yet */
         bool held; /* a pod cannot be evicted, and *error says why */
@@ -130,13 +118,29 @@ static void pass_done(struct pass *p) {
         storage_kept_done(&p->kept);
 }
 
+static int on_driver(void *namespaces, const struct survey_pod *pod) {
+        if (storage_has_namespace(storage_traits_of(pod), pod->ref.namespace))
+                survey_table_add_text(namespaces, pod->ref.namespace);
+        return 0;
+}
+
+/* A wrong guess only makes the pod stop later. */
+static bool may_serve_storage(const struct pass *p, const struct survey_pod *pod) {
+        struct storage_traits traits = storage_traits_of(pod);
+
+        traits.beside_driver = survey_table_find(p->driver_namespaces, pod->ref.namespace) != NULL;
+        return storage_role_of(traits) != STORAGE_NONE;
+}
+
 static bool stays(const struct pass *p, const struct survey_pod *pod) {
+        struct dns_pod dns;
+
         /* A pod that was created after the cordon tolerates it, and so would each of its replacements. */
         if (!survey_pod_is_drained(pod) || pod->created > p->since)
                 return true;
-        if (p->spared && survey_table_find(p->spared, pod->uid))
+        if (p->driver_namespaces && may_serve_storage(p, pod))
                 return true;
-        return p->drain->moves_dns && is_movable_dns(pod->object);
+        return p->drain->moves_dns && dns_pod_parse(pod->object, &dns) && *dns.replica_set;
 }
 
 static int on_pod(void *userdata, const struct survey_pod *pod) {
@@ -157,29 +161,23 @@ static int on_pod(void *userdata, const struct survey_pod *pod) {
         return 0;
 }
 
-static int mark_now(struct kube *k, const struct kube_ref *ref, const char *mark, struct error *e) {
-        CLEANUP(jread_decref) json_t *patch = NULL;
+static int mark_now(const struct pass *p, const char *mark, struct error *e) {
+        const struct kube_ref ref = { "v1", "Node", NULL, p->drain->node };
         char now[TIME_TEXT_SIZE];
+        CLEANUP(jread_decref)
+        json_t *patch = json_pack("{s:{s:{s:s}}}", "metadata", "annotations", mark, now_text(now));
 
-        time_text((struct timespec){ .tv_sec = time(NULL) }, now);
-        if (!(patch = json_pack("{s:{s:{s:s}}}", "metadata", "annotations", mark, now)))
-                return error_memory(e);
-        return kube_patch(k, ref, KUBE_PATCH_MERGE, patch, NULL, e);
+        return patch ? kube_patch(p->kube, &ref, KUBE_PATCH_MERGE, patch, NULL, e) : error_memory(e);
 }
 
 /* The kubelet unmounts a device only after its pod is gone. If the machine stopped before that, the volume
  * could not be attached to another node. Returns like drain_node(). */
 static int await_unmount(struct pass *p, struct error *e) {
-        const struct kube_ref ref = { "v1", "Node", NULL, p->drain->node };
+        const struct survey_node node = survey_node_parse(p->node);
         struct drain_report *report = p->drain->report;
-        CLEANUP(jread_decref) json_t *object = NULL;
         const char *volume, *since;
-        struct survey_node node;
-        int r = kube_get(p->kube, &ref, &object, e);
+        int r;
 
-        if (r < 0)
-                return r == -ENOENT ? 1 : r;
-        node = survey_node_parse(object);
         if (p->kept.claims.n > 0 && survey_node_volume_in_use(&node, 0)) {
                 if ((r = survey_volumes(p->kube, storage_keep_volume, &p->kept, e)) < 0)
                         return r;
@@ -187,31 +185,25 @@ static int await_unmount(struct pass *p, struct error *e) {
         if (!(volume = storage_find_mounted(&p->kept, &node)))
                 return 1;
         error_set(e, EXIT_FAILED, "volume %.300s is still mounted", volume);
-        if (!(since = mark_of(object, DRAIN_UNMOUNT)))
-                return mark_now(p->kube, &ref, DRAIN_UNMOUNT, e);
+        if (!(since = mark_of(p->node, DRAIN_UNMOUNT)))
+                return mark_now(p, DRAIN_UNMOUNT, e);
         if (llabs(time(NULL) - time_text_seconds(since)) < DRAIN_UNMOUNT_S)
                 return 0;
         if (report)
                 snprintf(report->warning, sizeof report->warning,
                          "continuing although volume %.300s is still mounted on %.63s after %d s", volume,
-                         ref.name, DRAIN_UNMOUNT_S);
+                         node.name, DRAIN_UNMOUNT_S);
         return 1;
 }
 
 /* A budget may block one pod until another has stopped and was replaced. So the limit for a blocked pod
  * counts from the last moment at which another was stopping. */
 static time_t blocked_since(const struct pass *p) {
-        const struct kube_ref ref = { "v1", "Node", NULL, p->drain->node };
-        CLEANUP(jread_decref) json_t *node = NULL;
+        const time_t since = MAX(p->since, time_text_seconds(mark_of(p->node, DRAIN_STOPPING) ?: ""));
         struct error unused;
-        time_t since;
 
-        if (kube_get(p->kube, &ref, &node, &unused) < 0)
-                return p->since;
-        since = MAX(p->since,
-                    time_text_seconds(json_text(json_at(node, "metadata", "annotations"), DRAIN_STOPPING)));
         if (p->held && p->grace_ends > time(NULL) && time(NULL) - since > MINUTE_S)
-                (void)mark_now(p->kube, &ref, DRAIN_STOPPING, &unused);
+                (void)mark_now(p, DRAIN_STOPPING, &unused);
         return since;
 }
 
@@ -225,39 +217,57 @@ static time_t deadline_of(const struct pass *p) {
 }
 
 /* Returns like drain_node(). */
-static int remove_pods(struct kube *k, const struct drain *d, const char *since,
-                       const struct survey_table *spared, struct error *e) {
-        CLEANUP(pass_done)
-        struct pass p = {
-                .kube = k, .drain = d, .since = time_text_seconds(since), .spared = spared, .error = e
-        };
-        int r = survey_pods(k, (struct survey_scope){ .node = d->node }, on_pod, &p, e);
+static int remove_pods(struct pass start, const struct survey_table *driver_namespaces, struct error *e) {
+        const struct survey_scope scope = { .node = start.drain->node, .fields = STORAGE_POD_FIELDS };
+        CLEANUP(pass_done) struct pass p = start;
+        int r;
 
+        p.driver_namespaces = driver_namespaces;
+        r = survey_pods(p.kube, scope, on_pod, &p, e);
         if (r == 0 && !p.left)
                 r = await_unmount(&p, e);
-        if (r >= 0 && d->report)
-                d->report->deadline = deadline_of(&p);
+        if (r >= 0 && p.drain->report)
+                p.drain->report->deadline = deadline_of(&p);
         return r;
 }
 
+/* A storage system relies on its budget to outlive the pods that use it. Returns like drain_node(). */
+static int remove_storage_clients(struct pass start, struct error *e) {
+        const struct survey_scope scope = { .node = start.drain->node,
+                                            .cached = true,
+                                            .fields = STORAGE_POD_FIELDS };
+        CLEANUP(survey_table_done) struct survey_table namespaces = { 0 };
+        const int r = survey_pods(start.kube, scope, on_driver, &namespaces, e);
+
+        return r < 0 ? r : remove_pods(start, &namespaces, e);
+}
+
+/* Returns true, with the reason in *e, while the drain has to wait for CoreDNS. */
+static bool waits_for_dns(const struct pass *p, struct error *e) {
+        int r;
+
+        if (!p->drain->moves_dns || time(NULL) - p->since > DNS_EVACUATE_S)
+                return false;
+        r = dns_evacuate_step(p->kube, p->drain->node, e);
+        return r != DNS_DONE && r != DNS_STAYS;
+}
+
 int drain_node(struct kube *k, const struct drain *d, struct error *e) {
-        CLEANUP(survey_table_done) struct survey_table servers = { 0 };
-        char since[TIME_TEXT_SIZE];
+        CLEANUP(jread_decref) json_t *node = NULL;
+        struct pass start = { .kube = k, .drain = d, .error = e };
         struct error dns;
         bool moves_dns;
-        int r = cordon(k, d, since, e);
+        int r = cordon(k, d, &node, e);
 
         if (r < 0)
                 return r;
-        moves_dns = waits_for_dns(k, d, since, &dns);
-        /* A storage system relies on its budget to outlive the pods that use it. */
-        if (d->no_eviction) {
-                if ((r = storage_find_servers(k, d->node, &servers, e)) < 0)
-                        return r;
-                if ((r = remove_pods(k, d, since, &servers, e)) <= 0)
-                        return r;
-        }
-        if ((r = remove_pods(k, d, since, NULL, e)) <= 0)
+        start.node = node;
+        start.since = mark_of(node, DRAIN_SINCE) ? time_text_seconds(mark_of(node, DRAIN_SINCE)) : time(NULL);
+        moves_dns = waits_for_dns(&start, &dns);
+        r = d->no_eviction ? remove_storage_clients(start, e) : 1;
+        if (r > 0)
+                r = remove_pods(start, NULL, e);
+        if (r <= 0)
                 return r;
         if (moves_dns)
                 *e = dns;
@@ -273,5 +283,5 @@ int drain_end(struct kube *k, const char *name, struct error *e) {
                 return r == -ENOENT ? 0 : r;
         if (!mark_of(node, DRAIN_SINCE))
                 return 0;
-        return write_marks(k, &ref, node, mark_of(node, DRAIN_MARK), NULL, e);
+        return write_marks(k, &ref, node, mark_of(node, DRAIN_MARK), NULL, NULL, e);
 }

@@ -5,12 +5,10 @@
 
 #include "agent/base/clients/kube.h"
 
-#define DRAIN_MARK    "triarch.dev/cordoned"      /* annotation: triarch set the cordon, and removes it */
-#define DRAIN_SINCE   "triarch.dev/drained-since" /* pods that are created later stay */
-#define DRAIN_UNMOUNT "triarch.dev/unmounting-since"
-#define DRAIN_STOPPING                                                                                       \
-        "triarch.dev/stopping-at" /* when a pod was last stopping while another was blocked                  \
-                                   */
+#define DRAIN_MARK     "triarch.dev/cordoned"      /* annotation: triarch set the cordon, and removes it */
+#define DRAIN_SINCE    "triarch.dev/drained-since" /* pods that are created later stay */
+#define DRAIN_UNMOUNT  "triarch.dev/unmounting-since"
+#define DRAIN_STOPPING "triarch.dev/stopping-at" /* one pod, while another was blocked */
 
 enum {
         DRAIN_LIMIT_S = 900, /* after which a rollout gives up, unless a pod is within its grace period */

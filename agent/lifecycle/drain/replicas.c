@@ -1,5 +1,4 @@
 #include "agent/lifecycle/drain/replicas.h"
-#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/failover/dns/pods.h"
 #include <errno.h>

@@ -1,5 +1,4 @@
 #include "agent/lifecycle/drain/storage.h"
-#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 
 #define CSI_PREFIX "kubernetes.io/csi/"
@@ -8,94 +7,59 @@ enum { PORT_SMB = 445, PORT_NFS = 2049, PORT_ISCSI = 3260, KEY_SIZE = 1024 };
 
 /* ---- the pods that serve volumes ---- */
 
-static bool has_volume(const json_t *pod, const char *source, const char *in_path) {
-        const json_t *volume;
-        size_t i;
+bool storage_is_driver_path(const char *path) {
+        return strstr(path, "/plugins_registry") != NULL;
+}
 
-        json_array_foreach(json_at(pod, "spec", "volumes"), i, volume) {
-                const json_t *found = json_object_get(volume, source);
+bool storage_has_port(const json_t *ports, const char *key) {
+        for (size_t i = 0; i < json_array_size(ports); i++) {
+                const json_int_t number = json_int(json_array_get(ports, i), key);
 
-                if (found && strstr(json_text(found, "path"), in_path))
+                if (number == PORT_NFS || number == PORT_SMB || number == PORT_ISCSI)
                         return true;
         }
         return false;
 }
 
-bool storage_is_port(json_int_t number) {
-        return number == PORT_NFS || number == PORT_SMB || number == PORT_ISCSI;
+void storage_note_volume(struct storage_traits *t, const json_t *volume, bool has_local_claim) {
+        static const char *const served[] = { "csi", "ephemeral", "nfs", "iscsi", "rbd", "cephfs" };
+        const json_t *host_path = json_object_get(volume, "hostPath");
+
+        t->host_path |= host_path != NULL;
+        t->driver |= storage_is_driver_path(json_text(host_path, "path"));
+        t->served |= json_object_get(volume, "persistentVolumeClaim") && !has_local_claim;
+        for (size_t i = 0; i < ARRAY_SIZE(served); i++)
+                t->served |= json_object_get(volume, served[i]) != NULL;
 }
 
-bool storage_is_shared_namespace(const char *namespace) {
-        return !strcmp(namespace, "default") || !strcmp(namespace, "kube-system");
-}
+struct storage_traits storage_traits_of(const struct survey_pod *pod) {
+        struct storage_traits t = { 0 };
+        const json_t *element;
+        size_t i;
 
-static bool has_storage_port(const json_t *pod) {
-        const json_t *container, *port;
-        size_t i, j;
-
-        json_array_foreach(json_at(pod, "spec", "containers"), i, container) {
-                json_array_foreach(json_object_get(container, "ports"), j, port) {
-                        if (storage_is_port(json_int(port, "containerPort")))
-                                return true;
-                }
+        json_array_foreach(json_at(pod->object, "spec", "volumes"), i, element) {
+                storage_note_volume(&t, element, false);
         }
-        return false;
+        json_array_foreach(json_at(pod->object, "spec", "containers"), i, element) {
+                t.port |= storage_has_port(json_object_get(element, "ports"), "containerPort");
+        }
+        return t;
 }
 
-const char *storage_namespace_of(const json_t *pod) {
-        const char *namespace = json_text(json_object_get(pod, "metadata"), "namespace");
-        const bool shared = storage_is_shared_namespace(namespace);
-
-        return !shared && has_volume(pod, "hostPath", STORAGE_DRIVER_PATH) ? namespace : NULL;
+bool storage_has_namespace(struct storage_traits t, const char *namespace) {
+        return t.driver && strcmp(namespace, "default") != 0 && strcmp(namespace, "kube-system") != 0;
 }
 
-bool storage_is_server(const json_t *pod, bool in_storage_namespace) {
-        const bool has_host_path = has_volume(pod, "hostPath", "");
-
-        if (has_storage_port(pod))
-                return true;
-        if (has_volume(pod, "persistentVolumeClaim", "") || has_volume(pod, "ephemeral", ""))
-                return in_storage_namespace && has_host_path;
-        return in_storage_namespace || has_host_path;
-}
-
-struct search {
-        struct survey_table *namespaces, *uids;
-};
-
-static int on_driver(void *userdata, const json_t *pod, bool deleted) {
-        const char *namespace = storage_namespace_of(pod);
-        const struct search *s = userdata;
-
-        (void)deleted;
-        if (namespace)
-                survey_table_ensure(s->namespaces, namespace, 1);
-        return 0;
-}
-
-static int on_server(void *userdata, const json_t *pod, bool deleted) {
-        const json_t *meta = json_object_get(pod, "metadata");
-        const struct search *s = userdata;
-
-        (void)deleted;
-        if (storage_is_server(pod, survey_table_find(s->namespaces, json_text(meta, "namespace"))))
-                survey_table_ensure(s->uids, json_text(meta, "uid"), 1);
-        return 0;
-}
-
-int storage_find_servers(struct kube *k, const char *node, struct survey_table *uids, struct error *e) {
-        const struct kube_query q = {
-                .ref = { .api_version = "v1", .kind = "Pod" },
-                .node = node,
-                .cached = true,
-                .fields = "metadata{namespace uid} spec{containers{ports{containerPort}} "
-                          "volumes{hostPath{path} persistentVolumeClaim{} ephemeral{}}}",
-        };
-        CLEANUP(survey_table_done) struct survey_table namespaces = { 0 };
-        struct search s = { &namespaces, uids };
-        int r = kube_query_each(k, &q, on_driver, &s, NULL, e);
-
-        return r < 0 ? r : kube_query_each(k, &q, on_server, &s, NULL, e);
+enum storage_role storage_role_of(struct storage_traits t) {
+        if (t.driver || (t.port && !t.served))
+                return STORAGE_SERVER;
+        if (t.port)
+                return STORAGE_FILE_SERVER;
+        if (t.served)
+                return t.beside_driver && t.host_path ? STORAGE_POSSIBLE : STORAGE_NONE;
+        if (t.beside_driver)
+                return STORAGE_BACKEND;
+        return t.host_path ? STORAGE_POSSIBLE : STORAGE_NONE;
 }
 
 /* ---- the volumes that are mounted ---- */

@@ -1,10 +1,11 @@
 #include "agent/lifecycle/drain/survey.h"
-#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/base/util/text.h"
 #include <errno.h>
 #include <sys/param.h>
+
+enum { SYSTEM_CRITICAL_PRIORITY = 2000000000 };
 
 struct visitor {
         union {
@@ -111,11 +112,11 @@ static void parse_containers(struct survey_pod *pod) {
 }
 
 struct survey_pod survey_pod_parse(const json_t *object) {
-        const json_t *meta = json_object_get(object, "metadata");
+        const json_t *meta = json_object_get(object, "metadata"), *spec = json_object_get(object, "spec");
         struct survey_pod pod = {
                 .ref = { "v1", "Pod", json_text(meta, "namespace"), json_text(meta, "name") },
                 .uid = json_text(meta, "uid"),
-                .node = json_text(json_object_get(object, "spec"), "nodeName"),
+                .node = json_text(spec, "nodeName"),
                 .role = role_of(object),
                 .pending = phase_is(object, "Pending"),
                 .terminating = *json_text(meta, "deletionTimestamp") != '\0',
@@ -128,6 +129,8 @@ struct survey_pod survey_pod_parse(const json_t *object) {
 
         pod.ready =
                 condition_is(object, "Ready", "True") && !pod.terminating && pod.role != SURVEY_POD_FINISHED;
+        pod.critical =
+                pod.role == SURVEY_POD_STATIC || json_int(spec, "priority") >= SYSTEM_CRITICAL_PRIORITY;
         pod.application = application_of(&pod);
         pod.changed = last_change(&pod);
         parse_containers(&pod);
@@ -174,18 +177,6 @@ static int visit_pod(void *userdata, const json_t *object, bool deleted) {
         return v->pod(v->userdata, &pod);
 }
 
-#define POD_FIELDS(spec, status)                                                                             \
-        "metadata{namespace name uid creationTimestamp deletionTimestamp labels "                            \
-        "annotations{" KUBE_MIRROR "} ownerReferences{kind name uid controller}} "                           \
-        "spec{nodeName volumes{name persistentVolumeClaim{claimName} ephemeral{}}" spec "} "                 \
-        "status{phase conditions{type status lastTransitionTime}" status "}"
-#define REQUESTS "resources{requests{cpu memory ephemeral-storage}}"
-#define REQUESTS_SPEC                                                                                        \
-        " priority overhead " REQUESTS " containers{name " REQUESTS                                          \
-        "} initContainers{name restartPolicy " REQUESTS "}"
-#define REQUESTS_STATUS                                                                                      \
-        " containerStatuses{name allocatedResources} initContainerStatuses{name allocatedResources}"
-
 int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, void *userdata,
                 struct error *e) {
         const struct kube_query q = {
@@ -193,9 +184,9 @@ int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, voi
                 .label = scope.label,
                 .node = scope.node,
                 .cached = scope.cached,
-                .fields = scope.requests
-                                  ? POD_FIELDS(REQUESTS_SPEC, REQUESTS_STATUS)
-                                  : POD_FIELDS("", " containerStatuses{state{running waiting{message}}}"),
+                .fields = scope.fields
+                                  ?: SURVEY_POD_FIELDS("", "",
+                                                       "containerStatuses{state{running waiting{message}}}"),
         };
         struct visitor v = { .pod = fn, .userdata = userdata, .limit = scope.limit };
         int r = kube_query_each(k, &q, visit_pod, &v, NULL, e);
@@ -208,14 +199,11 @@ int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, voi
 /* ---- nodes ---- */
 
 struct survey_node survey_node_parse(const json_t *object) {
-        const json_t *labels = json_at(object, "metadata", "labels");
-
         return (struct survey_node){
                 .name = json_text(json_object_get(object, "metadata"), "name"),
-                .master = json_object_get(labels, "node-role.kubernetes.io/control-plane") != NULL,
                 .ready = condition_is(object, "Ready", "True"),
                 .cordoned = json_flag(json_object_get(object, "spec"), "unschedulable"),
-                .labels = labels,
+                .labels = json_at(object, "metadata", "labels"),
                 .object = object,
         };
 }

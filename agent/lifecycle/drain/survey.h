@@ -7,7 +7,7 @@
 #ifndef AGENT_DRAIN_SURVEY_H
 #define AGENT_DRAIN_SURVEY_H
 
-#include "agent/base/clients/kube.h"
+#include "agent/base/clients/kube_query.h"
 #include "agent/base/common/wait.h"
 #include <time.h>
 
@@ -44,6 +44,7 @@ struct survey_pod {
         bool unschedulable; /* the scheduler has found no node for it */
         bool running;       /* all of its containers are, and its node has not been lost */
         bool crash_loops;   /* so often that the kubelet's back-off has reached its maximum */
+        bool critical;      /* the kubelet stops other pods to admit it. Needs the field `priority` */
         time_t created;
         time_t grace_ends; /* of a terminating pod; otherwise 0 */
         time_t changed;    /* when it was last seen to stop, start or move */
@@ -59,10 +60,17 @@ bool survey_pod_is_stateful(const struct survey_pod *pod);
 /* Iterates over the pod's claims, including those of ephemeral volumes. *position starts at 0. */
 bool survey_pod_next_claim(const struct survey_pod *pod, size_t *position, char out[SURVEY_NAME_SIZE]);
 
+/* The fields of every survey, as in kube_filter.h, and more of a volume, the spec and the status. */
+#define SURVEY_POD_FIELDS(volume, spec, status)                                                              \
+        "metadata{namespace name uid creationTimestamp deletionTimestamp labels "                            \
+        "annotations{" KUBE_MIRROR "} ownerReferences{kind name uid controller}} "                           \
+        "spec{nodeName volumes{name persistentVolumeClaim{claimName} ephemeral{} " volume "} " spec "} "     \
+        "status{phase conditions{type status lastTransitionTime} " status "}"
+
 struct survey_scope {
         const char *node, *namespace, *label; /* NULL: all */
         bool cached;                 /* as in kube_query.h. Makes the list of one node cheap for etcd */
-        bool requests;               /* also read the fields for requests.h */
+        const char *fields;          /* a SURVEY_POD_FIELDS(); NULL: with the states of the containers */
         const struct waiting *limit; /* the list then fails with -ETIMEDOUT; may be NULL */
 };
 typedef int (*survey_pod_fn)(void *userdata, const struct survey_pod *pod);
@@ -72,7 +80,7 @@ int survey_pods(struct kube *k, struct survey_scope scope, survey_pod_fn fn, voi
 
 struct survey_node {
         const char *name;
-        bool master, ready, cordoned;
+        bool ready, cordoned;
         const json_t *labels;
         const json_t *object; /* with only the fields that the survey reads */
 };

@@ -91,7 +91,7 @@ enum shutdown_set_state shutdown_order_set(struct shutdown_pods all, const json_
 
 /* A pod with a claim is more likely a database, which must not lose its grace period to a slow client. */
 static bool may_serve(const struct shutdown_pod *pod, int64_t client_rank) {
-        if (pod->mounts.claim || pod->mounts.served)
+        if (pod->has_claim || pod->mounts.served)
                 return false;
         return pod->rank > client_rank || (pod->rank == client_rank && pod->mounts.host_path);
 }

@@ -4,6 +4,7 @@
 #define AGENT_SHUTDOWN_PODS_H
 
 #include "agent/base/clients/kube.h"
+#include "agent/lifecycle/drain/storage.h"
 #include <stdint.h>
 
 /* An annotation: a JSON array with the tolerationSeconds of each toleration, or null where it has none. */
@@ -26,12 +27,6 @@ enum shutdown_role {
         SHUTDOWN_POD_APPLICATION, /* the only role that is stopped */
 };
 
-struct shutdown_mounts {
-        bool claim, host_path;
-        bool served; /* a volume that another pod may serve */
-        bool driver; /* the directory in which CSI drivers register */
-};
-
 struct shutdown_pod {
         char *strings; /* holds the following ones, which are "" if the Pod lacks them */
         struct kube_ref ref;
@@ -45,7 +40,8 @@ struct shutdown_pod {
         bool tolerant; /* of any shutdown taint */
 
         /* These depend on other objects, and are initially zero. */
-        struct shutdown_mounts mounts;
+        struct storage_traits mounts; /* without `port`, with which any tenant could keep a pod running */
+        bool has_claim;
         const char *exemption; /* why it is not stopped; "": that needs no explanation; NULL: it must stop */
         bool waits;            /* another pod must stop first, however long that takes */
 };

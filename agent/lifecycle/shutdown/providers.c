@@ -4,8 +4,6 @@
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
-enum { PORT_SMB = 445, PORT_NFS = 2049, PORT_ISCSI = 3260 };
-
 void shutdown_providers_done(struct shutdown_providers *p) {
         json_decref(p->webhooks);
         json_decref(p->storage);
@@ -87,22 +85,16 @@ static struct claim_key claim_key(const char *namespace, const char *name) {
 }
 
 int shutdown_providers_inspect(struct shutdown_providers *p, struct shutdown_pod *pod, const json_t *object) {
-        static const char *const served[] = { "csi", "ephemeral", "nfs", "iscsi", "rbd", "cephfs" };
-        struct shutdown_mounts *mounts = &pod->mounts;
         const json_t *volume;
         size_t i;
 
         json_array_foreach(json_at(object, "spec", "volumes"), i, volume) {
                 const char *claim = kube_string(volume, "persistentVolumeClaim", "claimName", NULL);
-                const json_t *host_path = json_object_get(volume, "hostPath");
+                const bool is_local =
+                        claim && json_object_get(p->local_claims, claim_key(pod->ref.namespace, claim).v);
 
-                mounts->claim |= claim != NULL;
-                mounts->host_path |= host_path != NULL;
-                mounts->driver |= strstr(json_text(host_path, "path"), "/plugins_registry") != NULL;
-                mounts->served |=
-                        claim && !json_object_get(p->local_claims, claim_key(pod->ref.namespace, claim).v);
-                for (size_t j = 0; j < ARRAY_SIZE(served); j++)
-                        mounts->served |= json_object_get(volume, served[j]) != NULL;
+                pod->has_claim |= claim != NULL;
+                storage_note_volume(&pod->mounts, volume, is_local);
                 if (pod->started && shutdown_servers_add(p->inline_servers, volume, NULL) < 0)
                         return -ENOMEM;
         }
@@ -179,19 +171,6 @@ static int add_persistent_volume(void *userdata, const json_t *volume, bool dele
 
 /* ---- storage systems ---- */
 
-static bool has_storage_port(const json_t *service) {
-        const json_t *port;
-        size_t i;
-
-        json_array_foreach(json_at(service, "spec", "ports"), i, port) {
-                const json_int_t number = json_int(port, "port");
-
-                if (number == PORT_NFS || number == PORT_SMB || number == PORT_ISCSI)
-                        return true;
-        }
-        return false;
-}
-
 /* Any tenant can name any Service in a pod, and the kubelet ignores a volume that no container mounts. So
  * a Service among the `inline_servers` counts only if it could serve a volume. */
 static int add_server_pods(struct shutdown_providers *p, struct kube *k, struct error *e) {
@@ -209,8 +188,8 @@ static int add_server_pods(struct shutdown_providers *p, struct kube *k, struct 
                 return 0;
         r = kube_query_list(k, &q, &services, e);
         json_array_foreach(services, i, service) {
-                const bool serves_inline =
-                        has_storage_port(service) && shutdown_servers_have(p->inline_servers, service);
+                const bool serves_inline = storage_has_port(json_at(service, "spec", "ports"), "port") &&
+                                           shutdown_servers_have(p->inline_servers, service);
 
                 if (!serves_inline && !shutdown_servers_have(p->servers, service))
                         continue;
@@ -220,23 +199,18 @@ static int add_server_pods(struct shutdown_providers *p, struct kube *k, struct 
         return r < 0 ? r : 0;
 }
 
-/* No object links a driver to the pods that hold its data, but they usually have a namespace to themselves.
- */
 static int add_driver_pods(struct shutdown_providers *p, struct shutdown_pods pods, struct error *e) {
         CLEANUP(jread_decref) json_t *namespaces = json_object();
         int r = 0;
 
-        for (size_t i = 0; r == 0 && i < pods.n; i++) {
-                const char *namespace = pods.v[i].ref.namespace;
-                const bool shared = !strcmp(namespace, "default") || !strcmp(namespace, "kube-system");
-
-                if (pods.v[i].mounts.driver)
-                        r = shared ? add_key(p->storage, pods.v[i].uid, e)
-                                   : add_key(namespaces, namespace, e);
-        }
         for (size_t i = 0; r == 0 && i < pods.n; i++)
-                if (json_object_get(namespaces, pods.v[i].ref.namespace) && !pods.v[i].mounts.served)
-                        r = add_key(p->storage, pods.v[i].uid, e);
+                if (storage_has_namespace(pods.v[i].mounts, pods.v[i].ref.namespace))
+                        r = add_key(namespaces, pods.v[i].ref.namespace, e);
+        for (struct shutdown_pod *pod = pods.v; r == 0 && pod < pods.v + pods.n; pod++) {
+                pod->mounts.beside_driver = json_object_get(namespaces, pod->ref.namespace) != NULL;
+                if (storage_role_of(pod->mounts) >= STORAGE_BACKEND)
+                        r = add_key(p->storage, pod->uid, e);
+        }
         return r;
 }
 

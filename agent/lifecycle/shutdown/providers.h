@@ -20,7 +20,8 @@ void shutdown_providers_done(struct shutdown_providers *p);
  *
  * Replaces *p with all that does not depend on the pods, and prints a warning for a webhook that is down. */
 int shutdown_providers_begin(struct shutdown_providers *p, struct kube *k, struct error *e);
-/* Sets pod->mounts from its Pod, and notes the servers of its volumes. Returns 0 or -ENOMEM. Pure. */
+/* Sets `mounts` and `has_claim` from the Pod, and notes the servers of its volumes. Returns 0 or -ENOMEM.
+ * Pure. */
 int shutdown_providers_inspect(struct shutdown_providers *p, struct shutdown_pod *pod, const json_t *object);
 /* Fills p->storage, once all pods are inspected. */
 int shutdown_providers_finish(struct shutdown_providers *p, struct kube *k, struct shutdown_pods pods,

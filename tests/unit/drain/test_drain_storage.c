@@ -7,39 +7,40 @@
 #define CSI(name)  "'kubernetes.io/csi/d^" name "'"
 
 static void test_namespace_of_a_driver(void **state) {
-        static const char format[] =
-                "{'metadata': {'namespace': '%s'}, 'spec': {'volumes': [" HOST("%s") "]}}";
-        OBJECT(driver, format, "storage", "/var/lib/kubelet/plugins_registry/");
-        OBJECT(shared, format, "kube-system", "/var/lib/kubelet/plugins_registry/");
-        OBJECT(other, format, "storage", "/var/log");
-
         (void)state;
-        assert_string_equal(storage_namespace_of(driver), "storage");
-        assert_null(storage_namespace_of(shared));
-        assert_null(storage_namespace_of(other));
+        assert_true(storage_has_namespace((struct storage_traits){ .driver = true }, "storage"));
+        assert_false(storage_has_namespace((struct storage_traits){ .driver = true }, "kube-system"));
+        assert_false(storage_has_namespace((struct storage_traits){ .host_path = true }, "storage"));
 }
 
 static void test_servers(void **state) {
         static const struct {
                 const char *volumes;
                 int port;
-                bool beside_driver, serves;
+                bool beside_driver;
+                enum storage_role role;
         } rows[] = {
-                { "", 80, false, false },
-                { "", 80, true, true },
-                { HOST("/dev"), 80, false, true },
-                { CLAIM, 2049, false, true },
-                { CLAIM, 80, true, false },
-                { CLAIM "," HOST("/etc/localtime"), 80, false, false },
-                { CLAIM "," HOST("/dev"), 80, true, true },
+                { "", 80, false, STORAGE_NONE },
+                { "", 80, true, STORAGE_BACKEND },
+                { "", 445, false, STORAGE_SERVER },
+                { HOST("/dev"), 80, false, STORAGE_POSSIBLE },
+                { HOST("/var/lib/kubelet/plugins_registry/"), 80, false, STORAGE_SERVER },
+                { CLAIM, 2049, false, STORAGE_FILE_SERVER },
+                { CLAIM, 80, true, STORAGE_NONE },
+                { CLAIM "," HOST("/etc/localtime"), 80, false, STORAGE_NONE },
+                { "{'nfs': {}}," HOST("/etc/localtime"), 80, false, STORAGE_NONE },
+                { CLAIM "," HOST("/dev"), 80, true, STORAGE_POSSIBLE },
         };
 
         (void)state;
         for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-                OBJECT(pod, "{'spec': {'volumes': [%s], 'containers': [{'ports': [{'containerPort': %d}]}]}}",
+                OBJECT(o, "{'spec': {'volumes': [%s], 'containers': [{'ports': [{'containerPort': %d}]}]}}",
                        rows[i].volumes, rows[i].port);
+                const struct survey_pod pod = survey_pod_parse(o);
+                struct storage_traits traits = storage_traits_of(&pod);
 
-                if (storage_is_server(pod, rows[i].beside_driver) != rows[i].serves)
+                traits.beside_driver = rows[i].beside_driver;
+                if (storage_role_of(traits) != rows[i].role)
                         fail_msg("row %zu", i);
         }
 }

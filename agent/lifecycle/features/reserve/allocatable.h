@@ -2,7 +2,7 @@
 #ifndef AGENT_RESERVE_ALLOCATABLE_H
 #define AGENT_RESERVE_ALLOCATABLE_H
 
-#include "agent/lifecycle/drain/requests.h"
+#include "agent/lifecycle/features/reserve/requests.h"
 #include "templates/yaml.h"
 
 struct allocatable_rules {         /* zero withholds nothing */

@@ -78,7 +78,7 @@ int overflow_add_pod(void *overflow, const struct survey_pod *pod) {
                 return 0;
         requests = requests_of(pod);
         n->requested = resources_add(n->requested, requests);
-        if (requests_are_critical(pod)) {
+        if (pod->critical) {
                 n->admitted = resources_add(n->admitted, requests);
                 return 0;
         }

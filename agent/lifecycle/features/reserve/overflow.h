@@ -30,7 +30,7 @@ struct overflow {                  /* initially zero */
 };
 void overflow_done(struct overflow *o);
 
-/* The steps, in this order. The second is a callback for a survey with `requests`. */
+/* The steps, in this order. The second is a callback for a survey with REQUESTS_POD_FIELDS. */
 void overflow_add_node(struct overflow *o, const json_t *node, const struct overflow_change *change);
 int overflow_add_pod(void *overflow, const struct survey_pod *pod);
 void overflow_finish(struct overflow *o);

@@ -93,7 +93,7 @@ static bool change_of(const struct preview *p, const json_t *node, const struct 
 static int read_pods(struct kube *k, struct overflow *o, unsigned limit_s, struct error *e) {
         enum { FEW_NODES = 5 };
         const struct waiting limit = wait_begin(limit_s * UINT64_C(1000000), 0);
-        struct survey_scope scope = { .requests = true, .limit = &limit };
+        struct survey_scope scope = { .fields = REQUESTS_POD_FIELDS, .limit = &limit };
         int r = 0;
 
         if (o->nodes.n > FEW_NODES)

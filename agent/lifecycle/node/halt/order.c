@@ -5,8 +5,6 @@
 
 enum { DEFAULT_GRACE_S = 30, MAX_GRACE_S = 86400 };
 
-typedef bool (*container_test)(const struct cri_running *x);
-
 bool halt_is_served_volume(const char *path) {
         static const char *const plugins[] = { "csi/", "nfs/", "iscsi/" };
         static const char marker[] = "/volumes/kubernetes.io~";
@@ -18,66 +16,50 @@ bool halt_is_served_volume(const char *path) {
         return strstr(path, "/volume-subpaths/pvc-") != NULL;
 }
 
-static bool has_served_volume(const struct cri_running *x) {
-        for (size_t i = 0; i < x->n_mounts; i++)
-                if (halt_is_served_volume(x->mounts[i]))
-                        return true;
-        return false;
-}
-
-static bool is_driver(const struct cri_running *x) {
-        for (size_t i = 0; i < x->n_mounts; i++)
-                if (strstr(x->mounts[i], STORAGE_DRIVER_PATH))
-                        return true;
-        return false;
+static void note_mounts(struct storage_traits *t, const struct cri_running *x) {
+        for (size_t i = 0; i < x->n_mounts; i++) {
+                t->driver |= storage_is_driver_path(x->mounts[i]);
+                t->served |= halt_is_served_volume(x->mounts[i]);
+        }
 }
 
 static bool has_storage_port(const struct cri_running *x) {
         CLEANUP(jread_decref) json_t *ports = x->ports ? jread_parse(x->ports, strlen(x->ports)) : NULL;
-        const json_t *port;
-        size_t i;
 
-        json_array_foreach(ports, i, port) {
-                if (storage_is_port(json_int(port, "containerPort")))
-                        return true;
+        return storage_has_port(ports, "containerPort");
+}
+
+static struct storage_traits traits_of(const struct cri_running_list *all, const struct cri_running *x) {
+        struct storage_traits pod = { 0 }, namespace = { 0 };
+
+        for (const struct cri_running *other = all->v; other < all->v + all->n; other++) {
+                if (!strcmp(other->namespace, x->namespace))
+                        note_mounts(&namespace, other);
+                if (strcmp(other->pod_uid, x->pod_uid) != 0)
+                        continue;
+                note_mounts(&pod, other);
+                pod.port |= has_storage_port(other);
         }
-        return false;
-}
-
-static bool pod_has(const struct cri_running_list *all, const struct cri_running *x, container_test test) {
-        for (size_t i = 0; i < all->n; i++)
-                if (!strcmp(all->v[i].pod_uid, x->pod_uid) && test(&all->v[i]))
-                        return true;
-        return false;
-}
-
-/* No object links a driver to the pods that hold its data, such as Longhorn's engines. */
-static bool is_in_namespace_of_driver(const struct cri_running_list *all, const struct cri_running *x) {
-        if (storage_is_shared_namespace(x->namespace))
-                return false;
-        for (size_t i = 0; i < all->n; i++)
-                if (!strcmp(all->v[i].namespace, x->namespace) && is_driver(&all->v[i]))
-                        return true;
-        return false;
+        pod.beside_driver = storage_has_namespace(namespace, x->namespace);
+        return pod;
 }
 
 enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct halt_pods *pods,
                               const struct cri_running *x) {
         const struct halt_pod pod = halt_pod_of(pods, x);
+        const struct storage_traits traits = traits_of(all, x);
+        const enum storage_role role = storage_role_of(traits);
         const bool in_kube_system = !strcmp(x->namespace, "kube-system");
 
         if (in_kube_system && cri_pod_is_static(x->pod_uid))
                 return HALT_CONTROL_PLANE;
-        if (pod_has(all, x, is_driver))
+        if (role == STORAGE_SERVER)
                 return HALT_STORAGE;
-        if (pod_has(all, x, has_served_volume))
-                return pod.critical || pod_has(all, x, has_storage_port) ? HALT_FILE_SERVERS
-                                                                         : HALT_APPLICATIONS;
-        if (pod_has(all, x, has_storage_port))
-                return HALT_STORAGE;
+        if (traits.served)
+                return pod.critical || role == STORAGE_FILE_SERVER ? HALT_FILE_SERVERS : HALT_APPLICATIONS;
         if (in_kube_system || x->host_network) /* first, because Calico has a CSI driver too */
                 return HALT_SYSTEM;
-        if (is_in_namespace_of_driver(all, x))
+        if (role == STORAGE_BACKEND)
                 return HALT_STORAGE;
         if (pod.critical)
                 return HALT_SYSTEM;

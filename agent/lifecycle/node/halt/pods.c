@@ -1,7 +1,7 @@
 #include "agent/lifecycle/node/halt/pods.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/text.h"
-#include "agent/lifecycle/drain/requests.h"
+#include "agent/lifecycle/drain/survey.h"
 #include "agent/machine/runtime/cri_pods.h"
 #include <stdatomic.h>
 
@@ -27,7 +27,7 @@ int halt_pods_add(void *userdata, const json_t *object, bool deleted) {
                         strcmp(json_text(json_object_get(object, "spec"), "restartPolicy"), "Always") != 0,
                 .of_job = parsed.role == SURVEY_POD_JOB,
                 .of_daemon_set = parsed.role == SURVEY_POD_DAEMON,
-                .critical = requests_are_critical(&parsed),
+                .critical = parsed.critical,
         };
 
         if (deleted || pods->n == HALT_PODS_MAX)

@@ -1,9 +1,7 @@
-#include "agent/lifecycle/drain/requests.h"
+#include "agent/lifecycle/features/reserve/requests.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/quantity.h"
 #include <sys/param.h>
-
-enum { SYSTEM_CRITICAL_PRIORITY = 2000000000 };
 
 const char *const resource_names[RESOURCES] = { "memory", "cpu", "ephemeral-storage", "pods" };
 
@@ -73,9 +71,4 @@ struct resources requests_of(const struct survey_pod *pod) {
         override(&peak, json_at(spec, "resources", "requests"));
         peak.of[RESOURCE_PODS] = 1;
         return resources_add(peak, resources_parse(json_object_get(spec, "overhead")));
-}
-
-bool requests_are_critical(const struct survey_pod *pod) {
-        return pod->role == SURVEY_POD_STATIC ||
-               json_int(json_object_get(pod->object, "spec"), "priority") >= SYSTEM_CRITICAL_PRIORITY;
 }

@@ -227,29 +227,35 @@ static void judge_deletion(struct judgment *j, struct rule_memory *m, const stru
                 m->terminating = (struct rule_deletion){ app->id, app->pods };
 }
 
-static uint64_t add_to_digest(uint64_t digest, const struct rule_application *app) {
-        const int64_t counts[] = { app->wanted, app->ready, app->pods, app->here, app->updating };
+static uint64_t digest_of(const struct rule_facts *f, const struct rule_application *app) {
+        const int64_t values[] = { app->wanted, app->ready, app->pods, app->updating, f->node_away };
+        uint64_t digest = 1;
 
-        for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
-                digest = digest * 65599 + (uint64_t)counts[i];
+        for (size_t i = 0; i < ARRAY_SIZE(values); i++)
+                digest = digest * 65599 + (uint64_t)values[i];
         for (enum replica_state state = 0; state < REPLICA_STATES; state++)
                 digest = digest * 65599 + (uint64_t)app->missing[state].since_s;
         return digest;
 }
 
-/* Each departure of another node gives its replicas the whole limit, however many came first. Any change
- * gives the controllers their seconds again, and withdraws the printed deadline. */
-static void note_changes(const struct judgment *j, struct rule_memory *m, uint64_t digest) {
+/* Each departure of another node gives its replicas the whole limit, however many came first. Any change of a
+ * short application gives the controllers their seconds again, and withdraws the printed deadline. */
+static void note_changes(const struct judgment *j, struct rule_memory *m,
+                         const uint64_t digests[RULE_DIGESTS]) {
         const struct rule_facts *f = j->facts;
         const bool has_departure = j->out != m->out || j->returned_s > m->returned_s;
+        bool has_changed = has_departure || m->failing_s;
 
+        for (size_t i = 0; i < RULE_DIGESTS; i++) {
+                has_changed |= digests[i] && digests[i] != m->digests[i];
+                m->digests[i] = digests[i];
+        }
         if (has_departure)
                 m->begun_s = 0;
-        if (has_departure || digest != m->digest) {
+        if (has_changed) {
                 m->changed_s = f->uptime_s;
-                m->deadline_s = 0;
+                m->deadline_s = m->failing_s = 0;
         }
-        m->digest = digest;
         m->out = j->out;
         for (const struct absence *a = f->record.v; a < f->record.v + ABSENCE_SLOTS; a++)
                 m->returned_s = MAX(m->returned_s, absence_is_back(a) ? a->since_s : 0);
@@ -257,7 +263,7 @@ static void note_changes(const struct judgment *j, struct rule_memory *m, uint64
 
 static void judge_all(struct judgment *j, struct rule_memory *m) {
         const struct rule_facts *f = j->facts;
-        uint64_t digest = 1 + f->node_away;
+        uint64_t digests[RULE_DIGESTS] = { 0 };
 
         for (size_t i = 0; i < f->applications.n; i++) {
                 const struct rule_application *app = f->applications.v[i];
@@ -266,16 +272,16 @@ static void judge_all(struct judgment *j, struct rule_memory *m) {
                 if (!is_here(app) || !is_at_risk(f, app))
                         continue;
                 judge_deletion(j, m, app);
-                digest = add_to_digest(digest, app);
+                if (app->ready < app->wanted || j->doubt.application == app)
+                        digests[i % RULE_DIGESTS] += digest_of(f, app);
         }
-        note_changes(j, m, digest);
+        note_changes(j, m, digests);
         if (j->doubt.application)
                 propose(j, j->doubt, RULE_SHORT, wall_time(f, m->changed_s) + RULE_DOUBT_S);
         /* The record may change by itself: it forgets which pods are standbys, or a ticket appears late. A
          * replica that has not changed is no reason to wait longer, and a ticket only before the deadline. */
         if (m->deadline_s && (j->latest.pod || f->uptime_s >= m->deadline_s))
                 j->latest.deadline_s = MIN(j->latest.deadline_s, wall_time(f, m->deadline_s));
-        m->failing_s = 0;
 }
 
 /* Nothing is known, so the last verdict stays, and every absence may concern this node. */
@@ -284,7 +290,6 @@ static void judge_failure(struct judgment *j, struct rule_memory *m) {
         const struct absence *back = judge_absences(j, NULL, -1);
         const struct rule_verdict v = { 0 };
 
-        m->digest = 0; /* anything may change meanwhile */
         m->failing_s = m->failing_s ?: f->uptime_s;
         propose(j, v, RULE_API_FAILS, wall_time(f, MAX(m->failing_s + RULE_API_S, m->deadline_s)));
         if (back)
@@ -312,8 +317,10 @@ struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *
         struct judgment j = { .facts = f };
         struct rule_verdict *v = &j.latest;
 
-        if (f->uptime_s - m->asked_s > RULE_PAUSE_S)
-                m->digest = m->failing_s = m->deadline_s = 0;
+        if (f->uptime_s - m->asked_s > RULE_PAUSE_S) {
+                m->changed_s = f->uptime_s;
+                m->failing_s = m->deadline_s = 0;
+        }
         if (f->uptime_s - m->waited_s > RULE_PAUSE_S)
                 m->begun_s = 0;
         m->asked_s = f->uptime_s;

@@ -57,15 +57,15 @@ struct rule_facts {
         int64_t now_s, uptime_s; /* the wall clock, and the monotonic one */
 };
 
-struct rule_memory { /* initially zero. Its own times are of the monotonic clock */
-        int64_t begun_s, waited_s,
-                asked_s;    /* the first and the last verdict to wait, and the last of any kind */
-        int64_t failing_s;  /* since when the API fails */
-        int64_t deadline_s; /* as it was printed; 0: none */
-        uint64_t digest;    /* of the applications that are at risk; 0: unknown */
-        uint64_t out;       /* the slots of the nodes with these applications that are out */
-        int64_t returned_s; /* the last return of any node, by its clock */
-        int64_t changed_s;  /* when one of those three last changed */
+enum { RULE_DIGESTS = 64 };
+struct rule_memory {                    /* initially zero. Its own times are of the monotonic clock */
+        int64_t begun_s, waited_s;      /* the first and the last verdict to wait */
+        int64_t asked_s, failing_s;     /* the last verdict; since when the API fails */
+        int64_t deadline_s;             /* as it was printed; 0: none */
+        uint64_t digests[RULE_DIGESTS]; /* of the applications that are short, by their position */
+        uint64_t out;                   /* the slots of the nodes with these applications that are out */
+        int64_t returned_s;             /* the last return of any node, by its clock */
+        int64_t changed_s;              /* when one of those three last changed */
         struct rule_sighting {
                 int64_t since_s, uptime_s; /* the value in the record, and when it was first seen */
         } sightings[ABSENCE_SLOTS];

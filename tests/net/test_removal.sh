@@ -105,6 +105,36 @@ job() {
 	check "and the Job cannot count the interrupted pod" is_deleted pod backup
 }
 
+is_terminating() { prints_line . kubectl get pod "$1" -o 'jsonpath={.metadata.deletionTimestamp}'; }
+pod_on_w5() { # NAMESPACE NAME CONTROLLER VOLUMES
+	create "{apiVersion: v1, kind: Pod, spec: {nodeName: w5, terminationGracePeriodSeconds: 0, containers: [{name: c, image: c}], volumes: [$4]},
+  metadata: {namespace: $1, name: $2, ownerReferences: [{apiVersion: apps/v1, kind: $3, name: $2, uid: x, controller: true}]}}"
+}
+
+# A finalizer stands for a pod that is slow to stop.
+slow_pods() {
+	add_node w5 $running h
+	must kubectl patch pod db-h -p 'metadata: {finalizers: [example.com/keep]}'
+	invoke node remove w5 --timeout 1s
+	expect "a drain waits for a pod that it has evicted" '^status 1' 'failed to drain.*db-h has not terminated'
+	check "which is terminating" is_terminating db-h
+
+	must kubectl create namespace storage
+	pod_on_w5 storage driver DaemonSet '{name: v, hostPath: {path: /var/lib/kubelet/plugins_registry}}'
+	pod_on_w5 storage engine Engine ''
+	pod_on_w5 default disk Disk '{name: v, hostPath: {path: /dev}}'
+	pod_on_w5 default client Client '{name: v, nfs: {server: files, path: /}}, {name: w, hostPath: {path: /etc/localtime}}'
+	invoke node remove w5 --timeout 1s --disable-eviction
+	expect "so does a drain with --disable-eviction" '^status 1' 'failed to drain.*db-h has not terminated'
+	check "which has deleted a client of the storage" is_deleted pod client
+	check "but not yet a pod with a disk" exists pod disk
+	check "or one beside a CSI driver" exists pod engine -n storage
+	must kubectl patch pod db-h --type merge -p 'metadata: {finalizers: null}'
+	invoke node remove w5 --timeout 60s --disable-eviction
+	expect "it ends when the pod has stopped" 'w5 was removed'
+	check "and has deleted the storage pods" is_deleted pod engine -n storage
+}
+
 running_master() {
 	add_master $running c
 	invoke master replace $running
@@ -112,6 +142,10 @@ running_master() {
 	report $running Unknown
 	invoke master remove $running
 	expect "a running master without a kubelet stays" '^status 1' 'default/db-c cannot be stopped'
+	create "{apiVersion: v1, kind: Node, metadata: {name: twin}, status: {addresses: [{type: InternalIP, address: $running}], conditions: [{type: Ready, status: 'True'}]}}"
+	invoke master remove $running --dry-run
+	expect "also if another Node has its address, because its API server responds" '^status 1' 'default/db-c cannot be stopped'
+	must kubectl delete node twin
 	report $running True
 	must kubectl create poddisruptionbudget keep --selector app=c --min-available 1
 	must kubectl patch poddisruptionbudget keep --subresource status -p 'status: {observedGeneration: 1, desiredHealthy: 1}'
@@ -166,6 +200,7 @@ must ip route add unreachable $dead
 workers
 broken_workers
 job
+slow_pods
 running_master
 dead_master
 own_reset

@@ -33,15 +33,17 @@ static bool runtime_is_down(const json_t *node) {
         return strstr(message, "PLEG is not healthy") && !strstr(message, "has yet to be successful");
 }
 
+/* Any machine at that address answers a probe, but only the master itself answers as its etcd or API server.
+ */
 static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
         const json_t *address = json_find(json_at(node, "status", "addresses"), "type", "InternalIP");
         struct vrrp_ip ip;
 
+        if (known_alive)
+                return true;
         if (vrrp_ip_parse(json_text(address, "address"), &ip) < 0)
-                return known_alive;
-        if (!known_alive && !node_answers(&ip))
                 return false;
-        return !node_address_is_reused(k, node, &ip);
+        return node_answers(&ip) && !node_address_is_reused(k, node, &ip);
 }
 
 static enum evacuation_need need_with_pods(struct kube *k, const json_t *node, bool known_alive) {

@@ -1,6 +1,7 @@
 /* The rules. Pure. */
 #include "agent/lifecycle/drain/impact.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/util/text.h"
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/drain/selector.h"
@@ -13,8 +14,8 @@ enum {
 /* The record with a namespace as its key is the head of that namespace's list. */
 struct budget {
         struct budget *next;
-        json_t *selector;
-        bool allows_ready, allows_unready;
+        const json_t *selector;
+        bool allows_ready, allows_unready; /* the eviction of such a running pod, at this moment */
         char name[];
 };
 
@@ -33,11 +34,6 @@ struct application {
 };
 
 void impact_done(struct impact *m) {
-        for (size_t i = 0; i < m->budgets.n; i++) {
-                struct budget *b = m->budgets.v[i];
-
-                json_decref(b->selector);
-        }
         survey_table_done(&m->budgets);
         survey_table_done(&m->items);
         survey_table_done(&m->nodes);
@@ -69,36 +65,34 @@ static void add_item(struct impact *m, enum impact_reason reason, const struct s
 
 /* ---- budgets ---- */
 
-int impact_add_budget(void *impact, const struct survey_budget *budget) {
+/* Follows the API server's pkg/registry/core/pod/storage/eviction.go. */
+int impact_add_budget(void *impact, const json_t *object, bool deleted) {
+        const json_t *meta = json_object_get(object, "metadata"), *spec = json_object_get(object, "spec");
+        const json_t *status = json_object_get(object, "status"),
+                     *selector = json_object_get(spec, "selector");
+        const char *namespace = json_text(meta, "namespace"), *name = json_text(meta, "name");
+        const json_int_t desired = json_int(status, "desiredHealthy");
+        const bool is_met = desired > 0 && json_int(status, "currentHealthy") >= desired;
+        const bool always = !strcmp(json_text(spec, "unhealthyPodEvictionPolicy"), "AlwaysAllow");
         struct impact *m = impact;
-        const size_t name_size = strlen(budget->name) + 1;
         struct budget *head, *b;
         char key[KEY_SIZE] = "";
 
-        text_append(key, sizeof key, "%s/%s", budget->namespace, budget->name);
-        if (!budget->selector || survey_table_find(&m->budgets, key))
+        (void)deleted;
+        text_append(key, sizeof key, "%s/%s", namespace, name);
+        if (!selector || survey_table_find(&m->budgets, key))
                 return 0;
-        head = survey_table_ensure(&m->budgets, budget->namespace, sizeof *head);
-        b = survey_table_ensure(&m->budgets, key, sizeof *b + name_size);
+        head = survey_table_ensure(&m->budgets, namespace, sizeof *head);
+        b = survey_table_ensure(&m->budgets, key, sizeof *b + strlen(name) + 1);
         if (!head || !b)
                 return 0;
-        b->selector = survey_table_retain(&m->budgets, budget->selector);
-        b->allows_ready = budget->allows_ready;
-        b->allows_unready = budget->allows_unready;
-        memcpy(b->name, budget->name, name_size);
+        b->selector = survey_table_retain(&m->budgets, selector);
+        b->allows_ready = json_int(status, "disruptionsAllowed") > 0;
+        b->allows_unready = b->allows_ready || is_met || always;
+        memcpy(b->name, name, strlen(name) + 1);
         b->next = head->next;
         head->next = b;
         return 0;
-}
-
-static struct survey_application object_beside(const struct survey_pod *pod, const char *kind,
-                                               const char *name) {
-        struct survey_application object = { 0 };
-
-        text_append(object.namespace, sizeof object.namespace, "%s", pod->ref.namespace);
-        text_append(object.kind, sizeof object.kind, "%s", kind);
-        text_append(object.name, sizeof object.name, "%s", name);
-        return object;
 }
 
 enum protection { UNPROTECTED, PROTECTED, BLOCKED };
@@ -111,7 +105,7 @@ static enum protection check_budgets(struct impact *m, const struct survey_pod *
                 return UNPROTECTED;
         for (const struct budget *b = survey_table_find(&m->budgets, pod->ref.namespace); b; b = b->next) {
                 const bool allows = pod->ready ? b->allows_ready : b->allows_unready;
-                struct survey_application subject;
+                struct survey_application subject = { .kind = "PodDisruptionBudget" };
 
                 if (!selector_matches_labels(b->selector, pod->labels))
                         continue;
@@ -119,7 +113,8 @@ static enum protection check_budgets(struct impact *m, const struct survey_pod *
                 protection = allows && matches == 1 ? PROTECTED : BLOCKED;
                 if (allows)
                         continue;
-                subject = object_beside(pod, "PodDisruptionBudget", b->name);
+                text_append(subject.namespace, sizeof subject.namespace, "%s", pod->ref.namespace);
+                text_append(subject.name, sizeof subject.name, "%s", b->name);
                 add_item(m, IMPACT_BUDGET, &subject, pod->node, pod->ref.name);
         }
         if (m->outage == IMPACT_DELETE)

@@ -47,7 +47,7 @@ int impact_read(struct kube *k, struct impact *m, unsigned limit_s, struct error
 
 /* The pure steps of impact_read(), in this order, once `claims` is filled. The first is a callback. The last
  * returns false if there were too many objects. */
-int impact_add_budget(void *impact, const struct survey_budget *budget);
+int impact_add_budget(void *impact, const json_t *object, bool deleted);
 void impact_add_pod(struct impact *m, const struct survey_pod *pod);
 bool impact_finish(struct impact *m);
 

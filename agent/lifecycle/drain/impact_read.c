@@ -2,6 +2,12 @@
 #include "agent/lifecycle/drain/impact.h"
 #include <errno.h>
 
+static const struct kube_query budgets = {
+        .ref = { .api_version = "policy/v1", .kind = "PodDisruptionBudget" },
+        .fields = "metadata{namespace name} spec{selector unhealthyPodEvictionPolicy} "
+                  "status{disruptionsAllowed currentHealthy desiredHealthy}",
+};
+
 struct reading {
         struct impact *impact;
         const char *node;               /* the only one that is taken out, or NULL */
@@ -49,7 +55,7 @@ int impact_read(struct kube *k, struct impact *m, unsigned limit_s, struct error
         if (m->nodes.n == 0)
                 return 0;
         if (m->outage != IMPACT_STOP) {
-                if ((r = survey_budgets(k, impact_add_budget, m, e)) < 0 ||
+                if ((r = kube_query_each(k, &budgets, impact_add_budget, m, NULL, e)) < 0 ||
                     (r = local_claims_read(k, NULL, &m->claims, e)) < 0)
                         return r;
         }

@@ -8,17 +8,12 @@ enum { KEY_SIZE = SURVEY_NAMESPACE_SIZE + SURVEY_NAME_SIZE };
 
 /* The volumes of one node share their affinity, so it is evaluated only once for each node. */
 struct claim_affinity {
-        json_t *selector;
+        const json_t *selector;
         unsigned matches; /* counted up to 2 */
         char node[SURVEY_NAME_SIZE];
 };
 
 void local_claims_done(struct local_claims *c) {
-        for (size_t i = 0; i < c->affinities.n; i++) {
-                struct claim_affinity *a = c->affinities.v[i];
-
-                json_decref(a->selector);
-        }
         survey_table_done(&c->affinities);
         survey_table_done(&c->claims);
 }

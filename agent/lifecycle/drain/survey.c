@@ -11,7 +11,6 @@ struct visitor {
         union {
                 survey_pod_fn pod;
                 survey_node_fn node;
-                survey_budget_fn budget;
                 survey_volume_fn volume;
         };
         void *userdata;
@@ -229,45 +228,6 @@ int survey_nodes(struct kube *k, const char *name, survey_node_fn fn, void *user
 
         return kube_query_each(k, &q, visit_node, &(struct visitor){ .node = fn, .userdata = userdata }, NULL,
                                e);
-}
-
-/* ---- budgets ---- */
-
-/* Follows the API server's pkg/registry/core/pod/storage/eviction.go. */
-struct survey_budget survey_budget_parse(const json_t *object) {
-        const json_t *meta = json_object_get(object, "metadata"), *spec = json_object_get(object, "spec");
-        const json_t *status = json_object_get(object, "status");
-        const json_int_t desired = json_int(status, "desiredHealthy");
-        const bool allows = json_int(status, "disruptionsAllowed") > 0;
-        const bool is_met = desired > 0 && json_int(status, "currentHealthy") >= desired;
-        const bool always = !strcmp(json_text(spec, "unhealthyPodEvictionPolicy"), "AlwaysAllow");
-
-        return (struct survey_budget){
-                .namespace = json_text(meta, "namespace"),
-                .name = json_text(meta, "name"),
-                .allows_ready = allows,
-                .allows_unready = allows || is_met || always,
-                .selector = json_object_get(spec, "selector"),
-        };
-}
-
-static int visit_budget(void *userdata, const json_t *object, bool deleted) {
-        const struct visitor *v = userdata;
-        const struct survey_budget budget = survey_budget_parse(object);
-
-        (void)deleted;
-        return v->budget(v->userdata, &budget);
-}
-
-int survey_budgets(struct kube *k, survey_budget_fn fn, void *userdata, struct error *e) {
-        const struct kube_query q = {
-                .ref = { .api_version = "policy/v1", .kind = "PodDisruptionBudget" },
-                .fields = "metadata{namespace name} spec{selector unhealthyPodEvictionPolicy} "
-                          "status{disruptionsAllowed currentHealthy desiredHealthy}",
-        };
-
-        return kube_query_each(k, &q, visit_budget, &(struct visitor){ .budget = fn, .userdata = userdata },
-                               NULL, e);
 }
 
 /* ---- volumes ---- */

@@ -1,4 +1,4 @@
-/* The survey of pods, nodes, disruption budgets and volumes, for everything that takes a node away.
+/* The survey of pods, nodes and volumes, for everything that takes a node away.
  *
  * Each kind is one paged list, and a callback receives one object at a time, so the survey's memory does not
  * depend on what tenants create. All members are borrowed until the callback returns, and a missing string is
@@ -91,18 +91,6 @@ const char *survey_node_volume_in_use(const struct survey_node *node, size_t ind
 /* Lists all nodes, or only the one with this name. A missing node is not an error. */
 typedef int (*survey_node_fn)(void *userdata, const struct survey_node *node);
 int survey_nodes(struct kube *k, const char *name, survey_node_fn fn, void *userdata, struct error *e);
-
-/* ---- PodDisruptionBudgets ---- */
-
-struct survey_budget {
-        const char *namespace, *name;
-        bool allows_ready, allows_unready; /* the eviction of such a running pod, at this moment */
-        const json_t *selector;            /* see selector.h */
-};
-struct survey_budget survey_budget_parse(const json_t *object);
-
-typedef int (*survey_budget_fn)(void *userdata, const struct survey_budget *budget);
-int survey_budgets(struct kube *k, survey_budget_fn fn, void *userdata, struct error *e);
 
 /* ---- PersistentVolumes. local_claims.h finds those that only one node has ---- */
 

@@ -11,6 +11,7 @@ void survey_table_done(struct survey_table *t) {
                 free(t->v[i]);
         free(t->v);
         json_decref(t->positions);
+        json_decref(t->retained);
         *t = (struct survey_table){ 0 };
 }
 
@@ -63,9 +64,11 @@ void survey_table_add_text(struct survey_table *t, const char *key) {
                 memcpy(copy, key, size);
 }
 
-json_t *survey_table_retain(struct survey_table *t, const json_t *value) {
-        if (charge(t, PARSED_PER_BYTE * json_dumpb(value, NULL, 0, JSON_COMPACT)))
-                return json_incref((json_t *)value);
+const json_t *survey_table_retain(struct survey_table *t, const json_t *value) {
+        t->retained = t->retained ?: json_array();
+        if (charge(t, PARSED_PER_BYTE * json_dumpb(value, NULL, 0, JSON_COMPACT)) &&
+            json_array_append(t->retained, (json_t *)value) == 0)
+                return value;
         t->incomplete = true;
         return NULL;
 }

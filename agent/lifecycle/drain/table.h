@@ -12,7 +12,7 @@ struct survey_table { /* initially zero */
         size_t n;
         bool incomplete; /* a record was dropped, because of the limit or for lack of memory */
         size_t room, bytes;
-        json_t *positions;
+        json_t *positions, *retained;
 };
 void survey_table_done(struct survey_table *t);
 
@@ -23,8 +23,8 @@ void *survey_table_find(const struct survey_table *t, const char *key);
 void *survey_table_ensure(struct survey_table *t, const char *key, size_t size);
 /* Adds a record that is a copy of its key, for a table that is a set of names. */
 void survey_table_add_text(struct survey_table *t, const char *key);
-/* Counts a JSON value that a record is going to own against the limit. Returns a new reference, or NULL as
- * above. */
-json_t *survey_table_retain(struct survey_table *t, const json_t *value);
+/* Keeps a JSON value for as long as the table, and counts it against the limit. Returns it, or NULL as above.
+ */
+const json_t *survey_table_retain(struct survey_table *t, const json_t *value);
 
 #endif

@@ -147,9 +147,8 @@ static void add_budget(struct impact *m, char code) {
                "%d, 'desiredHealthy': 1}}",
                code == 'n' ? "b" : "a", code, code == 'a' ? "AlwaysAllow" : "", code <= '9' ? code - '0' : 0,
                code == 'm');
-        const struct survey_budget budget = survey_budget_parse(o);
 
-        assert_int_equal(impact_add_budget(m, &budget), 0);
+        assert_int_equal(impact_add_budget(m, o, false), 0);
 }
 
 static const struct scenario { /* n1 and n2 are taken out, and n3 stays */

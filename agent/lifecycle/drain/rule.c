@@ -187,8 +187,6 @@ static void judge_application(struct judgment *j, const struct rule_application 
         const struct absent_application *known = recorded(f, app);
         struct rule_verdict v = { .application = app };
 
-        if (!is_here(app) && !app->sibling) /* its node is postponed */
-                return;
         v.absence = judge_absences(j, app, (known ? known->slots : 0) | app->slots | awaits_legacy(f));
         if (v.absence)
                 judge_return(j, v, known ? known->ready_before : 0);
@@ -223,7 +221,7 @@ bool rule_admits(const struct rule_facts *f, const struct rule_application *app,
 static void judge_deletion(struct judgment *j, struct rule_memory *m, const struct rule_application *app) {
         if (app->pods < m->terminating.pods && !memcmp(&app->id, &m->terminating.id, sizeof app->id))
                 j->doubt = (struct rule_verdict){ .application = app, .wanted = m->terminating.pods };
-        if (app->by_pods && app->missing[REPLICA_TERMINATING].since_s)
+        if (app->by_pods && app->missing[REPLICA_TERMINATING].since_s && is_at_risk(j->facts, app))
                 m->terminating = (struct rule_deletion){ app->id, app->pods };
 }
 
@@ -268,11 +266,11 @@ static void judge_all(struct judgment *j, struct rule_memory *m) {
         for (size_t i = 0; i < f->applications.n; i++) {
                 const struct rule_application *app = f->applications.v[i];
 
-                judge_application(j, app);
-                if (!is_here(app) || !is_at_risk(f, app))
+                if (!is_here(app) && !app->sibling) /* its node is postponed */
                         continue;
+                judge_application(j, app);
                 judge_deletion(j, m, app);
-                if (app->ready < app->wanted || j->doubt.application == app)
+                if (j->doubt.application == app || (app->ready < app->wanted && is_at_risk(f, app)))
                         digests[i % RULE_DIGESTS] += digest_of(f, app);
         }
         note_changes(j, m, digests);
@@ -332,10 +330,11 @@ struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *
         v->waits = v->deadline_s > f->now_s;
         v->queues = v->absence && v->deadline_s != RULE_NO_DEADLINE && !f->self.out && !f->api_fails &&
                     !awaits_legacy(f);
-        /* A deadline that has passed still holds when a master asks again, with the lock. */
-        if (v->waits || m->deadline_s > f->uptime_s)
-                m->deadline_s =
-                        v->waits && v->deadline_s != RULE_NO_DEADLINE ? v->deadline_s - wall_time(f, 0) : 0;
+        if (v->waits && v->deadline_s != RULE_NO_DEADLINE)
+                m->deadline_s = f->uptime_s + v->deadline_s - f->now_s;
+        else if (v->waits ||
+                 m->deadline_s > f->uptime_s) /* one that has passed holds for the next call too */
+                m->deadline_s = 0;
         return is_old(f, m, v) ? (struct rule_verdict){ 0 } : *v;
 }
 

@@ -1,0 +1,129 @@
+/* The rule in situations that tests/sim/leave_sim.c reaches too rarely, or does not model. */
+#include "agent/lifecycle/drain/rule.h"
+#include "tests/unit/kube_objects.h"
+
+enum { NOW_S = 1800000000, RETURNED_SLOT = 1 };
+
+struct world {
+        struct rule_facts facts;
+        struct rule_memory memory;
+        struct rule_application *app;
+};
+
+static void world_done(struct world *w) {
+        absences_done(&w->facts.record);
+        survey_table_done(&w->facts.applications);
+}
+
+static struct world begin(struct rule_application app) {
+        struct world w = { .facts = { .self = { .node = "n1" },
+                                      .limit_s = RULE_LIMIT_S,
+                                      .now_s = NOW_S,
+                                      .uptime_s = 1000 } };
+
+        w.app = survey_table_ensure(&w.facts.applications, "db", sizeof *w.app);
+        assert_non_null(w.app);
+        *w.app = app;
+        w.app->listed = true;
+        return w;
+}
+
+/* Records that n2 has had three ready pods of the application. */
+static struct absent_application *add_return(struct world *w, int64_t since_s) {
+        char key[SURVEY_APPLICATION_TEXT_SIZE];
+        struct absent_application *known = survey_table_ensure(
+                &w->facts.record.applications, survey_application_text(&w->app->id, key), sizeof *known);
+
+        assert_non_null(known);
+        *known = (struct absent_application){ .slots = 1 << RETURNED_SLOT, .ready_before = 3 };
+        w->facts.record.v[RETURNED_SLOT] = (struct absence){ .node = "n2", .since_s = since_s };
+        return known;
+}
+
+/* Returns the seconds that the node still has to wait. */
+static int64_t ask_after(struct world *w, int64_t seconds) {
+        struct rule_verdict v;
+
+        w->facts.now_s += seconds;
+        w->facts.uptime_s += seconds;
+        rule_expire(&w->facts, &w->memory);
+        v = rule_decide(&w->facts, &w->memory);
+        return v.waits ? v.deadline_s - w->facts.now_s : 0;
+}
+
+static void test_an_operator_gets_its_time_by_the_own_clock(void **state) {
+        static const struct {
+                int64_t returned_s, waits_s;
+        } rows[] = { { NOW_S, RULE_RECREATE_S },
+                     { NOW_S - RULE_SKEW_S, RULE_RECREATE_S },
+                     { NOW_S + RULE_SKEW_S, RULE_RECREATE_S },
+                     { NOW_S - RULE_SKEW_S - RULE_RECREATE_S, 0 } };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                CLEANUP(world_done)
+                struct world w = begin((struct rule_application){
+                        .by_pods = true, .wanted = 2, .pods = 2, .ready = 2, .here = 1 });
+
+                add_return(&w, rows[i].returned_s);
+                assert_int_equal(ask_after(&w, 0), rows[i].waits_s);
+                assert_int_equal(ask_after(&w, RULE_RECREATE_S), 0);
+        }
+}
+
+static void test_a_surplus_pod_may_be_the_last_that_serves(void **state) {
+        CLEANUP(world_done)
+        struct world w = begin((struct rule_application){ .stateful = true, .wanted = 2, .pods = 2 });
+
+        (void)state;
+        w.app->missing[REPLICA_UNREADY].since_s = NOW_S;
+        w.app->unready_here = 1;
+        assert_int_equal(ask_after(&w, 0), 0);
+        w.app->unready_here = 0;
+        w.app->here = 1;
+        assert_int_equal(ask_after(&w, 0), RULE_LIMIT_S);
+}
+
+static void test_only_a_change_moves_the_deadline(void **state) {
+        CLEANUP(world_done)
+        struct world w = begin((struct rule_application){
+                .stateful = true, .wanted = 3, .pods = 3, .ready = 1, .here = 1, .standby_s = NOW_S - 100 });
+        struct absent_application *known = add_return(&w, NOW_S - 200);
+
+        (void)state;
+        known->ready_before = 1;
+        known->standbys = true;
+        w.app->missing[REPLICA_UNREADY].since_s = NOW_S - 100;
+        assert_int_equal(ask_after(&w, 0), RULE_DOUBT_S);
+        absences_drop(&w.facts.record, RETURNED_SLOT);
+        assert_int_equal(ask_after(&w, 5), RULE_DOUBT_S - 5);
+        assert_int_equal(ask_after(&w, RULE_DOUBT_S), 0);
+        assert_int_equal(ask_after(&w, 2), 0);
+        w.app->missing[REPLICA_DOWN].since_s = w.facts.now_s;
+        assert_true(ask_after(&w, 0) > RULE_DOUBT_S);
+}
+
+static void test_a_deleted_pod_of_an_operator_is_awaited(void **state) {
+        CLEANUP(world_done)
+        struct world w = begin(
+                (struct rule_application){ .by_pods = true, .wanted = 3, .pods = 3, .ready = 2, .here = 1 });
+
+        (void)state;
+        w.app->missing[REPLICA_TERMINATING].since_s = NOW_S;
+        assert_int_equal(ask_after(&w, 0), RULE_LIMIT_S);
+        w.app->missing[REPLICA_TERMINATING].since_s = 0;
+        w.app->wanted = w.app->pods = 2;
+        assert_int_equal(ask_after(&w, 5), RULE_DOUBT_S);
+        assert_int_equal(ask_after(&w, RULE_DOUBT_S), 0);
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = {
+                cmocka_unit_test(test_an_operator_gets_its_time_by_the_own_clock),
+                cmocka_unit_test(test_a_surplus_pod_may_be_the_last_that_serves),
+                cmocka_unit_test(test_only_a_change_moves_the_deadline),
+                cmocka_unit_test(test_a_deleted_pod_of_an_operator_is_awaited),
+        };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

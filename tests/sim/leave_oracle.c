@@ -138,9 +138,11 @@ void oracle_verdict(const struct rule_facts *f, const struct rule_verdict *v) {
                 seen->steady_s = seen->steady_s ?: world.now_s;
                 check_bounded(w, deadline_s);
         } else
-                seen->steady_s = seen->futile_s = 0;
+                seen->steady_s = 0;
         if (v->waits && v->application)
                 check_necessary(w, v);
+        else /* a wait for the API is none for that replica */
+                seen->futile_s = 0;
         seen->queued_s = v->waits && v->absence && deadline_s != NEVER ? seen->queued_s ?: world.now_s : 0;
         seen->deadline_s = v->waits ? deadline_s : 0;
         seen->asked_s = world.now_s;

@@ -23,10 +23,12 @@ struct absence {                   /* of one node, or one batch of workers */
         int64_t batch;             /* identifies a batch; otherwise 0 */
         bool removal;
         bool out;
-        int64_t ticket;  /* it waits to leave, and the lowest number is first; otherwise 0 */
-        int64_t since_s; /* wall clock: its last renewal, and then its return */
-        int64_t seen_s;  /* not stored: the latest time that `since_s` can mean on the reader's clock */
+        int64_t ticket;         /* it waits to leave, and the lowest number is first; otherwise 0 */
+        int64_t since_s;        /* wall clock: its last renewal, and then its return */
         int64_t stale_before_s; /* the node has rebooted since then, by its own clock; 0: it has not */
+        /* These are not stored, and come from rule_expire(). */
+        int64_t seen_s; /* the latest time that `since_s` can mean on the reader's clock */
+        bool has_moved; /* it has left or returned since the reader's last call */
 };
 
 struct absent_application {

@@ -16,14 +16,16 @@ void rule_expire(struct rule_facts *f, struct rule_memory *m) {
                 struct absence *a = &f->record.v[i];
                 struct rule_sighting *seen = &m->sightings[i];
                 const bool is_old = llabs(f->now_s - a->since_s) >= MAX(f->limit_s, (int64_t)RULE_LIMIT_S);
+                const bool is_rewritten = seen->since_s != a->since_s;
+                const int64_t seen_s = is_rewritten ? f->uptime_s : seen->uptime_s;
                 bool is_silent;
 
-                if (seen->since_s != a->since_s)
-                        *seen = (struct rule_sighting){ a->since_s, f->uptime_s };
-                a->seen_s = MIN(wall_time(f, seen->uptime_s), a->since_s + RULE_SKEW_S);
+                a->seen_s = MIN(wall_time(f, seen_s), a->since_s + RULE_SKEW_S);
                 is_silent = f->now_s - a->seen_s >= RULE_DOUBT_S;
                 if (a->removal && is_silent)
                         a->out = false;
+                a->has_moved = absence_is_back(a) ? is_rewritten || seen->out : a->out && !seen->out;
+                *seen = (struct rule_sighting){ a->since_s, seen_s, a->out };
                 if (*a->node && (is_old || (a->ticket && is_silent)))
                         absences_drop(&f->record, i);
                 f->self.out |= a->out && absence_is_same(a, &f->self);
@@ -50,8 +52,7 @@ struct judgment {
         const struct rule_facts *facts;
         struct rule_verdict latest;
         struct rule_verdict doubt; /* a replica that is expected only if something changes within seconds */
-        uint64_t out;              /* the slots that share an application */
-        int64_t returned_s;        /* the last return of such a slot */
+        bool has_departure;        /* a node with a common application has just left or returned */
 };
 
 static void propose(struct judgment *j, struct rule_verdict v, enum rule_reason reason, int64_t deadline_s) {
@@ -93,7 +94,7 @@ static const struct absence *judge_absences(struct judgment *j, const struct rul
 
                 if (!(slots >> i & 1) || !concerns(f, app, a))
                         continue;
-                j->out |= (uint64_t)a->out << i;
+                j->has_departure |= a->has_moved;
                 if (a->out)
                         propose(j, v, RULE_OUT, has_limit ? UNTIL_RETURN : RULE_NO_DEADLINE);
                 else if (is_ahead(f, a))
@@ -101,7 +102,6 @@ static const struct absence *judge_absences(struct judgment *j, const struct rul
                 else if (!a->ticket && (!back || a->since_s > back->since_s))
                         back = a;
         }
-        j->returned_s = MAX(j->returned_s, back ? back->since_s : 0);
         return back;
 }
 
@@ -236,27 +236,20 @@ static uint64_t digest_of(const struct rule_facts *f, const struct rule_applicat
         return digest;
 }
 
-/* Each departure of another node gives its replicas the whole limit, however many came first. Any change of a
- * short application gives the controllers their seconds again, and withdraws the printed deadline. */
+/* Any change of a short application gives the controllers their seconds again, and withdraws the printed
+ * deadline. */
 static void note_changes(const struct judgment *j, struct rule_memory *m,
                          const uint64_t digests[RULE_DIGESTS]) {
-        const struct rule_facts *f = j->facts;
-        const bool has_departure = j->out != m->out || j->returned_s > m->returned_s;
-        bool has_changed = has_departure || m->failing_s;
+        bool has_changed = j->has_departure || m->failing_s;
 
         for (size_t i = 0; i < RULE_DIGESTS; i++) {
                 has_changed |= digests[i] && digests[i] != m->digests[i];
                 m->digests[i] = digests[i];
         }
-        if (has_departure)
-                m->begun_s = 0;
         if (has_changed) {
-                m->changed_s = f->uptime_s;
+                m->changed_s = j->facts->uptime_s;
                 m->deadline_s = m->failing_s = 0;
         }
-        m->out = j->out;
-        for (const struct absence *a = f->record.v; a < f->record.v + ABSENCE_SLOTS; a++)
-                m->returned_s = MAX(m->returned_s, absence_is_back(a) ? a->since_s : 0);
 }
 
 static void judge_all(struct judgment *j, struct rule_memory *m) {
@@ -278,7 +271,7 @@ static void judge_all(struct judgment *j, struct rule_memory *m) {
                 propose(j, j->doubt, RULE_SHORT, wall_time(f, m->changed_s) + RULE_DOUBT_S);
         /* The record may change by itself: it forgets which pods are standbys, or a ticket appears late. A
          * replica that has not changed is no reason to wait longer, and a ticket only before the deadline. */
-        if (m->deadline_s && (j->latest.pod || f->uptime_s >= m->deadline_s))
+        if (m->deadline_s && j->latest.reason != RULE_OUT && (j->latest.pod || f->uptime_s >= m->deadline_s))
                 j->latest.deadline_s = MIN(j->latest.deadline_s, wall_time(f, m->deadline_s));
 }
 
@@ -294,8 +287,14 @@ static void judge_failure(struct judgment *j, struct rule_memory *m) {
                 propose(j, v, RULE_API_FAILS, back->since_s + f->limit_s);
 }
 
-/* A tenant can make pods fail again and again, and a wrong clock can date them in the future. */
-static void apply_limit(const struct rule_facts *f, struct rule_memory *m, struct rule_verdict *v) {
+/* A tenant can make pods fail again and again, and a wrong clock can date them in the future. But each
+ * departure of another node gives its replicas the whole limit, however many came first. */
+static void apply_limit(struct judgment *j, struct rule_memory *m) {
+        const struct rule_facts *f = j->facts;
+        struct rule_verdict *v = &j->latest;
+
+        if (j->has_departure || f->uptime_s - m->waited_s > RULE_PAUSE_S)
+                m->begun_s = 0;
         if (v->deadline_s > f->now_s) {
                 m->begun_s = m->begun_s ?: f->uptime_s;
                 m->waited_s = f->uptime_s;
@@ -319,14 +318,12 @@ struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *
                 m->changed_s = f->uptime_s;
                 m->failing_s = m->deadline_s = 0;
         }
-        if (f->uptime_s - m->waited_s > RULE_PAUSE_S)
-                m->begun_s = 0;
         m->asked_s = f->uptime_s;
         if (!f->api_fails)
                 judge_all(&j, m);
         else if (!f->repairs)
                 judge_failure(&j, m);
-        apply_limit(f, m, v);
+        apply_limit(&j, m);
         v->waits = v->deadline_s > f->now_s;
         v->queues = v->absence && v->deadline_s != RULE_NO_DEADLINE && !f->self.out && !f->api_fails &&
                     !awaits_legacy(f);

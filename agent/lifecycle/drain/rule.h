@@ -63,11 +63,10 @@ struct rule_memory {                    /* initially zero. Its own times are of 
         int64_t asked_s, failing_s;     /* the last verdict; since when the API fails */
         int64_t deadline_s;             /* as it was printed; 0: none */
         uint64_t digests[RULE_DIGESTS]; /* of the applications that are short, by their position */
-        uint64_t out;                   /* the slots of the nodes with these applications that are out */
-        int64_t returned_s;             /* the last return of any node, by its clock */
-        int64_t changed_s;              /* when one of those three last changed */
+        int64_t changed_s;              /* the last change of those, or departure of a node with them */
         struct rule_sighting {
                 int64_t since_s, uptime_s; /* the value in the record, and when it was first seen */
+                bool out;
         } sightings[ABSENCE_SLOTS];
         struct rule_deletion {
                 struct survey_application id;

@@ -117,12 +117,30 @@ static void test_a_deleted_pod_of_an_operator_is_awaited(void **state) {
         assert_int_equal(ask_after(&w, RULE_DOUBT_S), 0);
 }
 
+static void test_only_a_departure_restarts_the_limit(void **state) {
+        CLEANUP(world_done)
+        struct world w = begin(
+                (struct rule_application){ .stateful = true, .wanted = 3, .pods = 3, .ready = 2, .here = 1 });
+
+        (void)state;
+        w.facts.limit_given = true;
+        w.facts.record.v[0] = (struct absence){ .node = "n2", .out = true, .since_s = NOW_S };
+        w.app->missing[REPLICA_DOWN].since_s = NOW_S;
+        assert_int_equal(ask_after(&w, 0), RULE_LIMIT_S);
+        w.app->slots = 1; /* a pod has moved to n2 */
+        assert_int_equal(ask_after(&w, 100), RULE_LIMIT_S - 100);
+        w.facts.record.v[1] = (struct absence){ .node = "n3", .out = true, .since_s = NOW_S };
+        w.app->slots = 3;
+        assert_int_equal(ask_after(&w, 100), RULE_LIMIT_S);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_an_operator_gets_its_time_by_the_own_clock),
                 cmocka_unit_test(test_a_surplus_pod_may_be_the_last_that_serves),
                 cmocka_unit_test(test_only_a_change_moves_the_deadline),
                 cmocka_unit_test(test_a_deleted_pod_of_an_operator_is_awaited),
+                cmocka_unit_test(test_only_a_departure_restarts_the_limit),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -146,6 +146,66 @@ bool sequence_preview(struct kube *k, const struct etcd_client *etcd, const char
         return true;
 }
 
+/* ---- renewing and returning ---- */
+
+struct update {
+        const char *node;
+        bool returns;
+        int64_t stale_before_s;
+        int64_t ticket; /* if set, only that ticket is renewed */
+};
+
+/* Returns true if it has changed the absence. A slow removal may have been taken for dead, and is out again.
+ */
+static bool apply(const struct update *u, struct absence *a) {
+        const bool is_due = llabs(time(NULL) - a->since_s) >= (a->removal ? RENEW_SOON_S : RENEW_S);
+
+        if (u->ticket) {
+                a->since_s = a->ticket == u->ticket ? time(NULL) : a->since_s;
+                return a->ticket == u->ticket;
+        }
+        if (u->node ? a->batch || strcmp(a->node, u->node) != 0 : !a->batch)
+                return false;
+        if (a->ticket && u->returns && u->node) {
+                *a = (struct absence){ 0 };
+                return true;
+        }
+        if (a->ticket || !(u->returns ? a->out : is_due && (a->out || a->removal)))
+                return false;
+        a->out = !u->returns;
+        a->since_s = time(NULL);
+        a->stale_before_s = u->stale_before_s;
+        return true;
+}
+
+/* The nodes that wait for this one renew their tickets, so the write may lose a race. */
+static int update(const struct etcd_client *etcd, struct update u, struct error *e) {
+        const struct waiting w = wait_begin(RETRY_US, RETRY_PAUSE_MS);
+        int r;
+
+        do {
+                CLEANUP(absences_done) struct absences all = { 0 };
+                bool changed = false;
+
+                if ((r = load(etcd, &all, e)) < 0)
+                        return r;
+                for (size_t i = 0; i < ABSENCE_SLOTS; i++)
+                        changed |= apply(&u, &all.v[i]);
+                r = changed ? store(etcd, &all, e) : 0;
+        } while (r == -EAGAIN && wait_more(&w));
+        return r;
+}
+
+int sequence_renew(const struct etcd_client *etcd, const char *node, struct error *e) {
+        return update(etcd, (struct update){ .node = node }, e);
+}
+
+int sequence_return(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
+                    struct error *e) {
+        return update(etcd,
+                      (struct update){ .node = node, .returns = true, .stale_before_s = stale_before_s }, e);
+}
+
 /* ---- leaving ---- */
 
 /* Without a ticket, a node would lose each race against the next batch of workers. */
@@ -156,8 +216,13 @@ static void queue(const struct sequence *s, struct rule_facts *f) {
                 if (absence_is_same(a, &f->self) && a->ticket && llabs(f->now_s - a->since_s) < RENEW_SOON_S)
                         return;
         f->self.ticket = f->self.ticket ?: (int64_t)f->record.revision;
-        if (rule_enter(f) && store(s->etcd, &f->record, &unused) == 0)
+        if (!rule_enter(f))
+                return;
+        if (store(s->etcd, &f->record, &unused) == 0)
                 s->memory->ticket = f->self.ticket;
+        else if (s->memory->ticket) /* others write during the survey, and a ticket that loses each race
+                                       expires */
+                (void)update(s->etcd, (struct update){ .ticket = s->memory->ticket }, &unused);
 }
 
 static bool may_leave(const struct sequence *s, struct rule_facts *f, struct error *e) {
@@ -202,58 +267,4 @@ bool sequence_leave(const struct sequence *s, struct error *e) {
         s->memory->ticket = 0;
         s->memory->warned = false;
         return true;
-}
-
-/* ---- returning ---- */
-
-struct update {
-        const char *node;
-        bool returns;
-        int64_t stale_before_s;
-};
-
-/* Returns true if it has changed the absence. A slow removal may have been taken for dead, and is out again.
- */
-static bool apply(const struct update *u, struct absence *a) {
-        const bool is_due = llabs(time(NULL) - a->since_s) >= (a->removal ? RENEW_SOON_S : RENEW_S);
-
-        if (u->node ? a->batch || strcmp(a->node, u->node) != 0 : !a->batch)
-                return false;
-        if (a->ticket && u->returns && u->node) {
-                *a = (struct absence){ 0 };
-                return true;
-        }
-        if (a->ticket || !(u->returns ? a->out : is_due && (a->out || a->removal)))
-                return false;
-        a->out = !u->returns;
-        a->since_s = time(NULL);
-        a->stale_before_s = u->stale_before_s;
-        return true;
-}
-
-/* The nodes that wait for this one renew their tickets, so the write may lose a race. */
-static int update(const struct etcd_client *etcd, struct update u, struct error *e) {
-        const struct waiting w = wait_begin(RETRY_US, RETRY_PAUSE_MS);
-        int r;
-
-        do {
-                CLEANUP(absences_done) struct absences all = { 0 };
-                bool changed = false;
-
-                if ((r = load(etcd, &all, e)) < 0)
-                        return r;
-                for (size_t i = 0; i < ABSENCE_SLOTS; i++)
-                        changed |= apply(&u, &all.v[i]);
-                r = changed ? store(etcd, &all, e) : 0;
-        } while (r == -EAGAIN && wait_more(&w));
-        return r;
-}
-
-int sequence_renew(const struct etcd_client *etcd, const char *node, struct error *e) {
-        return update(etcd, (struct update){ .node = node }, e);
-}
-
-int sequence_return(const struct etcd_client *etcd, const char *node, int64_t stale_before_s,
-                    struct error *e) {
-        return update(etcd, (struct update){ node, true, stale_before_s }, e);
 }

@@ -6,7 +6,12 @@
 needs script
 isolate "$@"
 
-running=10.9.0.2 dead=10.9.0.3
+running=10.9.0.2 dead=10.9.0.3 serving=10.9.0.4
+
+create_master() { # whose API server also answers for another master
+	sed -i "/^kind: ClusterConfiguration/a apiServer: {certSANs: [$serving]}" "$dir/config.yaml"
+	must init_tree
+}
 
 exists() { run kubectl get "$@"; }
 is_deleted() { says NotFound kubectl get "$@"; }
@@ -142,10 +147,6 @@ running_master() {
 	report $running Unknown
 	invoke master remove $running
 	expect "a running master without a kubelet stays" '^status 1' 'default/db-c cannot be stopped'
-	create "{apiVersion: v1, kind: Node, metadata: {name: twin}, status: {addresses: [{type: InternalIP, address: $running}], conditions: [{type: Ready, status: 'True'}]}}"
-	invoke master remove $running --dry-run
-	expect "also if another Node has its address, because its API server responds" '^status 1' 'default/db-c cannot be stopped'
-	must kubectl delete node twin
 	report $running True
 	must kubectl create poddisruptionbudget keep --selector app=c --min-available 1
 	must kubectl patch poddisruptionbudget keep --subresource status -p 'status: {observedGeneration: 1, desiredHealthy: 1}'
@@ -170,6 +171,15 @@ dead_master() {
 	add_master $dead d
 	answer n master remove $dead --yes
 	expect "a dead master is not drained, even while it is Ready" default/data-d '!drain' '!Continue' 'was removed'
+}
+
+serving_master() {
+	must ip address add $serving/24 dev eth0
+	add_master $serving i
+	report $serving Unknown
+	add_node twin $serving j
+	invoke master remove $serving --dry-run
+	expect "a master that responds is running, even if another Node has its address" '^status 1' 'default/db-i cannot be stopped'
 }
 
 own_reset() {
@@ -205,3 +215,4 @@ running_master
 dead_master
 own_reset
 reset_worker
+serving_master

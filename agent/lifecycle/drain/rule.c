@@ -20,12 +20,12 @@ void rule_expire(struct rule_facts *f, struct rule_memory *m) {
                 const int64_t seen_s = is_rewritten ? f->uptime_s : seen->uptime_s;
                 bool is_silent;
 
+                a->has_moved = absence_is_back(a) ? is_rewritten || seen->out : a->out && !seen->out;
+                *seen = (struct rule_sighting){ a->since_s, seen_s, a->out };
                 a->seen_s = MIN(wall_time(f, seen_s), a->since_s + RULE_SKEW_S);
                 is_silent = f->now_s - a->seen_s >= RULE_DOUBT_S;
                 if (a->removal && is_silent)
                         a->out = false;
-                a->has_moved = absence_is_back(a) ? is_rewritten || seen->out : a->out && !seen->out;
-                *seen = (struct rule_sighting){ a->since_s, seen_s, a->out };
                 if (*a->node && (is_old || (a->ticket && is_silent)))
                         absences_drop(&f->record, i);
                 f->self.out |= a->out && absence_is_same(a, &f->self);

@@ -337,6 +337,15 @@ struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *
 
 /* ---- the record ---- */
 
+/* A node may leave at its limit while a replica recovers. That one must not count as the one that it takes.
+ */
+static int64_t ready_to_expect(const struct rule_facts *f, const struct rule_application *app) {
+        struct judgment j = { .facts = f };
+
+        judge_replicas(&j, (struct rule_verdict){ .application = app });
+        return MAX(app->ready, app->here) + (j.latest.deadline_s > f->now_s && !has_standbys(f, app));
+}
+
 static void enter_application(struct rule_facts *f, const struct rule_application *app, int64_t bit) {
         const bool out = f->self.out;
         struct absences *all = &f->record;
@@ -352,7 +361,7 @@ static void enter_application(struct rule_facts *f, const struct rule_applicatio
                 if ((known->slots >> i & 1) && (!out || all->v[i].out))
                         before = known->ready_before;
         if (out)
-                before = MAX(before, MAX(app->ready, app->here));
+                before = MAX(before, ready_to_expect(f, app));
         *known = (struct absent_application){ app->id, app->family,  known->slots | bit,
                                               before,  app->by_pods, has_standbys(f, app) };
 }

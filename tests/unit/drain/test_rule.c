@@ -134,6 +134,26 @@ static void test_only_a_departure_restarts_the_limit(void **state) {
         assert_int_equal(ask_after(&w, 100), RULE_LIMIT_S);
 }
 
+static void test_a_recovering_replica_does_not_replace_a_taken_one(void **state) {
+        CLEANUP(world_done)
+        struct world w = begin(
+                (struct rule_application){ .stateful = true, .wanted = 3, .pods = 3, .ready = 2, .here = 1 });
+
+        (void)state;
+        w.app->missing[REPLICA_DOWN].since_s = NOW_S;
+        w.facts.self = (struct absence){ .node = "n2", .out = true };
+        assert_true(rule_enter(&w.facts));
+
+        /* n2 is back after a long time, but is still cordoned. */
+        w.facts.self = (struct absence){ .node = "n1" };
+        w.facts.record.v[0] = (struct absence){ .node = "n2", .since_s = NOW_S + RULE_LIMIT_S };
+        w.facts.node_away = true;
+        w.app->unschedulable = 1;
+        w.app->missing[REPLICA_DOWN].since_s = 0;
+        w.app->missing[REPLICA_UNSCHEDULABLE].since_s = NOW_S;
+        assert_int_equal(ask_after(&w, RULE_LIMIT_S), RULE_LIMIT_S);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_an_operator_gets_its_time_by_the_own_clock),
@@ -141,6 +161,7 @@ int main(void) {
                 cmocka_unit_test(test_only_a_change_moves_the_deadline),
                 cmocka_unit_test(test_a_deleted_pod_of_an_operator_is_awaited),
                 cmocka_unit_test(test_only_a_departure_restarts_the_limit),
+                cmocka_unit_test(test_a_recovering_replica_does_not_replace_a_taken_one),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

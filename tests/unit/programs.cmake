@@ -22,10 +22,10 @@ add_purity_test(renewal_purity triarch-agent-certs
   clock:agent_status
   due verify)
 add_purity_test(health_purity triarch-agent-health
-  "snprintf|__snprintf_chk|strstr|strchr|fabs|(health|exchange|evidence|takeover)_[a-z_]*|vrrp_list_find"
+  "snprintf|__snprintf_chk|strstr|strchr|fabs|(health|exchange|evidence|takeover|reads)_[a-z_]*|vrrp_list_find"
   probe_http:http_get
-  checks exchange exchange_wire evidence_clock takeover usability_probes)
+  checks exchange exchange_wire evidence_clock takeover usability_probes reads)
 add_purity_test(decision_purity triarch-agent-decision
-  "snprintf|__snprintf_chk|fabs|__popcountdi2|stay_words|(health|exchange|evidence|takeover|decision|explanation|standing|etcd_disk)_[a-z_]*"
+  "snprintf|__snprintf_chk|fabs|__popcountdi2|stay_words|(health|exchange|evidence|takeover|decision|explanation|standing|etcd_disk|reads)_[a-z_]*"
   none
   node vip standing roles explanation)

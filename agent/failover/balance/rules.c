@@ -80,8 +80,7 @@ static void put_rules(struct writer *w, const struct balance *b, const char *ip)
                 put(w, "%s saddr @clients ", ip);
         put(w, "%s daddr ", ip);
         put_list(w, b->vips, b->n_vips, NULL);
-        /* Any other packet without a conntrack entry is of a lost connection, which this machine must reset.
-         */
+        /* Any other packet without a conntrack entry belongs to a lost connection, and gets a reset. */
         put(w, " tcp dport %u tcp flags & (syn | ack) == syn dnat to numgen inc mod %zu map { ", b->port,
             b->n_targets);
         for (size_t i = 0; i < b->n_targets; i++)

@@ -15,12 +15,11 @@ enum {
 #define UNUSABLE_US MS(4000)
 #define PATIENT_US  MS(60000) /* for faults that overload, a start or planned work can explain */
 #define PROXY_US    MS(1000)  /* kube-proxy updates its rules once a second */
-#define STUCK_US    MS(2200) /* of late reads: longer than TCP needs to resume after a second without a link */
-#define ALONE_US    MS(1200) /* of quick reads elsewhere: after an election, etcd repeats a read within 0.5 s \
-                              */
-#define DIVERT_US MS(10000)  /* the members' verdict must not depend on the diversion for good */
-#define RETRY_US  MS(3000)
-#define FORGET_US MS(3600000)
+#define STUCK_US    MS(2200)  /* longer than TCP needs to resume after a second without a link */
+#define ALONE_US    MS(1200)  /* after an election, each etcd member repeats a read within 0.5 s */
+#define DIVERT_US   MS(10000) /* a member that is diverted by mistake must see the fault in the end */
+#define RETRY_US    MS(3000)
+#define FORGET_US   MS(3600000)
 
 struct view {
         const struct health_node *node;

@@ -1,5 +1,6 @@
 /* What an API server answers, and the texts of objects: a verdict always says why, a patch for a node names
  * the version that it is for, objects have a name. */
+#include "agent/base/clients/http_error.h"
 #include "agent/base/clients/kube_filter.h"
 #include "agent/base/clients/kube_node.h"
 #include "agent/base/clients/kube_priv.h"
@@ -85,6 +86,13 @@ static void filter(const char *text, size_t size) {
                 abort();
 }
 
+static void message(const char *text) {
+        const struct http_error error = http_error_of(text);
+
+        if (error.size < 0 || (size_t)error.size > strlen(error.text))
+                abort();
+}
+
 /* libFuzzer's data does not end with a NUL, replies do. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         char *text = malloc(size + 1);
@@ -95,6 +103,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         text[size] = '\0';
         verdict(text, size);
         warning((const char *)data, size);
+        message(text);
         node(text, size);
         objects(text, size);
         filter((const char *)data, size);

@@ -1,3 +1,4 @@
+#include "agent/base/clients/http_error.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/health/probe.h"
@@ -66,38 +67,6 @@ static bool describe_expired(const struct http_probe *p, char detail[HEALTH_REAS
         return true;
 }
 
-struct fault {
-        const char *text;
-        int size;
-};
-
-/* Returns the length of a JSON string. `s` points just past the opening quote. */
-static int string_size(const char *s) {
-        int n = 0;
-
-        while (s[n] && s[n] != '"')
-                n += s[n] == '\\' && s[n + 1] ? 2 : 1;
-        return n;
-}
-
-/* Extracts the fault from a response body. For an API server's list of checks, this is the first failed
- * check ("[-]etcd failed: ..."), or nothing if the list was truncated before it. For a multi-line JSON
- * Status, it is the message. Otherwise it is the first line. */
-static struct fault first_fault(const char *body) {
-        static const char message[] = "\"message\": \"";
-        const char *at = !strncmp(body, "[-]", 3) ? body : strstr(body, "\n[-]"), *found;
-
-        if (at)
-                at += *at == '\n';
-        else if (!strncmp(body, "[+]", 3))
-                at = "";
-        else if (!strncmp(body, "{\n", 2) && (found = strstr(body, message)))
-                return (struct fault){ found + strlen(message), string_size(found + strlen(message)) };
-        else
-                at = body;
-        return (struct fault){ at, (int)strcspn(at, "\r\n") };
-}
-
 void probe_describe_failure(const struct http_request *q, const struct http_result *r,
                             char detail[HEALTH_REASON]) {
         if (r->failure == HTTP_REFUSED)
@@ -115,7 +84,7 @@ void probe_describe_failure(const struct http_request *q, const struct http_resu
 }
 
 static void describe(const struct http_probe *p, const struct http_result *r, char detail[HEALTH_REASON]) {
-        struct fault fault = first_fault(r->failure == HTTP_ANSWERED ? r->body : "");
+        struct http_error fault = http_error_of(r->failure == HTTP_ANSWERED ? r->body : "");
 
         if (r->failure != HTTP_ANSWERED)
                 probe_describe_failure(&p->request, r, detail);

@@ -1,6 +1,7 @@
 /* The phase wait-control-plane, which waits until the static pods are healthy. All components are probed
  * concurrently, each at the address in its manifest, so that extraArgs and patches are respected. */
 #include "agent/base/clients/curl.h"
+#include "agent/base/clients/http_error.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/rootpath.h"
@@ -52,6 +53,7 @@ static int probe_open(struct probe *p) {
 }
 
 static void probe_evaluate(struct probe *p, CURLcode r) {
+        const struct http_error fault = http_error_of(p->body);
         long status = 0;
 
         curl_easy_getinfo(p->curl, CURLINFO_RESPONSE_CODE, &status);
@@ -60,8 +62,8 @@ static void probe_evaluate(struct probe *p, CURLcode r) {
                 snprintf(p->last, sizeof p->last, "%s",
                          *p->curl_error ? p->curl_error : curl_easy_strerror(r));
         else if (!p->up)
-                snprintf(p->last, sizeof p->last, "HTTP %ld: %.*s", status, (int)strcspn(p->body, "\r\n"),
-                         p->body);
+                snprintf(p->last, sizeof p->last, "HTTP %ld%s%.*s", status, fault.size ? ": " : "",
+                         fault.size, fault.text);
         else
                 snprintf(p->last, sizeof p->last, "healthy");
 }

@@ -3,6 +3,20 @@
 groups:
 - name: triarch
   rules:
+  - alert: TriarchClockWrong
+    expr: max by (job, member, reference) (triarch_wrong_clock_seconds)
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: "The clock of {{ $labels.member }} is off by {{ $value | humanizeDuration }} (reference: {{ $labels.reference }})."
+      description: "`triarch status` on any master prints the command that corrects it."
+  - alert: TriarchWorkerClockWrong
+    expr: max by (job, node) (triarch_node_findings{check="Clock"})
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: "The clock of {{ $labels.node }} is off by more than a minute."
+      description: "`triarch status` there prints the command that corrects it."
   - alert: TriarchQuorumLost
     expr: max by (job) (triarch_etcd_has_leader) == 0
     for: 30s
@@ -50,7 +64,7 @@ groups:
       summary: "No other master can reach {{ $labels.member }}."
       description: "Check its power, network and triarch-agent.service."
   - alert: TriarchNodeFinding
-    expr: max by (job, node, check) (triarch_node_findings) > 0
+    expr: max by (job, node, check) (triarch_node_findings{check!="Clock"}) > 0
     for: 10m
     labels: {severity: warning}
     annotations:
@@ -67,13 +81,15 @@ groups:
     expr: |
       max by (job, node) (triarch_node_failure_info{evidence="condition"})
       unless on (job, node) triarch_node_failure_info{evidence=~"probe.*"}
+      unless on (job, node) triarch_node_findings{check="Clock"}
+      unless on (job, node) label_replace(triarch_wrong_clock_seconds, "node", "$1", "member", "(.*)")
     for: 5m
     labels: {severity: warning}
     annotations:
       summary: "The node {{ $labels.node }} is not ready."
       description: "Run `kubectl describe node {{ $labels.node }}`."
   - alert: TriarchNodesNotWatched
-    expr: triarch_nodes_watched == 0
+    expr: triarch_nodes_watched == 0 unless on (job, instance) triarch_clock_in_doubt == 1
     for: 10m
     labels: {severity: warning}
     annotations:
@@ -102,7 +118,7 @@ groups:
       summary: "{{ $labels.instance }} does not have this cluster's data ({{ $labels.result }}), and holds no address."
       description: "Check etcd's disk there. `triarch status` on that master shows the next step."
   - alert: TriarchMasterUnhealthy
-    expr: triarch_class{class="healthy"} == 0
+    expr: triarch_class{class="healthy"} == 0 unless on (job, instance) triarch_clock_in_doubt == 1
     for: 5m
     labels: {severity: warning}
     annotations:
@@ -116,7 +132,7 @@ groups:
       summary: "{{ $labels.component }} has no leader on any master."
       description: "Run `triarch status` on any master."
   - alert: TriarchComponentUnhealthy
-    expr: max by (job, instance, component) (triarch_component_state{state!~"healthy|unknown"})
+    expr: max by (job, instance, component) (triarch_component_state{state!~"healthy|unknown"}) unless on (job, instance) triarch_clock_in_doubt == 1
     for: 3m
     labels: {severity: warning}
     annotations:
@@ -184,14 +200,14 @@ groups:
       summary: "The CA {{ $labels.name }} expires within a year."
       description: "Run `triarch certs rotate-ca --same-key` on a master."
   - alert: TriarchCertificateCheckStopped
-    expr: time() - triarch_certificates_checked_timestamp_seconds > 2 * 86400
+    expr: time() - triarch_certificates_checked_timestamp_seconds > 2 * 86400 unless on (job, instance) triarch_clock_in_doubt == 1
     for: 1h
     labels: {severity: warning}
     annotations:
       summary: "The daily certificate check on {{ $labels.instance }} has stopped."
       description: "Read `journalctl -u triarch-certs` there."
   - alert: TriarchSnapshotOverdue
-    expr: triarch_snapshot_age_seconds > 2 * 86400
+    expr: triarch_snapshot_age_seconds > 2 * 86400 unless on (job, instance) triarch_clock_in_doubt == 1
     for: 1h
     labels: {severity: warning}
     annotations:

@@ -1,4 +1,6 @@
 /* What one master does: its server, a run of triarch-certs.service, and one of triarch-upkeep.service. */
+#include "agent/base/clients/clock_trust.h"
+#include "agent/lifecycle/certs/leaf_rules.h"
 #include "tests/sim/leaf_world.h"
 
 static struct pki_leaf *leaf_of(const struct ls_node *d) {
@@ -44,14 +46,18 @@ static bool fails(struct ls_world *w, struct ls_node *d) {
 }
 
 static bool clock_signs(const struct ls_world *w, const struct ls_node *d, const struct due *due) {
-        double offsets[5];
-        size_t n = 0;
+        struct clock_readings all = { .v[0].node = "self", .n = 1 };
+        struct clock_check check;
 
         for (const struct ls_node *o = w->nodes; o < w->nodes + w->n; o++)
                 if (o != d && !o->off)
-                        offsets[n++] = (double)(o->offset - d->offset);
-        return due_clock_agrees(offsets, n) ||
-               due_by_any_clock(leaf_of(d), due, w->now + d->offset + (time_t)due_clock_of_half(offsets, n));
+                        clock_readings_add(&all, (struct clock_reading){
+                                                         "other", (double)(o->offset - d->offset), 0, 0 });
+        clock_check_of(&all, CLOCK_TOLERANCE_S, &check);
+        return check.trust == CLOCK_TRUSTED || !LEAF_RULE(CLOCK) ||
+               due_by_any_clock(leaf_of(d), due,
+                                w->now + d->offset +
+                                        (time_t)due_clock_of_half(check.offsets_s, check.n_offsets));
 }
 
 static void judge_signing(struct ls_world *w, struct ls_node *d, const struct ls_cert *cert) {

@@ -43,7 +43,7 @@ target_link_libraries(turn_mutants PRIVATE triarch-flags)
 # The renewal of leaves (agent/lifecycle/certs/leaf_rules.h): so small that one program does both.
 add_executable(leaf_sim sim/leaf_sim.c sim/leaf_history.c sim/leaf_master.c ../agent/lifecycle/certs/due.c ../agent/lifecycle/certs/verify.c)
 target_compile_definitions(leaf_sim PRIVATE LEAF_SWITCHES)
-target_link_libraries(leaf_sim PRIVATE triarch-flags)
+target_link_libraries(leaf_sim PRIVATE triarch-agent-clients)
 
 # The encryption of Secrets (agent/state/keys/rules.h). The two files with rules replace those in the libraries.
 add_executable(key_sim sim/key_sim.c sim/key_history.c sim/key_master.c ../agent/state/keys/rules.c ../agent/state/generation/keys_wire.c)

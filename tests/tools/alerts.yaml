@@ -2,6 +2,23 @@
 rule_files: [../../packaging/monitoring/prometheus-alerts.yaml]
 evaluation_interval: 1m
 tests:
+- interval: 4m
+  input_series:
+  - {series: 'triarch_wrong_clock_seconds{job="triarch",instance="host1",member="host3",reference="majority"}', values: _ 600x30}
+  - {series: 'triarch_clock_in_doubt{job="triarch",instance="host3"}', values: 0 1x30}
+  - {series: 'triarch_class{job="triarch",instance="host3",class="healthy"}', values: 1 0x30}
+  - {series: 'triarch_snapshot_age_seconds{job="triarch",instance="host3"}', values: 0 63115200x30}
+  - {series: 'triarch_node_findings{job="triarch",instance="host1",node="host4",check="Clock"}', values: _ 1x30}
+  - {series: 'triarch_node_failure_info{job="triarch",instance="host1",node="host4",evidence="condition"}', values: _ 1x30}
+  alert_rule_test:
+  - {alertname: TriarchClockWrong, eval_time: 3m}
+  - {alertname: TriarchWorkerClockWrong, eval_time: 3m}
+  promql_expr_test: # and no alert for the effects
+  - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
+    eval_time: 100m
+    exp_samples:
+    - {labels: '{alertname="TriarchClockWrong",job="triarch",member="host3",reference="majority"}', value: 1}
+    - {labels: '{alertname="TriarchWorkerClockWrong",job="triarch",node="host4"}', value: 1}
 - interval: 1m
   input_series:
   - {series: 'triarch_node_findings{job="triarch",instance="host1",node="host4",check="Swap"}', values: 1x12 stale}

@@ -50,6 +50,6 @@ class Remedies(unittest.TestCase):
         section = (TOP / "docs/reference/host-changes.md").read_text().split("\n## Remedies\n")[1].split("\n## ")[0]
         listed = " ".join(re.findall(r"^\| .* \| (.*) \| .+ \|$", section, re.M))
         found = dict(printed())
-        self.assertLessEqual({"triarch init phase host swap", "systemctl unmask", "chronyc makestep"}, set(found))
+        self.assertLessEqual({"triarch init phase host swap", "systemctl unmask", "systemctl restart"}, set(found))
         self.maxDiff = None
         self.assertEqual({c: path.name for c, path in found.items() if not re.search(rf"[` ]{c}[` ;]", listed)}, {})

@@ -19,6 +19,7 @@
 #define NODE_FINDINGS_DIR  "/run/triarch-watch"
 #define NODE_FINDINGS_FILE NODE_FINDINGS_DIR "/findings.json"
 #define NODE_FINDINGS_KEY  "triarch.dev/findings" /* also a label, which selects the Nodes that have any */
+#define NODE_FINDING_CLOCK "Clock"                /* the check of a worker's clock, which the masters run */
 
 enum { NODE_FINDINGS_EACH = 24, NODE_FINDINGS_MAX = 256, NODE_FINDING_TEXT = 640 };
 

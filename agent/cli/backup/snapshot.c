@@ -1,4 +1,5 @@
 /* The `triarch snapshot` command: save, list, check, unseal and new-key. */
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
@@ -19,7 +20,7 @@ enum { MAX_KUBEADM_COPIES = 16 };
 struct args {
         struct common common;
         const char *config_file, *seal_to, *key_file;
-        bool force, daily;
+        bool force, daily, ignore_clock;
 };
 
 static int load_config(const struct args *a, struct config **ret, struct error *e) {
@@ -96,6 +97,11 @@ static int save_daily(const struct args *a, struct error *e) {
         /* A clone would prune the original's copies on shared storage. */
         if (!is_offline_root(a->common.root)) {
                 if ((r = self_require(c, e)) < 0)
+                        return r;
+        }
+        /* The file's name would have a wrong date. The masters of the majority take their own snapshots. */
+        if (!a->ignore_clock && c->cluster && !c->witness && !c->etcd_external.endpoints.n) {
+                if ((r = clock_require(a->common.root, c, CLOCK_DISPUTED, "take the daily snapshot", e)) < 0)
                         return r;
         }
         r = snapshot_daily(a->common.root, c, on_warning, day, &why, e);
@@ -290,8 +296,13 @@ static int run(const struct args *a, struct error *e) {
 int cmd_snapshot(int argc, char **argv) {
         struct args a = { 0 };
         const struct binding table[] = {
-                { "seal-to", &a.seal_to }, { "key", &a.key_file },       { "force", &a.force },
-                { "daily", &a.daily },     { "config", &a.config_file }, { 0 },
+                { "seal-to", &a.seal_to },
+                { "key", &a.key_file },
+                { "force", &a.force },
+                { "daily", &a.daily },
+                { "config", &a.config_file },
+                { "ignore-clock", &a.ignore_clock },
+                { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
         int r = command_parse(argc, argv, "snapshot", table, &a.common, &e);

@@ -1,3 +1,4 @@
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
@@ -51,7 +52,8 @@ static int load(const struct common *common, const char *config_file, struct con
         return (*ret)->endpoint_host || (*ret)->advertise_address ? 0 : config_resolve(*ret, e);
 }
 
-static int run(const struct common *common, const char *config_file, const char *ttl, struct error *e) {
+static int run(const struct common *common, const char *config_file, const char *ttl, bool ignore_clock,
+               struct error *e) {
         CLEANUP(config_freep) struct config *c = NULL;
         CLEANUP(secret_freep) char *text = NULL;
         struct pki_error why = { 0 };
@@ -66,6 +68,8 @@ static int run(const struct common *common, const char *config_file, const char 
                         return r;
         }
         if ((r = load(common, config_file, &c, e)) < 0)
+                return r;
+        if (!ignore_clock && (r = clock_require(common->root, c, CLOCK_TRUSTED, "sign a certificate", e)) < 0)
                 return r;
         p = leaves_params(common->root, c);
         p.leaf_s = ttl_s ? ttl_s : p.leaf_s;
@@ -82,12 +86,15 @@ static int run(const struct common *common, const char *config_file, const char 
 
 int certs_kubeconfig(int argc, char **argv) {
         const char *config_file = TRIARCH_CONFIG_FILE, *ttl = NULL;
-        const struct binding table[] = { { "ttl", &ttl }, { "config", &config_file }, { 0 } };
+        bool ignore_clock = false;
+        const struct binding table[] = {
+                { "ttl", &ttl }, { "config", &config_file }, { "ignore-clock", &ignore_clock }, { 0 }
+        };
         struct common common = { .without = OPT_NO_JSON };
         struct error e = { .status = EXIT_FAILED };
         int r = command_parse_only(argc, argv, "certs kubeconfig", table, &common, &e);
 
         if (r == 0)
-                r = run(&common, config_file, ttl, &e);
+                r = run(&common, config_file, ttl, ignore_clock, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

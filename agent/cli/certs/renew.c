@@ -122,6 +122,7 @@ int certs_renew(int argc, char **argv) {
         struct common common;
         const struct binding table[] = {
                 { "due", &order.due },
+                { "ignore-clock", &order.ignore_clock },
                 { "config", &config_file },
                 { 0 },
         };

@@ -1,3 +1,4 @@
+#include "agent/base/clients/clock_trust.h"
 #include "agent/cli/certs/rotation_status.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
@@ -12,7 +13,7 @@ struct input {
         struct change_flags flags;
         struct rotation_request request;
         const char *without; /* a comma-separated list of workers, or NULL */
-        bool force, status;
+        bool force, status, ignore_clock;
 };
 
 /* ---- what blocks a stage ---- */
@@ -158,14 +159,17 @@ static int check_options(const struct input *in, struct error *e) {
         return 0;
 }
 
-/* An expired CA is the cause of any failure to reach etcd, so it is reported instead. */
-static int open_session(struct session *s, struct error *e) {
+/* A wrong clock or an expired CA is the cause of any failure to reach etcd, so it is reported instead. */
+static int open_session(struct session *s, const struct input *in, struct error *e) {
         const int r = change_open(s, e);
         struct pki_params p;
         int k;
 
         if (!s->own)
                 return r;
+        if (!in->status && !in->ignore_clock &&
+            (k = clock_require("", s->own, CLOCK_TRUSTED, "change the CAs", e)) < 0)
+                return k;
         p = leaves_params("", s->own);
         return (k = leaves_check_cas(&p, e)) < 0 ? k : r;
 }
@@ -177,7 +181,7 @@ static int run(const struct common *common, struct input *in, struct error *e) {
         in->flags.json = common->json;
         if ((r = opt_refuse(common, OPT_NO_ROOT, "certs rotate-ca", e)) < 0 ||
             (r = read_words(common, in, e)) < 0 || (r = check_options(in, e)) < 0 ||
-            (r = needs_check(common, e)) < 0 || (r = open_session(&s, e)) < 0)
+            (r = needs_check(common, e)) < 0 || (r = open_session(&s, in, e)) < 0)
                 return r;
         return in->status ? rotation_status(&s, common->json, e) : change(&s, in, e);
 }
@@ -192,6 +196,7 @@ int certs_rotate(int argc, char **argv) {
                 { "key", &in.request.key_file },
                 { "without", &in.without },
                 { "force", &in.force },
+                { "ignore-clock", &in.ignore_clock },
                 { "diff", &in.flags.diff },
                 CHANGE_OPTIONS(&in.flags),
                 { 0 },

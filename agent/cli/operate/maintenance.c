@@ -1,5 +1,6 @@
 /* `triarch maintenance`. */
 #include "agent/cli/common/maintenance.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/config/settings.h"
@@ -195,8 +196,12 @@ static int check_arguments(const char *verb, const struct maintenance *m, struct
 
 /* Returns the exit status, or a negative value with *e. */
 static int dispatch(const char *verb, const struct maintenance *m, struct error *e) {
+        const bool begins = !strcmp(verb, "run") || !strcmp(verb, "begin");
         const struct config *c = m->config;
 
+        /* The waits for applications compare this clock with the dates of their pods. */
+        if (begins && !m->ignore_clock && clock_require("", c, CLOCK_DISPUTED, "begin maintenance", e) < 0)
+                return -EINVAL;
         if (!strcmp(verb, "run"))
                 return maintenance_run(m, e);
         if (!strcmp(verb, "begin"))
@@ -228,6 +233,7 @@ int cmd_maintenance(int argc, char **argv) {
                 { "node", &m.node },
                 { "watch", &m.watch },
                 { "force", &m.force },
+                { "ignore-clock", &m.ignore_clock },
                 { 0 },
         };
 

@@ -8,7 +8,7 @@ struct maintenance {
         const struct config *config;
         const char *node;
         int64_t application_timeout_us;
-        bool again, json, drain, no_eviction, watch, force;
+        bool again, json, drain, no_eviction, watch, force, ignore_clock;
         char **command; /* the arguments after "--", or NULL */
 };
 

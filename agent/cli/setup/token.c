@@ -1,4 +1,5 @@
 #include "agent/cli/setup/token.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/decimal.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/common/paths.h"
@@ -22,7 +23,7 @@ enum { DEFAULT_TTL_S = 30 * 60 };
 struct token_args {
         struct common common;
         const char *ttl, *uses, *node;
-        bool worker, print_command;
+        bool worker, print_command, ignore_clock;
 };
 
 int token_parse_ttl(const char *text, unsigned *ret, struct error *e) {
@@ -107,6 +108,9 @@ static int create(const struct token_args *a, struct error *e) {
             (r = parse_uses(a->uses, &terms.uses, e)) < 0 ||
             (r = parse_node(a->node, name, address, e)) < 0 || (r = needs_check(&a->common, e)) < 0 ||
             (r = load_config(a->common.root, &c, e)) < 0)
+                return r;
+        if (!a->ignore_clock &&
+            (r = clock_require(a->common.root, c, CLOCK_DISPUTED, "create a token", e)) < 0)
                 return r;
         return token_print_new(a->common.root, c, &terms, "", a->print_command, e);
 }
@@ -220,6 +224,7 @@ int cmd_token(int argc, char **argv) {
         const struct binding table[] = {
                 { "worker", &a.worker },
                 { "ttl", &a.ttl },
+                { "ignore-clock", &a.ignore_clock },
                 { "uses", &a.uses },
                 { "node", &a.node },
                 { "print-join-command", &a.print_command },

@@ -1,6 +1,7 @@
 /* `triarch status`: reads the agent's report, adds its own findings, and prints both. */
 #include "agent/cli/command.h"
 #include "agent/base/clients/agent.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
@@ -44,6 +45,7 @@ static bool etcd_data_is_missing(const struct config *c) {
 static void read_local_state(const struct config *c, struct local_state *s, struct status_options *options) {
         struct error e;
 
+        options->chrony_unit = chrony_unit_here();
         options->external_etcd = c && c->etcd_external.endpoints.n > 0;
         options->no_etcd_data = c && etcd_data_is_missing(c);
         if (root_has("", TRIARCH_RETIRED_FILE))
@@ -138,19 +140,26 @@ int cmd_status(int argc, char **argv) {
         const char *socket_path = TRIARCH_SOCKET, *config_file = TRIARCH_CONFIG_FILE;
         struct common common = { .without = OPT_NO_ROOT };
         enum status_check state = STATUS_CHECK_UNKNOWN;
-        bool check = false;
+        bool check = false, clock_step = false;
         struct error e;
         int r;
         const struct binding table[] = {
                 { "socket", &socket_path },
                 { "config", &config_file },
                 { "check", &check },
+                { "clock-step", &clock_step },
                 { 0 },
         };
 
         r = command_parse_only(argc, argv, "status", table, &common, &e);
         if (r)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
+        if (clock_step && (check || common.json)) {
+                error_set(&e, EXIT_INPUT, "status: --clock-step cannot be combined with --check or -o json");
+                return error_print(&e);
+        }
+        if (clock_step)
+                return status_clock_step(socket_path, &e) < 0 ? error_print(&e) : EXIT_DONE;
         r = show(socket_path, config_file, &common, &state);
         return check ? (int)state : r;
 }

@@ -135,6 +135,7 @@ struct status_options {
         bool external_etcd;
         const char *retired;                             /* why this master is retired, or NULL */
         const char *lock_holder, *lock_step, *lock_note; /* from the summary, unless found.lock is known */
+        const char *chrony_unit;                         /* as in struct status_cluster */
         bool lock_halted;
         bool address_changed, no_etcd_data; /* on this master */
 };

@@ -39,6 +39,9 @@ static bool missing_check(const struct status_node_health *h, const char *name) 
 
 static void read_health(const struct status_node_health *h, struct status_master *m) {
         status_master_health(m, h->class, h->fault, h->reason);
+        for (size_t i = 0; i < h->checks.n; i++)
+                if (!strcmp(h->checks.v[i].name, "clock"))
+                        status_master_clock(m, h->checks.v[i].last);
         m->api_unchecked = missing_check(h, "apiServer");
         m->etcd_unchecked = missing_check(h, "etcd");
 }
@@ -211,6 +214,7 @@ static void read_report(const struct status_report *r, struct status_cluster *c)
         c->complete = r->members.n > 0;
         c->kubernetes = r->kubernetes;
         c->conflicts = r->conflicts;
+        c->clocks = r->clocks;
         c->recoverable = !c->external_etcd && r->etcd.present;
         c->local_fault |= r->etcd.has_leader == STATUS_FLAG_UNKNOWN;
         c->takeover = r->takeover;
@@ -236,6 +240,7 @@ static void read_findings(const struct status_findings *found, struct status_clu
 
         c->unprivileged = !c->external_etcd && found->etcd.listing == STATUS_MEMBERS_NO_ACCESS;
         c->has_findings = found->nodes.n > 0;
+        status_note_worker_clocks(c, &found->nodes);
         c->pods_explained = found->pods.n > 0;
         c->nospace = found->etcd.nospace;
         c->rollout_halted = rollout->halted;
@@ -270,6 +275,7 @@ void status_masters_read(const struct status *s, struct status_cluster *ret) {
         *ret = (struct status_cluster){
                 .no_agent = !s->report,
                 .retired = s->options.retired,
+                .chrony_unit = options.chrony_unit,
                 .lock_holder = options.lock_holder,
                 .lock_halted = options.lock_halted,
                 .local_fault = s->options.address_changed || s->options.no_etcd_data,
@@ -335,6 +341,7 @@ static void add_row(const struct status_cluster *c, const struct status_master *
         static const char *const roles[] = { "unknown", "", "learner", "voter", "leader" };
         const char *etcd = c->external_etcd ? "external" : roles[m->etcd];
         char vips[CELL_SIZE] = "", notes[CELL_SIZE] = "";
+        struct clock_text buffer;
 
         for (size_t i = 0; i < r->routers.n; i++) {
                 const struct status_router *vip = &r->routers.v[i];
@@ -345,9 +352,11 @@ static void add_row(const struct status_cluster *c, const struct status_master *
         add(notes, ", ", m->self ? "this node" : "");
         add(notes, ", ", m->witness ? "witness" : m->standby ? "in standby" : "");
         add(notes, ", ", m->maintenance ? "in maintenance" : "");
-        add(notes, ", ", m->etcd_down ? "etcd does not respond" : "");
-        add_faults(notes, c, m);
-        add(notes, ", ", m->reason);
+        if (!clock_finding_is_serious(clock_findings_about(&c->clocks, m->name))) {
+                add(notes, ", ", m->etcd_down ? "etcd does not respond" : "");
+                add_faults(notes, c, m);
+        }
+        add(notes, ", ", status_master_reason(c, m, &buffer));
         TABLE_CELLS(t, m->name, m->address, status_health_name(m->health), vips, c->kubernetes ? etcd : "",
                     notes);
 }

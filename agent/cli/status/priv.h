@@ -26,6 +26,10 @@ void status_masters_text(FILE *f, const struct status_cluster *c, const struct s
 /* Prints the whole status of a worker. Sets *ret_state only if it has a verdict. */
 int status_worker_show(bool json, enum status_check *ret_state, struct error *e);
 
+/* clock_step.c */
+/* Prints the step that corrects this machine's clock. Fails if the clock is not known to be wrong. */
+int status_clock_step(const char *socket_path, struct error *e);
+
 /* json.c */
 const char *status_check_word(enum status_check state);
 /* Adds the findings and the verdict to the agent's own JSON, whose unknown fields thus reach the output. */

@@ -145,6 +145,6 @@ void status_repair_collect(struct status *s, struct config *c) {
                 return;
         if (repair_is_needed(&seen))
                 own_member(c, &seen, &s->found.repair);
-        else
+        else if (!clock_finding_is_serious(s->report->clocks.n ? s->report->clocks.v : NULL))
                 other_member(s, c, &s->found.repair);
 }

@@ -81,6 +81,7 @@ static struct status_health_check read_check(const json_t *o) {
                 .name = json_text(o, "name"),
                 .class = json_text(o, "class"),
                 .reason = json_text(o, "reason"),
+                .last = json_text(o, "last"),
                 .last_detail = json_text(o, "lastDetail"),
                 .last_ok = has(o, "last", "ok"),
         };
@@ -320,6 +321,7 @@ static void read_node(struct status_report *r, const json_t *o) {
         r->components = components_read(json_object_get(o, "components"));
         r->clock_faulty = json_is_object(clock) && !has(clock, "verdict", "good");
         r->clock_times = json_text(clock, "times");
+        clock_findings_read(json_object_get(o, "clockFindings"), &r->clocks);
         READ_LIST(r, r->history, json_object_get(o, "history"), read_event(item));
 }
 

@@ -4,6 +4,7 @@
 #ifndef AGENT_CLI_STATUS_REPORT_H
 #define AGENT_CLI_STATUS_REPORT_H
 
+#include "agent/base/clients/clock_compare.h"
 #include "agent/base/clients/etcd_space.h"
 #include "agent/failover/health/conflict.h"
 #include "agent/failover/health/fault.h"
@@ -19,7 +20,7 @@
 enum status_flag { STATUS_FLAG_ABSENT, STATUS_FLAG_UNKNOWN, STATUS_FLAG_NO, STATUS_FLAG_YES };
 
 struct status_health_check {
-        const char *name, *class, *reason, *last_detail;
+        const char *name, *class, *reason, *last, *last_detail;
         bool last_ok;
 };
 struct status_node_health {
@@ -99,6 +100,7 @@ struct status_report {
         struct components components;
         bool clock_faulty;
         const char *clock_times;
+        struct clock_findings clocks;
 
         const char *vip_self; /* this node's address in the first VIP group */
         bool vip_standby;

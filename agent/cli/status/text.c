@@ -52,6 +52,13 @@ static void print_failure(FILE *f, const struct loss_state *s, const struct loss
         fprintf(f, ": %s\n         action: %s\n", d.evidence, d.action);
 }
 
+static bool has_wrong_clock(const struct node_findings *all, const char *node) {
+        for (size_t i = 0; i < all->n; i++)
+                if (!strcmp(all->v[i].check, NODE_FINDING_CLOCK) && !strcmp(all->v[i].node, node))
+                        return true;
+        return false;
+}
+
 static void print_advice(FILE *f, const struct loss_state *s) {
         if (s->n == LOSS_STATE_NODES)
                 fprintf(f, "         %u of %u nodes are not ready. `triarch node list` shows all of them\n",
@@ -65,7 +72,8 @@ static void print_advice(FILE *f, const struct loss_state *s) {
                 fputs("         See " MANUAL "node-failures.md\n", f);
 }
 
-static void print_nodes(FILE *f, const struct status_report *r, bool verbose) {
+static void print_nodes(FILE *f, const struct status_report *r, const struct node_findings *findings,
+                        bool verbose) {
         const struct loss_state *s = &r->nodes;
 
         if (r->nodes_unknown)
@@ -76,7 +84,8 @@ static void print_nodes(FILE *f, const struct status_report *r, bool verbose) {
                 return;
         for (size_t i = 0; i < s->n; i++)
                 print_failure(f, s, &s->v[i]);
-        print_advice(f, s);
+        if (s->n != 1 || !has_wrong_clock(findings, s->v[0].name))
+                print_advice(f, s);
         for (size_t i = 0; i < s->pressured.n; i++)
                 fprintf(f,
                         "node     %s is under disk pressure, so its kubelet evicts pods. Free up disk space "
@@ -228,10 +237,10 @@ static void print_details(FILE *f, const struct status *s, bool healthy) {
         status_endpoint_text(f, &found->endpoint);
         status_vip_keys_text(f, r, verbose || !healthy);
         print_checks(f, &r->health, verbose);
-        if (r->clock_faulty)
+        if (r->clock_faulty && (r->clocks.n == 0 || r->clocks.v->reference == CLOCK_BY_TIME_SOURCE))
                 fprintf(f, "clock    %s\n", r->clock_times);
         status_etcd_text(f, s, verbose);
-        print_nodes(f, r, verbose);
+        print_nodes(f, r, &found->nodes, verbose);
         status_addons_text(f, &found->addons, verbose);
         if (found->has_capacity)
                 print_capacity(f, &found->capacity, verbose);
@@ -259,6 +268,12 @@ void status_text(FILE *f, const struct status *s) {
         fputc('\n', f);
         status_masters_text(f, &cluster, s->report);
         fputc('\n', f);
+        if (status_clock_is_cause(&cluster) && !s->options.verbose) {
+                fputs("The other findings are omitted, because a wrong clock causes false ones. "
+                      "`triarch status -v` shows them.\n",
+                      f);
+                return;
+        }
         for (size_t i = 0; i < s->found.pods.n; i++)
                 clean_line(f, "cause    %s", s->found.pods.v[i].cause);
         print_problems(f, &cluster, &verdict);

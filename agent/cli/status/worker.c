@@ -1,4 +1,5 @@
 /* `triarch status` on a worker, which has no agent. */
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/util/text.h"
 #include "agent/cli/common/print_json.h"
@@ -17,7 +18,9 @@ static int run_checks(struct phase_ctx *ctx, void *userdata, struct error *e) {
         return 0;
 }
 
-static enum status_check classify(const struct worker_status *w) {
+static enum status_check classify(const struct worker_status *w, const struct clock_check *clock) {
+        if (clock->trust != CLOCK_TRUSTED) /* the kubelet's own requests fail, too, if ours do */
+                return w->node.ready ? STATUS_CHECK_DEGRADED : STATUS_CHECK_UNAVAILABLE;
         if (*w->unknown)
                 return STATUS_CHECK_UNKNOWN;
         if (!w->node.ready)
@@ -25,8 +28,20 @@ static enum status_check classify(const struct worker_status *w) {
         return w->current ? STATUS_CHECK_HEALTHY : STATUS_CHECK_DEGRADED;
 }
 
-static void describe(const struct worker_status *w, char out[VERDICT_SIZE]) {
+static void describe(const struct worker_status *w, const struct clock_check *clock, char out[VERDICT_SIZE]) {
         snprintf(out, VERDICT_SIZE, "%s is a worker. ", w->name);
+        if (clock->trust == CLOCK_DISPUTED) {
+                text_append(out, VERDICT_SIZE,
+                            "Its clock is %s, but agrees with its time server. Check `chronyc sources` here, "
+                            "and `triarch status` on a master.",
+                            clock_error_text(&clock->finding).v);
+                return;
+        }
+        if (clock->trust == CLOCK_CONTRADICTED) {
+                text_append(out, VERDICT_SIZE, "Its clock is %s. Run `%s` on %s.",
+                            clock_error_text(&clock->finding).v, clock_remedy(chrony_unit_here()).v, w->name);
+                return;
+        }
         if (*w->unknown) {
                 text_append(out, VERDICT_SIZE, "Its state is unknown: %s.", w->unknown);
                 return;
@@ -46,20 +61,21 @@ static void describe(const struct worker_status *w, char out[VERDICT_SIZE]) {
 }
 
 /* `findings` is NULL if the checks did not run. */
-static json_t *worker_json(const struct worker_status *w, const char *verdict,
+static json_t *worker_json(const struct worker_status *w, enum status_check state, const char *verdict,
                            const struct node_findings *findings) {
         json_t *worker = *w->unknown ? json_null()
                                      : json_pack("{s:b, s:b, s:s}", "ready", w->node.ready, "cordoned",
                                                  w->node.cordoned, "state", w->state);
 
         return json_pack("{s:s, s:s, s:o, s:{s:s, s:s}, s:o}", "node", w->name, "role", "worker", "worker",
-                         worker, "verdict", "state", status_check_word(classify(w)), "message", verdict,
+                         worker, "verdict", "state", status_check_word(state), "message", verdict,
                          "nodeFindings", findings ? node_findings_json(findings) : json_null());
 }
 
 int status_worker_show(bool json, enum status_check *ret_state, struct error *e) {
         CLEANUP(node_findings_done) struct node_findings findings = { 0 };
         char verdict[VERDICT_SIZE];
+        struct clock_check clock;
         struct worker_status w;
         struct error unchecked;
         bool checked;
@@ -74,11 +90,14 @@ int status_worker_show(bool json, enum status_check *ret_state, struct error *e)
         checked = node_with_context("", run_checks, &findings, &unchecked) == 0;
         if (w.node.syncs) /* the masters know only what the service publishes */
                 node_findings_load_expiry(&findings);
-        describe(&w, verdict);
-        *ret_state = classify(&w);
+        clock_check_worker(w.name, &clock);
+        describe(&w, &clock, verdict);
+        *ret_state = classify(&w, &clock);
         if (json)
-                return print_json(worker_json(&w, verdict, checked ? &findings : NULL), e);
+                return print_json(worker_json(&w, *ret_state, verdict, checked ? &findings : NULL), e);
         clean_line(stdout, "%s", verdict);
+        if (clock.trust != CLOCK_TRUSTED)
+                return 0;
         report_findings_text(stdout, &findings);
         if (!checked)
                 clean_line(stdout, "This machine's settings were not checked%s%s.", w.node.syncs ? ": " : "",

@@ -9,7 +9,8 @@
 #define ROTATION_OPTIONS                                                                                     \
         LIST("without", "NODE,...", "continue without these workers, which must then join again"),           \
                 FLAG("force", "continue although pods, tokens or webhooks depend on the old keys"),          \
-                FLAG("diff", "also show the changes to files"), ROLLOUT_OPTIONS, WORKER_OPTIONS
+                FLAG("diff", "also show the changes to files"), IGNORE_CLOCK, ROLLOUT_OPTIONS,               \
+                WORKER_OPTIONS
 
 const struct command tree_backup[] = {
         { .path = "certs",
@@ -52,7 +53,7 @@ const struct command tree_backup[] = {
           .unit_option = "due",
           .options = OPTIONS(
                   FLAG("due", "renew only certificates that have passed two thirds of their lifetime"),
-                  CONFIG, OUTPUT, ROOT),
+                  IGNORE_CLOCK, CONFIG, OUTPUT, ROOT),
           .choices = "all|admin.conf|apiserver|apiserver-etcd-client|apiserver-kubelet-client|"
                      "controller-manager.conf|enroll|etcd-healthcheck-client|etcd-peer|etcd-server|"
                      "front-proxy-client|healthcheck-client|kubelet-server|kubelet.conf|scheduler.conf|"
@@ -71,7 +72,7 @@ const struct command tree_backup[] = {
           .options =
                   OPTIONS(VALUE("ttl", "DURATION",
                                 "lifetime from 1m to 3650d; default: certificateValidityPeriod (one year)"),
-                          CONFIG, ROOT) },
+                          IGNORE_CLOCK, CONFIG, ROOT) },
         { .path = "certs rotate-ca",
           .summary = "replace or extend the CAs and the service account key",
           .usage = "[" KINDS "] [OPTIONS]",
@@ -159,7 +160,7 @@ const struct command tree_backup[] = {
                   FLAG("daily",
                        "save in " TRIARCH_SNAPSHOT_DIR
                        " and prune old snapshots; cannot be combined with FILE, --seal-to or --force"),
-                  CONFIG, ROOT),
+                  IGNORE_CLOCK, CONFIG, ROOT),
           .args = ARGS_FILE },
         { .path = "snapshot list",
           .needs = NEEDS_ROOT,

@@ -30,7 +30,9 @@ const struct command tree_operate[] = {
                          "health is unknown. Without it, the exit status is 0 whenever the agent responds.",
           .examples = "# Check the control plane\ntriarch status\n# Show all details\ntriarch status -v\n"
                       "# Report the health to a script\ntriarch status --check -o json",
-          .options = OPTIONS(FLAG("check", "report the health in the exit status"), SOCKET, CONFIG, OUTPUT,
+          .options = OPTIONS(FLAG("check", "report the health in the exit status"),
+                             FLAG("clock-step", "print this clock's correction for `date -us`, or fail"),
+                             SOCKET, CONFIG, OUTPUT,
                              VERBOSE("show health checks, protocol details and recent events")) },
         { .path = "master",
           .needs = NEEDS_MASTER,
@@ -296,7 +298,7 @@ const struct command tree_operate[] = {
           .examples = "# Reboot this master as soon as it is safe\ntriarch maintenance run -- systemctl "
                       "reboot\n# Drain this node, then upgrade its packages\ntriarch maintenance run --drain "
                       "-- apt-get -y upgrade",
-          .options = OPTIONS(BEGIN_OPTIONS) },
+          .options = OPTIONS(BEGIN_OPTIONS, IGNORE_CLOCK) },
         { .path = "maintenance begin",
           .summary = "acquire the maintenance lock for this master",
           .usage = "[OPTIONS]",
@@ -304,7 +306,7 @@ const struct command tree_operate[] = {
                   "Prepares this master like `triarch maintenance run`, and exits while the master keeps the "
                   "lock. You may repeat the command. Run `triarch maintenance end` after the work.",
           .examples = "# Acquire the lock and drain this node\ntriarch maintenance begin --drain",
-          .options = OPTIONS(BEGIN_OPTIONS) },
+          .options = OPTIONS(BEGIN_OPTIONS, IGNORE_CLOCK) },
         { .path = "maintenance end",
           .summary = "finish maintenance and release the lock",
           .usage = "[OPTIONS]",

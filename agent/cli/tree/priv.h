@@ -28,6 +28,7 @@
 #define NODE_NAME          VALUE("node-name", "NAME", "node name; default: the host name")
 #define KUBERNETES_VERSION VALUE("kubernetes-version", "VERSION", "Kubernetes version of the control plane")
 #define IMAGE_REPOSITORY   VALUE("image-repository", "NAME", "registry to pull the images from")
+#define IGNORE_CLOCK       FLAG("ignore-clock", "override the clock check")
 #define DISABLE_EVICTION   FLAG("disable-eviction", "drain by deleting pods, ignoring all PodDisruptionBudgets")
 #define MAX_UNAVAILABLE                                                                                      \
         VALUE("max-unavailable", "N", "number or percentage of workers to update at a time; default: 10%")

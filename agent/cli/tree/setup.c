@@ -157,7 +157,7 @@ const struct command tree_setup[] = {
                           VALUE("ttl", "DURATION", "time until the token expires; default: 30m"),
                           VALUE("uses", "N", "number of machines that may use the token, 1 to 8; default: 1"),
                           VALUE("node", "NAME[=ADDRESS]", "allow only this machine to use the token"),
-                          FLAG("print-join-command", "print the full join command"), ROOT) },
+                          FLAG("print-join-command", "print the full join command"), IGNORE_CLOCK, ROOT) },
         { .path = "token list",
           .summary = "list the join tokens",
           .usage = "[OPTIONS]",

@@ -8,12 +8,20 @@
 #include <sys/random.h>
 
 /* Does not use the loop's cached time, because probe start times are compared with requests that arrived
- * in the same iteration. */
+ * in the same iteration. A stall between the two clocks' readings would look like a step of the system clock.
+ */
 struct health_when agent_health_now(void) {
+        enum { TRIES = 8, APART_US = 1000 };
+        int64_t before_us, us = monotonic_us();
         struct timespec t;
+        int tries = 0;
 
-        clock_gettime(CLOCK_REALTIME, &t);
-        return (struct health_when){ .us = (uint64_t)monotonic_us(),
+        do {
+                before_us = us;
+                clock_gettime(CLOCK_REALTIME, &t);
+                us = monotonic_us();
+        } while (us - before_us > APART_US && ++tries < TRIES);
+        return (struct health_when){ .us = (uint64_t)us,
                                      .system_ns = (int64_t)t.tv_sec * 1000000000 + t.tv_nsec };
 }
 

@@ -3,6 +3,7 @@
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/daemon/services.h"
 #include "agent/failover/daemon/takeover_priv.h"
+#include "agent/failover/health/evidence_clock.h"
 #include "agent/failover/status/html_page.h"
 #include "agent/failover/status/report_cluster.h"
 #include "vrrp/link/clock.h"
@@ -89,7 +90,10 @@ static void fill_from_router(const struct vrrp_peer *p, struct report_member *m)
  * report is fresh. */
 static void fill_from_report(const struct exchange_peer *x, struct report_member *m) {
         const struct exchange_report *r = &x->report;
-        uint64_t now_us = agent_health_now().us;
+        const struct health_when now = agent_health_now();
+        const struct evidence_clock clock =
+                evidence_clock_of(x, (struct exchange_now){ .us = now.us, .clock_ns = now.system_ns });
+        const uint64_t now_us = now.us;
 
         m->known = true;
         m->class = r->class;
@@ -107,9 +111,11 @@ static void fill_from_report(const struct exchange_peer *x, struct report_member
                 m->n_accepts = r->n_accepts;
                 memcpy(m->accepts, r->accepts, sizeof m->accepts);
         }
-        m->compared = exchange_compared(x, now_us);
-        m->offset_s = x->offset_s;
-        m->error_s = x->error_s;
+        m->compared = clock.compared;
+        m->offset_s = clock.offset_s;
+        m->system_s = clock.system_s;
+        m->error_s = clock.error_s;
+        m->correction_s = clock.verdict == CLOCK_OFFSET ? clock.correction_s : 0;
 }
 
 /* Members report every second. After three seconds of silence, a member is down or unreachable, and its

@@ -77,10 +77,22 @@ static bool differs(const struct exchange_report *a, const struct exchange_repor
         return false;
 }
 
+/* Probes the clock right after it was set, but at most once a second. Returns true if it did. */
+static bool probe_after_step(struct health_node *n, struct health_when when) {
+        if (!n->health->params.enabled[HEALTH_CLOCK] ||
+            is_within(n->stepped_us, EXCHANGE_EVERY_US, when.us) ||
+            !exchange_was_stepped(&n->exchange, now_of(n, when)))
+                return false;
+        n->stepped_us = when.us;
+        n->ops.probe(n->userdata, 1U << HEALTH_CLOCK);
+        return true;
+}
+
 static void send_report(struct health_node *n, struct health_when when) {
+        const bool stepped = probe_after_step(n, when);
         struct exchange_report r = report_of(n, when.us);
 
-        if (when.us < n->report_us && !n->exchange.owes && !differs(&r, &n->told))
+        if (when.us < n->report_us && !n->exchange.owes && !differs(&r, &n->told) && !stepped)
                 return;
         n->told = r;
         n->report_us = when.us + EXCHANGE_EVERY_US;
@@ -262,13 +274,13 @@ void health_node_clock(struct health_node *n, const struct clock_state *s) {
 }
 
 static enum health_outcome judge_clock(const struct health_node *n, const struct health_result *r,
-                                       uint64_t now_us, char detail[HEALTH_REASON]) {
+                                       struct health_when when, char detail[HEALTH_REASON]) {
         struct evidence_clock own = { .verdict = n->clock.verdict,
                                       .orphan = n->clock_orphan,
                                       .correction_s = (double)n->clock.correction_ns / NS_PER_S,
                                       .distance_s = n->clock_distance_s };
         struct evidence_clock peers[EXCHANGE_PEERS];
-        size_t k = evidence_clocks(&n->exchange, now_us, peers);
+        size_t k = evidence_clocks(&n->exchange, now_of(n, when), peers);
 
         return evidence_clock(&own, r, peers, k, n->health->params.max_offset_s, detail);
 }
@@ -280,7 +292,7 @@ void health_node_result(struct health_node *n, enum health_check c, const struct
         char text[HEALTH_REASON];
 
         if (c == HEALTH_CLOCK && n->joined) {
-                judged.outcome = judge_clock(n, r, when.us, text);
+                judged.outcome = judge_clock(n, r, when, text);
                 judged.detail = text;
         }
         standing_result(&n->standing, n->health, c, &judged, when.us);

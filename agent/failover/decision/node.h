@@ -47,6 +47,7 @@ struct health_node {
         struct exchange_clock clock;
         double clock_distance_s; /* INFINITY: no time source */
         bool clock_orphan;
+        uint64_t stepped_us;      /* when a step of the system clock last caused a probe */
         enum vrrp_class election; /* for the routers on the sealed transport */
 
         bool joined;

@@ -18,8 +18,11 @@ struct evidence_clock {                  /* the clock of one master */
 enum health_outcome evidence_clock(const struct evidence_clock *own, const struct health_result *r,
                                    const struct evidence_clock *peers, size_t n, double limit_s,
                                    char detail[HEALTH_REASON]);
-/* Collects the clocks of all peers that have a fresh report and an enabled clock check. Returns their
- * number. */
-size_t evidence_clocks(const struct exchange *x, uint64_t now_us, struct evidence_clock out[EXCHANGE_PEERS]);
+/* Returns a peer's clock. The offsets include a step of the local clock since the last comparison, because
+ * timers start their work at the very moment of a jump. */
+struct evidence_clock evidence_clock_of(const struct exchange_peer *p, struct exchange_now now);
+/* Collects the clocks of all peers that have a fresh report. Returns their number. */
+size_t evidence_clocks(const struct exchange *x, struct exchange_now now,
+                       struct evidence_clock out[EXCHANGE_PEERS]);
 
 #endif

@@ -78,6 +78,27 @@ bool exchange_compared(const struct exchange_peer *p, uint64_t now_us) {
         return exchange_fresh(p, now_us) && p->compared && now_us - p->compared_us < EXCHANGE_FRESH_US;
 }
 
+/* Returns the system clock minus the monotonic clock. Slewing affects both, so only a step changes it. */
+static int64_t base_ns(struct exchange_now now) {
+        return now.clock_ns - now.correction_ns - (int64_t)now.us * 1000;
+}
+
+static int64_t step_since(int64_t before_ns, struct exchange_now now) {
+        const int64_t step_ns = base_ns(now) - before_ns;
+
+        return step_ns > STEP_MAX_NS || step_ns < -STEP_MAX_NS ? step_ns : 0;
+}
+
+double exchange_step_s(const struct exchange_peer *p, struct exchange_now now) {
+        return (double)step_since(p->compared_base_ns, now) / 1e9;
+}
+
+bool exchange_was_stepped(const struct exchange *x, struct exchange_now now) {
+        return x->sent_us &&
+               step_since(base_ns((struct exchange_now){ x->sent_us, x->sent_ns, x->sent_correction_ns }),
+                          now) != 0;
+}
+
 void exchange_send_report(struct exchange *x, const struct exchange_report *own, struct exchange_now now) {
         struct exchange_message m = { .type = EXCHANGE_REPORT, .report = *own };
 
@@ -147,6 +168,7 @@ static void on_echo(const struct exchange *x, struct exchange_peer *p, const str
         p->error_s = (double)(elapsed_ns - peer_delay_ns) / 2e9;
         p->compared = true;
         p->compared_us = now.us;
+        p->compared_base_ns = base_ns(now);
 }
 
 static void answer(struct exchange *x, struct exchange_peer *p, const struct exchange_report *own,

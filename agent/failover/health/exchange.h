@@ -35,7 +35,8 @@ struct exchange_peer { /* another master */
         double offset_s, system_s; /* its clock minus ours: corrected time, raw system clock */
         double error_s;            /* error bound of both offsets */
         uint64_t compared_us;
-        uint64_t answers; /* nonce of `answer`, 0: none */
+        int64_t compared_base_ns; /* our system clock minus our monotonic clock at that time */
+        uint64_t answers;         /* nonce of `answer`, 0: none */
         struct exchange_report answer;
         struct {
                 uint64_t nonce, asked_us; /* 0: no request */
@@ -93,5 +94,9 @@ uint64_t exchange_move(struct exchange *x, uint32_t group, uint64_t member, bool
 const struct exchange_peer *exchange_find(const struct exchange *x, uint64_t id); /* NULL: unknown peer */
 bool exchange_fresh(const struct exchange_peer *p, uint64_t now_us);              /* its report is recent */
 bool exchange_compared(const struct exchange_peer *p, uint64_t now_us);           /* its offset is recent */
+/* Returns how far the local system clock was set forward since the comparison with this peer, or 0. */
+double exchange_step_s(const struct exchange_peer *p, struct exchange_now now);
+/* Tells whether the local system clock was set since the last report, so that a new comparison is due. */
+bool exchange_was_stepped(const struct exchange *x, struct exchange_now now);
 
 #endif

@@ -129,7 +129,7 @@ static void check(FILE *f, const struct html_view *v, const struct report_member
             k->class == VRRP_HEALTHY  ? HTML_GOOD
             : k->class == VRRP_FAILED ? HTML_BAD
                                       : HTML_WARNING);
-        if (c == HEALTH_CLOCK && m->compared)
+        if (c == HEALTH_CLOCK && m->compared && m->offset_s > -1 && m->offset_s < 1)
                 html(f, "<small title=\"Offset from the clock of %s\">%s%.2f ms</small> ",
                      v->report->config->node_name, m->offset_s < 0 ? "" : "+", m->offset_s * 1000);
         html(f, "<span class=\"dot\">%s</span>" END_ROW, k->class == VRRP_HEALTHY ? "ok" : outcomes[k->last]);
@@ -211,12 +211,14 @@ static void version(FILE *f, const char *text) {
 
 static void facts(FILE *f, const struct html_view *v, const struct report_member *m) {
         const struct member_info *info = m->info;
+        const bool knows_date = !clock_finding_is_serious(
+                clock_findings_about(&v->cluster.status.clocks, v->report->config->node_name));
 
         html(f, "<dl>");
         space(f, &m->space);
-        if (info && v->cluster.status.kubernetes)
+        if (info && knows_date && v->cluster.status.kubernetes)
                 certificate(f, v, info);
-        if (info && info->takes_snapshots)
+        if (info && knows_date && info->takes_snapshots)
                 snapshot(f, v, info);
         if (info && *info->kubernetes) {
                 row(f, "Kubernetes", HTML_NEUTRAL);
@@ -261,6 +263,8 @@ static void absent(FILE *f, const struct html_view *v, const struct status_maste
 static void master(FILE *f, const struct html_view *v, const struct status_master *m,
                    const struct report_member *member) {
         enum html_tone tone = html_health_tone(m->health);
+        struct clock_text buffer;
+        const char *reason = status_master_reason(&v->cluster.status, m, &buffer);
 
         html(f, "<article class=\"card master %s\"><div class=\"title\"><h3>%s</h3>", html_tone(tone),
              status_master_name(m));
@@ -276,8 +280,8 @@ static void master(FILE *f, const struct html_view *v, const struct status_maste
                 components(f, m);
                 html(f, "</dl>");
                 facts(f, v, member);
-                if (*m->reason) /* last, so that the rows of all masters line up */
-                        html(f, "<p class=\"message %s\">%s</p>", html_tone(tone), m->reason);
+                if (*reason) /* last, so that the rows of all masters line up */
+                        html(f, "<p class=\"message %s\">%s</p>", html_tone(tone), reason);
         }
         html(f, "</article>\n");
 }

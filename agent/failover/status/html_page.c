@@ -232,7 +232,8 @@ static void write_page(FILE *f, const struct html_view *v) {
         style = &styles[verdict.unavailable ? 2 : verdict.healthy ? 0 : 1];
         head(f, v, style);
         banner(f, v, &verdict, style);
-        report_findings_html(f, v->report->findings);
+        if (!status_clock_is_cause(&v->cluster.status))
+                report_findings_html(f, v->report->findings);
         for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
                 sections[i](f, v);
         html(f, "</main><footer>Read-only. Times are in UTC. For more, run <code>triarch status -v</code> as "

@@ -181,6 +181,7 @@ int report_metrics(const struct report *r, char **ret, size_t *ret_size) {
         check_metrics(f, r);
         identity_metrics(f, r);
         clock_metrics(f, r);
+        report_clock_finding_metrics(f, r);
         etcd_metrics(f, r);
         space_metrics(f, &r->space);
         certificate_metrics(f, r);

@@ -55,9 +55,11 @@ struct report_member { /* an entry in the member list of an interface's sealed g
         enum vrrp_class class;
         enum health_fault fault;
         const char *reason;
-        bool compared; /* the next two fields are valid: its clock minus ours, and the error bound */
-        double offset_s, error_s;
-        uint16_t fsync_ms; /* of its etcd; 0: unknown */
+        bool compared;             /* the next four fields are valid */
+        double offset_s, system_s; /* its clock minus ours: corrected time, raw system clock */
+        double error_s;            /* the error bound of both */
+        double correction_s;       /* if its chronyd reports an offset above the limit; otherwise 0 */
+        uint16_t fsync_ms;         /* of its etcd; 0: unknown */
         bool loses_packets;
         struct etcd_space space;                     /* from a peer's recent report */
         struct exchange_check checks[HEALTH_CHECKS]; /* none is enabled until it has reported them */
@@ -132,6 +134,10 @@ void report_metric_label(FILE *f, const char *text); /* writes an escaped label 
 void report_vip_metrics(FILE *f, const struct report *r);
 void report_cluster_metrics(FILE *f, const struct report *r);   /* metrics_cluster.c */
 void report_component_metrics(FILE *f, const struct report *r); /* metrics_components.c */
+/* report_clocks.c */
+struct clock_findings;
+void report_clock_findings(const struct report *r, struct clock_findings *ret);
+void report_clock_finding_metrics(FILE *f, const struct report *r);
 /* report_conflicts.c */
 void report_conflict_metrics(FILE *f, const struct conflicts *all);
 json_t *report_conflicts_json(const struct conflicts *all);

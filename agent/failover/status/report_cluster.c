@@ -62,6 +62,7 @@ static void read_master(const struct report *r, const struct report_member *m, b
         if (!m->session || !m->known)
                 return;
         status_master_health(ret, health_class_name(m->class), m->fault, m->reason);
+        status_master_clock(ret, health_outcome_name(m->checks[HEALTH_CLOCK].last));
         ret->standby = m->standby;
         ret->maintenance = m->maintenance;
         ret->api_unchecked = reported && !m->checks[HEALTH_API_SERVER].enabled;
@@ -192,9 +193,11 @@ void report_cluster(const struct report *r, struct report_cluster *ret) {
         ret->status.has_findings = r->findings && r->findings->n > 0;
         ret->status.mismatched_key_file = mismatched_key_file(r);
         ret->status.conflicts = r->conflicts;
+        report_clock_findings(r, &ret->status.clocks);
         read_certificates(r, &ret->status);
         ret->status.quorum_lost = quorum_is_lost(r, &ret->status);
         ret->status.warning = find_warning(r, ret);
         if (r->config->cluster)
                 report_nodes_warning(r->nodes, ret->status.nodes, sizeof ret->status.nodes);
+        status_note_worker_clocks(&ret->status, r->findings);
 }

@@ -1,3 +1,4 @@
+#include "agent/base/clients/clock_compare.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/status/report.h"
 #include "version.h"
@@ -53,6 +54,13 @@ static json_t *clock_json(const struct report *r) {
                          "correctionSeconds", s->correction, "errorBoundSeconds", s->error_bound,
                          "ageSeconds", s->age, "maxOffsetSeconds", r->config->time_max_offset_s, "reason",
                          s->reason, "times", times);
+}
+
+static json_t *wrong_clocks_json(const struct report *r) {
+        struct clock_findings all;
+
+        report_clock_findings(r, &all);
+        return clock_findings_json(&all);
 }
 
 static json_t *flag_json(enum etcd_flag f) {
@@ -158,6 +166,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "withheld", json_boolean(r->health->withheld)) == 0 &&
             add(root, "cluster", cluster_json(r)) == 0 && add(root, "checks", checks_json(r)) == 0 &&
             add(root, "clock", clock_json(r)) == 0 && add(root, "etcd", etcd_json(r)) == 0 &&
+            add(root, "clockFindings", wrong_clocks_json(r)) == 0 &&
             add(root, "etcdSpace", space_json(r)) == 0 && add(root, "peers", report_peers_json(r)) == 0 &&
             add(root, "loadBalancing", balance_json(r)) == 0 &&
             add(root, "services", report_services_json(r->services)) == 0 &&

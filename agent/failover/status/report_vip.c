@@ -264,6 +264,7 @@ static json_t *member_json(const struct report *r, const struct report_transport
         }
         if (m->compared) {
                 set(o, "clockOffsetSeconds", json_real(m->offset_s));
+                set(o, "systemClockOffsetSeconds", json_real(m->system_s));
                 set(o, "clockOffsetErrorSeconds", json_real(m->error_s));
         }
         return o;

@@ -140,6 +140,8 @@ void status_verdict(const struct status_cluster *c, struct status_verdict *ret) 
                 verdict_master_condition,
                 rollout_halted,
                 verdict_service_conflict,
+                verdict_clock_differs,
+                verdict_worker_clock,
                 verdict_peers_unknown,
                 verdict_healthy,
         };
@@ -148,6 +150,8 @@ void status_verdict(const struct status_cluster *c, struct status_verdict *ret) 
         for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
                 if (rules[i](c, ret))
                         break;
+        if (status_clock_is_cause(c) && !c->retired)
+                verdict_blame_clock(c, ret);
         add_drain(c, ret);
         add_lock_note(c, ret);
         add_limits(c, ret->note);

@@ -4,6 +4,7 @@
 #ifndef AGENT_HEALTH_VERDICT_H
 #define AGENT_HEALTH_VERDICT_H
 
+#include "agent/base/clients/clock_compare.h"
 #include "agent/failover/health/components.h"
 #include "agent/failover/health/conflict.h"
 #include "agent/failover/health/fault.h"
@@ -29,6 +30,11 @@ struct status_master {
         char address[STATUS_ADDRESS_SIZE];
         enum status_health health;
         enum health_fault fault; /* the code of `reason` */
+        enum {
+                STATUS_CLOCK_OTHER,
+                STATUS_CLOCK_NO_SOURCE,
+                STATUS_CLOCK_RECOVERS
+        } clock; /* the last result */
         enum status_etcd_role etcd;
         bool minor_fault; /* degraded only by its clock or kubelet: etcd and the API server work */
         bool vip_member;  /* in the VIP's member list */
@@ -43,12 +49,15 @@ struct status_cluster {
         struct status_master masters[STATUS_MASTERS_MAX];
         size_t n;
         struct conflicts conflicts;
-        bool complete;      /* there are no other masters */
-        bool kubernetes;    /* false: the agent only manages VIPs */
-        bool external_etcd; /* etcd does not depend on the masters */
-        bool recoverable;   /* this master has an etcd member, as `triarch recover` requires */
-        bool local_fault;   /* its member does not run, or it has lost its data or its node IP */
-        bool unprivileged;  /* etcd, certificates and rollouts could not be checked */
+        struct clock_findings clocks;
+        const char *wrong_worker; /* a worker whose clock is wrong, or NULL */
+        const char *chrony_unit;  /* on this machine; "": chrony is not installed; NULL: unknown */
+        bool complete;            /* there are no other masters */
+        bool kubernetes;          /* false: the agent only manages VIPs */
+        bool external_etcd;       /* etcd does not depend on the masters */
+        bool recoverable;         /* this master has an etcd member, as `triarch recover` requires */
+        bool local_fault;         /* its member does not run, or it has lost its data or its node IP */
+        bool unprivileged;        /* etcd, certificates and rollouts could not be checked */
         bool has_vip, majority_election;
         bool quorum_lost, nospace, rollout_halted, rollout_running, cert_expired, ca_expired;
         bool no_agent;                    /* the agent is not running; only `retired` is known */
@@ -92,6 +101,17 @@ const char *status_health_name(enum status_health h); /* "unreachable" */
  * its agent publishes. Borrows the reason. */
 void status_master_health(struct status_master *m, const char *class, enum health_fault fault,
                           const char *reason);
+
+/* Notes the outcome of the master's last clock check, such as "ok". */
+void status_master_clock(struct status_master *m, const char *outcome);
+/* Sets c->wrong_worker, which borrows from `all`. That may be NULL. */
+struct node_findings;
+void status_note_worker_clocks(struct status_cluster *c, const struct node_findings *all);
+/* Tells whether a clock is wrong enough to cause other faults, whose remedies would then mislead. */
+bool status_clock_is_cause(const struct status_cluster *c);
+/* Returns the reason to show for a master: its clock, if that is such a cause. */
+const char *status_master_reason(const struct status_cluster *c, const struct status_master *m,
+                                 struct clock_text *buffer);
 
 /* Precedes the cause in what a master publishes about a drain, as in older releases. */
 #define STATUS_DRAINING "draining: "

@@ -21,15 +21,6 @@ bool verdict_advise_on_key(const struct status_cluster *c, char line[STATUS_LINE
         return true;
 }
 
-/* The limit on chronyd's slew rate (agent/machine/host/time.c) leaves an offset of an hour for 83 days. A
- * step would do harm if the time source is wrong and the clock is right. */
-void verdict_advise_on_clock(const struct status_master *m, char line[STATUS_LINE_SIZE]) {
-        verdict_append(line,
-                       " If the time on %s is wrong, run `chronyc makestep` there. If the problem remains, "
-                       "restart chronyd, and check `chronyc sources`.",
-                       status_master_name(m));
-}
-
 /* A pod that cannot start has no log, and only its own master can read the kubelet's reason. */
 void verdict_advise_on_pod(const struct status_cluster *c, const struct status_master *m, const char *pod,
                            char line[STATUS_LINE_SIZE]) {

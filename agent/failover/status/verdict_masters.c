@@ -32,6 +32,18 @@ static const struct condition {
         { in_standby, "needs attention", "in standby", "When ready, run `triarch vip standby off` on" },
 };
 
+static const struct status_master *first_of(const struct status_cluster *c, master_filter *filter) {
+        const struct status_master *m = c->masters;
+
+        while (!filter(m))
+                m++;
+        return m;
+}
+
+static bool is_degraded_by_other_than_clock(const struct status_master *m) {
+        return is_degraded(m) && m->fault != HEALTH_FAULT_CLOCK;
+}
+
 /* Names the command that shows more about the fault of the first such master. */
 static void suggest_command(const struct status_cluster *c, master_filter *filter,
                             char line[STATUS_LINE_SIZE]) {
@@ -43,16 +55,12 @@ static void suggest_command(const struct status_cluster *c, master_filter *filte
                 [HEALTH_FAULT_DISK_TIMEOUT] = "etcd",
                 [HEALTH_FAULT_KUBELET] = "kubelet",
         };
-        const struct status_master *m = c->masters;
+        const struct status_master *m = first_of(c, filter);
 
-        while (!filter(m))
-                m++;
         if (!c->kubernetes)
                 return;
         if (m->fault == HEALTH_FAULT_UNUSABLE)
                 verdict_append(line, " Run `triarch status -v` for the details.");
-        else if (m->fault == HEALTH_FAULT_CLOCK)
-                verdict_advise_on_clock(m, line);
         else if (m->fault == HEALTH_FAULT_API_SERVER || m->fault == HEALTH_FAULT_ETCD)
                 verdict_advise_on_pod(c, m, logs[m->fault], line);
         else if (logs[m->fault])
@@ -85,6 +93,8 @@ static void advise(const struct status_cluster *c, const struct condition *k, co
                 verdict_append(line,
                                "A rollout is in progress and restarts components. If this lasts more than a "
                                "few minutes, see the cause below.");
+        else if (k->applies == is_degraded && !verdict_count(c, is_degraded_by_other_than_clock))
+                verdict_advise_on_clock(c, first_of(c, is_degraded), line);
         else {
                 verdict_append(line, "%s %s.", k->action, who);
                 if (unhealthy)
@@ -99,6 +109,9 @@ bool verdict_master_condition(const struct status_cluster *c, struct status_verd
 
                 if (n == 0)
                         continue;
+                if (k->applies == is_degraded && !verdict_count(c, is_degraded_by_other_than_clock) &&
+                    verdict_clock_differs(c, v))
+                        return true;
                 verdict_summarize(c, k->state, v->line);
                 verdict_append(v->line, ": %s %s %s. ", who.v, n == 1 ? "is" : "are", k->condition);
                 advise(c, k, who.v, v->line);

@@ -34,9 +34,16 @@ verdict_rule verdict_master_condition;
 /* verdict_advice.c */
 /* Returns false, and appends nothing, unless different VIP keys explain the unreachable masters. */
 bool verdict_advise_on_key(const struct status_cluster *c, char line[STATUS_LINE_SIZE]);
-void verdict_advise_on_clock(const struct status_master *m, char line[STATUS_LINE_SIZE]);
 void verdict_advise_on_pod(const struct status_cluster *c, const struct status_master *m, const char *pod,
                            char line[STATUS_LINE_SIZE]);
+
+/* verdict_clock.c */
+verdict_rule verdict_clock_differs;
+verdict_rule verdict_worker_clock;
+/* Replaces the texts of a verdict, if status_clock_is_cause(). */
+void verdict_blame_clock(const struct status_cluster *c, struct status_verdict *v);
+void verdict_advise_on_clock(const struct status_cluster *c, const struct status_master *m,
+                             char line[STATUS_LINE_SIZE]);
 
 /* verdict_tolerance.c */
 verdict_rule verdict_peers_unknown;

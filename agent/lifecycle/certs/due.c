@@ -11,7 +11,6 @@ enum {
         WEEKS_PART = 6,
         STEP_PART = 36, /* offset between two masters: ten days of a year */
         MAX_PLACE = 8,  /* later masters share this slot, with a ninth of the lifetime left */
-        CLOCK_S = 300,
 };
 
 static time_t life(const struct pki_leaf *leaf, const struct due *d) {
@@ -49,14 +48,6 @@ time_t due_at(const struct pki_leaf *leaf, const struct due *d) {
 
 bool due_by_any_clock(const struct pki_leaf *leaf, const struct due *d, time_t earliest) {
         return earliest >= due_last_weeks(leaf, d) && LEAF_RULE(ANY_CLOCK);
-}
-
-bool due_clock_agrees(const double *offsets_s, size_t n) {
-        size_t agree = 1;
-
-        for (size_t i = 0; i < n; i++)
-                agree += fabs(offsets_s[i]) <= CLOCK_S;
-        return 2 * agree > n + 1 || !LEAF_RULE(CLOCK);
 }
 
 double due_clock_of_half(const double *offsets_s, size_t n) {

@@ -1,5 +1,4 @@
-/* The renewal schedule of leaf certificates, and the check that this machine's clock is good enough for
- * signing. Pure.
+/* The renewal schedule of leaf certificates. Pure.
  *
  * - A certificate is due at two thirds of its lifetime. Its NotBefore is that of the CA, so the lifetime
  *   is the configured one, unless the certificate's own is shorter.
@@ -32,12 +31,8 @@ time_t due_last_days(const struct pki_leaf *leaf, const struct due *d);
  * of a short lifetime. From then on, waiting is riskier than any problem with a new certificate. */
 time_t due_last_weeks(const struct pki_leaf *leaf, const struct due *d);
 
-/* Returns true if this clock agrees, within five minutes, with a majority of the masters, including this
- * one. offsets_s has the clock of each reachable master minus this clock, in seconds. Returns true if no
- * master is reachable. */
-bool due_clock_agrees(const double *offsets_s, size_t n);
-/* Returns, from the same offsets, how far this clock must go back until half of the masters agree that it
- * is at least that late. */
+/* Returns how far this clock must go back until half of the masters agree that it is at least that late.
+ * offsets_s has the clock of each other reachable master minus this clock, in seconds. */
 double due_clock_of_half(const double *offsets_s, size_t n);
 /* Returns true if the certificate may be signed although the clocks disagree. The real time is at least
  * `earliest`. */

@@ -25,8 +25,8 @@
  *     on each master later than on the previous one. Before the kubelet starts, the certificates that
  *     expire within two days are renewed.
  *
- *  2. Clocks (due.c). This clock must agree with a majority of the reachable masters. Any clock may sign a
- *     certificate that is in its last two weeks according to half of the clocks.
+ *  2. Clocks (clock_trust.h). This clock must agree with a majority of the reachable masters. Any clock may
+ * sign a certificate that is in its last two weeks according to half of the clocks.
  *
  *  3. A certificate is verified when the port serves it (verify.c). The verification record is
  *     written to disk before the certificate, so the next run finishes what a killed run began. A

@@ -1,11 +1,11 @@
 #include "agent/lifecycle/certs/renewal.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/state_file.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/health/expiry.h"
-#include "agent/lifecycle/certs/clock.h"
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/certs/peer_status.h"
 #include "agent/lifecycle/certs/serving.h"
@@ -344,6 +344,13 @@ static void renew_at(struct run *r, size_t i) {
         renew(r, i, &leaf);
 }
 
+/* Returns how far a doubtful clock must go back until it is certainly not ahead. */
+static double trusted_step_s(const struct clock_check *clock) {
+        if (clock->n_offsets > 0)
+                return due_clock_of_half(clock->offsets_s, clock->n_offsets);
+        return clock->finding.ahead_s > 0 ? -clock->finding.ahead_s : 0;
+}
+
 /* Of those that are wanted, keeps those that are missing or expire soon even by a trusted clock. */
 static size_t keep_expiring(const struct run *r, size_t wanted[MAX_LEAVES], size_t n, double back_s) {
         struct pki_leaf leaf;
@@ -360,7 +367,7 @@ static size_t keep_expiring(const struct run *r, size_t wanted[MAX_LEAVES], size
 static int renew_all(struct run *r, struct error *e) {
         size_t wanted[MAX_LEAVES], n = 0;
         struct pki_leaf leaf;
-        double back_s;
+        struct clock_check clock = { .trust = CLOCK_TRUSTED };
         int k = 0;
 
         for (size_t i = 0; n < MAX_LEAVES && pki_leaf_at(&r->p, i, &leaf, NULL) != 0; i++)
@@ -371,10 +378,12 @@ static int renew_all(struct run *r, struct error *e) {
                                 wanted[0] = i;
                         }
                 }
-        if (n > 0)
-                k = clock_may_sign(r->o->root, r->o->config, &back_s, e);
-        if (k < 0)
-                n = keep_expiring(r, wanted, n, back_s);
+        if (n > 0 && !r->o->ignore_clock)
+                clock_check_master(r->o->root, r->o->config, &clock);
+        if (clock.trust != CLOCK_TRUSTED) {
+                k = clock_refuse(&clock, "sign certificates", e);
+                n = keep_expiring(r, wanted, n, trusted_step_s(&clock));
+        }
         for (size_t i = 0; i < n; i++)
                 renew_at(r, wanted[i]);
         sd_notify(0, "READY=1"); /* the kubelet need not wait for the verification */

@@ -14,7 +14,7 @@ struct renewal_order {
         const char *root;
         const struct config *config; /* the current one, which gives the SANs and the lifetime */
         const char *name;            /* kubeadm's name for the certificate; NULL: all */
-        bool due;
+        bool due, ignore_clock;
 };
 
 /* Runs the renewal. *ret is a list, owned by the caller, of {"name", "file", "result", "notAfter",

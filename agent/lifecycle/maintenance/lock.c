@@ -59,6 +59,8 @@ static enum lock_why blocking_reason(const struct lock_state *s, const struct lo
                 *whom = f->stopped;
                 return LOCK_WHY_STOPPED;
         }
+        if (f->clock_wrong && !due->by_command)
+                return LOCK_WHY_CLOCK;
         if (due->step == LOCK_STEP_DEFRAGMENT && f->no_disk && LOCK_RULE(DISK))
                 return LOCK_WHY_DISK;
         if (due->step == LOCK_STEP_DEFRAGMENT && f->sending)

@@ -99,6 +99,7 @@ struct lock_facts {
         struct lock_due due;       /* planned again with each probe */
         bool paused;               /* automatic maintenance is paused: only commands begin */
         const char *stopped;       /* rule 13: a stopped unit that an automatic step needs, or NULL; static */
+        bool clock_wrong;          /* rule 15: the majority contradicts this master's clock */
         bool applications_missing; /* rule 14: `due` has to wait for applications */
         bool healthy;              /* all components of this master are healthy, under this boot ID */
         bool standby;              /* in standby; also true if there is no VIP */
@@ -157,6 +158,7 @@ enum lock_why {
         LOCK_WHY_UNVERIFIED,   /* * verification is long overdue, and the step cannot be rolled back */
         LOCK_WHY_DRIFT,        /* * the step's files were changed externally */
         LOCK_WHY_STOPPED,      /* the unit `whom` is stopped. The service stays, to notice its start */
+        LOCK_WHY_CLOCK,        /* this master's clock is wrong. The service stays, too */
         LOCK_WHY_APPLICATIONS, /* an application of this master lacks a replica */
         LOCK_WHY_LATER,        /* the step was inconclusive and will be retried */
         LOCK_WHYS,             /* * marks reasons that need the operator: lock_why_needs_operator() */

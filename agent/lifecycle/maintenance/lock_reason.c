@@ -76,6 +76,9 @@ static const struct {
         [LOCK_WHY_DRIFT] = { "files of this step were changed externally while it was in progress",
                              "Fix the files, then run `triarch maintenance end`" },
         [LOCK_WHY_STOPPED] = { "%s is stopped. The step continues when you start it", NULL },
+        [LOCK_WHY_CLOCK] = { "this master's clock is wrong. The step continues when you correct it as "
+                             "`triarch status` shows",
+                             NULL },
         [LOCK_WHY_APPLICATIONS] = { "an application of this master lacks a replica", NULL },
         [LOCK_WHY_LATER] = { "the step did not complete and will be retried within an hour", NULL },
 };

@@ -138,7 +138,10 @@
  * 14. Work that takes a master's applications away waits until their other replicas are back
  *     (agent/lifecycle/drain/sequence.h). It waits without the lock, so other steps are not delayed. A drain
  *     needs the lock, and the budget for the machine. tests/net/test_drain.sh checks this rule; the
- *     simulation does not. */
+ *     simulation does not.
+ *
+ * 15. No automatic step begins while a majority contradicts this master's clock, because the dates of
+ *     certificates and containers decide what is due. tests/unit/maintenance checks this rule. */
 #ifndef AGENT_MAINTENANCE_LOCK_RULES_H
 #define AGENT_MAINTENANCE_LOCK_RULES_H
 

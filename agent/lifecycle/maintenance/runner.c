@@ -1,4 +1,5 @@
 #include "agent/lifecycle/maintenance/runner.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/curl.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_maintenance.h"
@@ -318,11 +319,14 @@ static void plan_space(const struct runner *r, struct lock_facts *f) {
         }
 }
 
-/* Asks systemd only while an automatic step is due. A rollout checks the units of its steps itself. */
-static void probe_kubelet(struct lock_facts *f) {
+/* Asks systemd and the agent only while an automatic step is due. A rollout checks its steps itself. */
+static void probe_machine(const struct runner *r, struct lock_facts *f) {
+        struct error unused;
+
         if (f->due.step == LOCK_STEP_NONE || f->due.by_command)
                 return;
         f->stopped = unit_is_stopped_or_failed(UNIT_KUBELET) ? UNIT_KUBELET : NULL;
+        f->clock_wrong = clock_allows_step(r->config, CLOCK_DISPUTED, &unused) < 0;
         f->now_us = facts_now_us();
 }
 
@@ -370,7 +374,7 @@ enum lock_result runner_round(struct runner *r, struct lock_action *ret, struct 
         facts_gather(r->config, &r->etcd, &r->connections, &r->lock_state.journal, &r->probe, &r->facts);
         plan(r, &r->facts);
         plan_space(r, &r->facts);
-        probe_kubelet(&r->facts);
+        probe_machine(r, &r->facts);
         probe_applications(r, &r->facts);
         lock_next(&r->lock_state, &r->facts, ret);
         pace_wait(r, ret);

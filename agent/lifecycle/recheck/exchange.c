@@ -1,7 +1,9 @@
 #include "agent/lifecycle/recheck/exchange.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/kube_query.h"
 #include "agent/base/common/monotonic.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/time_text.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
 #include "agent/setup/journal/installed.h"
@@ -202,6 +204,67 @@ static void read_stamps(struct findings_exchange *x, struct kube *k) {
         x->listing_us = monotonic_us() + l.nodes * LISTING_US_PER_NODE;
 }
 
+/* ---- the workers' clocks ---- */
+
+struct lease_listing {
+        const struct lease_clocks *before;
+        struct lease_clocks now;
+        json_t *workers; /* their names as keys */
+};
+
+static int on_worker(void *userdata, const json_t *node, bool deleted) {
+        const char *name = kube_string(node, "metadata", "name", NULL);
+
+        if (!deleted && name && json_object_size(json_at(node, "metadata", "labels")) == 0)
+                json_object_set_new(userdata, name, json_true());
+        return 0;
+}
+
+static int on_lease(void *userdata, const json_t *lease, bool deleted) {
+        const char *name = kube_string(lease, "metadata", "name", NULL);
+        struct lease_listing *l = userdata;
+
+        if (!deleted && name && json_object_get(l->workers, name))
+                lease_clocks_observe(
+                        &l->now, l->before, name,
+                        time_text_seconds(json_text(json_object_get(lease, "spec"), "renewTime")),
+                        time(NULL));
+        return 0;
+}
+
+static bool own_clock_is_confirmed(const struct config *master) {
+        struct clock_check own;
+
+        clock_check_agent(master->socket_path, CLOCK_SERIOUS_S / 2.0, &own);
+        return own.n_offsets > 0 ? own.trust == CLOCK_TRUSTED
+                                 : chrony_confirms_clock(master->health.clock.port);
+}
+
+/* The Leases do not come from the API server's cache, whose lag would look like a slow clock. */
+static void read_clocks(struct findings_exchange *x, const struct config *master, struct kube *k) {
+        static const struct kube_query nodes = {
+                .ref = { "v1", "Node", NULL, NULL },
+                .cached = true,
+                .fields = "metadata{name labels{" MASTER_LABEL " " CONFIG_WITNESS_ROLE "}}",
+        };
+        static const struct kube_query leases = {
+                .ref = { "coordination.k8s.io/v1", "Lease", "kube-node-lease", NULL },
+                .fields = "metadata{name} spec{renewTime}",
+        };
+        CLEANUP(jread_decref) json_t *workers = json_object();
+        struct lease_listing l = { .before = &x->clocks, .now.at_s = time(NULL), .workers = workers };
+        struct error e;
+
+        if (monotonic_us() < x->clocks_us)
+                return;
+        if (kube_query_each(k, &nodes, on_worker, workers, NULL, &e) == 0 && json_object_size(workers) > 0)
+                (void)kube_query_each(k, &leases, on_lease, &l, NULL, &e);
+        if (l.now.n > 0 && !own_clock_is_confirmed(master))
+                l.now.n = 0;
+        x->clocks = l.now;
+        x->clocks_us = monotonic_us() + (int64_t)json_object_size(workers) * LISTING_US_PER_NODE;
+}
+
 static void read_scheduling(struct findings_exchange *x, const struct config *master, struct kube *k) {
         CLEANUP(jread_decref) json_t *node = NULL;
         struct error e;
@@ -229,6 +292,8 @@ void findings_exchange_collect(struct findings_exchange *x, const struct config 
                 x->others = c.masters;
                 read_stamps(x, k);
                 silence_report(&x->silence, false, &x->others);
+                read_clocks(x, master, k);
+                lease_clocks_report(&x->clocks, master->node_name, &x->others);
                 for (size_t i = 0; i < c.workers.n; i++)
                         node_findings_copy(&x->others, &c.workers.v[i]);
                 silence_report(&x->silence, true, &x->others);

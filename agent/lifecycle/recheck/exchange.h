@@ -7,6 +7,7 @@
 
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/node_findings.h"
+#include "agent/lifecycle/recheck/lease_clocks.h"
 #include "agent/lifecycle/recheck/reserve.h"
 #include "agent/lifecycle/recheck/silence.h"
 
@@ -21,6 +22,8 @@ struct findings_exchange { /* starts as zeros, except `worker`; all pointers are
         bool publish_failed;
         int64_t checked_s, checked_us; /* the end of the last round, by both clocks */
         struct silence silence;
+        struct lease_clocks clocks;
+        int64_t clocks_us;  /* when the Leases are listed again */
         int64_t listing_us; /* when all Nodes are listed again */
         int64_t collected_us;
         struct kube *kube;

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/snapshot/daily.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/root_file.h"
 #include "agent/base/common/rootpath.h"
@@ -103,7 +104,7 @@ static int measure_snapshot(struct snapshot_run *x, struct error *e) {
  * last good one. */
 static int prune(const struct snapshot_run *x, const struct snapshot_store *s, int64_t excess,
                  uint64_t allowance, struct error *e) {
-        if (x->day->verdict.corrupt_alarm)
+        if (x->day->verdict.corrupt_alarm || x->date_in_doubt)
                 return 0;
         return snapshot_store_prune(s, x->time_s, excess, allowance, e);
 }
@@ -205,6 +206,19 @@ static int check_identity(const char *root, struct error *e) {
                          "no snapshot of this master's etcd was taken: %s. See `triarch status`", id.reason);
 }
 
+static void check_date(struct snapshot_run *x) {
+        char text[sizeof(struct clock_text) + 64];
+        struct clock_check clock;
+
+        clock_check_master(x->root, x->config, &clock);
+        x->date_in_doubt = clock.trust != CLOCK_TRUSTED;
+        if (!x->date_in_doubt)
+                return;
+        snprintf(text, sizeof text, "old snapshots are kept, because %s",
+                 clock_finding_text(&clock.finding).v);
+        x->warn(TRIARCH_SNAPSHOT_DIR, text);
+}
+
 static int add_to_series(struct snapshot_run *x, enum snapshot_series series, const char **ret_why,
                          struct error *e) {
         int r;
@@ -212,6 +226,7 @@ static int add_to_series(struct snapshot_run *x, enum snapshot_series series, co
         *x->day = (struct snapshot_day){ 0 };
         if ((*ret_why = skip_reason(x->root, x->config)))
                 return 0;
+        check_date(x);
         if ((r = check_identity(x->root, e)) < 0 || (r = begin_run(x, series, NULL, e)) < 0 ||
             (r = save_and_copy(x, e)) < 0)
                 return r;

@@ -14,8 +14,9 @@ struct snapshot_run {
 
         char own_dir[PATH_MAX], copies_dir[PATH_MAX], prefix[280];
         struct snapshot_store own, copies;
-        int64_t time_s; /* in the names of the snapshot and its copy */
-        uint64_t size;  /* of the snapshot; 0: not measured */
+        int64_t time_s;     /* in the names of the snapshot and its copy */
+        uint64_t size;      /* of the snapshot; 0: not measured */
+        bool date_in_doubt; /* so no snapshot is deleted for its age */
         struct snapshot_outcome outcome;
 };
 

@@ -18,6 +18,9 @@ struct clock_floor {
 };
 /* Decides whether the clock must be advanced to the saved time. Pure. */
 bool clock_floor_applies(const struct clock_floor *f);
+/* Returns the time to save. A clock that is ahead must not become the lower bound of the next boot. Pure. */
+struct clock_check;
+time_t clock_floor_next(const struct clock_floor *f, const struct clock_check *check);
 
 /* Advances the clock if necessary, and saves the time. Does nothing in a container, whose clock is the
  * host's. Returns the seconds that the clock was advanced in *ret_s, also after an error. */

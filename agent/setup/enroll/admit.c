@@ -284,10 +284,11 @@ static int record_address(struct session *session) {
         return refuse(session, ENROLL_BUSY, BUSY_RETRY_S, &e);
 }
 
-/* The proof comes first, so that no other refusal tells an unauthenticated client about the cluster. */
+/* The proof comes first, so that no other refusal tells an unauthenticated client about the cluster. The
+ * clock comes before the token, which a wrong clock would call expired. */
 static int (*const checks[])(struct session *session) = {
-        check_proof,     check_family, check_address, check_role,  check_token,    check_pool,
-        check_successor, check_name,   check_change,  check_clock, record_address,
+        check_proof, check_family,    check_address, check_role,   check_clock,    check_token,
+        check_pool,  check_successor, check_name,    check_change, record_address,
 };
 
 /* Everything that can fail happens before the token's use is consumed, and the use is consumed before the

@@ -1,5 +1,6 @@
 /* The preflight checks of the clock and of chrony. */
 #include "agent/base/clients/chrony.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/wait.h"
 #include "agent/machine/host/parts.h"
 #include "agent/machine/host/software.h"
@@ -31,6 +32,7 @@ static void wait_until_settled(const struct config *c, struct clock_state *s) {
 
 void preflight_time(struct preflight *p, const struct preflight_check *c) {
         const struct config *config = p->ctx->config;
+        const char *unit = chrony_unit_here();
         struct clock_state s;
         struct timespec now;
         char both[160];
@@ -45,11 +47,18 @@ void preflight_time(struct preflight *p, const struct preflight_check *c) {
                 return;
         clock_gettime(CLOCK_REALTIME, &now);
         clock_both_times(&s, now, both, sizeof both);
+        /* makestep applies only an offset that chronyd has measured. A restart makes it measure at once. */
         if (clock_is_wrong(&s))
                 preflight_add(p, c->level, c->name,
                               "the clock is wrong (%s): %s. If the time source is right, set the clock with "
-                              "`chronyc makestep`",
-                              s.reason, both);
+                              "`chronyc makestep && systemctl restart %s`",
+                              s.reason, both, *unit ? unit : CHRONY_UNIT_ANYWHERE);
+        else if (*unit)
+                preflight_add(p, c->level, c->name,
+                              "cannot verify the clock (%s). Run `systemctl restart %s`. If the problem "
+                              "remains, check `chronyc sources`, or name a reachable NTP server in "
+                              "timeSync.servers",
+                              s.reason, unit);
         else
                 preflight_add(p, c->level, c->name, "cannot verify the clock (%s). %s", s.reason,
                               s.from_chronyd ? "Check `chronyc sources`, or name a reachable NTP server in "

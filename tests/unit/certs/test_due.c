@@ -81,27 +81,6 @@ static void test_masters_without_a_list_are_apart(void **state) {
         assert_int_equal(places, 0x1f);
 }
 
-static void test_clock_of_most_masters(void **state) {
-        static const struct {
-                double offsets[4];
-                size_t n;
-                bool agrees;
-        } cases[] = {
-                { { 0 }, 0, true },                  /* nobody is heard */
-                { { 299 }, 1, true },                /* two masters */
-                { { 301 }, 1, false },               /* who is right? */
-                { { 0.1, -4e8 }, 2, true },          /* the other one stands at 1970 */
-                { { 3e8, 3e8 }, 2, false },          /* this one is years behind */
-                { { 0, 0, 400, 400 }, 4, true },     /* three of five */
-                { { 0, -301, 400, 400 }, 4, false }, /* two of five */
-        };
-
-        (void)state;
-        for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-                if (due_clock_agrees(cases[i].offsets, cases[i].n) != cases[i].agrees)
-                        fail_msg("case %zu", i);
-}
-
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_at_two_thirds_and_one_master_after_the_other),
@@ -109,7 +88,6 @@ int main(void) {
                 cmocka_unit_test(test_before_the_kubelet_only_what_ends_within_two_days),
                 cmocka_unit_test(test_last_weeks),
                 cmocka_unit_test(test_masters_without_a_list_are_apart),
-                cmocka_unit_test(test_clock_of_most_masters),
         };
 
         return cmocka_run_group_tests_name("due", tests, NULL, NULL);

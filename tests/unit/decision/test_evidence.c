@@ -267,15 +267,15 @@ static void test_one_of_three_follows_a_liar(void **state) {
         world_init(&w, false, true);
         w.m[0].system_ns = 5000000000;
         world_run(&w, SEC(30));
-        assert_string_equal(w.trace, "[15007] n1 healthy -> degraded (clock: 5.000 s ahead of "
+        assert_string_equal(w.trace, "[13008] n1 healthy -> degraded (clock: 5.000 s ahead of "
                                      "the other masters' clocks (limit 0.100 s))\n"
-                                     "[15007] address n1 -> n2: measured better\n");
+                                     "[13008] address n1 -> n2: measured better\n");
         w.m[0].system_ns = 0;
         world_run(&w, SEC(120));
-        assert_string_equal(w.trace, "[15007] n1 healthy -> degraded (clock: 5.000 s ahead of "
+        assert_string_equal(w.trace, "[13008] n1 healthy -> degraded (clock: 5.000 s ahead of "
                                      "the other masters' clocks (limit 0.100 s))\n"
-                                     "[15007] address n1 -> n2: measured better\n"
-                                     "[91006] n1 degraded -> healthy (all checks pass)\n");
+                                     "[13008] address n1 -> n2: measured better\n"
+                                     "[90006] n1 degraded -> healthy (all checks pass)\n");
 }
 
 static void test_one_backup_follows_a_liar(void **state) {
@@ -285,7 +285,7 @@ static void test_one_backup_follows_a_liar(void **state) {
         world_init(&w, false, true);
         w.m[2].system_ns = -5000000000;
         world_run(&w, SEC(30));
-        assert_string_equal(w.trace, "[11606] n3 healthy -> degraded (clock: 5.000 s behind the "
+        assert_string_equal(w.trace, "[10606] n3 healthy -> degraded (clock: 5.000 s behind the "
                                      "other masters' clocks (limit 0.100 s))\n");
 }
 

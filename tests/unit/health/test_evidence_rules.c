@@ -16,7 +16,8 @@
 #define GOOD(off)      CLOCK(CLOCK_GOOD, 0, 0.001, off)
 #define BENT(cor, off) CLOCK(CLOCK_OFFSET, cor, 0.001, off)
 #define FAR(dist)      CLOCK(CLOCK_OFFSET, 0, dist, 0)
-#define LOST           CLOCK(CLOCK_UNSYNCHRONISED, 0, INFINITY, 0)
+#define LOST_AT(off)   CLOCK(CLOCK_UNSYNCHRONISED, 0, INFINITY, off)
+#define LOST           LOST_AT(0)
 
 static void test_clock_rules(void **state) {
         static const struct {
@@ -31,12 +32,16 @@ static void test_clock_rules(void **state) {
                 { GOOD(0), { GOOD(5) }, 1, HEALTH_OK, HEALTH_OK }, /* of two, nobody is the odd one */
                 { GOOD(0), { GOOD(0.07), GOOD(0.08) }, 2, HEALTH_OK, HEALTH_MARGINAL },
                 { GOOD(0), { LOST, LOST }, 2, HEALTH_OK, HEALTH_OK },
-                { GOOD(0), { GOOD(5), LOST }, 2, HEALTH_OK, HEALTH_OK }, /* two comparable ones only */
-                { GOOD(0),
-                  { GOOD(5), CLOCK(CLOCK_UNSYNCHRONISED, 0, INFINITY, 5) },
+                { GOOD(0), { GOOD(5), LOST }, 2, HEALTH_OK, HEALTH_OK },
+                /* system clocks count without a source */
+                { GOOD(0), { GOOD(5), LOST_AT(5) }, 2, HEALTH_OK, HEALTH_OFFSET },
+                { LOST, { GOOD(-600), GOOD(-600) }, 2, HEALTH_UNSYNCHRONISED, HEALTH_OFFSET },
+                { LOST, { LOST_AT(-600), LOST_AT(-600) }, 2, HEALTH_UNSYNCHRONISED, HEALTH_OFFSET },
+                { LOST,
+                  { GOOD(600), LOST },
                   2,
-                  HEALTH_OK,
-                  HEALTH_OK },
+                  HEALTH_UNSYNCHRONISED,
+                  HEALTH_OK }, /* a wrong one is not better */
                 { GOOD(0), { GOOD(5), GOOD(5), GOOD(0), GOOD(0) }, 4, HEALTH_OK, HEALTH_OK },
                 { GOOD(0), { GOOD(5), GOOD(5), GOOD(5), GOOD(0) }, 4, HEALTH_OK, HEALTH_OFFSET },
                 { GOOD(0), { GOOD(5), GOOD(5), GOOD(0) }, 3, HEALTH_OK, HEALTH_OK }, /* a draw */

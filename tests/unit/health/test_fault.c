@@ -103,7 +103,7 @@ static void test_verdict_ignores_the_wording(void **state) {
                 const char *advice;
         } cases[] = {
                 { HEALTH_FAULT_NONE, 1, "No action" },
-                { HEALTH_FAULT_CLOCK, 1, "on n1 is wrong, run `chronyc makestep`" },
+                { HEALTH_FAULT_CLOCK, 1, "`chronyc sources` on n1" },
                 { HEALTH_FAULT_SLOW_DISK, 0, "--node n1 etcd" },
                 { HEALTH_FAULT_UNUSABLE, 0, "triarch status -v" },
         };

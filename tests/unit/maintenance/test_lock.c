@@ -260,6 +260,18 @@ static void test_no_automatic_step_begins_without_the_kubelet(void **state) {
         }
 }
 
+static void test_no_automatic_step_begins_with_a_wrong_clock(void **state) {
+        struct host h;
+
+        (void)state;
+        host_init(&h, LOCK_STEP_CONTROLLER_MANAGER);
+        h.facts.clock_wrong = true;
+        run(&h, LOCK_WHY_CLOCK);
+        assert_string_equal(h.story, "");
+        h.facts.clock_wrong = false;
+        run(&h, LOCK_WHY_VERIFYING);
+}
+
 static void test_a_stopped_unit_delays_the_verification_and_the_rollback(void **state) {
         static const enum lock_phase phases[] = { LOCK_VERIFYING, LOCK_ROLLING_BACK, LOCK_HALTED };
         struct host h;
@@ -542,6 +554,7 @@ int main(void) {
                 cmocka_unit_test(test_a_record_of_a_later_release_is_left_alone),
                 cmocka_unit_test(test_an_ending_step_names_the_record_of_a_later_release),
                 cmocka_unit_test(test_no_automatic_step_begins_without_the_kubelet),
+                cmocka_unit_test(test_no_automatic_step_begins_with_a_wrong_clock),
                 cmocka_unit_test(test_a_stopped_unit_delays_the_verification_and_the_rollback),
                 cmocka_unit_test(test_applications_are_awaited_without_the_lock),
                 cmocka_unit_test(test_budgets),

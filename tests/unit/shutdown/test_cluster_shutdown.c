@@ -1,4 +1,5 @@
 /* Which pods a cluster shutdown stops, when the cluster resumes, and when the clock is advanced at boot. */
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/kube_filter.h"
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/shutdown/order.h"
@@ -397,6 +398,21 @@ static void test_a_plausible_clock_is_not_advanced_beyond_the_certificate(void *
         assert_true(clock_floor_applies(&f));
 }
 
+static void test_a_clock_that_is_ahead_is_not_saved(void **state) {
+        struct clock_floor f = { .now = 30000, .saved = 1000, .same_boot = true };
+        struct clock_check check = { .trust = CLOCK_TRUSTED, .finding.ahead_s = 28800 };
+
+        (void)state;
+        assert_int_equal(clock_floor_next(&f, &check), 30000);
+        f.same_boot = false;
+        assert_int_equal(clock_floor_next(&f, &check), 1000);
+        f.same_boot = true;
+        for (check.trust = CLOCK_CONTRADICTED; check.trust <= CLOCK_DISPUTED; check.trust++)
+                assert_int_equal(clock_floor_next(&f, &check), 1200);
+        check = (struct clock_check){ .trust = CLOCK_DISPUTED, .finding.ahead_s = -28800 };
+        assert_int_equal(clock_floor_next(&f, &check), 30000);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_applications_that_return_are_stopped),
@@ -413,6 +429,7 @@ int main(void) {
                 cmocka_unit_test(test_a_node_has_returned_when_it_is_ready_with_a_new_boot_id),
                 cmocka_unit_test(test_the_cluster_resumes_only_after_a_restart),
                 cmocka_unit_test(test_only_a_clock_that_starts_in_the_past_is_advanced),
+                cmocka_unit_test(test_a_clock_that_is_ahead_is_not_saved),
                 cmocka_unit_test(test_a_plausible_clock_is_not_advanced_beyond_the_certificate),
         };
 

@@ -1,8 +1,8 @@
 #include "agent/lifecycle/features/rotation/feature.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/wait.h"
 #include "agent/failover/health/expiry.h"
-#include "agent/lifecycle/certs/clock.h"
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/lifecycle/features/rotation/publish.h"
 #include "agent/lifecycle/features/rotation/route.h"
@@ -202,12 +202,11 @@ static int prepare(const struct feature_context *c, struct error *e) {
         CLEANUP(config_freep) struct config *after = NULL;
         struct rotation_change change;
         struct pki_params p;
-        double back_s;
         int r = rotation_change_of(c->plan, PLAN_NEW, &change, &after, e);
 
         if (r != ROTATION_KEYS_CHANGE)
                 return r;
-        if ((r = clock_may_sign("", after, &back_s, e)) < 0)
+        if ((r = clock_allows_step(after, CLOCK_TRUSTED, e)) < 0)
                 return r;
         p = leaves_params("", after);
         for (enum pki_kind k = 0; k < PKI_KINDS; k++)

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/node/workers/run.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/common/progress.h"
@@ -264,6 +265,9 @@ static int run_round(struct coordinator *c, struct error *e) {
                 wait_pause(STANDBY_MS);
                 return 1;
         }
+        /* The record's deadlines are dates. Another master takes over while this one waits. */
+        if ((r = clock_allows_step(c->s->own, CLOCK_DISPUTED, e)) < 0)
+                return r;
         if (c->standby && !c->record.active && workers_goal_is_seen(&c->goal, &c->record))
                 return 0;
         if ((r = coordinate(c, e)) < 0)

@@ -1,4 +1,5 @@
 /* The choice of this master's next part, and the conditions for its step. */
+#include "agent/base/clients/clock_trust.h"
 #include "agent/lifecycle/rollout/apply/stage_priv.h"
 #include "agent/lifecycle/rollout/apply/step.h"
 #include "agent/lifecycle/rollout/apply/stopped.h"
@@ -198,7 +199,9 @@ static enum stage_result move_part(struct stage *x, enum plan_part p) {
                                   "the file was changed externally after the rollout began. Restore "
                                   "it, run `triarch rollout retry --overwrite`, or roll back with "
                                   "`triarch rollout undo`");
-        if (needs_step && has_stopped_unit(x, p))
+        /* The verification of a step compares the times of files and containers. */
+        if (needs_step &&
+            (has_stopped_unit(x, p) || clock_allows_step(x->config, CLOCK_DISPUTED, &x->why) < 0))
                 return STAGE_WAIT;
         /* Before any change, because a rollback includes only the masters that the record names. */
         if (!rec->back && progress_touch(rec, x->config->node_name))

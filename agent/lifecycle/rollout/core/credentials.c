@@ -1,9 +1,9 @@
 #include "agent/lifecycle/rollout/core/credentials.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/kube.h"
 #include "agent/base/clients/served.h"
 #include "agent/base/common/paths.h"
 #include "agent/failover/health/expiry.h"
-#include "agent/lifecycle/certs/clock.h"
 #include "agent/lifecycle/certs/leaves.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/kubeconfig_server.h"
@@ -72,12 +72,11 @@ static int plan_certificates(const struct transition *t, const struct rendered *
 static int put_certificates(const struct plan_work *part, const struct config *c, const struct config *other,
                             struct error *e) {
         struct pki_params p = leaves_params("", c);
-        double back_s;
         int r;
 
         if (part->certificates.n == 0)
                 return 0;
-        if ((r = clock_may_sign("", c, &back_s, e)) < 0)
+        if ((r = clock_allows_step(c, CLOCK_TRUSTED, e)) < 0)
                 return r;
         for (size_t i = 0; i < ARRAY_SIZE(certificates) && r >= 0; i++)
                 if (plan_names_have(&part->certificates, certificates[i].name))

@@ -1,0 +1,40 @@
+/* The wrong clocks in the agent's report. */
+#include "agent/base/clients/clock_compare.h"
+#include "agent/failover/status/report.h"
+
+/* In orphan mode, a chronyd's source is another master, and so not a third clock. All transports have the
+ * same members, so the first one is used. */
+void report_clock_findings(const struct report *r, struct clock_findings *ret) {
+        const bool has_server = r->clock && !r->clock->orphan;
+        const struct report_transport *t = r->n_transports ? r->transports : NULL;
+        struct clock_readings all = { .v[0].node = r->config->node_name, .n = 1 };
+
+        ret->n = 0;
+        if (!r->clock && !r->config->cluster) /* a VIP alone does not depend on the date */
+                return;
+        if (has_server && clock_is_wrong(r->clock))
+                all.v[0].correction_s = r->clock->correction;
+        for (size_t i = 0; t && i < t->n_members; i++) {
+                const struct report_member *m = &t->members[i];
+
+                if (m->compared)
+                        clock_readings_add(&all, (struct clock_reading){ m->name, m->system_s, m->error_s,
+                                                                         has_server ? m->correction_s : 0 });
+        }
+        clock_findings_of(&all, r->clock ? r->config->time_max_offset_s : CLOCK_SERIOUS_S, ret);
+}
+
+void report_clock_finding_metrics(FILE *f, const struct report *r) {
+        struct clock_findings all;
+
+        report_clock_findings(r, &all);
+        report_metric_gauge(f, "clock_in_doubt", "1 if this clock seems over a minute off.",
+                            clock_finding_is_serious(clock_findings_about(&all, r->config->node_name)));
+        if (all.n > 0)
+                report_metric_head(f, "wrong_clock_seconds", "gauge", "A wrong clock minus the reference.");
+        for (const struct clock_finding *x = all.v; x < all.v + all.n; x++) {
+                fputs("triarch_wrong_clock_seconds{member=\"", f);
+                report_metric_label(f, x->node);
+                fprintf(f, "\",reference=\"%s\"} %.3f\n", clock_reference_words[x->reference], x->ahead_s);
+        }
+}

@@ -1,0 +1,106 @@
+#!/bin/bash
+# Three masters whose real chronyd has lost its sources, as after a jump. The clock of one agent is shifted; lab/vm_clock sets a real one.
+# Level: ci, timed
+# shellcheck source=tests/net/agents.sh
+. "$(dirname "$0")/agents.sh"
+needs openssl python3 chronyd chronyc
+isolate "$@"
+use_own_chronyd
+build_hosts 3
+shifter=$(realpath "$BUILD/tests/clockshift.so")
+declare -A chronyd shift_s
+
+show_state() { for i in $hosts; do ctl "$i" status; done; }
+
+start_chronyd() { # I
+	printf 'server 10.77.0.254 iburst\npidfile %s\nbindcmdaddress %s\n' "$dir/a$1"/chronyd.{pid,sock} >"$dir/a$1/chrony.conf"
+	ip netns exec "h$1" chronyd -x -d -u root -f "$dir/a$1/chrony.conf" >>"$dir/a$1/chronyd.log" 2>&1 &
+	chronyd[$1]=$!
+}
+set_clock() { # I SECONDS
+	shift_s[$1]=$2
+	python3 -c 'import struct, sys; sys.stdout.buffer.write(struct.pack("q", int(float(sys.argv[1]) * 1e9)))' "$2" 1<>"$dir/a$1/shift"
+}
+# Does to the shifted clock what `date -us` does with the printed step.
+apply_step() { # I
+	local step
+	step=$(ctl "$1" status --clock-step) && date -ud "$step" >/dev/null &&
+		set_clock "$1" "$(python3 -c "print(${shift_s[$1]} ${step% seconds})")"
+}
+no_findings() {
+	local i
+	for i in "$@"; do field_is "$i" 's["clockFindings"]' '[]' || return; done
+}
+compares_all() { field_is "$1" 'sum("systemClockOffsetSeconds" in m for m in s["members"])' 2; } # I
+is_healthy() { field_is "$1" 's["class"]' healthy; }                                             # I
+never_degraded() { ! grep 'healthy -> degraded.*clock' "$@"; }                                   # LOG...
+refuses_step() { ! ctl "$1" status --clock-step; }                                               # I
+page() { in_ns "$1" python3 -c 'import sys, urllib.request as r; print(r.urlopen(sys.argv[1]).read().decode())' "http://127.0.0.1:7645$2"; } # I PATH
+all_name() { # I TEXT
+	local i
+	for i in $hosts; do
+		check_within 10 "n$i: $2" says "^VIP group is degraded[^:]*: the clock of n$1 is $2 the other masters' clocks. Run .step=.* on n$1" ctl "$i" status
+	done
+}
+
+make_key "$dir/vip.key"
+for i in $hosts; do
+	configure_default "$i" <<-END
+		  advertisementInterval: 300ms
+		health: { clock: { enabled: true } }
+		stateDir: $dir/a$i
+	END
+	set_clock "$i" 0
+	start_chronyd "$i"
+	TRIARCH_CLOCK_SHIFT=$dir/a$i/shift LD_PRELOAD=$shifter start_agent "$i"
+done
+for i in $hosts; do
+	eventually "n$i has no source" field_is "$i" 's["clock"]["reason"]' 'chronyd is not synchronized to any time source'
+	eventually "n$i compares all clocks" compares_all "$i"
+	eventually "n$i is healthy" is_healthy "$i"
+done
+eventually "one master holds the VIP" one_owner
+
+section='correct clocks'
+kill -STOP "${agent[2]}"
+pause 0.8
+kill -CONT "${agent[2]}"
+check "a stalled agent causes no finding" no_findings 1 2 3
+pause 2
+check "no master was degraded" never_degraded "$dir"/a?/log
+check "there is no step" refuses_step 1
+
+section='+10 minutes'
+eventually "one master holds the VIP" one_owner
+wrong=$(owners) wrong=${wrong% }
+right=$((wrong % 3 + 1)) third=$((right % 3 + 1))
+from=$(now)
+set_clock "$wrong" 600
+check "its agent knows at once" field_is "$wrong" '[(f["node"], round(f["aheadSeconds"])) for f in s["clockFindings"]]' "[('n$wrong', 600)]"
+eventually "the VIP leaves" owner_is_not "$wrong"
+ms=$(since "$from")
+check "within 5 s: $ms ms" [ "$ms" -le 5000 ]
+all_name "$wrong" '10 minutes ahead of'
+check "the status page names it" says "The clock of n$wrong is 10 minutes ahead.*<code>step=" page "$right" /
+check "and so do the metrics" says "triarch_wrong_clock_seconds.member=.n$wrong.,reference=.majority.. (599|600)" page "$right" /metrics
+check "a correct clock has no step" refuses_step "$right"
+check "the step applies" apply_step "$wrong"
+check_within 5 "and corrects the clock" no_findings 1 2 3
+check "a second step is refused" refuses_step "$wrong"
+check_within 5 "status says that the clock recovers" says 'Its clock is correct again' ctl "$right" status
+
+section='chronyd is stopped'
+kill "${chronyd[$wrong]}"
+set_clock "$wrong" -3600
+all_name "$wrong" '1 hour behind'
+set_clock "$wrong" 63115200
+all_name "$wrong" '2 years ahead of'
+check "no correct clock was called wrong" never_degraded "$dir/a$right/log" "$dir/a$third/log"
+
+section='two masters'
+stop_agent "$third"
+check_within 10 "they differ" says "the clock of n$right is 2 years behind the clock of n$wrong. The two differ" ctl "$right" status
+check_within 5 "the other fault is still named" says "triarch-agent.service of n$third" ctl "$right" status
+check "the correct clock stays healthy" is_healthy "$right"
+check "the step applies" apply_step "$wrong"
+check_within 5 "and corrects the clock" no_findings "$wrong" "$right"

@@ -36,6 +36,20 @@ is_healthy() { field_is "$1" 's["class"]' healthy; }                            
 never_degraded() { ! grep 'healthy -> degraded.*clock' "$@"; }                                   # LOG...
 refuses_step() { ! ctl "$1" status --clock-step; }                                               # I
 page() { in_ns "$1" python3 -c 'import sys, urllib.request as r; print(r.urlopen(sys.argv[1]).read().decode())' "http://127.0.0.1:7645$2"; } # I PATH
+# The command changes no file. It has no CA here, so it fails in any case.
+sign() { # I [OPTION]
+	cat >"$dir/cluster.yaml" <<-END
+		apiVersion: triarch.dev/v1alpha1
+		kind: AgentConfiguration
+		socket: $dir/a$1/agent.sock
+		---
+		apiVersion: kubeadm.k8s.io/v1beta4
+		kind: ClusterConfiguration
+		controlPlaneEndpoint: 10.77.0.100:6443
+		certificatesDir: $dir/pki
+	END
+	in_ns "$1" "$triarch" certs kubeconfig --config "$dir/cluster.yaml" "${@:2}"
+}
 all_name() { # I TEXT
 	local i
 	for i in $hosts; do
@@ -83,6 +97,9 @@ check "within 5 s: $ms ms" [ "$ms" -le 5000 ]
 all_name "$wrong" '10 minutes ahead of'
 check "the status page names it" says "The clock of n$wrong is 10 minutes ahead.*<code>step=" page "$right" /
 check "and so do the metrics" says "triarch_wrong_clock_seconds.member=.n$wrong.,reference=.majority.. (599|600)" page "$right" /metrics
+check "it refuses to sign" says "refusing to sign a certificate, because the clock of n$wrong is 10 minutes ahead" sign "$wrong"
+check "unless the operator overrides that" says "$dir/pki/ca" sign "$wrong" --ignore-clock
+check "a correct clock may sign" says "$dir/pki/ca" sign "$right"
 check "a correct clock has no step" refuses_step "$right"
 check "the step applies" apply_step "$wrong"
 check_within 5 "and corrects the clock" no_findings 1 2 3
@@ -101,6 +118,7 @@ section='two masters'
 stop_agent "$third"
 check_within 10 "they differ" says "the clock of n$right is 2 years behind the clock of n$wrong. The two differ" ctl "$right" status
 check_within 5 "the other fault is still named" says "triarch-agent.service of n$third" ctl "$right" status
+check "neither signs" says "refusing to sign" sign "$right"
 check "the correct clock stays healthy" is_healthy "$right"
 check "the step applies" apply_step "$wrong"
 check_within 5 "and corrects the clock" no_findings "$wrong" "$right"

@@ -111,7 +111,7 @@ expect_refusals() {
         local command
 
         for command in 'certs renew all' 'certs kubeconfig' 'certs rotate-ca --same-key --yes' 'token create' 'snapshot save --daily' \
-                'maintenance begin'; do
+                'maintenance begin' 'master remove host1 --dry-run' 'node remove host4'; do
                 timed on host3 sh -c "triarch $command"
                 expect "$command refuses" exited 1 'because the clock of host3 is 2 years ahead.*--ignore-clock'
         done

@@ -1,4 +1,5 @@
 /* `triarch master list | remove | replace | repair`. */
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/common/paths.h"
@@ -122,7 +123,7 @@ static json_t *master_list_json(const struct removal *r, const struct lost *lost
 struct master {
         struct common common;
         const char *node, *ttl, *via, *timeout, *application_timeout;
-        bool destroyed, dry_run, force, automatic, yes;
+        bool destroyed, dry_run, force, automatic, yes, ignore_clock;
         struct evacuation_options drain;
         unsigned ttl_s;
         struct removal r;
@@ -330,6 +331,10 @@ static int run(struct master *m, struct error *e) {
                 return r;
         if (repairs)
                 return repair(m, c, e);
+        /* The waits for applications and a replacement's token depend on this clock. */
+        if (!lists && !m->ignore_clock &&
+            (r = clock_require("", c, CLOCK_DISPUTED, "change the masters", e)) < 0)
+                return r;
         if ((r = removal_probe(&m->r, c, NULL, &why)) < 0)
                 return error_file(e, r, *why.file ? why.file : NULL,
                                   "%.900s. Run the command on a master whose etcd member responds",
@@ -349,6 +354,7 @@ int cmd_master(int argc, char **argv) {
                 { "ttl", &m.ttl },
                 { "dry-run", &m.dry_run },
                 { "yes", &m.yes },
+                { "ignore-clock", &m.ignore_clock },
                 { "timeout", &m.timeout },
                 { "application-timeout", &m.application_timeout },
                 { "disable-eviction", &m.drain.no_eviction },

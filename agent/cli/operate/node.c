@@ -1,4 +1,5 @@
 /* `triarch node`. */
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
@@ -86,7 +87,7 @@ struct input {
         struct common common;
         struct workers_request request;
         const char *timeout;
-        bool wait, no_wait, all, yes;
+        bool wait, no_wait, all, yes, ignore_clock;
 };
 
 /* ---- on a master ---- */
@@ -116,7 +117,12 @@ static int remove_worker(const struct input *in, struct error *e) {
 
         if ((r = evacuation_parse_timeouts(in->timeout, in->request.application_timeout, &q.options, e)) < 0)
                 return r;
-        if ((r = maintenance_config(&own, e)) < 0 || (r = node_remove(own, &q, e)) < 0)
+        if ((r = maintenance_config(&own, e)) < 0)
+                return r;
+        /* The waits for applications compare this clock with the dates of their pods. */
+        if (!in->ignore_clock && (r = clock_require("", own, CLOCK_DISPUTED, "remove a node", e)) < 0)
+                return r;
+        if ((r = node_remove(own, &q, e)) < 0)
                 return r;
         clean_line(stdout,
                    "%s was removed. Run `triarch reset` on it, or its kubelet registers it again when it "
@@ -265,6 +271,7 @@ int cmd_node(int argc, char **argv) {
                 { "wait", &in.wait },
                 { "all", &in.all },
                 { "yes", &in.yes },
+                { "ignore-clock", &in.ignore_clock },
                 { 0 },
         };
         int r = command_parse(argc, argv, "node", table, &in.common, &e);

@@ -3,7 +3,7 @@
 
 #define REMOVAL_OPTIONS                                                                                      \
         DISABLE_EVICTION, VALUE("timeout", "DURATION", "how long the drain may take; default: 5m"),          \
-                APPLICATION_TIMEOUT, YES
+                APPLICATION_TIMEOUT, IGNORE_CLOCK, YES
 #define DESTROYED                                                                                            \
         FLAG("old-machine-destroyed",                                                                        \
              "confirm that NODE will never run again, so its name and node IP can be reused")
@@ -73,7 +73,7 @@ const struct command tree_operate[] = {
           .examples = "# Replace cp3 with a reinstalled machine that has the same name and node IP\ntriarch "
                       "master replace cp3 --old-machine-destroyed",
           .options = OPTIONS(VALUE("ttl", "DURATION", "how long the join command is valid; default: 30m"),
-                             DESTROYED, YES) },
+                             DESTROYED, IGNORE_CLOCK, YES) },
         { .path = "master repair",
           .summary = "rebuild this master's damaged etcd member from the others",
           .usage = "[OPTIONS]",

@@ -108,8 +108,7 @@ int balance_text(const struct balance *b, char *out, size_t size) {
                 put(&w, "table %s " BALANCE_TABLE " {\nflags owner;\n", ip);
                 if (balance_spreads(b))
                         put_rules(&w, b, ip);
-                else /* the kernel translates only while there is a NAT chain, and a rule that needs conntrack
-                      */
+                else /* the kernel translates only while a NAT chain uses conntrack */
                         put(&w,
                             "chain in { type nat hook prerouting priority -100; ct status dnat accept; }\n");
                 put(&w, "}\n");

@@ -127,7 +127,7 @@ static int work(void *arg) {
         return balance_kernel_set(b->kernel, &j->want, j->why);
 }
 
-/* A diversion is often due to a slow disk, which must not block the worker then. */
+/* Runs at the start, because the cause of a diversion may be a disk that would block the worker. */
 static int load_library(void *arg) {
         struct agent_balance *b = arg;
         char unused[BALANCE_ERROR];

@@ -20,6 +20,7 @@ enum {
         TICKLE_ROUNDS = 3,
         TICKLE_US = 600000,
         REST_FACTOR = 20, /* a huge conntrack table must not keep the worker busy */
+        REST_MAX_US = 10000000,
         MAX_CLIENTS = CLIENTS_PAGES * CLIENTS_PER_PAGE,
 };
 
@@ -174,7 +175,8 @@ static void listed(void *arg, int r) {
 
         c->listing = false;
         report(c, r, "list");
-        c->rest_us = j->translates ? MIN(REST_FACTOR * (vrrp_now_us() - j->begun_us), 10U * LIST_US) : 0;
+        c->rest_us =
+                j->translates ? MIN(REST_FACTOR * (vrrp_now_us() - j->begun_us), (uint64_t)REST_MAX_US) : 0;
         if (r >= 0 && j->translates && j->forwarded == 0)
                 agent_balance_unused(c->agent, j->begun_us);
         if (r >= 0 && !c->theirs.n && held_group(c->agent)) {

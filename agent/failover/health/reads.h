@@ -35,8 +35,7 @@ struct reads_actions {
         bool start;
         uint64_t next_us; /* when to call reads_step() again */
 };
-/* Returns what to do now. `self` is this member's position. Call it also after each result and each report.
- */
+/* Returns what to do now for the member at `self`. Call it also after each result and each report. */
 struct reads_actions reads_step(struct reads *r, const struct takeover *t, size_t self, uint64_t now_us);
 /* Records a result. Unless that is READ_FAILED, the caller must cancel the other pending reads. */
 void reads_result(struct reads *r, enum read_result result, uint64_t started_us, uint64_t now_us);

@@ -7,8 +7,7 @@
  *   reset.
  * - An open connection to a lost API server is released likewise, but after a shorter probe.
  *
- * All this is repeated, because kube-proxy may still have the old rules. Needs CAP_NET_ADMIN and CAP_NET_RAW.
- */
+ * All this is repeated, because kube-proxy may have the old rules. Needs CAP_NET_ADMIN and CAP_NET_RAW. */
 #ifndef AGENT_NODES_RELEASE_H
 #define AGENT_NODES_RELEASE_H
 

@@ -19,10 +19,10 @@ add_purity_test(lock_purity triarch-agent-maintenance
   lock lock_budget lock_hold lock_journal lock_reason lock_record lock_verify)
 add_purity_test(renewal_purity triarch-agent-certs
   "fabs|due_[a-z_]*"
-  clock:agent_status
+  renewal:clock_check_master
   due verify)
 add_purity_test(health_purity triarch-agent-health
-  "snprintf|__snprintf_chk|strstr|strchr|fabs|(health|exchange|evidence|takeover|reads)_[a-z_]*|vrrp_list_find"
+  "snprintf|__snprintf_chk|strstr|strchr|fabs|(health|exchange|evidence|takeover|reads)_[a-z_]*|clock_(error_text|readings_add|vote)|vrrp_list_find"
   probe_http:http_get
   checks exchange exchange_wire evidence_clock takeover usability_probes reads)
 add_purity_test(decision_purity triarch-agent-decision

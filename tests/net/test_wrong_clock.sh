@@ -50,6 +50,12 @@ sign() { # I [OPTION]
 	END
 	in_ns "$1" "$triarch" certs kubeconfig --config "$dir/cluster.yaml" "${@:2}"
 }
+# Uses the configuration of the last `sign`.
+as_master() { # I ARGUMENT...
+	printf '%s\n' --- "{apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, localAPIEndpoint: {advertiseAddress: 10.77.0.$1}}" |
+		cat "$dir/cluster.yaml" - | install -D /dev/stdin /etc/triarch/config.yaml
+	in_ns "$1" "$triarch" "${@:2}"
+}
 all_name() { # I TEXT
 	local i
 	for i in $hosts; do
@@ -99,6 +105,14 @@ check "the status page names it" says "The clock of n$wrong is 10 minutes ahead.
 check "and so do the metrics" says "triarch_wrong_clock_seconds.member=.n$wrong.,reference=.majority.. (599|600)" page "$right" /metrics
 check "it refuses to sign" says "refusing to sign a certificate, because the clock of n$wrong is 10 minutes ahead" sign "$wrong"
 check "unless the operator overrides that" says "$dir/pki/ca" sign "$wrong" --ignore-clock
+overlay_etc
+for command in 'node remove w1' 'master remove n9' 'master replace n9'; do
+	# shellcheck disable=SC2086 # the words of the command
+	check "$command refuses" says "refusing to .*, because the clock of n$wrong is 10 minutes ahead" as_master "$wrong" $command
+	# shellcheck disable=SC2086
+	check "unless the operator overrides that" says '/etc/kubernetes|etcd member/list' as_master "$wrong" $command --ignore-clock
+done
+rm /etc/triarch/config.yaml
 check "a correct clock may sign" says "$dir/pki/ca" sign "$right"
 check "a correct clock has no step" refuses_step "$right"
 check "the step applies" apply_step "$wrong"

@@ -146,6 +146,18 @@ static void stuck_on_disk(struct scene *s, unsigned ms) {
         operators_leave(s);
 }
 
+/* Its reads still stall for a moment when its link is back. That must not pause the resets. */
+static void stuck_after_isolation(struct scene *s, unsigned fault) {
+        us_set_fault(&s->w, s->sick, US_ISOLATED, true);
+        us_set_fault(&s->w, s->sick, US_ETCD_HANGS, true);
+        us_run(&s->w, US_SEC(20));
+        us_set_fault(&s->w, s->sick, US_ISOLATED, false);
+        us_run(&s->w, US_SEC(6));
+        us_set_fault(&s->w, s->sick, US_ETCD_HANGS, false);
+        us_run(&s->w, US_SEC(40));
+        stuck(s, fault);
+}
+
 static bool diverts(const struct scene *s) {
         return s->w.m[s->sick].roles.diverts;
 }
@@ -433,6 +445,7 @@ static const struct story {
         STORY(stuck, US_ETCD_HANGS),
         STORY(stuck, US_ETCD_EXITS),
         STORY(stuck_on_disk, 2000),
+        STORY(stuck_after_isolation, US_NO_ETCD),
         STORY(holder_diverts, US_NO_ETCD),
         STORY(no_more_than_before, ELECTION),
         STORY(no_more_than_before, SLOW_LEADER),

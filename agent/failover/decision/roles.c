@@ -244,6 +244,13 @@ static bool another_reads_quickly(const struct view *v) {
         return false;
 }
 
+static bool is_isolated(const struct view *v) {
+        for (size_t i = 0; i < v->n; i++)
+                if (peer_at(v, i))
+                        return false;
+        return true;
+}
+
 static bool load_explains(const struct roles *r, const struct view *v, enum takeover_answer failure) {
         return !r->slow_since_us &&
                standing_is_overloaded(&v->node->standing, v->node->health, failure, v->now_us);
@@ -256,6 +263,8 @@ static void judge_reads(struct roles *r, const struct view *v, const struct read
         const bool is_excused = is_overloaded || !r->started || v->takeover->shuts_down ||
                                 is_within(r->busy_us, SLOW_US, v->now_us) || v->now_us < r->resets.until_us;
 
+        if (is_isolated(v))
+                r->isolated_us = v->now_us;
         track(&r->stalls_since_us, stalls, v->now_us);
         track(&r->alone_since_us, is_alone && reads_are_late(reads, v->now_us), v->now_us);
         if (has_lasted(r->alone_since_us, ALONE_US, v->now_us) && !is_excused &&
@@ -324,7 +333,9 @@ static void follow_start(struct roles *r, const struct view *v) {
  * elsewhere. */
 static void review_reset(struct roles *r, const struct view *v, enum role_fault fault) {
         const bool hang_ended = v->api->fault == HEALTH_TIMEOUT && (!fault || v->api->last == HEALTH_OK);
-        const bool stall_ended = r->was_stuck && !r->stalls_since_us && !r->slow_since_us;
+        /* After the loss of a link, etcd catches up for some seconds, whatever the pods do. */
+        const bool has_other_cause = r->slow_since_us || is_within(r->isolated_us, PATIENT_US, v->now_us);
+        const bool stall_ended = r->was_stuck && !r->stalls_since_us && !has_other_cause;
         const bool is_cured =
                 hang_ended || stall_ended || (r->endpoint_fault == ROLE_FAULT_DISK && !r->very_slow_disk);
 

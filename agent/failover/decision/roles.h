@@ -43,6 +43,7 @@ struct roles { /* starts zeroed */
 
         /* The last time that: */
         uint64_t busy_us;         /* planned work loaded this master or its disk */
+        uint64_t isolated_us;     /* no other member was reachable */
         uint64_t shared_slow_us;  /* the leader's disk was slow, or this one was slow but no exception */
         uint64_t other_served_us; /* another API server served while this one had a fault */
         uint64_t withdrew_us;     /* this master had withdrawn the endpoints of all sick members */

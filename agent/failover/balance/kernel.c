@@ -1,7 +1,9 @@
 #include "agent/failover/balance/rules.h"
 #include <dlfcn.h>
 #include <errno.h>
+#include <linux/netlink.h>
 #include <nftables/libnftables.h>
+#include <sys/socket.h>
 
 #define SONAME "libnftables.so.1"
 
@@ -38,7 +40,22 @@ static int load(struct balance_kernel *k, char why[BALANCE_ERROR]) {
         return 0;
 }
 
-static int open_ctx(struct balance_kernel *k) {
+/* libnftables calls exit() if it cannot open its socket, as on a kernel that cannot load nfnetlink. */
+static int check_netlink(char why[BALANCE_ERROR]) {
+        CLEANUP(closep) int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+        const int r = fd < 0 ? -errno : 0;
+
+        if (r < 0)
+                snprintf(why, BALANCE_ERROR, "failed to open a netlink socket for nftables: %s",
+                         strerror(-r));
+        return r;
+}
+
+static int open_ctx(struct balance_kernel *k, char why[BALANCE_ERROR]) {
+        const int r = k->ctx ? 0 : check_netlink(why);
+
+        if (r < 0)
+                return r;
         if (!k->ctx && !(k->ctx = k->nft_ctx_new(NFT_CTX_DEFAULT)))
                 return -ENOMEM;
         k->nft_ctx_buffer_error(k->ctx);
@@ -62,7 +79,7 @@ int balance_kernel_new(struct balance_kernel **ret, char why[BALANCE_ERROR]) {
                 return -ENOMEM;
         if ((r = load(k, why)) < 0)
                 return r;
-        if ((r = open_ctx(k)) < 0)
+        if ((r = open_ctx(k, why)) < 0)
                 return r;
         why[0] = '\0';
         *ret = TAKE_PTR(k);
@@ -87,7 +104,7 @@ static int set(struct balance_kernel *k, const struct balance *b, char why[BALAN
         int r;
 
         snprintf(why, BALANCE_ERROR, "out of memory");
-        if ((r = open_ctx(k)) < 0)
+        if ((r = open_ctx(k, why)) < 0)
                 return r;
         snprintf(why, BALANCE_ERROR, "too many addresses");
         if ((r = balance_text(b, text, sizeof text)) < 0)

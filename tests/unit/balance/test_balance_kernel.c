@@ -3,6 +3,7 @@
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/resource.h>
 
 #include <cmocka.h>
 
@@ -40,8 +41,25 @@ static void test_failure_takes_the_table_away(void **state) {
         assert_int_equal(balance_kernel_set(k, &b, why), 0); /* and it can be done again */
 }
 
+static void test_no_socket_is_an_error_and_not_an_exit(void **state) {
+        CLEANUP(balance_kernel_freep) struct balance_kernel *loaded = NULL, *k = NULL;
+        char why[BALANCE_ERROR];
+        struct rlimit limit;
+        int r;
+
+        (void)state;
+        assert_int_equal(balance_kernel_new(&loaded, why), 0); /* the next dlopen() opens no file */
+        assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+        assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, limit.rlim_max }), 0);
+        r = balance_kernel_new(&k, why);
+        assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+        assert_true(r < 0);
+        assert_non_null(strstr(why, "netlink socket"));
+}
+
 int main(void) {
-        const struct CMUnitTest tests[] = { cmocka_unit_test(test_failure_takes_the_table_away) };
+        const struct CMUnitTest tests[] = { cmocka_unit_test(test_failure_takes_the_table_away),
+                                            cmocka_unit_test(test_no_socket_is_an_error_and_not_an_exit) };
 
         if (unshare(CLONE_NEWNET) < 0) {
                 puts("needs the right to make a network namespace");

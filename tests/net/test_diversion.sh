@@ -34,16 +34,16 @@ cat >"$dir/client.py" <<'END'
 import socket, ssl, sys
 context = ssl.create_default_context(cafile=sys.argv[1])
 try:
-    with context.wrap_socket(socket.create_connection((sys.argv[2], 6443), 0.5), server_hostname=sys.argv[2]) as s:
+    with context.wrap_socket(socket.create_connection((sys.argv[2], 6443), float(sys.argv[3])), server_hostname=sys.argv[2]) as s:
         print(s.getpeercert()["subject"][0][0][1], flush=True)
-        if sys.argv[3:]:
+        if sys.argv[4:]:
             s.settimeout(None)
             raise OSError(s.recv(1))
 except OSError:
     print("broken")
 END
-client() { in_ns "$1" python3 "$dir/client.py" "$dir/ca.crt" "$vip" "${@:2}"; } # HOST [hold]
-is_diverted() { [[ $(client "$1") == n[^$owner] ]]; }                           # HOST
+client() { in_ns "$1" python3 "$dir/client.py" "$dir/ca.crt" "$vip" "${timeout:-0.5}" "${@:2}"; } # HOST [hold]
+is_diverted() { [[ $(client "$1") == n[^$owner] ]]; }                                             # HOST
 holders() { for i in $hosts; do [ -z "$(ip -n "h$i" -o address show to "$vip")" ] || echo "$i"; done; }
 has_moved() { [[ $(holders) == [^$owner] ]]; }
 has_table() { in_ns "$owner" nft list table $family triarch_api &>/dev/null; }
@@ -106,3 +106,16 @@ reads_take 0.7 "$owner"
 must wait_for 5 has_table
 reads_take 0 "$owner"
 check_within 6 "without an open connection, the rules are removed" lacks_table
+
+for verdict in drop reject; do
+	must in_ns "$owner" nft "table inet router { chain forward { type filter hook forward priority 0; counter $verdict; }; }"
+	reads_take 0.7 "$owner"
+	must wait_for 5 has_table
+	pause 0.5 # until both other masters are targets
+	out=$(for _ in 1 2 3; do timeout=2.5 client 4; done | xargs)
+	expect "a holder that ${verdict}s forwarded packets serves the clients" "^n$owner n$owner n$owner\$"
+	check "after it has tried to divert them" says 'packets [1-9]' in_ns "$owner" nft list table inet router
+	reads_take 0 "$owner"
+	must in_ns "$owner" nft delete table inet router
+	must wait_for 10 lacks_table
+done

@@ -58,31 +58,56 @@ bool balance_equal(const struct balance *a, const struct balance *b) {
                same(a->members, a->n_members, b->members, b->n_members);
 }
 
+static void put_sets(struct writer *w, const struct balance *b) {
+        static const char *const names[] = { "clients", "tried", "passed" };
+        const char *type = b->self.family == AF_INET6 ? "ipv6_addr" : "ipv4_addr";
+
+        for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+                put(w, "set %s { type %s; flags dynamic; size 65535; }\n", names[i], type);
+        put(w, "set vips { type %s; elements = ", type);
+        put_list(w, b->vips, b->n_vips, NULL);
+        put(w, "; }\n");
+}
+
 /* A forwarded connection does not pass this machine's input chains, and reaches its target from a master's
  * address. So a client is diverted only after one of its packets has passed all of those chains. */
 static void put_admission(struct writer *w, const struct balance *b, const char *ip) {
-        put(w, "set clients { type %s; flags dynamic; size 65535; }\n",
-            b->self.family == AF_INET6 ? "ipv6_addr" : "ipv4_addr");
-        put(w, "chain admit { type filter hook input priority 10000; %s daddr ", ip);
-        put_list(w, b->vips, b->n_vips, NULL);
+        put(w, "chain admit { type filter hook input priority 10000; %s daddr @vips", ip);
         put(w, " tcp dport %u iif != lo %s saddr != ", b->port, ip);
         put_list(w, b->members, b->n_members, NULL);
         put(w, " add @clients { %s saddr }; }\n", ip);
 }
 
+/* A firewall may forbid forwarding, as ufw and Docker do by default. So a client is diverted again only if
+ * its first SYN has passed all forward chains. Otherwise its retransmission reaches the local API server,
+ * provided that it does not see the firewall's rejection. */
+static void put_fallback(struct writer *w, const char *ip) {
+        put(w, "chain pass { type filter hook forward priority 10000; ct original %s daddr @vips", ip);
+        put(w, " %s saddr @tried add @passed { %s saddr }; }\n", ip, ip);
+        put(w, "chain hide { type filter hook output priority 0; ct state related ct status dnat");
+        put(w, " ct original %s daddr @vips %s daddr @tried %s daddr != @passed drop; }\n", ip, ip, ip);
+}
+
 /* Writes the NAT rules. A target must reply through this machine, or the client would get a reply from an
  * unexpected address. Connections are therefore masqueraded, except for those that stay on this machine. */
 static void put_rules(struct writer *w, const struct balance *b, const char *ip) {
-        if (b->n_members > 0)
+        const bool diverts = b->n_members > 0;
+
+        if (diverts) {
+                put_sets(w, b);
                 put_admission(w, b, ip);
+                put_fallback(w, ip);
+        }
         put(w, "chain spread { ");
-        if (b->n_members > 0)
-                put(w, "%s saddr @clients ", ip);
+        if (diverts)
+                put(w, "%s saddr @tried %s saddr != @passed return; %s saddr @clients ", ip, ip, ip);
         put(w, "%s daddr ", ip);
         put_list(w, b->vips, b->n_vips, NULL);
         /* Any other packet without a conntrack entry belongs to a lost connection, and gets a reset. */
-        put(w, " tcp dport %u tcp flags & (syn | ack) == syn dnat to numgen inc mod %zu map { ", b->port,
-            b->n_targets);
+        put(w, " tcp dport %u tcp flags & (syn | ack) == syn ", b->port);
+        if (diverts)
+                put(w, "add @tried { %s saddr } ", ip);
+        put(w, "dnat to numgen inc mod %zu map { ", b->n_targets);
         for (size_t i = 0; i < b->n_targets; i++)
                 put(w, "%s%zu : %s", i ? ", " : "", i, vrrp_ip_text(&b->targets[i]).v);
         put(w,

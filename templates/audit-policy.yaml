@@ -10,6 +10,7 @@ rules:
   resources:
   - {group: "", resources: [secrets, serviceaccounts/token]}
 # Health checks, leader election and heartbeats would fill the log within hours.
+- {level: None, users: [triarch-healthcheck], verbs: [get]}
 - level: None
   nonResourceURLs: [/healthz*, /livez*, /readyz*, /version]
 - level: None

@@ -21,6 +21,22 @@ static const struct tmpl_data *template_of(const char *path) {
         return tmpl_data_find(strrchr(path, '/') + 1);
 }
 
+/* Tells whether the file is the unchanged audit policy of a release up to 0.6.0, which lacks one rule. */
+static bool is_outdated(const char *root, const char *file) {
+        static const char rule[] = "- {level: None, users: [triarch-healthcheck], verbs: [get]}\n";
+        const struct tmpl_data *data = template_of(file);
+        const char *text = (const char *)data->text, *at = memmem(text, data->size, rule, strlen(rule));
+        CLEANUP(freep) char *found = NULL;
+        char path[PATH_MAX];
+        size_t size, head;
+
+        if (!at || root_path(path, root, file) < 0 || file_read(path, data->size, &found, &size) < 0)
+                return false;
+        head = (size_t)(at - text);
+        return size == data->size - strlen(rule) && memcmp(found, text, head) == 0 &&
+               memcmp(found + head, at + strlen(rule), size - head) == 0;
+}
+
 int profile_files_put(struct phase_ctx *ctx, const char *phase, struct error *e) {
         int r = 0;
 
@@ -31,7 +47,12 @@ int profile_files_put(struct phase_ctx *ctx, const char *phase, struct error *e)
                         .path = files[i], .mode = 0600, .text = text, .size = data->size, .yaml = true
                 };
 
-                r = text ? output_put_file(ctx, phase, &f, e) : error_memory(e);
+                if (!text)
+                        return error_memory(e);
+                if (is_outdated(ctx->root, f.path))
+                        phase_report(ctx, phase, false, f.path);
+                else
+                        r = output_put_file(ctx, phase, &f, e);
         }
         return r;
 }
@@ -42,7 +63,7 @@ int profile_files_prepare(const char *root, const struct config *c, struct error
                 char path[PATH_MAX];
                 int r;
 
-                if (root_has(root, files[i]))
+                if (root_has(root, files[i]) && !is_outdated(root, files[i]))
                         continue;
                 if ((r = root_path(path, root, PROFILE_DIR)) < 0 || (r = file_mkdir_p(path, 0755)) < 0 ||
                     (r = root_path(path, root, files[i])) < 0 ||

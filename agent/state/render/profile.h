@@ -10,7 +10,8 @@ const char *profile_file(size_t i);
 /* Creates the policy files, as output_put_file() does. Does nothing for the default profile or on a witness.
  */
 int profile_files_put(struct phase_ctx *ctx, const char *phase, struct error *e);
-/* Creates only the missing policy files, silently, for a rollout. */
+/* Creates the missing policy files, and replaces the unchanged ones of an older release. Silent, for a
+ * rollout. */
 int profile_files_prepare(const char *root, const struct config *c, struct error *e);
 
 /* Makes the kubelet's existing settings readable only by root, as the hardened profile requires. */

@@ -3,6 +3,7 @@
 #include "agent/base/config/profile.h"
 #include "agent/state/generation/fields.h"
 #include "agent/state/render/encryption.h"
+#include "agent/state/render/profile.h"
 #include "agent/state/render/values.h"
 #include "pki/kubelet.h"
 #include "templates/words.h"
@@ -314,6 +315,31 @@ static void test_signed_kubelets_without_the_profile(void **state) {
         assert_contains(out, "hardened");
 }
 
+static void test_the_older_audit_policy_is_accepted_and_updated(void **state) {
+        static const char rule[] = "- {level: None, users: [triarch-healthcheck], verbs: [get]}\n";
+        const struct config hardened = { .profile = PROFILE_HARDENED };
+        CLEANUP(freep) char *policy = NULL, *updated = NULL, *kept = NULL;
+        struct error e;
+        char *at;
+
+        assert_int_equal(init(*state, AGENT, "--profile=hardened"), 0);
+        policy = tree_get(*state, PROFILE_AUDIT_POLICY);
+        assert_non_null(at = strstr(policy, rule));
+        memmove(at, at + strlen(rule), strlen(at + strlen(rule)) + 1);
+        tree_put(*state, PROFILE_AUDIT_POLICY, policy);
+        assert_int_equal(init(*state, AGENT, "--profile=hardened"), 0);
+        assert_int_equal(profile_files_prepare(*state, &hardened, &e), 0);
+        updated = tree_get(*state, PROFILE_AUDIT_POLICY);
+        assert_contains(updated, rule);
+
+        policy[2] = 'w'; /* the operator has edited it */
+        tree_put(*state, PROFILE_AUDIT_POLICY, policy);
+        assert_int_not_equal(init(*state, AGENT, "--profile=hardened"), 0);
+        assert_int_equal(profile_files_prepare(*state, &hardened, &e), 0);
+        kept = tree_get(*state, PROFILE_AUDIT_POLICY);
+        assert_string_equal(kept, policy);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_the_default_profile_is_kubeadms),
@@ -323,6 +349,7 @@ int main(void) {
                 tmp_test(test_node_specific_certificates_need_a_decision),
                 tmp_test(test_a_repair_creates_no_key),
                 tmp_test(test_signed_kubelets_without_the_profile),
+                tmp_test(test_the_older_audit_policy_is_accepted_and_updated),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

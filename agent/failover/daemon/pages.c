@@ -112,6 +112,7 @@ static void fill_from_report(const struct exchange_peer *x, struct report_member
                 memcpy(m->accepts, r->accepts, sizeof m->accepts);
         }
         m->compared = clock.compared;
+        m->has_source = evidence_clock_has_source(clock.verdict);
         m->offset_s = clock.offset_s;
         m->system_s = clock.system_s;
         m->error_s = clock.error_s;

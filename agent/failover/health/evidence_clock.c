@@ -10,8 +10,27 @@
 
 enum { BETTER_FACTOR = 2 };
 
+bool evidence_clock_has_source(enum clock_verdict verdict) {
+        return verdict == CLOCK_GOOD || verdict == CLOCK_OFFSET;
+}
+
 static bool has_source(const struct evidence_clock *c) {
-        return c->verdict == CLOCK_GOOD || c->verdict == CLOCK_OFFSET;
+        return evidence_clock_has_source(c->verdict);
+}
+
+double evidence_clock_limit_s(size_t n, size_t with_source, double limit_s) {
+        return 2 * with_source > n ? limit_s : CLOCK_SERIOUS_S;
+}
+
+static double system_limit_s(const struct evidence_clock *own, const struct evidence_clock *peers, size_t n,
+                             double limit_s) {
+        size_t compared = 1, with_source = has_source(own);
+
+        for (const struct evidence_clock *p = peers; p < peers + n; p++) {
+                compared += p->compared;
+                with_source += p->compared && has_source(p);
+        }
+        return own->orphan ? limit_s : evidence_clock_limit_s(compared, with_source, limit_s);
 }
 
 /* Every system clock counts, whatever its chronyd says: after a jump, chronyd has no source for minutes. */
@@ -42,7 +61,7 @@ static enum clock_vote compare(const struct evidence_clock *own, const struct ev
         double ahead_s;
 
         system_clocks(peers, n, &all);
-        system = clock_vote(&all, 0, limit_s, ret_ahead_s);
+        system = clock_vote(&all, 0, system_limit_s(own, peers, n, limit_s), ret_ahead_s);
         if (system == CLOCK_OUTLIER || own->orphan || !has_source(own))
                 return system;
         corrected_times(peers, n, &all);
@@ -98,7 +117,8 @@ static bool any_better(const struct evidence_clock *own, const struct evidence_c
         if (own->orphan && agrees_with_good_clock(peers, n, limit_s))
                 return false;
         for (size_t i = 0; i < n; i++)
-                if (is_better(own, &peers[i], limit_s) && !is_outlier(peers, n, i, limit_s))
+                if (is_better(own, &peers[i], limit_s) &&
+                    !is_outlier(peers, n, i, system_limit_s(own, peers, n, limit_s)))
                         return true;
         return n == 0; /* without peers, the local verdict applies */
 }
@@ -118,7 +138,7 @@ enum health_outcome evidence_clock(const struct evidence_clock *own, const struc
         enum clock_vote k = compare(own, peers, n, limit_s, &distance_s);
 
         if (k == CLOCK_OUTLIER) {
-                describe_outlier(distance_s, limit_s, detail);
+                describe_outlier(distance_s, system_limit_s(own, peers, n, limit_s), detail);
                 return HEALTH_OFFSET;
         }
         snprintf(detail, HEALTH_REASON, "%.200s", r->detail);

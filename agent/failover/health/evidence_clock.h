@@ -18,6 +18,11 @@ struct evidence_clock {                  /* the clock of one master */
 enum health_outcome evidence_clock(const struct evidence_clock *own, const struct health_result *r,
                                    const struct evidence_clock *peers, size_t n, double limit_s,
                                    char detail[HEALTH_REASON]);
+/* Tells whether a time source, which may be another master, steers a clock with this verdict. */
+bool evidence_clock_has_source(enum clock_verdict verdict);
+/* Returns how far the `n` system clocks may differ. Unless most of them have a source, they drift freely, and
+ * only a serious error counts. */
+double evidence_clock_limit_s(size_t n, size_t with_source, double limit_s);
 /* Returns a peer's clock. The offsets include a step of the local clock since the last comparison, because
  * timers start their work at the very moment of a jump. */
 struct evidence_clock evidence_clock_of(const struct exchange_peer *p, struct exchange_now now);

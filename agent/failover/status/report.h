@@ -55,7 +55,8 @@ struct report_member { /* an entry in the member list of an interface's sealed g
         enum vrrp_class class;
         enum health_fault fault;
         const char *reason;
-        bool compared;             /* the next four fields are valid */
+        bool compared;             /* the next five fields are valid */
+        bool has_source;           /* of time */
         double offset_s, system_s; /* its clock minus ours: corrected time, raw system clock */
         double error_s;            /* the error bound of both */
         double correction_s;       /* if its chronyd reports an offset above the limit; otherwise 0 */

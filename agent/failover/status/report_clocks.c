@@ -1,6 +1,18 @@
 /* The wrong clocks in the agent's report. */
 #include "agent/base/clients/clock_compare.h"
+#include "agent/failover/health/evidence_clock.h"
 #include "agent/failover/status/report.h"
+
+static double limit_of(const struct report *r, size_t n, size_t peers_with_source) {
+        const double limit_s = r->config->time_max_offset_s;
+
+        if (!r->clock)
+                return CLOCK_SERIOUS_S;
+        if (r->clock->orphan)
+                return limit_s;
+        return evidence_clock_limit_s(n, peers_with_source + evidence_clock_has_source(r->clock->verdict),
+                                      limit_s);
+}
 
 /* In orphan mode, a chronyd's source is another master, and so not a third clock. All transports have the
  * same members, so the first one is used. */
@@ -8,6 +20,7 @@ void report_clock_findings(const struct report *r, struct clock_findings *ret) {
         const bool has_server = r->clock && !r->clock->orphan;
         const struct report_transport *t = r->n_transports ? r->transports : NULL;
         struct clock_readings all = { .v[0].node = r->config->node_name, .n = 1 };
+        size_t with_source = 0;
 
         ret->n = 0;
         if (!r->clock && !r->config->cluster) /* a VIP alone does not depend on the date */
@@ -17,11 +30,12 @@ void report_clock_findings(const struct report *r, struct clock_findings *ret) {
         for (size_t i = 0; t && i < t->n_members; i++) {
                 const struct report_member *m = &t->members[i];
 
+                with_source += m->compared && m->has_source;
                 if (m->compared)
                         clock_readings_add(&all, (struct clock_reading){ m->name, m->system_s, m->error_s,
                                                                          has_server ? m->correction_s : 0 });
         }
-        clock_findings_of(&all, r->clock ? r->config->time_max_offset_s : CLOCK_SERIOUS_S, ret);
+        clock_findings_of(&all, limit_of(r, all.n, with_source), ret);
 }
 
 void report_clock_finding_metrics(FILE *f, const struct report *r) {

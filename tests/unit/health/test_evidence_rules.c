@@ -37,6 +37,11 @@ static void test_clock_rules(void **state) {
                 { GOOD(0), { GOOD(5), LOST_AT(5) }, 2, HEALTH_OK, HEALTH_OFFSET },
                 { LOST, { GOOD(-600), GOOD(-600) }, 2, HEALTH_UNSYNCHRONISED, HEALTH_OFFSET },
                 { LOST, { LOST_AT(-600), LOST_AT(-600) }, 2, HEALTH_UNSYNCHRONISED, HEALTH_OFFSET },
+                /* clocks drift apart unless most of them have a source */
+                { LOST, { LOST_AT(-5), LOST_AT(-5) }, 2, HEALTH_UNSYNCHRONISED, HEALTH_OK },
+                { GOOD(0), { LOST_AT(5), LOST_AT(5) }, 2, HEALTH_OK, HEALTH_OK },
+                { LOST, { GOOD(5), LOST }, 2, HEALTH_UNSYNCHRONISED, HEALTH_UNSYNCHRONISED },
+                { LOST, { GOOD(5), GOOD(5) }, 2, HEALTH_UNSYNCHRONISED, HEALTH_OFFSET },
                 { LOST,
                   { GOOD(600), LOST },
                   2,

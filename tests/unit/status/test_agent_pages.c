@@ -41,6 +41,7 @@ static void full_report(struct world *w) {
         w->transport.unknown_sender_us = w->transport.unauthenticated_us = w->transport.gen_us = 1;
         w->transport.members[0].checks[HEALTH_ETCD].enabled = true;
         w->transport.members[0].system_s = 5;
+        w->transport.members[0].has_source = true;
         w->report.balance_problem = "";
 }
 

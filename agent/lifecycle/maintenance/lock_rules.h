@@ -140,8 +140,8 @@
  *     needs the lock, and the budget for the machine. tests/net/test_drain.sh checks this rule; the
  *     simulation does not.
  *
- * 15. No automatic step begins while a majority contradicts this master's clock, because the dates of
- *     certificates and containers decide what is due. tests/unit/maintenance checks this rule. */
+ * 15. If a majority contradicts this master's clock, an automatic restart waits until it is also due by the
+ *     majority's clock. tests/unit/maintenance checks this rule. */
 #ifndef AGENT_MAINTENANCE_LOCK_RULES_H
 #define AGENT_MAINTENANCE_LOCK_RULES_H
 

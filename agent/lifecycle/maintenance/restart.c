@@ -137,6 +137,13 @@ void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct loc
         }
 }
 
+bool restart_is_early(const struct restart list[RESTARTS], enum lock_step step, int64_t now_s) {
+        for (size_t i = 0; i < RESTARTS; i++)
+                if (list[i].step == step)
+                        return list[i].due_s > now_s;
+        return false;
+}
+
 /* Calls find() for the component that a step restarts. */
 static int find_step(const struct config *c, struct cri *cri, enum lock_step step, struct restart *ret,
                      struct cri_container *container, struct error *e) {

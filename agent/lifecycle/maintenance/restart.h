@@ -27,6 +27,8 @@ enum { RESTARTS = 4 };
 int restart_list(const struct config *c, struct restart ret[RESTARTS], struct error *e);
 /* Returns the restart that is due now in *ret, or LOCK_STEP_NONE as its step. */
 void restart_plan(const struct restart list[RESTARTS], int64_t now_s, struct lock_due *ret);
+/* Tells whether the step is a restart that is not due at that time. */
+bool restart_is_early(const struct restart list[RESTARTS], enum lock_step step, int64_t now_s);
 
 /* Returns the effect of the restart that a journal names. */
 enum lock_effect restart_effect(const struct config *c, enum lock_step step);

@@ -319,14 +319,23 @@ static void plan_space(const struct runner *r, struct lock_facts *f) {
         }
 }
 
-/* Asks systemd and the agent only while an automatic step is due. A rollout checks its steps itself. */
-static void probe_machine(const struct runner *r, struct lock_facts *f) {
+static bool is_due_by_wrong_clock(const struct config *c, enum lock_step step) {
+        struct restart list[RESTARTS];
+        struct clock_check clock;
         struct error unused;
 
+        clock_check_master("", c, &clock);
+        if (clock.trust != CLOCK_CONTRADICTED || restart_list(c, list, &unused) < 0)
+                return false;
+        return restart_is_early(list, step, time(NULL) - (int64_t)clock.finding.ahead_s);
+}
+
+/* Asks systemd and the agent only while an automatic step is due. A rollout checks its steps itself. */
+static void probe_machine(const struct runner *r, struct lock_facts *f) {
         if (f->due.step == LOCK_STEP_NONE || f->due.by_command)
                 return;
         f->stopped = unit_is_stopped_or_failed(UNIT_KUBELET) ? UNIT_KUBELET : NULL;
-        f->clock_wrong = clock_allows_step(r->config, CLOCK_DISPUTED, &unused) < 0;
+        f->clock_wrong = is_due_by_wrong_clock(r->config, f->due.step);
         f->now_us = facts_now_us();
 }
 

@@ -93,6 +93,9 @@ static void test_restarts(void **state) {
         restart_plan(list, 1101 * DAY, &due);
         assert_int_equal(due.step, LOCK_STEP_SCHEDULER);
         assert_string_equal(due.change, "kube-scheduler of 1973-01-05");
+        assert_true(restart_is_early(list, LOCK_STEP_SCHEDULER, 1099 * DAY));
+        assert_false(restart_is_early(list, LOCK_STEP_SCHEDULER, 1101 * DAY));
+        assert_false(restart_is_early(list, LOCK_STEP_DEFRAGMENT, 1099 * DAY));
         list[1].due_s = INT64_MAX;
         restart_plan(list, 1320 * DAY, &due);
         assert_int_equal(due.step, LOCK_STEP_APISERVER);

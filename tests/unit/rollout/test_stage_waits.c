@@ -18,6 +18,7 @@ struct upgrade {
         struct plan *plan;
         struct lock_facts facts;
         json_t *listed;
+        struct stage_memory memory;
         struct error why;
 };
 
@@ -69,7 +70,7 @@ static enum stage_result next(struct upgrade *u) {
                            .record = &u->record,
                            .listed = u->listed,
                            .plan = &u->plan,
-                           .memory = &(struct stage_memory){ 0 },
+                           .memory = &u->memory,
                            .facts = &u->facts,
                            .vacate = &(struct vacate){ .config = u->config, .etcd = absent } };
         const enum stage_result result = stage_next(&x);
@@ -162,6 +163,53 @@ static void test_no_pod_is_replaced_without_a_kubelet(void **state) {
         unit_states_stop(systemd);
 }
 
+/* Answers each request with the report of an agent whose clock is ten minutes ahead of two other masters. */
+static pid_t start_contradicted_agent(const char *path) {
+        static const char response[] = "HTTP/1.0 200 OK\r\n\r\n{\"node\": \"n1\", \"members\": ["
+                                       "{\"name\": \"n2\", \"systemClockOffsetSeconds\": -600},"
+                                       "{\"name\": \"n3\", \"systemClockOffsetSeconds\": -600}]}";
+        CLEANUP(closep) int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        struct sockaddr_un at = { .sun_family = AF_UNIX };
+        pid_t pid;
+
+        snprintf(at.sun_path, sizeof at.sun_path, "%.100s", path);
+        assert_return_code(bind(listener, (struct sockaddr *)&at, sizeof at), errno);
+        assert_return_code(listen(listener, 4), errno);
+        assert_return_code(pid = fork(), errno);
+        if (pid > 0)
+                return pid;
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        for (;;) {
+                CLEANUP(closep) int fd = accept(listener, NULL, NULL);
+                char request[1024];
+
+                if (read(fd, request, sizeof request) < 0 || write(fd, response, strlen(response)) < 0)
+                        _exit(1);
+        }
+}
+
+static void test_the_wait_for_a_wrong_clock_has_a_limit(void **state) {
+        CLEANUP(upgrade_done) struct upgrade u = { 0 };
+        char path[PATH_MAX];
+        const pid_t agent = start_contradicted_agent(tmp_path(*state, "agent", path));
+
+        upgrade_begin(&u, RECORD_MASTERS, false);
+        free(u.config->socket_path);
+        u.config->socket_path = strdup(path);
+        assert_int_equal(next(&u), STAGE_WAIT);
+        assert_contains(u.why.message, "the clock of n1 is 10 minutes ahead");
+        assert_int_equal(next(&u), STAGE_WAIT);
+        u.memory.clock_until_us = 1;
+        assert_int_equal(next(&u), STAGE_STEP);
+
+        u.memory.clock_until_us = 0;
+        private_machine_put(KUBE_ETCD_MANIFEST, "new");
+        u.record.back = true;
+        assert_int_equal(next(&u), STAGE_STEP);
+        kill(agent, SIGKILL);
+        waitpid(agent, NULL, 0);
+}
+
 /* The next stage would drop the key of Secrets that are not rewritten yet, or end the rollout. */
 static void test_a_stage_that_needs_the_api_server_is_not_skipped(void **state) {
         static const enum record_stage stages[] = { RECORD_REWRITE, RECORD_PUBLISH };
@@ -188,6 +236,7 @@ int main(void) {
                 cmocka_unit_test(test_a_master_is_recorded_before_its_first_step),
                 cmocka_unit_test(test_etcd_is_not_downgraded_if_its_cluster_may_have_the_new_version),
                 tmp_test(test_no_pod_is_replaced_without_a_kubelet),
+                tmp_test(test_the_wait_for_a_wrong_clock_has_a_limit),
                 cmocka_unit_test(test_a_stage_that_needs_the_api_server_is_not_skipped),
         };
 

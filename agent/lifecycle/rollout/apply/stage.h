@@ -18,8 +18,9 @@ enum stage_result {
 struct stage_memory {
         struct stage_attempt {
                 int64_t id, round, generation;
-        } published;          /* the cluster's objects are those of this attempt */
-        bool snapshot_failed; /* the one before the point of no return */
+        } published;            /* the cluster's objects are those of this attempt */
+        bool snapshot_failed;   /* the one before the point of no return */
+        int64_t clock_until_us; /* when the wait for a wrong clock ends, by monotonic_us(); 0: not begun */
 };
 struct stage {
         const struct config *config;

@@ -1,11 +1,14 @@
 /* The choice of this master's next part, and the conditions for its step. */
 #include "agent/base/clients/clock_trust.h"
+#include "agent/base/common/monotonic.h"
 #include "agent/lifecycle/rollout/apply/stage_priv.h"
 #include "agent/lifecycle/rollout/apply/step.h"
 #include "agent/lifecycle/rollout/apply/stopped.h"
 #include "agent/lifecycle/rollout/core/no_return.h"
 #include "agent/lifecycle/rollout/core/rollout_bundle.h"
 #include <assert.h>
+
+enum { CLOCK_WAIT_MINUTES = 5 };
 
 static enum plan_direction direction_of(const struct stage *x) {
         return x->record->back ? PLAN_OLD : PLAN_NEW;
@@ -153,6 +156,25 @@ static bool has_stopped_unit(struct stage *x, enum plan_part p) {
         return unit != NULL;
 }
 
+/* The verification of a step compares the times of files and containers, which a correction of the clock
+ * would confuse. A constant error does not, so the wait has a limit, and a rollback does not wait. */
+static bool waits_for_clock(struct stage *x) {
+        int64_t *until_us = &x->memory->clock_until_us;
+        struct error wrong;
+
+        if (x->record->back || clock_allows_step(x->config, CLOCK_DISPUTED, &wrong) == 0) {
+                *until_us = 0;
+                return false;
+        }
+        if (*until_us == 0)
+                *until_us = monotonic_us() + CLOCK_WAIT_MINUTES * INT64_C(60000000);
+        if (monotonic_us() >= *until_us)
+                return false;
+        error_set(&x->why, EXIT_FAILED, "%.800s. The rollout waits for at most %d minutes", wrong.message,
+                  CLOCK_WAIT_MINUTES);
+        return true;
+}
+
 /* Returns STAGE_NOTHING if the step can run without further preparation. */
 static enum stage_result take_out(struct stage *x) {
         struct vacate *v = x->vacate;
@@ -199,9 +221,7 @@ static enum stage_result move_part(struct stage *x, enum plan_part p) {
                                   "the file was changed externally after the rollout began. Restore "
                                   "it, run `triarch rollout retry --overwrite`, or roll back with "
                                   "`triarch rollout undo`");
-        /* The verification of a step compares the times of files and containers. */
-        if (needs_step &&
-            (has_stopped_unit(x, p) || clock_allows_step(x->config, CLOCK_DISPUTED, &x->why) < 0))
+        if (needs_step && (has_stopped_unit(x, p) || waits_for_clock(x)))
                 return STAGE_WAIT;
         /* Before any change, because a rollback includes only the masters that the record names. */
         if (!rec->back && progress_touch(rec, x->config->node_name))

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A chronyd that is content: answers TRACKING on 127.0.0.1:323 with a correction of 0.
+"""A chronyd that answers TRACKING on 127.0.0.1:323 with a fixed correction, by default 0.
 
-usage: fakechronyd.py SHIFT-FILE    (8 bytes, nanoseconds: the system clock is ahead by them, as clockshift.c has it)
+usage: fakechronyd.py SHIFT-FILE [SECONDS]    (8 bytes, nanoseconds: the system clock is ahead by them, as clockshift.c has it)
 """
 import socket
 import struct
@@ -9,6 +9,7 @@ import sys
 import time
 
 HEADER = "!BBHHHHHHHIII"  # version, type, reserved, command, reply, status, 3 pads, sequence, 2 pads
+CORRECTION = float(sys.argv[2]) if len(sys.argv) > 2 else 0
 
 
 def number(value):
@@ -30,7 +31,7 @@ def tracking(sequence):
     source = struct.pack("!I16sHHHH", 0x0A4D00FE, socket.inet_aton("10.77.0.254"), 1, 0, 3, 0)
     seconds = now // 10**9
     stamp = struct.pack("!III", seconds >> 32, seconds & 0xFFFFFFFF, now % 10**9)
-    values = [0, 0, 0, 0, 0, 0.01, 0.0002, 0.0003, 1.0]
+    values = [CORRECTION, 0, 0, 0, 0, 0.01, 0.0002, 0.0003, 1.0]
     return header + source + stamp + struct.pack("!9I", *map(number, values))
 
 

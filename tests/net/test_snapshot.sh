@@ -146,6 +146,25 @@ exits "copied" 0
 snapshot check "$root"/share/host1-*.tar.zst.sealed --key "$dir/key"
 exits "... the copy is sealed, and whole" 0
 
+# The time server disputes the clock. Of ten earlier days, the first is beyond the retention.
+daily_with_clock_error() { # SECONDS
+	head -c 8 /dev/zero >"$dir/shift"
+	spawn chronyd python3 "$here/fakechronyd.py" "$dir/shift" "$1"
+	must wait_for 10 grep -q ':0143 ' /proc/net/udp
+	sleep 1 # the name has the second
+	snapshot save --daily --root "$root"
+	stop chronyd
+}
+saved=("$state"/host1-*)
+earlier=("${saved[0]%-*}"-202001{10..19}T000000Z.tar.zst)
+touch "${earlier[@]}"
+daily_with_clock_error 200000
+check "a snapshot is taken although the date is in doubt" exited 0 'old snapshots are kept, because the clock'
+check "and none is pruned" test -e "${earlier[0]}"
+daily_with_clock_error 3600
+check "an error of an hour does not suspend the pruning" test ! -e "${earlier[0]}"
+rm -f "${earlier[@]}"
+
 # A crowded disk, and a share that is unmounted. The kubelet evicts pods below 45 MiB.
 count() { find "$1" -name 'host1-*' | wc -l; } # DIRECTORY
 daily_with_free() { # MIB

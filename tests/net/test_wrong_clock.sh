@@ -90,6 +90,15 @@ pause 2
 check "no master was degraded" never_degraded "$dir"/a?/log
 check "there is no step" refuses_step 1
 
+section='drift without a time server'
+differs='any(abs(m.get("systemClockOffsetSeconds", 0)) > 4 for m in s["members"])'
+set_clock 3 5
+for i in $hosts; do eventually "n$i measures it" field_is "$i" "$differs" True; done
+check "it is no finding" no_findings 1 2 3
+check "status --check succeeds" ctl 1 status --check
+set_clock 3 0
+for i in $hosts; do eventually "n$i measures the correction" field_is "$i" "$differs" False; done
+
 section='+10 minutes'
 eventually "one master holds the VIP" one_owner
 wrong=$(owners) wrong=${wrong% }
@@ -112,6 +121,7 @@ for command in 'node remove w1' 'master remove n9' 'master replace n9'; do
 	# shellcheck disable=SC2086
 	check "unless the operator overrides that" says '/etc/kubernetes|etcd member/list' as_master "$wrong" $command --ignore-clock
 done
+check "the daily snapshot is not refused" says "Skipped the snapshot: etcd does not run" as_master "$wrong" snapshot save --daily
 rm /etc/triarch/config.yaml
 check "a correct clock may sign" says "$dir/pki/ca" sign "$right"
 check "a correct clock has no step" refuses_step "$right"
@@ -126,13 +136,16 @@ set_clock "$wrong" -3600
 all_name "$wrong" '1 hour behind'
 set_clock "$wrong" 63115200
 all_name "$wrong" '2 years ahead of'
+check "it refuses to sign" says "refusing to sign" sign "$wrong"
+check "no snapshot gets that date" says "refusing to take the daily snapshot" as_master "$wrong" snapshot save --daily
 check "no correct clock was called wrong" never_degraded "$dir/a$right/log" "$dir/a$third/log"
 
 section='two masters'
 stop_agent "$third"
 check_within 10 "they differ" says "the clock of n$right is 2 years behind the clock of n$wrong. The two differ" ctl "$right" status
 check_within 5 "the other fault is still named" says "triarch-agent.service of n$third" ctl "$right" status
-check "neither signs" says "refusing to sign" sign "$right"
+check "the administrator still gets a kubeconfig" says "$dir/pki/ca" sign "$right"
+check "but the CAs do not change" says "refusing to change the CAs" as_master "$right" certs rotate-ca --same-key --yes
 check "the correct clock stays healthy" is_healthy "$right"
 check "the step applies" apply_step "$wrong"
 check_within 5 "and corrects the clock" no_findings "$wrong" "$right"

@@ -7,9 +7,10 @@
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/settings.h"
+#include <math.h>
 #include <unistd.h>
 
-enum { CHRONY_MS = 1000 };
+enum { CHRONY_MS = 1000, DAY_S = 86400 };
 
 void clock_check_of(const struct clock_readings *all, double tolerance_s, struct clock_check *ret) {
         const struct clock_finding *own;
@@ -44,17 +45,38 @@ static void add_member(struct clock_readings *all, const json_t *member) {
                                                                 .error_s = json_number_value(error) });
 }
 
-void clock_check_agent(const char *socket_path, double tolerance_s, struct clock_check *ret) {
-        CLEANUP(jread_decref) json_t *status = NULL;
+/* Only the agent knows what the other master's chronyd has measured. */
+static bool other_is_wrong(const json_t *status, const struct clock_finding *dispute) {
+        const struct clock_finding *other;
+        struct clock_findings found;
+
+        clock_findings_read(json_object_get(status, "clockFindings"), &found);
+        other = clock_findings_about(&found, dispute->other);
+        return other && other->reference == CLOCK_BY_TIME_SOURCE;
+}
+
+void clock_check_status(const json_t *status, double tolerance_s, struct clock_check *ret) {
         struct clock_readings all = { .n = 1 };
         const json_t *member;
-        struct error unused;
         size_t i;
 
-        (void)agent_status(socket_path, &status, &unused);
         all.v[0].node = json_text(status, "node");
         json_array_foreach(json_object_get(status, "members"), i, member) add_member(&all, member);
         clock_check_of(&all, tolerance_s, ret);
+        if (ret->trust == CLOCK_DISPUTED && other_is_wrong(status, &ret->finding))
+                ret->trust = CLOCK_TRUSTED;
+}
+
+void clock_check_agent(const char *socket_path, double tolerance_s, struct clock_check *ret) {
+        CLEANUP(jread_decref) json_t *status = NULL;
+        struct error unused;
+
+        (void)agent_status(socket_path, &status, &unused);
+        clock_check_status(status, tolerance_s, ret);
+}
+
+bool clock_doubts_date(const struct clock_check *check) {
+        return check->trust != CLOCK_TRUSTED && fabs(check->finding.ahead_s) >= DAY_S;
 }
 
 void clock_check_master(const char *root, const struct config *c, struct clock_check *ret) {

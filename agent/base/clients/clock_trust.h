@@ -22,6 +22,10 @@ struct clock_check {
 };
 /* Judges the first reading. Pure. */
 void clock_check_of(const struct clock_readings *all, double tolerance_s, struct clock_check *ret);
+/* Judges a master's clock by its agent's report, which may be NULL. Pure. */
+void clock_check_status(const json_t *status, double tolerance_s, struct clock_check *ret);
+/* Tells whether the clock may be off by a day or more. */
+bool clock_doubts_date(const struct clock_check *check);
 
 struct config;
 /* Judges a master's clock by its agent's comparison, or by chronyd if no other master is reachable. The agent

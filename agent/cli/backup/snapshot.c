@@ -101,8 +101,11 @@ static int save_daily(const struct args *a, struct error *e) {
         }
         /* The file's name would have a wrong date. The masters of the majority take their own snapshots. */
         if (!a->ignore_clock && c->cluster && !c->witness && !c->etcd_external.endpoints.n) {
-                if ((r = clock_require(a->common.root, c, CLOCK_DISPUTED, "take the daily snapshot", e)) < 0)
-                        return r;
+                struct clock_check clock;
+
+                clock_check_master(a->common.root, c, &clock);
+                if (clock.trust == CLOCK_CONTRADICTED && clock_doubts_date(&clock))
+                        return clock_refuse(&clock, "take the daily snapshot", e);
         }
         r = snapshot_daily(a->common.root, c, on_warning, day, &why, e);
         if (why)

@@ -69,7 +69,9 @@ static int run(const struct common *common, const char *config_file, const char 
         }
         if ((r = load(common, config_file, &c, e)) < 0)
                 return r;
-        if (!ignore_clock && (r = clock_require(common->root, c, CLOCK_TRUSTED, "sign a certificate", e)) < 0)
+        /* No file changes, and the administrator may need the access to correct another master. */
+        if (!ignore_clock &&
+            (r = clock_require(common->root, c, CLOCK_DISPUTED, "sign a certificate", e)) < 0)
                 return r;
         p = leaves_params(common->root, c);
         p.leaf_s = ttl_s ? ttl_s : p.leaf_s;

@@ -211,7 +211,7 @@ static void check_date(struct snapshot_run *x) {
         struct clock_check clock;
 
         clock_check_master(x->root, x->config, &clock);
-        x->date_in_doubt = clock.trust != CLOCK_TRUSTED;
+        x->date_in_doubt = clock_doubts_date(&clock);
         if (!x->date_in_doubt)
                 return;
         snprintf(text, sizeof text, "old snapshots are kept, because %s",

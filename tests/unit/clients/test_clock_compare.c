@@ -129,6 +129,24 @@ static void test_trust(void **state) {
         }
 }
 
+static enum clock_trust trust_of_two(const char *wrong, const char *reference, const char *other) {
+        json_t *status = json_pack("{s:s, s:[{s:s, s:f}], s:[{s:s, s:f, s:s, s:s}]}", "node", "a", "members",
+                                   "name", "b", "systemClockOffsetSeconds", 600.0, "clockFindings", "node",
+                                   wrong, "aheadSeconds", 600.0, "reference", reference, "other", other);
+        struct clock_check check;
+
+        clock_check_status(status, CLOCK_TOLERANCE_S, &check);
+        json_decref(status);
+        return check.trust;
+}
+
+static void test_a_time_server_settles_a_dispute(void **state) {
+        (void)state;
+        assert_int_equal(trust_of_two("b", "timeSource", ""), CLOCK_TRUSTED);
+        assert_int_equal(trust_of_two("a", "timeSource", ""), CLOCK_DISPUTED);
+        assert_int_equal(trust_of_two("a", "oneMaster", "b"), CLOCK_DISPUTED);
+}
+
 static void test_remedy(void **state) {
         (void)state;
         assert_string_equal(clock_remedy("").v, "step=$(triarch status --clock-step) && date -us \"$step\"");
@@ -141,6 +159,7 @@ int main(void) {
                 cmocka_unit_test(test_a_time_server_is_a_third_clock),
                 cmocka_unit_test(test_no_delay_makes_a_correct_clock_wrong),
                 cmocka_unit_test(test_trust),
+                cmocka_unit_test(test_a_time_server_settles_a_dispute),
                 cmocka_unit_test(test_remedy),
         };
 

@@ -256,6 +256,21 @@ timeout_names_the_rest() {
 	must "$triarch" cluster shutdown --cancel
 }
 
+job_with_webhook() {
+	local running
+	create "$(pod default/import Job 'nodeName: w1' 'finalizers: [batch.kubernetes.io/job-tracking]')"
+	webhook_down UPDATE 'pods, pods/status'
+	"$triarch" cluster shutdown --yes >"$dir/job.log" 2>&1 &
+	running=$!
+	check_within 60 "a Job's pod stops although its finalizer cannot be removed" becomes '^2' '{.metadata.deletionTimestamp}' pod import
+	webhook_gone
+	must kubectl patch pod import --type merge -p '{"metadata": {"finalizers": null}}'
+	wait "$running"
+	out="status $?"$'\n'$(<"$dir/job.log")
+	expect "with a warning" '^status 0' 'default/import may count it as complete.*policy.example.com'
+	must "$triarch" cluster shutdown --cancel
+}
+
 stop_with_webhooks() {
 	create "$(pod default/import Job 'nodeName: w1')"
 	webhook_down UPDATE nodes
@@ -440,6 +455,7 @@ single_objects
 mounted_volumes
 failed_snapshot
 unfinished
+job_with_webhook
 if is_case full; then
 	timeout_names_the_rest
 	start_silent_server

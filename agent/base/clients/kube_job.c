@@ -1,5 +1,6 @@
 #include "agent/base/clients/kube_job.h"
 #include "agent/base/clients/kube_any.h"
+#include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include <errno.h>
 
@@ -46,7 +47,8 @@ static int remove_pod(struct kube *k, const struct kube_ref *pod, const char *ui
 int kube_job_interrupt(struct kube *k, const struct kube_ref *pod, const char *uid, enum kube_job_removal how,
                        struct error *e) {
         CLEANUP(jread_decref) json_t *object = NULL;
-        struct error unused;
+        struct error why, unused;
+        bool released;
         int r;
 
         /* A pod that its budget protects may complete at any moment, and must count then. */
@@ -59,9 +61,19 @@ int kube_job_interrupt(struct kube *k, const struct kube_ref *pod, const char *u
         if (!is_tracked(object))
                 return remove_pod(k, pod, uid, how, e);
         /* In this order, a crash in between makes the Job run once too often, rather than too seldom. */
-        if ((r = set_tracked(k, pod, uid, false, e)) < 0)
+        r = set_tracked(k, pod, uid, false, &why);
+        released = r == 0;
+        if (r == -ENOENT || (!released && how == KUBE_JOB_DELETE_STOPPED)) {
+                *e = why;
                 return r;
+        }
+        /* A webhook that blocks updates must not keep the pod running. */
         r = remove_pod(k, pod, uid, how, e);
+        if (r == 0 && !released)
+                clean_line(stderr,
+                           "warning: the Job of the interrupted pod %s/%s may count it as complete or "
+                           "failed: %s",
+                           pod->namespace, pod->name, why.message);
         if (r < 0 && r != -ENOENT)
                 (void)set_tracked(k, pod, uid, true, &unused);
         return r;

@@ -10,10 +10,15 @@
 
 #define KUBE_JOB_FINALIZER "batch.kubernetes.io/job-tracking"
 
-enum kube_job_removal { KUBE_JOB_EVICT, KUBE_JOB_DELETE };
+enum kube_job_removal {
+        KUBE_JOB_EVICT,
+        KUBE_JOB_DELETE,
+        KUBE_JOB_DELETE_STOPPED, /* the pod no longer runs, so it stays if it would count anyway */
+};
 
 /* Evicts or deletes the pod with that UID, with its grace period. A pod that has finished or is not removed
- * still counts. A kubelet's credentials suffice for its own pods. Errors are as in kube.h. */
+ * still counts. So does one whose finalizer cannot be removed, with a warning on stderr. A kubelet's
+ * credentials suffice for its own pods. Errors are as in kube.h. */
 int kube_job_interrupt(struct kube *k, const struct kube_ref *pod, const char *uid, enum kube_job_removal how,
                        struct error *e);
 

@@ -77,7 +77,7 @@ static int interrupt(const char *server, const struct cri_running *x, struct err
                 return r;
         kube_limits(k, JOB_CALL_MS, 0);
         return kube_job_interrupt(k, &(struct kube_ref){ "v1", "Pod", x->namespace, x->pod }, x->pod_uid,
-                                  KUBE_JOB_DELETE, e);
+                                  KUBE_JOB_DELETE_STOPPED, e);
 }
 
 void halt_rerun_job(const struct halt_api *api, const struct cri_running *x) {

@@ -139,6 +139,31 @@ static void test_labels_stand_in_for_the_api(void **state) {
         assert_false(halt_pod_of(&no_pods, &x).of_job);
 }
 
+static void test_some_pods_of_jobs_are_not_replaced(void **state) {
+        static const struct {
+                const char *policy, *fields;
+                bool replaced;
+        } rows[] = {
+                { "OnFailure", "\"volumes\": [{\"emptyDir\": {}}]", false },
+                { "OnFailure", "\"volumes\": [{}, {\"ephemeral\": {}}]", false },
+                { "OnFailure", "\"volumes\": [{\"emptyDir\": {\"medium\": \"Memory\"}}, {}]", true },
+                { "Never", "\"volumes\": [{\"emptyDir\": {}}]", true },
+                { "Never", "\"hostPID\": true", false },
+        };
+        static struct halt_pods pods;
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                char spec[256];
+
+                snprintf(spec, sizeof spec, "{\"restartPolicy\": \"%s\", %s}", rows[i].policy,
+                         rows[i].fields);
+                add_pod(&pods, "a", "Job", spec);
+                assert_int_equal(pods.v[i].of_job, rows[i].replaced);
+                assert_true(pods.v[i].completes);
+        }
+}
+
 static void test_the_url_of_a_hook(void **state) {
         static const struct {
                 const char *get, *pod_ip, *url;
@@ -245,6 +270,7 @@ int main(void) {
                 cmocka_unit_test(test_the_grace_period_is_that_of_the_pod),
                 cmocka_unit_test(test_sidecars_stop_last_and_in_order),
                 cmocka_unit_test(test_labels_stand_in_for_the_api),
+                cmocka_unit_test(test_some_pods_of_jobs_are_not_replaced),
                 cmocka_unit_test(test_the_url_of_a_hook),
                 cmocka_unit_test(test_a_hook_that_hangs_ends_at_the_limit),
                 cmocka_unit_test(test_a_sleep_ends_at_the_limit),

@@ -52,6 +52,24 @@ repeated_begin() {
 	etcd_put /triarch/upkeep/turn <<<"$first"
 }
 
+two_tools() {
+	local name
+	section="two tools"
+	for name in backup patch; do # like cron jobs
+		spawn $name setsid sh -c '"$0" maintenance begin && touch $1.works && sleep 600' "$triarch" $name
+		[ $name = patch ] || eventually "the first works" test -e backup.works
+	done
+	check_within 60 "the second waits for it" prints_line "process ${pid[backup]} has begun maintenance" cat patch.log
+	check "and does not work meanwhile" test ! -e patch.works
+	stop backup
+	eventually "until the first has died" test -e patch.works
+	spawn third "$triarch" maintenance begin
+	check_within 60 "a third then waits for the second" prints_line "process ${pid[patch]} has begun maintenance" cat third.log
+	signal=TERM stop third
+	stop patch
+	check "a tool can repeat its own begin" run timeout 120 setsid sh -c '"$0" maintenance begin && "$0" maintenance begin && true' "$triarch"
+}
+
 rescue_mode() {
 	section="rescue mode"
 	stop agent watch
@@ -69,8 +87,9 @@ scheduled_shutdown() {
 	section="scheduled shutdown"
 	spawn upkeep "$triarch" upkeep run
 	schedule poweroff >$scheduled
-	begin
-	check "begin warns of it" exited 0 'warning: this master has a scheduled poweroff at 2100'
+	spawn login setsid sh -c '"$0" maintenance begin && echo begun && sleep 600' "$triarch" # outlives its maintenance
+	eventually "begin succeeds" prints_line '^begun' cat login.log
+	expect "and warns of it" 'warning: this master has a scheduled poweroff at 2100'
 	for attempt in first repeated; do
 		invoke maintenance end
 		expect "the $attempt end names it" "$reason" '!will be released' '^status 0'
@@ -102,8 +121,9 @@ scheduled_by_command() {
 	rm /var/lib/triarch/upkeep/turn.json # instead of the two minutes of the verification
 	must etcd_ctl del /triarch/upkeep/turn
 	mkfifo pipe
-	spawn command "$triarch" maintenance run -- sh -c "touch ran; cp pipe file; mv file $scheduled; exit 7"
+	spawn command "$triarch" maintenance run -- sh -c "timeout 60 $triarch maintenance begin; echo nested \$?; touch ran; cp pipe file; mv file $scheduled; exit 7"
 	must wait_for 120 test -e ran
+	check "a begin inside it fails at once" says 'already holds the maintenance lock.*nested 1' cat command.log
 	invoke maintenance end
 	expect "end says that the command still runs" 'is still running'
 	schedule reboot >pipe
@@ -121,6 +141,7 @@ spawn agent "$triarch" agent
 start_watch
 eventually "the master is healthy" prints_line '^n1 .* healthy ' "$triarch" status
 repeated_begin
+two_tools
 rescue_mode
 scheduled_shutdown
 begin_after_end

@@ -140,8 +140,17 @@ static bool is_indispensable(const struct runner *r, struct error *e) {
  * Success must mean the same as the first time: the lock is held, the cluster can spare this master, the VIP
  * has moved, and the node is drained if that was requested. Returns as request_done_fn. */
 static int continue_work(struct runner *r, const struct lock_action *a, struct error *e) {
+        const pid_t other = work_other_session(&r->lock_state.journal);
         struct work *w = r->userdata;
 
+        /* Its `maintenance end` would release the lock in the middle of the caller's work. */
+        if (other) {
+                error_set(e, EXIT_FAILED,
+                          "process %d has begun maintenance on this master. Waiting for `triarch maintenance "
+                          "end`, or for that process to exit",
+                          (int)other);
+                return LOOP_RETRY;
+        }
         if (!w->repeated)
                 reporter_say(&w->reporter, "note", "this master is already in maintenance");
         if (!w->repeated || r->facts.read == LOCK_RECORD_READ)
@@ -168,6 +177,7 @@ static int continue_work(struct runner *r, const struct lock_action *a, struct e
         }
         enter(w, REQUEST_WORK);
         reporter_clear(&w->reporter);
+        work_record_session();
         return LOOP_DONE;
 }
 
@@ -177,6 +187,10 @@ static int has_begun(struct runner *r, const struct lock_action *a, enum lock_re
         const struct command *c = w->command;
 
         (void)result;
+        if (work_runs_caller(&r->lock_state.journal))
+                return error_set(e, EXIT_FAILED,
+                                 "this command is part of `triarch maintenance run`, which already holds the "
+                                 "maintenance lock. Use only one of the two");
         if (!c->begun && repeats_begin(r))
                 return continue_work(r, a, e);
         if (repeats_failed_work(r))
@@ -188,6 +202,8 @@ static int has_begun(struct runner *r, const struct lock_action *a, enum lock_re
                                  : REQUEST_LOCK);
         if (c->refused)
                 return -EIO;
+        if (c->begun && !c->argv)
+                work_record_session();
         return c->begun ? LOOP_DONE : LOOP_CONTINUE;
 }
 

@@ -107,11 +107,12 @@ int state_note_store(const struct state_note *n, struct error *e) {
         return text ? store(STATE_NOTE, text, e) : error_memory(e);
 }
 
-/* Returns the process's start time, field 22 of /proc/PID/stat. That field follows a name in parentheses,
- * which may contain any character. Returns 0 if the process does not exist or is a zombie. */
-static uint64_t start_of(pid_t pid) {
+enum stat_field { STAT_PARENT = 4, STAT_STARTED = 22 };
+
+/* Returns a field of /proc/PID/stat. It follows a name in parentheses, which may contain any character.
+ * Returns 0 if the process does not exist or is a zombie. */
+static uint64_t stat_of(pid_t pid, enum stat_field wanted) {
         char path[64], text[1024], *at;
-        unsigned long long started = 0;
         ssize_t n;
         int fd;
 
@@ -125,22 +126,28 @@ static uint64_t start_of(pid_t pid) {
         if (!at || at[1] != ' ' || at[2] == 'Z' || at[2] == 'X')
                 return 0;
         at += 2;
-        for (int field = 3; field < 22 && at; field++)
+        for (int field = 3; field < (int)wanted && at; field++)
                 if ((at = strchr(at, ' ')))
                         at++;
-        if (at)
-                started = strtoull(at, NULL, 10);
-        return started;
+        return at ? strtoull(at, NULL, 10) : 0;
 }
 
 int state_note_process(struct state_note *n, pid_t pid) {
         n->pid = pid;
-        n->started = start_of(pid);
+        n->started = stat_of(pid, STAT_STARTED);
         return n->started ? 0 : -ESRCH;
 }
 
 bool state_note_runs(const struct state_note *n, const char *boot) {
-        return n->pid > 0 && !strcmp(n->boot, boot) && start_of(n->pid) == n->started;
+        return n->pid > 0 && !strcmp(n->boot, boot) && stat_of(n->pid, STAT_STARTED) == n->started;
+}
+
+bool state_note_is_ancestor(const struct state_note *n) {
+        pid_t pid = getppid();
+
+        while (pid > 0 && pid != n->pid)
+                pid = (pid_t)stat_of(pid, STAT_PARENT);
+        return pid > 0;
 }
 
 struct command_result state_command_result(const struct lock_journal *j, const char *boot) {

@@ -25,7 +25,7 @@ int state_journal_store(const struct lock_journal *j, struct error *e);
 struct state_note {
         uint64_t id;          /* the ID of its lock; 0: there is no note */
         char boot[LOCK_BOOT]; /* the boot ID when it started */
-        pid_t pid;            /* the command's process, or 0 */
+        pid_t pid;            /* the command's process, or the leader of the session that ran `begin`; or 0 */
         uint64_t started;     /* its start time from /proc, which guards against PID reuse */
         bool ended;           /* the operator has run `maintenance end` */
         struct command_result command;
@@ -36,6 +36,8 @@ int state_note_store(const struct state_note *n, struct error *e);
 int state_note_process(struct state_note *n, pid_t pid);
 /* Returns true if that process is still running. */
 bool state_note_runs(const struct state_note *n, const char *boot);
+/* Returns true if the caller descends from that process, which must be running. */
+bool state_note_is_ancestor(const struct state_note *n);
 /* Returns the result of the journal's step, if that is a command. `boot` is the current boot ID. */
 struct command_result state_command_result(const struct lock_journal *j, const char *boot);
 

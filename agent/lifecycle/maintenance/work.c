@@ -18,7 +18,7 @@ static enum work_state state_of(const struct lock_journal *j, struct shutdown_sc
                 return WORK_OPEN;
         if (j->due.step == LOCK_STEP_COMMAND && strcmp(note.boot, boot) != 0)
                 return WORK_OVER;
-        if (state_note_runs(&note, boot))
+        if (j->due.step == LOCK_STEP_COMMAND && state_note_runs(&note, boot))
                 return WORK_COMMAND_RUNS;
         /* However distant it is: `shutdown -r 02:00` may be the work itself. */
         if (shutdown_scheduled(ret_schedule))
@@ -32,6 +32,43 @@ struct work_status work_read(const struct lock_journal *j) {
         assert(work_is_step(j->due.step));
         status.state = state_of(j, &status.schedule);
         return status;
+}
+
+/* Loads the note of the work in progress. Returns false unless that is of this kind, and its process runs. */
+static bool load_running(const struct lock_journal *j, enum lock_step step, struct state_note *ret) {
+        char boot[LOCK_BOOT] = "";
+        struct error unused;
+
+        if (j->phase != LOCK_BEGUN || j->due.step != step)
+                return false;
+        boot_id(boot);
+        return state_note_load(ret, &unused) == 0 && ret->id == j->id && state_note_runs(ret, boot);
+}
+
+bool work_runs_caller(const struct lock_journal *j) {
+        struct state_note note;
+
+        return load_running(j, LOCK_STEP_COMMAND, &note) && state_note_is_ancestor(&note);
+}
+
+pid_t work_other_session(const struct lock_journal *j) {
+        struct state_note note;
+
+        if (!load_running(j, LOCK_STEP_MAINTENANCE, &note))
+                return 0;
+        return note.pid == getsid(0) || state_note_is_ancestor(&note) ? 0 : note.pid;
+}
+
+void work_record_session(void) {
+        char boot[LOCK_BOOT] = "";
+        struct state_note note;
+        struct error unused;
+
+        if (state_note_load(&note, &unused) < 0 || boot_id(boot) < 0 || state_note_runs(&note, boot))
+                return;
+        memcpy(note.boot, boot, sizeof note.boot);
+        if (state_note_process(&note, getsid(0)) == 0)
+                (void)state_note_store(&note, &unused);
 }
 
 enum lock_effect work_effect(enum work_state state) {

@@ -28,6 +28,16 @@ static inline bool work_is_step(enum lock_step step) {
 struct work_status work_read(const struct lock_journal *j);
 enum lock_effect work_effect(enum work_state state);
 
+/* Returns true if the caller is part of the command of `maintenance run`. */
+bool work_runs_caller(const struct lock_journal *j);
+/* Returns the leader of the session that has run `maintenance begin`, if it still runs and the caller is no
+ * part of it; otherwise 0. A cron job, a unit and a login each have a session, which a playbook's task does
+ * not outlive. So this tells a second tool from one that is run again. */
+pid_t work_other_session(const struct lock_journal *j);
+/* Records the caller's session for the open maintenance, unless the recorded one still runs. A failure only
+ * lets another tool share the maintenance. Needs the file lock. */
+void work_record_session(void);
+
 enum { WORK_TEXT_SIZE = 512 };
 /* Says that `node` keeps the lock for a scheduled shutdown, and how to cancel that. Returns out. Pure. */
 const char *work_schedule_text(const char *node, const struct shutdown_schedule *schedule,

@@ -197,6 +197,7 @@ interruptions() {
 		spawn held env --default-signal "$triarch" node remove "held-${name,,}"
 		must wait_for 60 is_deleted pod "shop${name,,}-1"
 		pod "shop${name,,}-3" elsewhere Shop
+		kill "-$name" "${pid[held]}" && sleep 0.002 # twice, as timeout(1) does
 		signal=$name stop held
 		run timeout 60 "$triarch" node remove "next-${name,,}"
 		if [ $name = KILL ]; then

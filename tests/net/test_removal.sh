@@ -65,17 +65,20 @@ workers() {
 }
 
 broken_workers() {
-	local fault
+	add_node w6 $running k
+	must kubectl patch pod db-k -p 'metadata: {finalizers: [example.com/keep]}'
+	report_fault w6 'PLEG is not healthy: pleg was last seen active 3m1s ago; threshold is 3m0s'
+	spawn flapping "$triarch" node remove w6
+	check_within 60 "a broken runtime is named at once" prints_line 'warning: .*PLEG.*power the machine off' cat "$dir/flapping.log"
+	report w6 True
+	must kubectl patch pod db-k --type merge -p 'metadata: {finalizers: null}'
+	check "and the removal succeeds when it returns" wait "${pid[flapping]}"
+
 	add_node w3 $running f
-	for fault in 'container runtime is down' 'PLEG is not healthy: pleg was last seen active 3m1s ago; threshold is 3m0s'; do
-		report_fault w3 "$fault"
-		invoke node remove w3
-		expect "a worker is refused at once if ${fault%%:*}" '^status 1' 'runtime is down.*power the machine off.*kubectl delete node w3' '!evicting'
-	done
 	must kubectl patch pod db-f -p 'metadata: {finalizers: [example.com/keep]}'
-	report_fault w3 'PLEG is not healthy: pleg has yet to be successful'
+	report_fault w3 'container runtime is down'
 	invoke node remove w3 --timeout 1s
-	expect "a kubelet that is starting gets its time, and then the remedy" '^status 1' 'failed to drain.*has yet to be successful.*power the machine off'
+	expect "otherwise it fails with the remedy" '^status 1' 'failed to drain.*runtime is down.*power the machine off'
 
 	report w3 Unknown
 	add_node w4 $running g

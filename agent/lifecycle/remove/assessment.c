@@ -21,18 +21,6 @@ static bool ready_is(const json_t *node, const char *status) {
         return !strcmp(json_text(kube_condition(node, "Ready"), "status"), status);
 }
 
-/* With these errors, the kubelet skips all changes of pods (pkg/kubelet/runtime.go). Those of a kubelet that
- * has just started pass within seconds. */
-static bool runtime_is_down(const json_t *node) {
-        const char *message = json_text(kube_condition(node, "Ready"), "message");
-
-        if (!ready_is(node, "False"))
-                return false;
-        if (strstr(message, "container runtime is down"))
-                return true;
-        return strstr(message, "PLEG is not healthy") && !strstr(message, "has yet to be successful");
-}
-
 /* Any machine at that address answers a probe, but only the master itself answers as its etcd or API server.
  */
 static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
@@ -49,10 +37,8 @@ static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
 static enum evacuation_need need_with_pods(struct kube *k, const json_t *node, bool known_alive) {
         if (reset_node_was_reset(node) || !is_running(k, node, known_alive))
                 return EVACUATION_STOPPED;
-        if (ready_is(node, "Unknown"))
-                return EVACUATION_NO_KUBELET;
-        /* With any other fault, the kubelet can usually stop its pods. */
-        return runtime_is_down(node) ? EVACUATION_NO_RUNTIME : EVACUATION_DRAIN;
+        /* A kubelet that reports a fault can usually stop its pods, and even a broken runtime may return. */
+        return ready_is(node, "Unknown") ? EVACUATION_NO_KUBELET : EVACUATION_DRAIN;
 }
 
 int evacuation_assess(struct kube *k, const char *node, bool known_alive, struct evacuation_state *ret,
@@ -71,17 +57,15 @@ int evacuation_assess(struct kube *k, const char *node, bool known_alive, struct
 }
 
 int evacuation_check(const struct evacuation_state *s, const char *node, struct error *e) {
-        const bool no_kubelet = s->need == EVACUATION_NO_KUBELET;
-
-        if (!no_kubelet && s->need != EVACUATION_NO_RUNTIME)
+        if (s->need != EVACUATION_NO_KUBELET)
                 return 0;
         return error_set(
                 e, EXIT_FAILED,
-                "%s is still running, but its %s, so pods such as %s cannot be stopped and would run "
-                "twice. %s, or power the machine off, and repeat the command. If the machine was "
-                "reset, reinstalled or deleted, first run `kubectl delete node %s`",
-                node, no_kubelet ? "kubelet does not report" : "container runtime is down", s->pod,
-                no_kubelet ? "Start its kubelet" : "Repair its runtime", node);
+                "%s is still running, but its kubelet does not report, so pods such as %s cannot be "
+                "stopped and would run twice. Start its kubelet, or power the machine off, and repeat "
+                "the command. If the machine was reset, reinstalled or deleted, first run `kubectl "
+                "delete node %s`",
+                node, s->pod, node);
 }
 
 const char *evacuation_advice(struct kube *k, const char *node, char out[EVACUATION_ADVICE_SIZE]) {

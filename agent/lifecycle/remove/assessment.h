@@ -10,9 +10,7 @@ enum evacuation_need {
         EVACUATION_NO_PODS,
         EVACUATION_STOPPED, /* the machine is off, or was reset */
         EVACUATION_DRAIN,
-        /* Pods may be running, and nothing can stop them: */
-        EVACUATION_NO_KUBELET,
-        EVACUATION_NO_RUNTIME,
+        EVACUATION_NO_KUBELET, /* pods may be running, and nothing can stop them */
 };
 struct evacuation_state {
         enum evacuation_need need;
@@ -24,7 +22,7 @@ int evacuation_assess(struct kube *k, const char *node, bool known_alive, struct
 /* Fails, with the remedy, if nothing can stop the pods. Pure. */
 int evacuation_check(const struct evacuation_state *s, const char *node, struct error *e);
 
-/* Formats the sentences to append after a drain has timed out, or "" if the node is ready. */
+/* Formats the sentences to append to a message about the drain, or "" if the node is ready. */
 enum { EVACUATION_ADVICE_SIZE = 400 };
 const char *evacuation_advice(struct kube *k, const char *node, char out[EVACUATION_ADVICE_SIZE]);
 

@@ -1,5 +1,6 @@
 #include "agent/lifecycle/remove/evacuation.h"
 #include "agent/base/common/duration.h"
+#include "agent/base/common/monotonic.h"
 #include "agent/base/common/progress.h"
 #include <signal.h>
 
@@ -29,14 +30,22 @@ static void flush_warning(char *text) {
 static const int stop_signals[] = { SIGINT, SIGTERM, SIGHUP };
 static volatile sig_atomic_t stop;
 
+/* A later signal ends the process at once. timeout(1) and a terminal that hangs up send theirs twice. */
 static void on_signal(int number) {
+        static _Atomic int64_t first_us;
+
+        if (!stop)
+                first_us = monotonic_us();
         stop = number;
+        if (monotonic_us() - first_us > SECOND_US) {
+                signal(number, SIG_DFL);
+                (void)raise(number);
+        }
 }
 
-/* A second signal ends the process at once. One that is ignored, as under nohup, stays ignored. */
+/* A signal that is ignored, as under nohup, stays ignored. */
 static void catch_signals(struct sigaction old[ARRAY_SIZE(stop_signals)]) {
-        const struct sigaction action = { .sa_handler = on_signal,
-                                          .sa_flags = (int)(SA_RESETHAND | SA_RESTART) };
+        const struct sigaction action = { .sa_handler = on_signal, .sa_flags = SA_RESTART };
 
         stop = 0;
         for (size_t i = 0; i < ARRAY_SIZE(stop_signals); i++) {
@@ -147,9 +156,12 @@ int evacuation_run(const struct evacuation *x, struct error *e) {
                                     .removal = true,
                                     .memory = &memory };
         struct sigaction old[ARRAY_SIZE(stop_signals)];
+        char advice[EVACUATION_ADVICE_SIZE];
         struct error unused;
         int r;
 
+        if (*evacuation_advice(x->kube, x->node, advice))
+                progress_print("[drain] warning: the drain of %s may time out%s", x->node, advice);
         catch_signals(old);
         await_applications(&s);
         r = drain(x, &s, e);

@@ -223,7 +223,7 @@ failed_snapshot() {
 	must mount -t tmpfs -o ro broken $snapshots
 	invoke cluster shutdown --yes
 	expect "a failed snapshot fails the command, but the applications stop" '^status 1' 'applications have stopped' 'snapshot or its copy failed'
-	must umount $snapshots
+	must umount --lazy $snapshots # the watch service may be listing it
 	lock_file /var/lib/etcd/member
 	invoke cluster shutdown --yes --timeout 12s
 	expect "so does a snapshot that hangs" '^status 1' 'snapshot has not completed'

@@ -36,8 +36,9 @@ check "out-of-service refuses an unknown node" says 'there is no node n9.*exit 1
 check "and a machine that answers" says 'n2 answers at 10.77.0.2.*exit 1$' master node out-of-service n2 --yes
 must api POST api/v1/nodes '{metadata: {name: bare}}'
 check "and a Node that it cannot probe" says 'has no IP address.*exit 1$' master node out-of-service bare --yes
-must api PATCH api/v1/nodes/bare/status '{"status": {"addresses": [{"type": "InternalIP", "address": "10.77.0.99"}, {"type": "ExternalIP", "address": "10.77.0.3"}]}}'
-check "and a machine that answers at its second address" says 'bare answers at 10.77.0.3.*exit 1$' master node out-of-service bare --yes
+must ip -n h3 address add 10.77.0.98/24 dev eth0 # not a node IP, which would count as reused
+must api PATCH api/v1/nodes/bare/status '{"status": {"addresses": [{"type": "InternalIP", "address": "10.77.0.99"}, {"type": "ExternalIP", "address": "10.77.0.98"}]}}'
+check "and a machine that answers at its second address" says 'bare answers at 10.77.0.98.*exit 1$' master node out-of-service bare --yes
 must k delete node bare
 
 rm "$dir/kubelets/n2"

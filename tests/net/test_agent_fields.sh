@@ -56,13 +56,18 @@ stop_all
 # --- accept: false: neighbours find the address, and packets to it are not for this host
 for i in $hosts; do echo '  accept: false' | configure_default $i; done
 for i in $hosts; do start_agent $i; done
-wait_for 10 one_owner || bad "accept: false" "$(owners)"
-owner=$(owners)
-owner=${owner% }
-other=$(other_than $owner)
-ip -n h$other neigh flush dev eth0
-reaches $other 10.77.0.$owner || bad "accept: false" "n$owner's own address does not answer"
+# A stall of the machine ends the lease, and moves the VIP during the three seconds of the probe.
+resolves_but_drops() { # VIP
+	wait_for 10 one_owner || return
+	owner=$(owners)
+	owner=${owner% }
+	other=$(other_than $owner)
+	ip -n h$other neigh flush dev eth0
+	reaches $other 10.77.0.$owner || bad "accept: false" "n$owner's own address does not answer"
+	! reaches $other $1 3 || fatal "accept: false" "$1 answers"
+	finds $other $1 && owner_is $owner
+}
 for a in 10.77.0.100 fd77::100; do
-	! reaches $other $a 3 && finds $other $a && owner_is $owner && ok "accept: false: $a is found, and takes no packets" ||
+	judged resolves_but_drops $a && ok "accept: false: $a is found, and takes no packets" ||
 		bad "accept: false" "$a: $(ip -n h$other neigh show $a dev eth0), $(owners)"
 done

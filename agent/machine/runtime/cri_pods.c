@@ -4,7 +4,8 @@
 #include "agent/machine/runtime/cri_priv.h"
 #include <errno.h>
 
-#define SERVICE "/runtime.v1.RuntimeService/"
+#define SERVICE   "/runtime.v1.RuntimeService/"
+#define UID_LABEL "io.kubernetes.pod.uid"
 
 enum { CALL_S = 20, ID_SIZE = 128, STATIC_UID_LENGTH = 32 };
 
@@ -20,7 +21,8 @@ static const struct kind sandboxes = { SERVICE "ListPodSandbox", 3, 5, 0 };
 
 struct listing {
         const struct kind *kind;
-        const char *uid; /* NULL: of all pods but the static ones */
+        const char *label, *value; /* NULL: of all pods but the static ones */
+        struct pb_out request;
         char (*ids)[ID_SIZE];
         size_t n;
 };
@@ -39,14 +41,14 @@ static int read_label(const struct listing *l, const struct pb_value *label, boo
         CLEANUP(freep) char *value = NULL;
         int r = pb_copy_entry(label, &key, &value);
 
-        if (r == 0 && !strcmp(key, "io.kubernetes.pod.uid"))
-                *is_wanted = l->uid ? !strcmp(value, l->uid) : !cri_pod_is_static(value);
+        if (r == 0 && !strcmp(key, l->label ?: UID_LABEL))
+                *is_wanted = l->label ? !strcmp(value, l->value) : !cri_pod_is_static(value);
         return r;
 }
 
 static int read_item(struct listing *l, struct pb_in in) {
         char id[ID_SIZE] = "";
-        bool is_wanted = !l->uid;
+        bool is_wanted = !l->label;
         uint64_t state = 0;
         struct pb_value f;
         int r;
@@ -83,9 +85,8 @@ static int read_items(void *target, struct pb_in *in) {
 }
 
 static int list(struct cri *c, struct listing *l, struct error *e) {
-        struct pb_out everything = { 0 };
         struct grpc_status s;
-        int r = cri_call(c, l->kind->list_method, &everything, &(struct cri_answer){ read_items, l }, CALL_S,
+        int r = cri_call(c, l->kind->list_method, &l->request, &(struct cri_answer){ read_items, l }, CALL_S,
                          &s);
 
         return r < 0 ? cri_failed(c, r, &s, e) : 0;
@@ -130,10 +131,25 @@ int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e) {
 }
 
 int cri_pod_remove_exited(struct cri *c, const char *uid, struct error *e) {
-        CLEANUP(listing_done) struct listing l = { .kind = &exited_containers, .uid = uid };
+        CLEANUP(listing_done)
+        struct listing l = { .kind = &exited_containers, .label = UID_LABEL, .value = uid };
         int r = list(c, &l, e);
 
         for (size_t i = 0; r == 0 && i < l.n; i++)
                 r = cri_container_remove(c, l.ids[i], e);
         return r;
+}
+
+int cri_pod_has_sandbox(struct cri *c, const char *name, const char *node, struct error *e) {
+        char pod[512];
+        CLEANUP(listing_done)
+        struct listing l = { .kind = &sandboxes, .label = "io.kubernetes.pod.name", .value = pod };
+        struct pb_out filter = { 0 };
+        int r;
+
+        snprintf(pod, sizeof pod, "%s-%s", name, node);
+        pb_entry(&filter, 3, "io.kubernetes.pod.namespace", "kube-system");
+        pb_sub(&l.request, 1, &filter);
+        r = list(c, &l, e);
+        return r < 0 ? r : l.n > 0;
 }

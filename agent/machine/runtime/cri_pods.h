@@ -1,5 +1,4 @@
-/* Changes to whole pods, for a machine whose kubelet has stopped. Errors are as in
- * agent/machine/runtime/cri.h. */
+/* Operations on whole pods, without the kubelet. Errors are as in agent/machine/runtime/cri.h. */
 #ifndef AGENT_RUNTIME_CRI_PODS_H
 #define AGENT_RUNTIME_CRI_PODS_H
 
@@ -11,6 +10,9 @@
 int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e);
 /* Removes the exited containers of one pod. */
 int cri_pod_remove_exited(struct cri *c, const char *uid, struct error *e);
+/* Returns 1 if the static pod `name` ("etcd") has a ready sandbox, or else 0. The kubelet keeps the sandbox
+ * when a container exits, and stops it when it terminates the pod. */
+int cri_pod_has_sandbox(struct cri *c, const char *name, const char *node, struct error *e);
 bool cri_pod_is_static(const char *uid);
 
 #endif

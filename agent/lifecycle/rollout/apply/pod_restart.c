@@ -1,12 +1,13 @@
 #include "agent/lifecycle/rollout/apply/pod_restart.h"
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/disk_reserve.h"
+#include "agent/base/common/progress.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/maintenance/restart.h"
 #include "agent/lifecycle/rollout/apply/leader_lease.h"
 #include "agent/lifecycle/rollout/core/credentials.h"
-#include "agent/machine/runtime/cri.h"
+#include "agent/machine/runtime/cri_pods.h"
 #include "agent/setup/pods/control.h"
 #include <assert.h>
 #include <errno.h>
@@ -94,8 +95,48 @@ static void await_exit(struct restarting *x, enum control_pod p) {
                 x->controllers_exited = time(NULL);
 }
 
+/* Returns true if the pod's container is down, but the kubelet does not terminate the pod. */
+static bool is_kept(const struct restarting *x, enum control_pod p) {
+        enum { LIMIT_US = 10000000, EVERY_MS = 100 };
+        const struct waiting w = wait_begin(LIMIT_US, EVERY_MS);
+        const char *node = x->config->node_name;
+        struct error unused;
+
+        do {
+                if (control_pod_state(x->cri, node, p) != CONTAINER_DOWN ||
+                    cri_pod_has_sandbox(x->cri, control_pod_name(p), node, &unused) <= 0)
+                        return false;
+        } while (wait_more(&w));
+        return true;
+}
+
+/* A kubelet ignores a manifest's removal until it has reached an API server (control.h, 2), and the old pod
+ * blocks its successor. If the kubelet needs that very pod to reach the API, it would wait forever. A
+ * restarted kubelet does not know the old pods, so it neither waits for them nor stops them. Returns
+ * true if the kubelet was stuck. */
+static bool restart_stuck_kubelet(const struct restarting *x, unsigned pods) {
+        enum { RESTART_S = 90, GRACE_S = 10 };
+        CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
+        char state[32];
+
+        if (!(pods & PACE_PART(PLAN_APISERVER) && is_kept(x, POD_APISERVER)) &&
+            !(pods & PACE_PART(PLAN_ETCD) && is_kept(x, POD_ETCD)))
+                return false;
+        if (unit_bus_open(&b, NULL) < 0 || unit_state(b, UNIT_KUBELET, state, NULL) < 0 ||
+            strcmp(state, "active") != 0) /* rule 13 */
+                return true;
+        progress_print("restarting the kubelet, because it does not replace the static pods");
+        if (unit_restart(b, UNIT_KUBELET, RESTART_S, NULL) < 0)
+                return true;
+        for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
+                if (pods & PACE_PART(p))
+                        control_pod_stop(x->cri, x->config->node_name, pod_of(p), GRACE_S);
+        return true;
+}
+
 /* etcd is last, because a stopping API server removes its endpoint from the `kubernetes` Service there. */
 static int stop(struct restarting *x, unsigned pods, struct error *e) {
+        bool was_stuck;
         int r;
 
         for (enum plan_part p = PLAN_APISERVER; p <= PLAN_SCHEDULER; p++) {
@@ -110,9 +151,12 @@ static int stop(struct restarting *x, unsigned pods, struct error *e) {
                 if ((r = hide_etcd(x, e)) < 0)
                         return r;
         }
+        was_stuck = restart_stuck_kubelet(x, pods);
         for (enum plan_part p = PLAN_ETCD; p <= PLAN_SCHEDULER; p++)
                 if (pods & PACE_PART(p))
                         await_exit(x, pod_of(p));
+        if (!was_stuck) /* a container in a crash loop may have been up at the first check */
+                (void)restart_stuck_kubelet(x, pods);
         control_pods_settle();
         return 0;
 }
@@ -134,6 +178,13 @@ static int start(const struct restarting *x, struct error *e) {
         return r;
 }
 
+/* An API server that has crashed has no use for the operator's slower shutdown. */
+static bool may_stop_api_server(const struct restarting *x) {
+        return control_api_stops_quickly() ||
+               (x->parts & PACE_PART(PLAN_APISERVER) &&
+                control_pod_state(x->cri, x->config->node_name, POD_APISERVER) == CONTAINER_DOWN);
+}
+
 int pod_restart(const struct config *c, const struct plan *plan, unsigned parts, enum plan_direction w,
                 uint64_t until_us, struct error *e) {
         CLEANUP(cri_freep) struct cri *cri = NULL;
@@ -149,11 +200,11 @@ int pod_restart(const struct config *c, const struct plan *plan, unsigned parts,
         pods = x.parts | (etcd_first ? PACE_PART(PLAN_APISERVER) : 0);
         if (!pods)
                 return 0;
-        if (pods & PACE_PART(PLAN_APISERVER) && !control_api_stops_quickly())
-                return overwrite(&x, x.parts, e);
         if (cri_new(c->cri_socket, &cri, e) < 0)
                 return overwrite(&x, x.parts, e);
         x.cri = cri;
+        if (pods & PACE_PART(PLAN_APISERVER) && !may_stop_api_server(&x))
+                return overwrite(&x, x.parts, e);
         r = stop(&x, pods, e);
         if (r == 0 && etcd_first)
                 r = start_etcd(&x, e);

@@ -8,7 +8,8 @@
  *    is that server's etcd, each of these requests hangs until it times out.
  *
  * So the manifests are hidden from the kubelet until the old containers have exited, and a local API server
- * stays down until its etcd runs again. Blocks for a few seconds. */
+ * stays down until its etcd runs again. A kubelet that ignores the removal is restarted. Blocks for a few
+ * seconds. */
 #ifndef AGENT_ROLLOUT_POD_RESTART_H
 #define AGENT_ROLLOUT_POD_RESTART_H
 

@@ -1,4 +1,5 @@
-/* A stand-in for systemd that reports the states of units from a table. It starts nothing. */
+/* A stand-in for systemd that reports the states of units from a table. It starts nothing, and only
+ * counts a restart. */
 #ifndef TESTS_UNIT_STATES_H
 #define TESTS_UNIT_STATES_H
 
@@ -40,9 +41,23 @@ static int unit_states_property(sd_bus_message *m, const struct unit_status *uni
         return sd_bus_reply_method_return(m, "v", "s", u->name ? u->state : "inactive");
 }
 
+static int unit_states_restart(sd_bus_message *m, struct unit_status *unit) {
+        CLEANUP(sd_bus_message_unrefp) sd_bus_message *done = NULL;
+
+        unit->restarts++;
+        if (sd_bus_reply_method_return(m, "o", "/job") < 0 ||
+            sd_bus_message_new_signal(sd_bus_message_get_bus(m), &done, "/org/freedesktop/systemd1",
+                                      "org.freedesktop.systemd1.Manager", "JobRemoved") < 0 ||
+            sd_bus_message_set_sender(done, "org.freedesktop.systemd1") < 0 ||
+            sd_bus_message_append(done, "uoss", 7, "/job", unit->name, "done") < 0)
+                return -EIO;
+        return sd_bus_send(NULL, done, NULL);
+}
+
 /* A unit's object path is its index in the table. */
 static int unit_states_answer(sd_bus_message *m, void *userdata, sd_bus_error *unused) {
-        const struct unit_status *units = userdata;
+        const bool restart = sd_bus_message_is_method_call(m, NULL, "RestartUnit");
+        struct unit_status *units = userdata;
         const char *name;
         char path[32];
         size_t i = 0;
@@ -50,14 +65,18 @@ static int unit_states_answer(sd_bus_message *m, void *userdata, sd_bus_error *u
         (void)unused;
         if (sd_bus_message_is_method_call(m, NULL, "Hello"))
                 return sd_bus_reply_method_return(m, "s", ":1.1");
-        if (sd_bus_message_is_method_call(m, NULL, "Subscribe"))
+        if (sd_bus_message_is_method_call(m, NULL, "Subscribe") ||
+            sd_bus_message_is_method_call(m, NULL, "AddMatch"))
                 return sd_bus_reply_method_return(m, "");
         if (sd_bus_message_is_method_call(m, NULL, "Get"))
                 return unit_states_property(m, units);
-        if (!sd_bus_message_is_method_call(m, NULL, "LoadUnit") || sd_bus_message_read(m, "s", &name) < 0)
+        if (!(restart || sd_bus_message_is_method_call(m, NULL, "LoadUnit")) ||
+            sd_bus_message_read(m, "s", &name) < 0)
                 return 0;
         while (units[i].name && strcmp(units[i].name, name) != 0)
                 i++;
+        if (restart)
+                return unit_states_restart(m, &units[i]);
         snprintf(path, sizeof path, "/%zu", i);
         return sd_bus_reply_method_return(m, "o", path);
 }

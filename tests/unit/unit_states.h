@@ -3,9 +3,11 @@
 #ifndef TESTS_UNIT_STATES_H
 #define TESTS_UNIT_STATES_H
 
+#include "agent/base/util/macros.h"
 #include "tests/unit/tmpdir.h"
 #include <errno.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>

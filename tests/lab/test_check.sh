@@ -1,5 +1,5 @@
 #!/bin/bash
-# `triarch check` in a healthy cluster, with several faults at once, interrupted and killed.
+# `triarch check` in a healthy cluster, with several faults at once, with stale DNS, interrupted and killed.
 # Level: long, timed
 # Frugal
 # shellcheck source=tests/lab/changes.sh
@@ -129,6 +129,41 @@ other_faults() {
         expect "and a slow disk" said '^etcd-disk (failed|warning) on host3: '
 }
 
+api_server_is_old() {
+        [ "$(on host1 ps -o etimes= -C kube-apiserver)" -gt 150 ]
+}
+
+filter_coredns() {
+        local name pods
+
+        pods=$(k -n kube-system get pods -l k8s-app=kube-dns -o 'jsonpath={.items[*].status.podIP}')
+        for name in "${machines[@]}" "$worker"; do
+                filter "$name" prerouting "ip saddr { ${pods// /, } } tcp dport 6443 drop"
+        done
+}
+
+# CoreDNS keeps answering from its cache, as it does while it waits to reconnect after a recovery.
+stale_dns() {
+        local name job
+
+        filter_coredns
+        wait_until 160 api_server_is_old
+        check
+        expect "stale DNS answers fail the check" exited 1 '^dns failed on .*wrong answer for a new Service'
+        expect "at the first attempt" omits Repeating cat "$log"
+        on host1 pkill -KILL -x kube-apiserver
+        wait_until 90 on host1 kubectl --kubeconfig /etc/kubernetes/admin.conf --server "https://${machine_address[host1]}:6443" get --raw /readyz
+        log=$lab_out/$test_name.stale.log status=0
+        on host1 triarch check --timeout 2m >"$log" 2>&1 &
+        job=$!
+        expect "after a restart of the API server, the tests are repeated" wait_until 120 said 'Repeating the tests'
+        for name in "${machines[@]}" "$worker"; do
+                unfilter "$name"
+        done
+        wait "$job" || status=$?
+        expect "and pass once CoreDNS has reconnected" exited 0 '^dns +passed'
+}
+
 killed() {
         signal_check KILL 5s
         expect "after SIGKILL, the pods are still there" [ -n "$(k -n kube-system get pods -l triarch.dev/check -o name)" ]
@@ -143,5 +178,6 @@ three_faults
 interrupted
 worker_without_triarch
 other_faults
+stale_dns
 killed
 finish

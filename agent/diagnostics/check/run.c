@@ -5,7 +5,8 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/diagnostics/check/objects.h"
-#include "agent/machine/runtime/cri.h"
+#include "agent/diagnostics/check/symptoms.h"
+#include "agent/machine/runtime/cri_container.h"
 #include "agent/setup/init/addon_health.h"
 #include "agent/state/render/values.h"
 #include <errno.h>
@@ -14,6 +15,9 @@
 
 enum { POLL_MS = 400, STARTUP_POLL_MS = 1000, RETRY_MS = 3000, SPARE_S = 30 };
 enum { WEBHOOK_MS = 35000 }; /* the API server waits up to 30 s for a webhook, and then names it */
+/* After an outage of the API, client-go pauses for up to a minute before it resumes a watch, and as long
+ * again before it lists if the watch has expired. The rest is for the API server's startup. */
+enum { RECONNECT_S = 150 };
 
 struct run {
         struct check_survey *survey;
@@ -265,7 +269,7 @@ static int measure(struct run *run, struct error *e) {
         return r;
 }
 
-int check_run(struct check_survey *s, const struct check_options *options, struct error *e) {
+static int run_once(struct check_survey *s, const struct check_options *options, struct error *e) {
         struct run run = { .survey = s, .options = options };
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error leftover;
@@ -295,4 +299,37 @@ int check_run(struct check_survey *s, const struct check_options *options, struc
                            "triarch: warning: failed to delete the test objects, which expire after %u s: %s",
                            run.objects.lifetime_s, leftover.message);
         return r;
+}
+
+/* Returns how long the clients of the API may still need to reconnect, or 0 if that is unknown. */
+static unsigned reconnect_left_s(const struct config *c) {
+        CLEANUP(cri_freep) struct cri *cri = NULL;
+        struct cri_container api;
+        int64_t age_s;
+
+        if (cri_new(c->cri_socket, &cri, NULL) < 0 ||
+            cri_container_find(cri, "kube-apiserver", c->node_name, &api, &(struct error){ 0 }) <= 0)
+                return 0;
+        age_s = time(NULL) - api.started_us / 1000000;
+        return age_s >= 0 && age_s < RECONNECT_S ? (unsigned)(RECONNECT_S - age_s) : 0;
+}
+
+int check_run(struct check_survey *s, const struct check_options *options, struct error *e) {
+        const struct config *c = s->config;
+        struct waiting w = wait_begin(reconnect_left_s(c) * UINT64_C(1000000), 0);
+
+        for (;;) {
+                bool last = wait_is_over(&w);
+                int r = run_once(s, options, e);
+
+                if (r < 0 || last || !check_service_seems_unknown(s))
+                        return r;
+                if (!options->quiet)
+                        fprintf(stderr,
+                                "CoreDNS or kube-proxy has missed the new Service, and may still be "
+                                "connecting to the API. Repeating the tests (%u s left)\n",
+                                wait_left_s(&w));
+                memset(s, 0, sizeof *s);
+                s->config = c;
+        }
 }

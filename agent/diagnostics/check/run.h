@@ -1,5 +1,6 @@
 /* The procedure of `triarch check`: wait for the add-ons, start a server pod on each chosen node, then the
- * pods that probe them, collect the readings, and delete everything. Blocking. */
+ * pods that probe them, collect the readings, and delete everything. Shortly after the local API server has
+ * started, it is repeated for as long as the add-ons miss the new Service. Blocking. */
 #ifndef AGENT_CHECK_RUN_H
 #define AGENT_CHECK_RUN_H
 

@@ -250,3 +250,14 @@ struct check_symptoms check_symptoms_find(const struct check_survey *s) {
                                 judge_probes(&c, &s->nodes[c.from].pods[c.role], kind);
         return c.found;
 }
+
+bool check_service_seems_unknown(const struct check_survey *s) {
+        struct check_symptoms all = check_symptoms_find(s);
+        bool unknown = false;
+
+        for (size_t i = 0; i < all.n; i++)
+                unknown |= all.v[i].problem == &check_problems[PROBLEM_DNS_WRONG] ||
+                           all.v[i].problem == &check_problems[PROBLEM_SERVICE_POD];
+        free(all.v);
+        return unknown;
+}

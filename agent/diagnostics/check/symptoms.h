@@ -21,4 +21,7 @@ struct check_symptoms {
 
 struct check_symptoms check_symptoms_find(const struct check_survey *s);
 
+/* Checks whether CoreDNS or kube-proxy may only have missed the new Service. */
+bool check_service_seems_unknown(const struct check_survey *s);
+
 #endif

@@ -1,6 +1,6 @@
 /* Tests the pure parts of `triarch check`: the sample, the pods' states, the readings and the diagnosis. */
 #include "agent/base/common/jread.h"
-#include "agent/diagnostics/check/diagnosis.h"
+#include "agent/diagnostics/check/symptoms.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -165,6 +165,21 @@ static void test_other_faults(void **state) {
         expect_finding(CHECK_TEST_LOGS, "on n0: `kubectl logs` fails (tls:  [2J)", "certificate");
 }
 
+static void test_only_a_missed_service_is_worth_a_repetition(void **state) {
+        (void)state;
+        healthy(3, 4);
+        set(CHECK_API, ANY, ANY, READ(CHECK_TIMEOUT));
+        set(CHECK_DNS, ANY, ANY, READ(CHECK_TIMEOUT));
+        assert_false(check_service_seems_unknown(&survey));
+        set(CHECK_DNS, CHECK_NODE(1), ANY, READ(CHECK_ERROR, .repeated = { 4, 2 }));
+        assert_true(check_service_seems_unknown(&survey));
+        healthy(3, 4);
+        set(CHECK_SERVICE, CHECK_NODE(3), ANY, READ(CHECK_TIMEOUT));
+        assert_true(check_service_seems_unknown(&survey));
+        set_paths_of(3, READ(CHECK_TIMEOUT));
+        assert_false(check_service_seems_unknown(&survey));
+}
+
 static void test_master_without_default_route(void **state) {
         struct check_probe *p = survey.nodes[0].pods[CHECK_HOST].probes;
 
@@ -317,6 +332,7 @@ int main(void) {
                 cmocka_unit_test(test_blocked_network),
                 cmocka_unit_test(test_mtu),
                 cmocka_unit_test(test_other_faults),
+                cmocka_unit_test(test_only_a_missed_service_is_worth_a_repetition),
                 cmocka_unit_test(test_worker_without_triarch),
                 cmocka_unit_test(test_sample),
                 cmocka_unit_test(test_master_without_default_route),

@@ -138,7 +138,7 @@ filter_coredns() {
 
         pods=$(k -n kube-system get pods -l k8s-app=kube-dns -o 'jsonpath={.items[*].status.podIP}')
         for name in "${machines[@]}" "$worker"; do
-                filter "$name" prerouting "ip saddr { ${pods// /, } } tcp dport 6443 drop"
+                filter "$name" postrouting "ip daddr { ${pods// /, } } tcp sport { 443, 6443 } drop"
         done
 }
 

@@ -27,6 +27,15 @@ kubeadm_worker() {
         expect "one command enables it" exited 0
 }
 
+# A restarted kubelet may report its pods as not ready until their next probes, so one worker must not have both replicas.
+spread_application() {
+        k cordon "$worker" >/dev/null
+        k delete "$(k get pods -l app=web -o name | head -n 1)" >/dev/null
+        k rollout status deployment web --timeout 120s >/dev/null || { workload_report; die "the application does not start on $second"; }
+        k uncordon "$worker" >/dev/null
+        expect "the application runs on both workers" [ "$(nodes_of default app=web)" = "$worker $second" ]
+}
+
 kubelet_of() { # WORKER
         on "$1" cat $config
         on "$1" systemctl show -p InvocationID kubelet
@@ -157,6 +166,7 @@ expect_application_served() {
 
 workload_ensure
 kubeadm_worker
+spread_application
 worker_syncs_often
 worker=$second worker_syncs_often
 mark

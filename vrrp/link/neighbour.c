@@ -56,20 +56,19 @@ int vrrp_neighbour_watch(int fd, uint8_t family, const struct vrrp_ip *addresses
         return vrrp_filter_attach(fd, code, size);
 }
 
+/* Only a socket for all protocols receives outgoing frames, so this one needs no PACKET_IGNORE_OUTGOING,
+ * which Linux lacks before 4.20. */
 static int prepare(int fd, unsigned ifindex, uint8_t family) {
         struct sockaddr_ll at = {
                 .sll_family = AF_PACKET,
                 .sll_protocol = htons(family == AF_INET6 ? ETHERTYPE_IPV6 : ETHERTYPE_ARP),
                 .sll_ifindex = (int)ifindex,
         };
-        int on = 1, r;
+        int r;
 
         if ((r = vrrp_neighbour_watch(fd, family, NULL, 0)) < 0)
                 return r;
-        if (setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) < 0 ||
-            bind(fd, (struct sockaddr *)&at, sizeof at) < 0)
-                return -errno;
-        return 0;
+        return bind(fd, (struct sockaddr *)&at, sizeof at) < 0 ? -errno : 0;
 }
 
 int vrrp_neighbour_open(unsigned ifindex, uint8_t family, int *ret_fd) {

@@ -34,11 +34,18 @@ static const struct option ipv6_options[] = {
 /* A virtual MAC's interface sends with the address of its parent. */
 static const struct option ipv6_send_only[] = { { IPPROTO_IPV6, IPV6_FREEBIND, 1 } };
 
+/* Linux lacks IPV6_MULTICAST_ALL before 4.20. The router checks each packet's destination anyway. */
+static bool is_dispensable(const struct option *o, int error) {
+        return o->level == IPPROTO_IPV6 && o->name == IPV6_MULTICAST_ALL && error == ENOPROTOOPT;
+}
+
 static int set_options(int fd, const struct option *options, size_t n) {
-        for (size_t i = 0; i < n; i++)
-                if (setsockopt(fd, options[i].level, options[i].name, &options[i].value,
-                               sizeof options[i].value) < 0)
-                        return -errno;
+        for (const struct option *o = options; o < options + n; o++) {
+                const int r = setsockopt(fd, o->level, o->name, &o->value, sizeof o->value) < 0 ? -errno : 0;
+
+                if (r < 0 && !is_dispensable(o, -r))
+                        return r;
+        }
         return 0;
 }
 

@@ -1,11 +1,14 @@
 /* The `ip` transport on a real kernel: two namespaces and a cable. */
 #include "tests/unit/two_hosts.h"
+#include "vrrp/link/neighbour.h"
 #include "vrrp/link/port.h"
 #include "vrrp/link/vmac.h"
 
 #include <errno.h>
+#include <linux/if_packet.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/syscall.h>
 
 /* What a subscriber has heard. */
 struct heard {
@@ -268,6 +271,56 @@ static void sent_through_the_virtual_mac(void **state) {
         }
 }
 
+static bool is_linux_4_19;
+
+/* Replaces the function of the C library, to refuse the options that Linux 4.20 added. */
+int setsockopt(int fd, int level, int name, const void *value, socklen_t size) {
+        if (is_linux_4_19 && ((level == SOL_PACKET && name == PACKET_IGNORE_OUTGOING) ||
+                              (level == IPPROTO_IPV6 && name == IPV6_MULTICAST_ALL))) {
+                errno = ENOPROTOOPT;
+                return -1;
+        }
+        return (int)syscall(SYS_setsockopt, fd, level, name, value, size);
+}
+
+static int watch(int host, const struct vrrp_ip *address) {
+        int fd;
+
+        assert_true(host_enter(host));
+        assert_int_equal(vrrp_neighbour_open(if_nametoindex("eth0"), address->family, &fd), 0);
+        assert_int_equal(vrrp_neighbour_watch(fd, address->family, address, 1), 0);
+        return fd;
+}
+
+static void only_the_other_host_receives_a_claim(const char *address) {
+        struct vrrp_neighbour claim = { .address = ip(address), .mac = { 2, 0, 0, 0, 0, 9 } }, got;
+        const int sender = watch(0, &claim.address), local = watch(0, &claim.address),
+                  remote = watch(1, &claim.address);
+
+        assert_int_equal(vrrp_neighbour_announce(sender, &claim, 0), 0);
+        assert_int_equal(poll(&(struct pollfd){ .fd = remote, .events = POLLIN }, 1, 10000), 1);
+        assert_int_equal(vrrp_neighbour_receive(remote, claim.address.family, &got), 1);
+        assert_int_equal(vrrp_neighbour_receive(local, claim.address.family, &got), 0);
+        close(sender);
+        close(local);
+        close(remote);
+}
+
+static void advertisements_on_linux_4_19(void **state) {
+        is_linux_4_19 = true;
+        multicast_ipv4(state);
+        multicast_ipv6(state);
+        is_linux_4_19 = false;
+}
+
+static void announcements_on_linux_4_19(void **state) {
+        (void)state;
+        is_linux_4_19 = true;
+        only_the_other_host_receives_a_claim("10.9.0.100");
+        only_the_other_host_receives_a_claim("fd00:9::100");
+        is_linux_4_19 = false;
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(multicast_ipv4),
@@ -281,6 +334,8 @@ int main(void) {
                 cmocka_unit_test(wrong_family_is_not_sent),
                 cmocka_unit_test(listening),
                 cmocka_unit_test(sent_through_the_virtual_mac),
+                cmocka_unit_test(advertisements_on_linux_4_19),
+                cmocka_unit_test(announcements_on_linux_4_19),
         };
         int lack = two_hosts_lack();
 

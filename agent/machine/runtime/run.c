@@ -1,4 +1,5 @@
 #include "agent/machine/runtime/run.h"
+#include "agent/base/common/wait.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/machine/runtime/cri_priv.h"
 #include <errno.h>
@@ -195,12 +196,25 @@ int run_is_running(struct cri *c, struct error *e) {
         return cri_container_find(c, NAME, OWNER, &found, e);
 }
 
+/* containerd continues the request of a killed client, and refuses a removal meanwhile. Only the message
+ * identifies that refusal. */
+static bool is_busy(const struct error *e) {
+        return strstr(e->message, "in starting state") || strstr(e->message, "in removing state");
+}
+
 static int remove_sandbox(struct cri *c, const char *id, struct error *e) {
+        enum { LIMIT_US = CALL_S * 1000000, EVERY_MS = 100 };
+        const struct waiting w = wait_begin(LIMIT_US, EVERY_MS);
         int r;
 
-        if ((r = call_with_id(c, SERVICE "StopPodSandbox", id, e)) < 0)
-                return r;
-        return call_with_id(c, SERVICE "RemovePodSandbox", id, e);
+        do {
+                if ((r = call_with_id(c, SERVICE "StopPodSandbox", id, e)) < 0)
+                        return r;
+                r = call_with_id(c, SERVICE "RemovePodSandbox", id, e);
+                if (r != -EREMOTEIO || !is_busy(e))
+                        return r;
+        } while (wait_more(&w));
+        return r;
 }
 
 int run_remove(struct cri *c, struct error *e) {

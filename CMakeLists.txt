@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.18...3.25)
-project(triarch VERSION 0.6.0 LANGUAGES C
+project(triarch VERSION 0.7.0 LANGUAGES C
         DESCRIPTION "Highly available Kubernetes control plane from three Linux machines")
 
 # The defaults build only the program, with any compiler. The presets add the tests and -Werror.

@@ -26,6 +26,7 @@ struct control {
         const struct control_route *routes;
         void *userdata;
         bool check_host, remote;
+        bool closing;          /* the owner of `userdata` may have freed parts of it */
         int64_t paid_until_us; /* when its share covers the CPU time that it has used; CLOCK_MONOTONIC */
         int listening;         /* owned by `server` */
         char *path;            /* of the Unix socket, for its removal */
@@ -215,7 +216,7 @@ static enum MHD_Result on_request(void *userdata, struct MHD_Connection *conn, c
                 t->answer = (struct control_page){ 0 };
                 return reply(conn, &page, NULL);
         }
-        return answer(t, method, url);
+        return t->control->closing ? MHD_NO : answer(t, method, url);
 }
 
 static void on_completed(void *userdata, struct MHD_Connection *conn, void **request,
@@ -398,7 +399,9 @@ void control_answer(struct control_ticket *t, struct control_page *page) {
 
         resume(t, page);
         *page = (struct control_page){ 0 };
-        run(c);
+        /* Running the server here would call handlers in the middle of the caller's work. */
+        sd_event_source_set_time_relative(c->timer, 0);
+        sd_event_source_set_enabled(c->timer, SD_EVENT_ONESHOT);
 }
 
 /* Completes all deferred requests, because libmicrohttpd must not be stopped while requests are suspended. */
@@ -418,6 +421,7 @@ static void end_waiting(struct control *c) {
 void control_free(struct control *c) {
         if (!c)
                 return;
+        c->closing = true;
         end_waiting(c);
         sd_event_source_disable_unref(c->io);
         sd_event_source_disable_unref(c->timer);

@@ -47,10 +47,10 @@ int control_new_remote(const struct control *loopback, int family, const struct 
                        struct control **ret);
 /* Returns the value of an argument in the request's URL, or NULL. Borrowed. */
 const char *control_argument(const struct control_request *q, const char *name);
-/* Responds to a deferred request with *page. Call it once, before control_free(), and not from the
- * request's handler. */
+/* Queues *page as the response to a deferred request, and calls no handler. Call it once, before
+ * control_free(), and not from the request's handler. */
 void control_answer(struct control_ticket *ticket, struct control_page *page);
-/* Frees the server, and responds to deferred requests with 503. */
+/* Frees the server, and calls no handler. Deferred requests get 503, and new ones no response. */
 void control_free(struct control *c);
 DEFINE_CLEANUP(struct control *, control_free)
 

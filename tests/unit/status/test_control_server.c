@@ -61,8 +61,10 @@ static void change_later(void *userdata, const struct control_request *q, struct
 }
 
 static void change_never(void *userdata, const struct control_request *q, struct control_page *ret) {
-        ((struct world *)userdata)->calls++;
-        (void)q;
+        struct world *w = userdata;
+
+        w->calls++;
+        w->later = q->ticket;
         ret->status = CONTROL_LATER;
 }
 
@@ -225,6 +227,65 @@ static void test_the_end_answers_who_waits(void **state) {
                 fail_msg("answered: %s", out);
 }
 
+/* Returns a connection that the server has accepted. */
+static int connect_to(struct world *w) {
+        struct sockaddr_un a = { .sun_family = AF_UNIX };
+        int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+        snprintf(a.sun_path, sizeof a.sun_path, "%.100s", w->path);
+        assert_int_equal(connect(fd, (const struct sockaddr *)&a, sizeof a), 0);
+        while (sd_event_run(w->loop, 0) > 0)
+                continue;
+        return fd;
+}
+
+static void send_request(int fd, const char *request) {
+        assert_int_equal(write(fd, request, strlen(request)), strlen(request));
+}
+
+/* The agent frees the state that its handlers read before it frees the server. */
+static void test_freeing_calls_no_handler(void **state) {
+        struct world w;
+        char byte;
+        int fd;
+
+        if (geteuid() != 0)
+                skip();
+        setup(&w, *state);
+        fd = connect_to(&w);
+        send_request(fd, REQUEST("POST /change", BODY("0", "")));
+        teardown(&w);
+        assert_int_equal(w.calls, 0);
+        assert_true(read(fd, &byte, 1) <= 0);
+        close(fd);
+}
+
+/* The agent answers a list of deferred requests in a loop, and a handler can add to that list. */
+static void test_answering_calls_no_handler(void **state) {
+        struct control_page page = { 0 };
+        char out[1024] = "";
+        int deferred, other;
+        struct world w;
+
+        if (geteuid() != 0)
+                skip();
+        setup(&w, *state);
+        deferred = connect_to(&w);
+        other = connect_to(&w);
+        send_request(deferred, REQUEST("POST /never", BODY("0", "")));
+        while (w.calls == 0)
+                assert_true(sd_event_run(w.loop, RUN_MS * 1000) > 0);
+        send_request(other, REQUEST("POST /change", BODY("0", "")));
+        text(&page, "late\n");
+        control_answer(w.later, &page);
+        assert_int_equal(w.calls, 1);
+        teardown(&w); /* still sends the queued response */
+        assert_true(read(deferred, out, sizeof out - 1) > 0);
+        assert_memory_equal(out, "HTTP/1.1 200 ", 13);
+        close(deferred);
+        close(other);
+}
+
 static void test_a_second_server_is_refused(void **state) {
         struct control *second = NULL;
         struct world w;
@@ -273,6 +334,8 @@ int main(void) {
                 tmp_test(test_bodies),
                 tmp_test(test_an_answer_that_comes_later),
                 tmp_test(test_the_end_answers_who_waits),
+                tmp_test(test_freeing_calls_no_handler),
+                tmp_test(test_answering_calls_no_handler),
                 tmp_test(test_a_second_server_is_refused),
                 cmocka_unit_test(test_refusals_are_json),
                 cmocka_unit_test(test_host_rule),

@@ -1,16 +1,18 @@
 /* A static pod's container as the kubelet has it made, by a real container runtime, and what
  * agent/machine/runtime/cri_container.h finds and stops.
  *
- * cripod SOCKET run NAME NODE IMAGE COMMAND...    prints the container's id
+ * cripod SOCKET run NAME NODE IMAGE COMMAND...    prints the container's id. It logs to $POD_LOGS/0.log
  * cripod SOCKET find NAME NODE                    "ID MICROSECONDS", or "none"
  * cripod SOCKET exec ID COMMAND...                "status N"
  * cripod SOCKET compare ID MANIFEST               the difference from its container "main", or "same"
  * cripod SOCKET stop-all SECONDS                  all but the static pods, which $POD_UID marks for `run`
+ * cripod SOCKET remove-all                        the sandboxes, as `reset` does
  * cripod SOCKET stop ID SECONDS */
 #include "agent/machine/runtime/cri_compare.h"
 #include "agent/machine/runtime/cri_container.h"
 #include "agent/machine/runtime/cri_pods.h"
 #include "agent/machine/runtime/cri_priv.h"
+#include "agent/machine/runtime/run.h"
 #include <errno.h>
 #include <unistd.h>
 
@@ -45,6 +47,7 @@ static void put_pod(struct pb_out *q, unsigned field, const char *pod) {
         pb_text(&metadata, 3, "kube-system");
         pb_number(&metadata, 4, (uint64_t)getpid()); /* the attempt, so that a pod can run again */
         pb_sub(&config, 1, &metadata);
+        pb_text(&config, 3, getenv("POD_LOGS"));
         pb_number(&options, 1, NODE_NAMESPACE);
         pb_sub(&security, 1, &options);
         pb_sub(&os, 2, &security);
@@ -67,6 +70,7 @@ static void put_container(struct pb_out *q, const char *name, const char *pod, c
         pb_entry(&config, 9, "io.kubernetes.pod.name", pod);
         pb_entry(&config, 9, "io.kubernetes.pod.namespace", "kube-system");
         put_uid(&config, 9);
+        pb_text(&config, 11, "0.log");
         pb_sub(q, 2, &config);
 }
 
@@ -131,6 +135,8 @@ int main(int argc, char **argv) {
 
         if (argc == 4 && !strcmp(argv[2], "stop-all") && (r = cri_new(argv[1], &c, &e)) == 0)
                 r = cri_pods_stop(c, (unsigned)atoi(argv[3]), &e);
+        if (argc == 3 && !strcmp(argv[2], "remove-all") && (r = cri_new(argv[1], &c, &e)) == 0)
+                r = run_remove_all(c, &e);
         if (argc >= 5 && (r = cri_new(argv[1], &c, &e)) == 0)
                 r = !strcmp(argv[2], "run") && argc > 6 ? run(c, argv + 3, &e)
                     : !strcmp(argv[2], "find")          ? find(c, argv + 3, &e)

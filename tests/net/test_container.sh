@@ -1,6 +1,7 @@
 #!/bin/bash
 # The container of a static pod in a real containerd: found by the kubelet's labels with the time of its start, and stopped; a
 # neighbour's, another pod's and one that has ended are not taken for it. A rollout's step is verified only by the right container.
+# A removal waits for a container that is starting, and the manual's remedy for one that is stuck works.
 # Level: ci, untimed
 . "$(dirname "$0")/containerd.sh"
 needs runc gcc
@@ -35,7 +36,8 @@ python3 - "$dir" <<-'END' || exit 1
 	open(directory + "/image.tar", "wb").write(
 	    tar({"config.json": config, "newer.json": config + b" ", "layer.tar": layer, "manifest.json": json.dumps(manifest).encode()}))
 END
-start_containerd node 'sandbox_image = "example.org/wait:1"' 'restrict_oom_score_adj = true' 'containerd.snapshotter = "native"'
+start_runtime() { start_containerd node 'sandbox_image = "example.org/wait:1"' 'restrict_oom_score_adj = true' 'containerd.snapshotter = "native"'; }
+start_runtime
 must in_containerd node images import --snapshotter native "$dir/image.tar"
 
 out=$(pod find kube-apiserver host1 2>&1)
@@ -123,3 +125,29 @@ check "nor is one that is older than its manifest" says '^pending: .* to restart
 touch -d '1 hour ago' $manifest
 restart_scheduler 3
 check_within 60 "a container that exits fails the step" says '^failed: kube-scheduler exited with status 3' verdict
+
+section=removal
+mkfifo "$dir/0.log"
+count_starts() { grep -c 'StartContainer for [^ ]*$' "$dir/node.log"; }
+# containerd opens the container's log during the start, and a FIFO blocks it until there is a reader.
+begin_blocked_start() {
+	local starts
+	must pod stop-all 0
+	starts=$(count_starts)
+	POD_LOGS=$dir pod run first-start triarch example.org/wait:1 /wait &>/dev/null &
+	must wait_for 60 prints $((starts + 1)) count_starts
+}
+has_refused() { grep -q 'in starting state' "$dir/node.log"; }
+is_empty() { prints '' in_containerd node containers list --quiet; }
+
+begin_blocked_start
+(wait_for 60 has_refused && : <"$dir/0.log") &
+check "it waits for a container that is starting" pod remove-all
+check "which containerd had refused to remove" has_refused
+check "and no container is left" is_empty
+begin_blocked_start
+check "it gives up on one that is stuck, with the manual's message" says 'in starting state' pod remove-all
+signal=TERM stop node
+start_runtime
+check "it succeeds after a restart of containerd" pod remove-all
+check "and no container is left" is_empty

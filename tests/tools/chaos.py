@@ -6,6 +6,7 @@ import types
 import unittest
 
 import checker
+import health
 import history
 import plants
 import schedule
@@ -183,6 +184,16 @@ class Plants(unittest.TestCase):
         for name in plants.PLANTS:
             with self.subTest(name):
                 self.assertTrue(any(text != plants.sources()[path] for path, text in plants.edited(name).items()))
+
+
+class Advice(unittest.TestCase):
+    def test_only_a_command_for_this_master_is_followed(self):
+        status = "Wait for `triarch join` to finish on host3. See `triarch master list`."
+        master = types.SimpleNamespace(ask=lambda _: status)
+        lab = types.SimpleNamespace(masters=[master])
+        self.assertIsNone(health.advice(lab))
+        status += " Run `triarch rollout resume`."
+        self.assertEqual(health.advice(lab), (master, ["rollout", "resume"]))
 
 
 class Commands(unittest.TestCase):

@@ -72,8 +72,8 @@ def first_problem(lab, timers):
 
 def advice(lab):
     """Returns the first master whose status names a command that changes something, and the words of that command."""
-    # Every machine is on, and the VIP must move without help.
-    ignored = {"status", "list", "logs", "diff", "check-expiration", "out-of-service", "move"}
+    # Every machine is on, and the VIP must move without help. `join` is advice for another machine, and needs a token.
+    ignored = {"status", "list", "logs", "diff", "check-expiration", "out-of-service", "move", "join"}
     for master in lab.masters:
         with contextlib.suppress(Unavailable):
             for command in re.findall("`triarch ([^`]+)`", master.ask("status")):

@@ -2,7 +2,7 @@
  * tests/net/test_drain.sh has the wait with a real API server. */
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/lifecycle/drain/sequence.h"
-#include "tests/unit/kube_server.h"
+#include "tests/unit/kube_script.h"
 #include "tests/unit/tree_file.h"
 
 #define LIST(items) "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"metadata\": {}, \"items\": [" items "]}"
@@ -20,10 +20,14 @@
 /* Each reply closes its connection, because libcurl repeats a request that fails on a reused one. */
 static const char own_pods[] = LIST(POD("db", "0", "n1", READY));
 static char record[4096];
+static bool etcd_is_down;
+static unsigned lost_races; /* the number of writes that another node precedes */
 
 /* These replace etcd_kv.c. */
 int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *ret, struct error *e) {
-        (void)c, (void)key, (void)e;
+        (void)c, (void)key;
+        if (etcd_is_down)
+                return error_set(e, EXIT_FAILED, "etcd is down");
         *ret = (struct etcd_value){ .data = *record ? record : NULL, .size = strlen(record), .revision = 1 };
         return 0;
 }
@@ -31,6 +35,10 @@ int etcd_get(const struct etcd_client *c, const char *key, struct etcd_value *re
 int etcd_put_if(const struct etcd_client *c, const char *key, uint64_t revision, const void *data,
                 size_t size, struct error *e) {
         (void)c, (void)key, (void)revision, (void)e;
+        if (lost_races > 0) {
+                lost_races--;
+                return 0;
+        }
         snprintf(record, sizeof record, "%.*s", (int)size, (const char *)data);
         return 1;
 }
@@ -61,13 +69,14 @@ struct world {
         void *root;
         const char *node;
         struct sequence_memory memory;
-        struct kube_server server;
+        struct kube_script script;
         struct error why;
 };
 
 static struct world begin(void *root) {
         server_make_pki(root);
         *record = '\0';
+        etcd_is_down = false;
         return (struct world){ .root = root, .node = "n1" };
 }
 
@@ -75,19 +84,15 @@ static bool call(struct world *w, bool (*step)(const struct sequence *, struct e
                  const char *const *replies) {
         struct sequence_node node = { .name = w->node };
         struct sequence s = { .nodes = &node, .n_nodes = 1, .memory = &w->memory };
-        char path[PATH_MAX];
         bool complete;
 
         *w->memory.warning = '\0';
         w->memory.rest_us = 0;
-        server_start(&w->server, w->root, replies);
-        assert_int_equal(
-                kube_open(tmp_path(w->root, KUBE_DIR "/admin.conf", path), w->server.url, &s.kube, &w->why),
-                0);
-        kube_limits(s.kube, 30000, 0);
+        for (; *replies; replies++)
+                script_add(&w->script, *replies);
+        s.kube = script_begin(&w->script, w->root);
         complete = step(&s, &w->why);
-        kube_free(s.kube);
-        server_stop(&w->server);
+        script_end(&w->script);
         return complete;
 }
 
@@ -100,7 +105,7 @@ static void test_a_pod_that_keeps_failing_reaches_the_limit(void **state) {
 
         assert_false(call_after_crash(&w, sequence_may_leave));
         assert_contains(w.why.message, "db-1 is still recovering (until ");
-        assert_contains(w.server.asked, "/namespaces/a/pods?limit=100&labelSelector=statefulset");
+        assert_contains(w.script.server.asked, "/namespaces/a/pods?limit=100&labelSelector=statefulset");
         w.memory.rule.begun_s -= RULE_LIMIT_S / 2;
         assert_false(call_after_crash(&w, sequence_leave));
         assert_string_equal(record, "");
@@ -140,8 +145,9 @@ static void test_replicas_with_a_controller_each(void **state) {
 
         assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
         w.node = "n2";
-        assert_false(call(&w, sequence_leave, REPLIES(other_pods, SET("1", "1"), SET("1", "0"), other_pods)));
-        assert_contains(w.why.message, "n1 is not back in service yet");
+        assert_false(call(&w, sequence_leave,
+                          REPLIES(other_pods, SET("1", "1"), SET("1", "0"), LIST(""), other_pods)));
+        assert_contains(w.why.message, "n1 is not back in service yet, and it also runs StatefulSet a/db");
         assert_int_equal(sequence_return(NULL, "n1", 0, &w.why), 0);
         assert_false(call(&w, sequence_leave, REPLIES(other_pods, SET("1", "1"), SET("1", "0"), other_pods)));
         assert_contains(w.why.message, "StatefulSet a/db has 0 of 1 pods ready after the work on n1");
@@ -156,7 +162,30 @@ static void test_a_large_deployment_needs_no_list(void **state) {
 
         assert_true(call(&w, sequence_leave, REPLIES(pods, SET("100", "90"))));
         assert_string_equal(w.memory.warning, "");
-        assert_null(strstr(w.server.asked, "/namespaces/a/pods"));
+        assert_null(strstr(w.script.server.asked, "/namespaces/a/pods"));
+}
+
+static void test_no_node_leaves_without_a_record(void **state) {
+        struct world w = begin(*state);
+
+        etcd_is_down = true;
+        assert_false(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
+        assert_contains(w.why.message, "etcd is down");
+        etcd_is_down = false;
+        lost_races = 1;
+        assert_false(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
+        assert_contains(w.why.message, "another node has just left or returned");
+}
+
+static void test_a_node_records_only_its_own_return(void **state) {
+        struct world w = begin(*state);
+
+        assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
+        assert_int_equal(sequence_return(NULL, "n2", 0, &w.why), 0);
+        assert_contains(record, "\"out\":true");
+        lost_races = 1;
+        assert_int_equal(sequence_return(NULL, "n1", 0, &w.why), 0);
+        assert_null(strstr(record, "\"out\":true"));
 }
 
 int main(void) {
@@ -166,6 +195,8 @@ int main(void) {
                 tmp_test(test_a_failed_list_is_retried_and_then_reported),
                 tmp_test(test_replicas_with_a_controller_each),
                 tmp_test(test_a_large_deployment_needs_no_list),
+                tmp_test(test_no_node_leaves_without_a_record),
+                tmp_test(test_a_node_records_only_its_own_return),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

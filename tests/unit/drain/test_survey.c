@@ -119,6 +119,16 @@ static void test_local_claims(void **state) {
         assert_string_equal(found, "label-Released label-Bound field-Bound last-Bound used-Bound ");
 }
 
+static void test_an_ephemeral_volume_has_a_claim(void **state) {
+        OBJECT(o, "{'metadata': {'name': 'db-0'}, 'spec': {'volumes': [{'name': 'tmp', 'ephemeral': {}}]}}");
+        const struct survey_pod pod = survey_pod_parse(o);
+        char claim[SURVEY_NAME_SIZE];
+
+        (void)state;
+        assert_true(survey_pod_next_claim(&pod, &(size_t){ 0 }, claim));
+        assert_string_equal(claim, "db-0-tmp");
+}
+
 /* ---- the impact ---- */
 
 /* `code` is the node's number and a letter: ready, local volume, unready, pending or terminating. */
@@ -243,9 +253,13 @@ static void test_table_is_bounded(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                cmocka_unit_test(test_roles_and_applications), cmocka_unit_test(test_label_selectors),
-                cmocka_unit_test(test_local_claims),           cmocka_unit_test(test_impact),
-                cmocka_unit_test(test_warning_is_short),       cmocka_unit_test(test_table_is_bounded),
+                cmocka_unit_test(test_roles_and_applications),
+                cmocka_unit_test(test_label_selectors),
+                cmocka_unit_test(test_local_claims),
+                cmocka_unit_test(test_an_ephemeral_volume_has_a_claim),
+                cmocka_unit_test(test_impact),
+                cmocka_unit_test(test_warning_is_short),
+                cmocka_unit_test(test_table_is_bounded),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

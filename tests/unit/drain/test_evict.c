@@ -152,6 +152,18 @@ static void test_a_pod_that_tolerates_the_cordon_stays(void **state) {
         }
 }
 
+static void test_a_pod_without_a_controller_blocks_a_drain(void **state) {
+        server_make_pki(*state);
+        for (int deletes = 0; deletes < 2; deletes++) {
+                add_node(OURS, "");
+                script_add_list(&script, "{'metadata': {'namespace': 'a', 'name': 'debug'}}");
+                add_success();
+                assert_int_equal(run(*state, drain_node, (struct drain){ .deletes_bare = deletes }), 0);
+                script_assert_methods(&script, deletes ? "GET GET POST" : "GET GET");
+                assert_contains(why.message, deletes ? "has not terminated" : "has no controller");
+        }
+}
+
 static int drain_while_unmounting(void *root, time_t seconds) {
         char marks[128], since[TIME_TEXT_SIZE];
 
@@ -216,6 +228,7 @@ int main(void) {
                 tmp_test(test_a_failed_uncordon_is_reported),
                 tmp_test(test_no_failed_request_ends_a_drain),
                 tmp_test(test_a_pod_that_tolerates_the_cordon_stays),
+                tmp_test(test_a_pod_without_a_controller_blocks_a_drain),
                 tmp_test(test_the_wait_for_a_volume),
                 tmp_test(test_a_grace_period_extends_the_limit),
                 tmp_test(test_a_drain_waits_for_the_move_of_coredns),

@@ -115,8 +115,8 @@ static void test_local_claims(void **state) {
         add_nodes(&c);
         assert_int_equal(local_claims_add_pod(&c, &pod), 0);
         for (size_t i = 0; (claim = local_claims_next(&c, "n1", &i));)
-                text_append(found, sizeof found, "%s ", claim->volume);
-        assert_string_equal(found, "label-Released label-Bound field-Bound last-Bound used-Bound ");
+                text_append(found, sizeof found, "%s%s ", claim->volume, claim->released ? "*" : "");
+        assert_string_equal(found, "label-Released* label-Bound field-Bound last-Bound used-Bound ");
 }
 
 static void test_an_ephemeral_volume_has_a_claim(void **state) {

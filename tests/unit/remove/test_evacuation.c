@@ -110,6 +110,18 @@ static void test_the_search_for_local_volumes(void **state) {
         assert_needs_each(*state, add_local_volumes, count_claims, 2);
 }
 
+static int read_into_full_table(struct kube *k) {
+        CLEANUP(local_claims_done) struct local_claims c = { .claims.incomplete = true };
+
+        return local_claims_read(k, "n1", &c, &why);
+}
+
+static void test_too_many_volumes_are_an_error(void **state) {
+        server_make_pki(*state);
+        script_add_list(&script, "");
+        assert_int_equal(run(*state, read_into_full_table), -EMSGSIZE);
+}
+
 static void test_a_failed_drain_stops_the_removal(void **state) {
         server_make_pki(*state);
         add_ready_node();
@@ -124,6 +136,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_the_search_for_pods),
                 tmp_test(test_the_search_for_local_volumes),
+                tmp_test(test_too_many_volumes_are_an_error),
                 tmp_test(test_a_failed_drain_stops_the_removal),
         };
 

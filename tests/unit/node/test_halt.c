@@ -137,6 +137,13 @@ static void test_labels_stand_in_for_the_api(void **state) {
         x.labels.job = true; /* its template has the labels of another pod */
         assert_true(halt_pod_of(&no_pods, &x).completes);
         assert_false(halt_pod_of(&no_pods, &x).of_job);
+
+        x.pod_uid = (char *)"5e0c1f527a514c0e9d550b6a3f1c2d4e"; /* of a static pod */
+        assert_false(halt_pod_of(&no_pods, &x).completes);
+
+        pods.n = HALT_PODS_MAX;
+        add_pod(&pods, "b", "Job", "{}");
+        assert_int_equal(pods.n, HALT_PODS_MAX);
 }
 
 static void test_some_pods_of_jobs_are_not_replaced(void **state) {

@@ -171,23 +171,39 @@ static int begin(void **state) {
         return tmp_setup(state);
 }
 
-/* systemd kills the service after 230 s, so the last stage must be over by then. */
-static void test_each_stage_ends_although_everything_hangs(void **state) {
-        static const struct unit_status system[] = { { .name = "SystemState", .state = "stopping" }, { 0 } };
-        const pid_t systemd = unit_states_start(*state, system);
+/* Runs the service's stop while systemd is in that state. `agent` is a master's setting; NULL: a worker. */
+static void stop_service(void *dir, const char *system_state, const char *agent) {
+        const struct unit_status system[] = { { .name = "SystemState", .state = system_state }, { 0 } };
+        const pid_t systemd = unit_states_start(dir, system);
         char config[SETTINGS_SIZE], bus[PATH_MAX];
         struct error e;
 
         assert_int_equal(file_mkdir_p("/run/systemd", 0755), 0);
-        assert_return_code(symlink(tmp_path(*state, "bus", bus), "/run/systemd/private"), errno);
-        private_machine_put(TRIARCH_CONFIG_FILE,
-                            settings_text((struct settings){ .agent = "nodeFailover: enabled" }, config));
+        (void)unlink("/run/systemd/private");
+        assert_return_code(symlink(tmp_path(dir, "bus", bus), "/run/systemd/private"), errno);
+        (void)unlink(TRIARCH_CONFIG_FILE);
+        if (agent)
+                private_machine_put(TRIARCH_CONFIG_FILE,
+                                    settings_text((struct settings){ .agent = agent }, config));
         private_machine_put(KUBE_KUBELET_CONF, "");
         assert_int_equal(pthread_atfork(stop_clock, NULL, NULL), 0);
 
         assert_int_equal(halt_run(&e), 0);
-        record("end", 0);
         unit_states_stop(systemd);
+}
+
+/* The service also stops when the package is upgraded or removed. */
+static void test_pods_stop_only_at_a_shutdown_with_node_failover(void **state) {
+        stop_service(*state, "running", "nodeFailover: enabled");
+        stop_service(*state, "stopping", "nodeFailover: disabled");
+        stop_service(*state, "stopping", NULL);
+        assert_string_equal(world->trace, "");
+}
+
+/* systemd kills the service after 230 s, so the last stage must be over by then. */
+static void test_each_stage_ends_although_everything_hangs(void **state) {
+        stop_service(*state, "stopping", "nodeFailover: enabled");
+        record("end", 0);
         assert_string_equal(world->trace, "[0] announce\n"
                                           "[4] web within 120 s\n"
                                           "[128] release the volumes\n"
@@ -216,6 +232,23 @@ static void test_a_sidecar_waits_only_for_the_grace_period(void **state) {
         assert_int_equal(halt_stop_stage(&plan, HALT_APPLICATIONS, 120).stopped, 2);
         assert_string_equal(world->trace, "[0] main within 30 s\n"
                                           "[30] sidecar within 2 s\n");
+}
+
+static void test_a_job_runs_again_only_after_its_sidecar_has_stopped(void **state) {
+        struct cri_running v[] = { container("sidecar", "shop", "1", "30"),
+                                   container("job", "shop", "1", "30") };
+        const struct halt_plan plan = { .socket = "/run/absent.sock",
+                                        .containers = &(struct cri_running_list){ v, ARRAY_SIZE(v) },
+                                        .pods = &world->pods };
+
+        (void)state;
+        world->job_status = 143;
+        world->pods.v[world->pods.n++] =
+                (struct halt_pod){ "1", .completes = true, .of_job = true, .sidecars = "\nsidecar\n" };
+        assert_int_equal(halt_stop_stage(&plan, HALT_APPLICATIONS, 120).stopped, 2);
+        assert_string_equal(world->trace, "[0] job within 30 s\n"
+                                          "[0] sidecar within 30 s\n"
+                                          "[0] rerun\n");
 }
 
 static void test_only_an_interrupted_success_is_discarded(void **state) {
@@ -267,10 +300,14 @@ static void test_only_an_interrupted_success_is_discarded(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
+                cmocka_unit_test_setup_teardown(test_pods_stop_only_at_a_shutdown_with_node_failover, begin,
+                                                tmp_teardown),
                 cmocka_unit_test_setup_teardown(test_each_stage_ends_although_everything_hangs, begin,
                                                 tmp_teardown),
                 cmocka_unit_test_setup_teardown(test_a_sidecar_waits_only_for_the_grace_period, begin,
                                                 tmp_teardown),
+                cmocka_unit_test_setup_teardown(test_a_job_runs_again_only_after_its_sidecar_has_stopped,
+                                                begin, tmp_teardown),
                 cmocka_unit_test_setup_teardown(test_only_an_interrupted_success_is_discarded, begin,
                                                 tmp_teardown),
         };

@@ -232,6 +232,9 @@ static void test_notice_follows_the_verdict(void **state) {
                 evidence_lease(&a->evidence, 1, 10000, ms);
         a->ready_since = 300;
         expect_notice(&c, 301000, "", "10.0.0.1");
+        a->evidence.exempt = true; /* it opts out after the verdict */
+        expect_notice(&c, 301000, "", "");
+        a->evidence.exempt = false;
         play(&a->evidence, "+", 302000);
         expect_notice(&c, 302000, "", "");
 }

@@ -23,6 +23,7 @@ refuse_tests_outside_gate() {
 gate_begin() {
 	local reason pending
 	[[ $level =~ ci|release ]] || return 0
+	! can_install || install_missing git python3 || return # the other packages depend on the gate's selection
 	if ! reason=$(need_checkout && need_programs git python3 && need_default_tests); then
 		echo "tests/run: the release gate $reason" >&2
 		[ "$level" = ci ]

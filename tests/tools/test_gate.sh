@@ -60,7 +60,8 @@ case $* in
 esac
 END
 cat >>tests/steps.sh <<'END'
-can_install() { false; }
+can_install() { true; }
+install_missing() { echo "$*" >>"$state/installed"; }
 check_machine() { [ ! -e "$state/unable.${1#*/}" ]; }
 check_programs() { :; }
 build_release() { :; }
@@ -86,6 +87,7 @@ pending() { tests/gate pending | xargs; }
 
 on_run a 'printf "%s\n" status "token list -o json" "token delete --help" "token delete x --dry-run" >>"$TRIARCH_COMPLETED"'
 runs "CI runs" "a d: 0" --ci
+is "it first installs what the gate itself needs" "git python3" "$(head -n 1 "$state/installed")"
 runs "and runs again" "a d: 0" --ci
 runs "a test outside the gate is refused" ": 3" --release lab/b lab/e
 says "by name" 'not in the release gate: lab/e\. '

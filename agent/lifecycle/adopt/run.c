@@ -362,6 +362,32 @@ static int restore_keepalived(struct handover *h, const struct adopt_state *s, s
         return 0;
 }
 
+/* Tells whether the command line alone ignores a check. */
+static bool flag_ignores(const struct adopt_input *in, const char *check) {
+        const struct config_flags flags = { .ignore_preflight_errors = in->flags.ignore_preflight_errors,
+                                            .node_name = "any",
+                                            .cluster = true,
+                                            .any_address = true };
+        CLEANUP(config_freep) struct config *c = NULL;
+        struct error unused;
+
+        return config_load(NULL, &flags, &c, &unused) == 0 && phase_ignored(c, check);
+}
+
+/* Without a valid configuration (`c` is NULL), the member list shows the switch, because only the lease has
+ * one. */
+static int refuse_after_switch(const struct adopt_input *in, const struct config *c, struct error *e) {
+        const bool switched = c ? config_by_majority(c) : root_has("", TRIARCH_MEMBERS_FILE);
+        const bool ignored = c ? phase_ignored(c, "Lease") : flag_ignores(in, "Lease");
+
+        if (!switched || ignored)
+                return 0;
+        return error_set(e, EXIT_PREFLIGHT,
+                         "the adoption cannot be undone after the switch to the lease: keepalived does not "
+                         "see the lease, so two masters would hold the VIP. To undo it anyway, stop "
+                         "triarch-agent on the other masters, and add --ignore-preflight-errors=Lease");
+}
+
 int adopt_undo(const struct adopt_input *in, struct error *e) {
         CLEANUP(handover_done) struct handover h = { 0 };
         CLEANUP(config_freep) struct config *c = NULL;
@@ -378,13 +404,9 @@ int adopt_undo(const struct adopt_input *in, struct error *e) {
         if ((r = unit_bus_open(&h.bus, e)) < 0)
                 return r;
         /* An earlier attempt may have removed the configuration. In that case nothing is measured. */
-        r = config_load(TRIARCH_CONFIG_FILE, &flags, &c, &unused);
-        if (r == 0 && config_by_majority(c) && !phase_ignored(c, "Lease"))
-                return error_set(
-                        e, EXIT_PREFLIGHT,
-                        "the adoption cannot be undone after the switch to the lease: keepalived "
-                        "does not see the lease, so two masters would hold the VIP. To undo it anyway, stop "
-                        "triarch-agent on the other masters, and add --ignore-preflight-errors=Lease");
+        (void)config_load(TRIARCH_CONFIG_FILE, &flags, &c, &unused);
+        if ((r = refuse_after_switch(in, c, e)) < 0)
+                return r;
         if (c) {
                 if ((r = measure_begin(&h, c, e)) < 0)
                         return r;

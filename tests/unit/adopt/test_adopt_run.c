@@ -315,6 +315,13 @@ static int undo(const struct adopt_input *in, struct config *c, struct error *e)
         return adopt_undo(in, e);
 }
 
+static int undo_anyway(const struct adopt_input *in, struct config *c, struct error *e) {
+        struct adopt_input forced = *in;
+
+        forced.flags.ignore_preflight_errors = "Lease";
+        return undo(&forced, c, e);
+}
+
 static void child(void *state, command what, struct config *c) {
         const struct adopt_input in = { 0 };
         int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
@@ -438,6 +445,27 @@ static void a_failed_agent_is_taken_back_before_keepalived_is_touched(void **sta
         expect_adopted(*state);
 }
 
+static void put(void *state, const char *file, const char *text) {
+        char path[PATH_MAX];
+
+        assert_int_equal(file_write_text(tmp_path(state, file, path), 0600, text), 0);
+}
+
+static void an_invalid_configuration_blocks_the_undo_only_after_the_switch(void **state) {
+        assert_int_equal(run(*state, adopt), 0);
+        put(*state, "/etc/triarch/config.yaml", "{");
+        assert_int_equal(run(*state, undo), 0);
+        expect_as_before(*state);
+
+        assert_int_equal(run(*state, adopt), 0);
+        put(*state, "/etc/triarch/config.yaml", "{");
+        put(*state, "/etc/triarch/members.json", "{}");
+        assert_int_equal(run(*state, undo), EXIT_FAILED);
+        expect_adopted(*state);
+        assert_int_equal(run(*state, undo_anyway), 0);
+        expect_as_before(*state);
+}
+
 /* ---- keepalived as a static pod ---- */
 
 #define POD_HAND_OVER                                                                                        \
@@ -507,6 +535,7 @@ int main(void) {
                 machine_test(a_killed_hand_over_is_completed_or_undone),
                 machine_test(a_killed_undo_is_completed),
                 machine_test(a_failed_agent_is_taken_back_before_keepalived_is_touched),
+                machine_test(an_invalid_configuration_blocks_the_undo_only_after_the_switch),
                 machine_test(a_pod_s_manifest_is_kept_and_comes_back),
                 machine_test(a_killed_hand_over_of_a_pod_is_completed_or_undone),
         };

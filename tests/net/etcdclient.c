@@ -156,7 +156,7 @@ static int run_reset(const char *root, struct error *e) {
         reset_etcd_member(&r, join_leave_by_journal);
         reset_print_spared(&r);
         printf("%s\n", r.left ? "others are left" : "nobody is left");
-        return 0;
+        return getenv("RESET_FILES") ? reset_files(&r, e) : 0;
 }
 
 static int run_not_ready(const char *root, const char *name) {

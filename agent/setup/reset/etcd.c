@@ -1,4 +1,5 @@
 #include "agent/base/clients/etcd_own.h"
+#include "agent/base/clients/served.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/ports.h"
@@ -211,6 +212,23 @@ static void warn_not_removed(struct reset *r, const struct reset_etcd *m, const 
                    e->message, m->name, m->peer_url);
 }
 
+static bool other_api_responds(const struct config *c, const struct etcd_members *list,
+                               const struct vrrp_ip *own) {
+        for (const struct etcd_member *m = list->v; m < list->v + list->n; m++) {
+                struct served_port port = { .port = c->bind_port };
+                struct served served;
+                struct vrrp_ip ip;
+
+                if (vip_record_address(m, &ip) < 0 || vrrp_ip_equal(&ip, own))
+                        continue;
+                snprintf(port.address, sizeof port.address, "%s", vrrp_ip_text(&ip).v);
+                served_fetch(&port, 1, SERVED_TIMEOUT_MS, &served);
+                if (served.state == SERVED_CERT)
+                        return true;
+        }
+        return false;
+}
+
 static int delist(struct reset *r, const struct etcd_client *client, size_t *ret_left, struct error *e) {
         const struct config *c = r->config;
         struct vrrp_ip ip = { 0 };
@@ -222,6 +240,8 @@ static int delist(struct reset *r, const struct etcd_client *client, size_t *ret
         (void)vrrp_ip_parse(c->advertise_address ?: "", &ip);
         if (was_replaced(r, c->node_name, ip, &list))
                 return 0;
+        if (c->encryption_keys.active)
+                r->others_silent = !other_api_responds(c, &list, &ip);
         return masters_delist(c, client, ret_left, e);
 }
 

@@ -169,10 +169,11 @@ static int remove_kubelet(struct reset *r, struct error *e) {
         return remove_checkpoints(r, e);
 }
 
-/* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys. A
- * repeated reset finds no configuration, and must not delete what the first one has kept. */
+/* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys: a lost
+ * master stays listed. A repeated reset finds no configuration, and must not delete what the first one has
+ * kept. */
 static bool keyring_stays(const struct reset *r) {
-        if (r->left || root_has(r->root, TRIARCH_RETIRED_FILE))
+        if ((r->left && !r->others_silent) || root_has(r->root, TRIARCH_RETIRED_FILE))
                 return false;
         return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
 }

@@ -25,7 +25,8 @@ struct reset {
         bool worker, join_began, join_added_member; /* according to the join journal */
         bool last_master;                           /* all other members are witnesses */
         bool left;                                  /* no longer a member of the remaining etcd cluster */
-        bool kept_ring;         /* Secrets in an external etcd may need the encryption keys */
+        bool others_silent; /* an external etcd lists other masters, but no API server of theirs responds */
+        bool kept_ring;     /* Secrets in an external etcd may need the encryption keys */
         enum self_verdict self; /* unless it is SELF_GENUINE, no step changes the cluster */
         struct error not_self;  /* the reason */
         char node_name[254];

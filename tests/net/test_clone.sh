@@ -30,6 +30,10 @@ repair_copy() {
 	in_ns 3 setpriv --inh-caps -all --bounding-set "-all${capabilities,,}" "$triarch" master repair --automatic
 }
 
+reset_copy() { # CAPABILITY: after repair_copy has installed the copy's files. There is no terminal to confirm
+	in_ns 3 setpriv --inh-caps -all --bounding-set "$1" "$triarch" reset </dev/null
+}
+
 for i in 1 2; do
 	etcd_tree "$dir/a$i" n$i 10.77.0.$i
 	master_config n$i 10.77.0.$i 'address: 10.77.0.100/24, interface: eth0' >"$dir/a$i/etc/triarch/config.yaml"
@@ -63,6 +67,8 @@ expect_spared "a clone with the same address" 3 'another machine also has the no
 check "its repair service detects that too" says 'another machine also has the node IP' repair_copy
 check "and may open the socket for ARP" says AF_PACKET repair_setting RestrictAddressFamilies
 check "so may the service that retires a master" grep -q '^RestrictAddressFamilies=.*AF_PACKET' "$here/../../packaging/systemd/triarch-retire.service.in"
+check "without CAP_NET_RAW, reset warns before it asks" says 'warning: failed to check whether a clone.*not permitted' reset_copy -net_raw
+check "with it, reset refuses" says 'another machine also has the node IP' reset_copy +net_raw
 must ip -n h3 address del 10.77.0.2/32 dev eth0
 
 echo 00000000000000aa >"$copy/etc/triarch/master.id"

@@ -10,11 +10,19 @@ const char *reset_node_name(const struct reset *r) {
         return r->config ? r->config->node_name : NULL;
 }
 
+/* A failure is only a warning: the probe also fails on an unplugged link, where a clone should be reset. */
+static void probe_shared(struct reset *r, struct self_facts *f) {
+        const int k = self_probe_shared(f);
+
+        if (k < 0)
+                reset_warn(r, "failed to check whether a clone has this machine's node IP: %s", strerror(-k));
+}
+
 static void identify_worker(struct reset *r) {
         CLEANUP(installed_node_done) struct installed_node node;
 
         installed_node_read(TRIARCH_CONFIG_FILE, &node);
-        self_probe_shared(&node.facts);
+        probe_shared(r, &node.facts);
         r->self = self_decide(&node.facts, &r->not_self);
 }
 
@@ -42,7 +50,7 @@ static void identify_master(struct reset *r, const struct etcd_members *masters)
         f.id = self_stored_id(r->root);
         f.masters = masters;
         self_probe_original(&f);
-        self_probe_shared(&f);
+        probe_shared(r, &f);
         if (!masters && !f.original_answers && !f.node_ip_shared && reset_list_masters(r, &listed))
                 f.masters = &listed;
         r->self = self_decide(&f, &r->not_self);

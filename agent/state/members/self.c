@@ -170,12 +170,16 @@ void self_probe_original(struct self_facts *f) {
 }
 
 /* With IPv6, the kernel has already denied the address to the second machine. */
-void self_probe_shared(struct self_facts *f) {
+int self_probe_shared(struct self_facts *f) {
         const struct vrrp_ip *ip = interface_ip(f);
         char interface[IF_NAMESIZE];
+        int r;
 
-        if (ip->family == AF_INET && find_interface(ip, interface))
-                f->node_ip_shared = vrrp_duplicate_of_own(interface, ip) > 0;
+        if (ip->family != AF_INET || !find_interface(ip, interface))
+                return 0;
+        r = vrrp_duplicate_of_own(interface, ip);
+        f->node_ip_shared = r > 0;
+        return r < 0 && r != -EOPNOTSUPP ? r : 0;
 }
 
 uint64_t self_stored_id(const char *root) {
@@ -198,6 +202,6 @@ int self_require(const struct config *c, struct error *e) {
 int self_require_unique(const struct config *c, struct error *e) {
         struct self_facts f = self_facts_of_master("", c);
 
-        self_probe_shared(&f);
+        (void)self_probe_shared(&f);
         return self_refuse(&f, e);
 }

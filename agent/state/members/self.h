@@ -42,14 +42,15 @@ struct self_facts self_facts_of_master(const char *root, const struct config *c)
 /* Asks for the original if the node IP is missing. If this machine itself answers, the node IP is not
  * missing. Blocks for up to 1.3 s. */
 void self_probe_original(struct self_facts *f);
-/* Asks whether another host has the node IP. Needs CAP_NET_RAW. Blocks for up to 1.3 s. */
-void self_probe_shared(struct self_facts *f);
+/* Asks whether another host has the node IP. Needs CAP_NET_RAW. Blocks for up to 1.3 s. Returns a negative
+ * errno if the question could not be asked, and 0 otherwise, also on a link without ARP. */
+int self_probe_shared(struct self_facts *f);
 /* Returns the stored ID of this master's member, or 0. */
 uint64_t self_stored_id(const char *root);
 
 /* Fails unless this master has its node IP. It is cheap, so a service can call it in every round. */
 int self_require(const struct config *c, struct error *e);
-/* Also fails if another host has that address, as self_probe_shared() finds. */
+/* Also fails if self_probe_shared() finds another host with that address, but not if that probe fails. */
 int self_require_unique(const struct config *c, struct error *e);
 
 #endif

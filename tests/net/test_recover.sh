@@ -74,7 +74,7 @@ cp -a "$data" "$dir/ahead"
 before=$(tree)
 recovers --check --from "$dir/sealed" --key "$dir/key"
 expect "--check tells the age" ': complete, [0-9]+ (second|minute)s? old'
-expect "... and what is in it" 'pods 2445, .*secrets 1,'
+expect "... and what is in it" 'pods 2445, .*secrets 1,' '!would refuse'
 recovers --check -o json
 is "... of the member, for programs" "$(python3 -c 'import json,sys; d=json.load(sys.stdin); print(d["keys"], *d["members"])' <<<"$out")" '2449 host1'
 [ "$before" = "$(tree)" ] || bad "--check has changed files"
@@ -196,6 +196,10 @@ first=$(revision)
 stop host1
 refused 3 'belongs to another cluster.*kube-root-ca.crt' --from "$dir/foreign.db"
 refused 3 'is from Kubernetes v1.99.0' --from "$dir/newer.db"
+recovers --check --from "$dir/foreign.db"
+expect "--check warns of another cluster's data" 'warning: this master would refuse.*another cluster'
+recovers --check --from "$dir/newer.db"
+expect "... and of a newer version" 'warning: this master would refuse.*v1.99.0'
 
 # From the snapshot.
 echo '# renewed' >>"$root/etc/kubernetes/pki/apiserver.crt"

@@ -291,10 +291,24 @@ static int check_members(struct recover *x, struct error *e) {
         return check_compatible(x, e);
 }
 
+/* Not an error, because a master may also check the snapshots of another cluster. */
+static void warn_if_incompatible(struct recover *x) {
+        struct error why;
+
+        if (!root_has(x->root, TRIARCH_CONFIG_FILE) || recover_machine_read(x, &why) < 0)
+                return;
+        if (check_compatible(x, &why) < 0)
+                recover_warn(x, "this master would refuse to restore it: %s", why.message);
+}
+
 int recover_check(struct recover *x, struct error *e) {
         int r = x->from ? check_snapshot(x, e) : check_members(x, e);
 
-        return r < 0 ? r : source_try(x->source, e);
+        if (r < 0)
+                return r;
+        if (x->from)
+                warn_if_incompatible(x);
+        return source_try(x->source, e);
 }
 
 /* ---- resuming an interrupted run ---- */

@@ -115,6 +115,24 @@ static void test_a_manual_change_is_not_overwritten(void **state) {
         assert_int_equal(next(&u), STAGE_STEP);
 }
 
+static void test_a_rollback_names_the_file_that_it_skips(void **state) {
+        static const char *const texts[] = { "old", "edited" };
+
+        (void)state;
+        for (size_t edited = 0; edited < ARRAY_SIZE(texts); edited++) {
+                CLEANUP(upgrade_done) struct upgrade u = { 0 };
+
+                upgrade_begin(&u, RECORD_MASTERS, false);
+                private_machine_put(KUBE_ETCD_MANIFEST, texts[edited]);
+                u.record.back = true;
+                assert_int_not_equal(next(&u), STAGE_STEP);
+                assert_int_equal(json_array_size(u.record.notes), edited);
+                if (edited)
+                        assert_contains(json_string_value(json_array_get(u.record.notes, 0)),
+                                        "skipped etcd on n1, because " KUBE_ETCD_MANIFEST);
+        }
+}
+
 static void test_a_pause_stops_the_rollout(void **state) {
         CLEANUP(upgrade_done) struct upgrade u = { .facts.paused = true };
 
@@ -232,6 +250,7 @@ int main(void) {
                 cmocka_unit_test(test_no_upgrade_begins_without_a_snapshot),
                 cmocka_unit_test(test_the_point_of_no_return_needs_consent_and_a_snapshot),
                 cmocka_unit_test(test_a_manual_change_is_not_overwritten),
+                cmocka_unit_test(test_a_rollback_names_the_file_that_it_skips),
                 cmocka_unit_test(test_a_pause_stops_the_rollout),
                 cmocka_unit_test(test_a_master_is_recorded_before_its_first_step),
                 cmocka_unit_test(test_etcd_is_not_downgraded_if_its_cluster_may_have_the_new_version),

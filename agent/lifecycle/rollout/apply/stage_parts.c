@@ -115,12 +115,31 @@ static void record_steps(struct stage *x) {
                 pace_record(rec, x->config->node_name, &w, s.observed);
 }
 
+static void note_skipped_parts(const struct stage *x) {
+        const char *node = x->config->node_name;
+        char text[PATH_MAX + 512];
+
+        for (enum plan_part p = 0; p < PLAN_PARTS; p++) {
+                const char *file = plan_drift(*x->plan, p);
+
+                if (!file || !stage_has_part(x->record, node, p) || plan_is_at(*x->plan, p, PLAN_OLD))
+                        continue;
+                snprintf(text, sizeof text,
+                         "the rollback skipped %s on %s, because %s was changed externally. See `triarch "
+                         "config diff`",
+                         plan_part_name(p), node, file);
+                progress_note(x->record, text);
+        }
+}
+
 static enum stage_result finish(struct stage *x) {
         const struct feature_context c = stage_context(x);
 
         /* A process that was killed may have written a feature's files, although no part needs a rollback. */
         if (FEATURE_TRY(put, *x->plan, direction_of(x), &x->why) < 0 || FEATURE_TRY(finish, &c, &x->why) < 0)
                 return STAGE_WAIT;
+        if (x->record->back)
+                note_skipped_parts(x);
         if (vacate_end(x->vacate, (*x->plan)->drains, &x->why) < 0)
                 return STAGE_WAIT;
         if (x->record->back && x->record->passed)

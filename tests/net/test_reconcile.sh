@@ -121,6 +121,16 @@ out=$(uniq "$dir/steps" | tr '\n' ' ')
 expect "host3 saw every step" '^(send 1; )?send 1;accept 2; accept 1;send 2; (send 2; )?$'
 out=$(cat "$dir/3/etc/triarch/vip.key")
 [[ $out != *$first* ]] || bad "the old key is still there"
+# host3 does not confirm a new key, so a rotation is interrupted. That key may leak with the old one.
+spawn rotation "$client" reconcile "$dir/1" rotate
+must wait_for 60 grep -q '^accept 3 ' "$dir/1/etc/triarch/vip.key"
+stop rotation
+(while :; do "$client" reconcile "$dir/3" once >/dev/null; sleep 0.1; done) &
+looking=$!
+call 1 rotate
+kill $looking; wait $looking 2>/dev/null
+out=$(keys 3)
+expect "the next rotation also replaces the key of the interrupted one" '^2 send 4;$'
 # host2 was taken out. Its certificates open etcd as before.
 (umask 027; echo "send 1 $first" >"$dir/2/etc/triarch/vip.key")
 call 2 once

@@ -8,7 +8,11 @@ isolate "$@"
 build_hosts 3
 removestep=$BUILD/tests/removestep
 
+decline_reset() { triarch=script on "${1:-1}" -qefc "$triarch reset" /dev/null <<<n; } # [I]
+declines_without_warning() { says 'Continue\?.*canceled' decline_reset && [[ $out != *warning* ]]; }
+
 healthy_cluster() {
+	eventually "reset asks without a warning" declines_without_warning
 	refuses "a cluster with a quorum is not recovered" 2 'etcd has a quorum, so there is nothing' recover --lost n2,n3
 	on_host=1 etcd_pki=$dir/a1/pki/etcd must wait_for 60 etcd_ctl snapshot save "$dir/backup.db"
 	refuses "nor does --go-back split it" 2 'etcd has a quorum, so there is nothing' recover --lost n2,n3 --from "$dir/backup.db" --go-back
@@ -39,6 +43,12 @@ maintenance_lock() {
 	put_lock n3 etcd 99
 	refuses "the lock of a newer release does not count as free" 1 'format that this release does not recognize' master remove n2
 	must wait_for 60 kv 1 delete "$lock"
+}
+
+own_agent_down() {
+	stop_agent 1
+	refuses "a removal counts the local agent's missing vote" 1 'VIP would lose its majority without n2, because the agent on n1' master remove n2
+	start_agent 1
 }
 
 put_admin_conf() { # PORT
@@ -84,6 +94,7 @@ one_master_down() {
 	refuses "a removal keeps the VIP's majority" 1 'VIP would lose its majority without n2' master remove n2
 	end "${pid[n3]}"
 	refuses "and etcd's quorum" 1 'etcd would lose quorum without n2' master remove n2
+	eventually "reset warns of that before it asks" says 'warning: etcd would lose quorum without n1.*Continue\?' decline_reset
 	refuses "a replacement waits for the master that is down" 1 'n3 is down.*accepts no new member' master replace n2
 	triarch=$removestep impatient refuses "its join checks that again" 1 'n2 has not been replaced yet: n3 is down' before-join n2
 	triarch=$removestep impatient refuses "and once more at its end" 1 'not been replaced yet: etcd would lose quorum' after-join n2
@@ -103,6 +114,7 @@ start_listener() { # NAME ADDRESS: on the API server's port
 no_quorum() {
 	end "${pid[n1]}"
 	on_host=3 spawn reset "$client" reset "$dir/a3" # it waits half a minute for a quorum
+	eventually "reset warns on a master that may be the last" says 'warning: etcd has no quorum.*Continue\?' decline_reset 2
 	refuses "a member is not rebuilt without a majority" 1 'no healthy majority' master repair --force
 	refuses "a master whose etcd runs is not lost" 2 'n2 is not lost: its etcd is reachable' recover --lost n2,n3
 	end "${pid[n2]}"
@@ -136,6 +148,7 @@ must wait_for 60 kv 1 put /registry/namespaces/default 0 data
 eventually "one of them holds the VIP" one_owner
 healthy_cluster
 maintenance_lock
+own_agent_down
 slow_answer
 one_master_down
 no_quorum

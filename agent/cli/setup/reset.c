@@ -9,10 +9,16 @@
 #include "agent/lifecycle/adopt/master.h"
 #include "agent/lifecycle/readdress/job.h"
 #include "agent/lifecycle/remove/claims.h"
+#include "agent/lifecycle/remove/removal.h"
 #include "agent/setup/init/phase.h"
 #include "agent/setup/join/run.h"
 #include "agent/setup/reset/steps.h"
 #include "pki/kubelet.h"
+
+static bool is_live_master(const struct reset *r) {
+        return !is_offline_root(r->root) && r->config && !r->worker && !r->keep_kubernetes &&
+               r->self == SELF_GENUINE;
+}
 
 /* Asks for confirmation. Returns 0 to continue, or a negative value with *e set. Without a terminal,
  * --yes is required. */
@@ -23,6 +29,8 @@ static int confirm(const struct reset *r, struct error *e) {
                 return error_set(e, EXIT_INPUT,
                                  "reset deletes keys and data, and there is no terminal to ask for "
                                  "confirmation. Use --yes to continue");
+        if (is_live_master(r))
+                removal_warn_if_needed(r->config);
         if (r->keep_kubernetes)
                 printf("This stops triarch on this machine%s%s and deletes its files.\n",
                        is_offline_root(r->root) ? " under " : "", r->root);

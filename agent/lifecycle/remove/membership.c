@@ -80,6 +80,7 @@ int membership_read(const struct config *c, const struct etcd_client *client, st
                      ret->external, &ret->v[ret->n]);
                 if (!ret->external)
                         ret->v[ret->n].delay = delay_of(&standby_now, m.v[ret->n].name);
+                ret->v[ret->n].unreachable |= ret->v[ret->n].self && !standby_now.report;
                 ret->v[ret->n].unreachable &= config_by_majority(c);
         }
         qsort(ret->v, ret->n, sizeof ret->v[0], by_name);

@@ -16,8 +16,8 @@ struct membership_master {
         bool answers; /* its etcd or API server responds, healthy or not */
         bool serves;
         struct delay delay;
-        bool unreachable;            /* has a VIP vote, and the local agent cannot reach it */
-        bool owner;                  /* holds a VIP */
+        bool unreachable; /* has a VIP vote, and the local agent cannot reach it, or is down here */
+        bool owner;       /* holds a VIP */
         char why[PROBE_REASON_SIZE]; /* why it is not up or not serving, or "" */
 };
 struct membership {

@@ -68,6 +68,13 @@ static int check_delays(const struct membership *all, const struct membership_ma
         return 0;
 }
 
+static bool costs_vip_majority(const struct membership_master *old, const struct membership_count *rest) {
+        if (rest->reachable >= rest->needed || !rest->unreachable)
+                return false;
+        /* Without the local agent, the other votes are unknown, and there may be no majority to lose. */
+        return !rest->unreachable->self || (old->answers && rest->voters > 1);
+}
+
 static int check_rest(const struct membership *all, const struct membership_master *old, struct error *e) {
         struct membership_count rest = membership_count(all, old);
 
@@ -77,7 +84,7 @@ static int check_rest(const struct membership *all, const struct membership_mast
                               "are needed. %s is down (%s). Bring it back%s",
                               old->who.name, rest.up, rest.voters, rest.needed, rest.down->who.name,
                               rest.down->why, old->up ? ", or remove it first" : "");
-        if (rest.reachable < rest.needed && rest.unreachable)
+        if (costs_vip_majority(old, &rest))
                 return refuse(e,
                               "the VIP would lose its majority without %s, because the agent on %s is "
                               "unreachable. Check `systemctl status triarch-agent` on that master",

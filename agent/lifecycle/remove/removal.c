@@ -9,7 +9,6 @@
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/maintenance/standby.h"
 #include "agent/lifecycle/remove/peer_lock.h"
-#include "agent/state/members/keyfile.h"
 #include "agent/state/members/lost.h"
 #include "agent/state/members/masters.h"
 #include "agent/state/members/traces.h"
@@ -69,6 +68,20 @@ void removal_print_quorum(const struct removal *r, const struct membership_maste
         if (old)
                 print_count(to, "without ", old->who.name, membership_count(&r->members, old));
         fflush(to);
+}
+
+void removal_warn_if_needed(const struct config *c) {
+        struct removal r;
+        struct error why;
+
+        if (removal_probe(&r, c, NULL, &why) < 0 || r.members.external)
+                return;
+        for (const struct membership_master *m = r.members.v; m < r.members.v + r.members.n; m++) {
+                const bool has_others = m->self && membership_count(&r.members, m).full > 0;
+
+                if (has_others && membership_may_remove(&r.members, m, &why) < 0)
+                        clean_line(stderr, "triarch: warning: %s.", why.message);
+        }
 }
 
 int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e) {
@@ -220,15 +233,6 @@ int removal_clean(struct removal *r, const struct master_ref *old, struct error 
         return 0;
 }
 
-static bool is_rotating(void) {
-        struct vrrp_keys keys = { 0 };
-        struct error unused;
-        bool several = keyfile_load(TRIARCH_VIP_KEY, &keys, &unused) == 0 && keys.n > 1;
-
-        vrrp_keys_wipe(&keys);
-        return several;
-}
-
 static int rotate_key(struct removal *r, const struct master_ref *old, struct error *e) {
         const struct membership_master *down =
                 membership_count(&r->members, membership_by_id(&r->members, old->id)).down;
@@ -247,9 +251,7 @@ static int rotate_key(struct removal *r, const struct master_ref *old, struct er
                     down->who.name);
                 return 0;
         }
-        /* The leaving master may know the key that an interrupted rotation created. */
-        if ((k = is_rotating() ? reconcile_rotate_keys(&r->x, e) : 0) == 0)
-                k = reconcile_rotate_keys(&r->x, e);
+        k = reconcile_rotate_keys(&r->x, e);
         if (k == -EBUSY)
                 say("the VIP key will be rotated once `triarch master list` shows no lost machine");
         else if (k == 0)

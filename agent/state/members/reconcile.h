@@ -79,9 +79,9 @@ int reconcile_ask_others(struct reconcile *x, struct error *e);
 /* These manage the VIP key of the sealed transport, which is the same on all masters. reconcile_keys()
  * copies etcd's keys to this machine's file, or the file to an etcd that has no keys.
  * reconcile_rotate_keys() replaces the key in three steps (accept-new, send-new, drop-old). Each step
- * waits until every listed member's agent has loaded the previous one. The next call resumes an
- * interrupted rotation. Returns -ETIMEDOUT, naming the member that it waited for, or -EBUSY while lost
- * machines need the old key (lost.h). */
+ * waits until every listed member's agent has loaded the previous one. It first completes an interrupted
+ * rotation, so no earlier key remains. Returns -ETIMEDOUT, naming the member that it waited for, or -EBUSY
+ * while lost machines need the old key (lost.h). */
 int reconcile_keys(struct reconcile *x, uint64_t *ret_revision, struct error *e);
 int reconcile_rotate_keys(struct reconcile *x, struct error *e);
 #endif

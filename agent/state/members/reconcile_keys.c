@@ -273,7 +273,19 @@ int reconcile_keys_replace(struct reconcile *x, uint16_t id, struct error *e) {
         return r < 0 ? r : 0;
 }
 
+static int complete_rotation(struct reconcile *x, struct error *e) {
+        int r;
+
+        do {
+                if ((r = rotate_step(x, e)) < 0)
+                        return r;
+        } while (r != STEP_LAST);
+        return 0;
+}
+
 int reconcile_rotate_keys(struct reconcile *x, struct error *e) {
+        CLEANUP(reconcile_envelope_done) struct reconcile_envelope b = { 0 };
+        uint16_t ids[VRRP_KEYS];
         struct etcd_members members;
         uint64_t revision;
         int r;
@@ -281,10 +293,13 @@ int reconcile_rotate_keys(struct reconcile *x, struct error *e) {
         reconcile_pick(x);
         if ((r = reconcile_masters(x, &members, e)) < 0 || (r = reconcile_lost_none(x, e)) < 0)
                 return r;
-        do {
-                if ((r = rotate_step(x, e)) < 0)
+        /* The key of an interrupted rotation may have leaked with the old one. */
+        if (read_ids(x, &b, ids, e) != 1) {
+                if ((r = complete_rotation(x, e)) < 0)
                         return r;
-        } while (r != STEP_LAST);
+        }
+        if ((r = complete_rotation(x, e)) < 0)
+                return r;
         if ((r = keys_revision(x, &revision, e)) < 0)
                 return r;
         return wait_for_all(x, revision, e);

@@ -4,7 +4,8 @@
 #include "agent/lifecycle/remove/membership.h"
 #include <errno.h>
 
-/* A letter a master: up, down, learner, witness, api server down, silent agent, bad disk. */
+/* A letter a master: up, down, learner, witness, api server down, silent agent, bad disk, own agent
+ * down. */
 static struct membership roster_of(const char *letters) {
         struct membership r = { .n = strlen(letters) };
         struct membership_count n;
@@ -16,9 +17,10 @@ static struct membership roster_of(const char *letters) {
                                                      .learner = c == 'l',
                                                      .up = !strchr("dl", c),
                                                      .answers = c != 'd',
-                                                     .serves = strchr("usb", c),
+                                                     .serves = strchr("usbo", c),
+                                                     .self = c == 'o',
                                                      .delay.ms = c == 'b' ? 1500 : 2,
-                                                     .unreachable = strchr("ds", c) };
+                                                     .unreachable = strchr("dso", c) };
                 snprintf(r.v[i].who.name, sizeof r.v[i].who.name, "n%zu", i + 1);
                 snprintf(r.v[i].who.address, sizeof r.v[i].who.address, "fd00::%zu", i + 1);
         }
@@ -56,6 +58,10 @@ static void test_the_first_of_these(void **state) {
                 { "uuub", NULL, NULL },
                 { "uuubd", "replace n4 first", "n5 is down" },
                 { "usu", "agent on n2", NULL },
+                { "uou", "agent on n2", NULL },
+                { "dou", NULL, NULL },
+                { "uo", NULL, NULL },
+                { "uouu", NULL, NULL },
                 { "uaw", "only API server", NULL },
                 { "uw", "last master", NULL },
                 { "u", "last master", NULL },

@@ -66,8 +66,8 @@ static int confirm_prune(const struct session *s, struct kube *k, bool yes, stru
         if ((r = manifests_load(k, sets, NULL, &current, e)) < 0)
                 return r;
         puts("This deletes every object that has left the files, including namespaces, "
-             "CustomResourceDefinitions\nand volumes with everything in them, unless a current object needs "
-             "it.");
+             "CustomResourceDefinitions\nand volumes with everything in them, unless an object in the files "
+             "needs it.");
         for (const struct inventory_item *i = x.v; i && i < x.v + x.n; i++)
                 if (!manifest_set_find(&current, &i->ref)) {
                         kube_subject(&i->ref, subject);

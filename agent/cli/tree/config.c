@@ -182,7 +182,7 @@ const struct command tree_config[] = {
           .usage = "[OPTIONS]",
           .description =
                   "Creates a key, distributes it to all masters, and rewrites every Secret with it. It then "
-                  "compacts and defragments etcd, so that no member's database keeps the plain text. If "
+                  "compacts and defragments etcd, and names any member that keeps the plain text. If "
                   "encryption is already enabled, it only drops keys that are no longer active.",
           .examples = "# Encrypt all Secrets\ntriarch secrets-encrypt enable",
           .options = OPTIONS(STAGE_OPTIONS) },

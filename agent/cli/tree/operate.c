@@ -53,10 +53,10 @@ const struct command tree_operate[] = {
           .summary = "remove another master from the cluster",
           .usage = "NODE [OPTIONS]",
           .description = "Removes another master from etcd, the VIP's member list and Kubernetes, and "
-                         "rotates the VIP key. A running master is drained first. If it has local volumes, "
-                         "the command names their claims, and asks for confirmation at a terminal. NODE is a "
-                         "name, node IP or ID from `triarch master list`. To "
-                         "forget a machine that a recovery removed, add `--old-machine-destroyed`.",
+                         "rotates the VIP key. A running master is drained first if the API works. If it has "
+                         "local volumes, the command names their claims, and asks for confirmation at a "
+                         "terminal. NODE is a name, node IP or ID from `triarch master list`. To forget a "
+                         "machine that a recovery removed, add `--old-machine-destroyed`.",
           .examples = "# Check that the cluster keeps its quorum without cp3\ntriarch master remove cp3 "
                       "--dry-run\n# Remove cp3\ntriarch master remove cp3",
           .options =
@@ -106,9 +106,10 @@ const struct command tree_operate[] = {
           .usage = "NAME [OPTIONS]",
           .description = "Drains a worker and deletes its Node. Afterwards, run `triarch reset` on the "
                          "worker. If the drain times out, the worker is uncordoned and stays in the cluster. "
-                         "A worker that is off is deleted without a drain. One that still runs pods without "
-                         "a kubelet is refused. If it has local volumes, the command names their claims, and "
-                         "asks for confirmation at a terminal. Evicted pods lose their emptyDir volumes.",
+                         "An unreachable worker is deleted without a drain, so make sure that it is off. One "
+                         "that still runs pods without a kubelet is refused. If it has local volumes, the "
+                         "command names their claims, and asks for confirmation at a terminal. Evicted pods "
+                         "lose their emptyDir volumes.",
           .examples = "# Remove worker7\ntriarch node remove worker7",
           .options = OPTIONS(REMOVAL_OPTIONS) },
         { .path = "node out-of-service",

@@ -156,7 +156,9 @@ maintenance() {
 	broken_dns n1
 	must kubectl -n kube-system create poddisruptionbudget coredns --selector k8s-app=kube-dns --min-available 1
 	must wait_for 60 prints 1 kubectl -n kube-system get poddisruptionbudget coredns -o 'jsonpath={.status.desiredHealthy}'
-	takes "maintenance begins" 0 "$(is_old && echo 30 || echo 210)" maintenance begin --drain
+	add_master 10.9.0.4 True
+	takes "the budget does not block a removal" 0 30 master remove 10.9.0.4 --timeout 1m
+	takes "maintenance begins" 0 30 maintenance begin --drain
 }
 
 operator() {
@@ -185,7 +187,5 @@ start_controllers deployment,replicaset,disruption
 must kubectl apply -f "$here/../unit/golden/addon/coredns-deployment.yaml"
 master_removal "no pod network" 10.9.0.2 False
 master_removal "broken CoreDNS" 10.9.0.3 True
-maintenance & # their waits overlap
-pid[maintenance]=$!
 operator
-wait "${pid[maintenance]}"
+maintenance

@@ -230,7 +230,11 @@ int dns_evacuate_step(struct kube *k, const char *node, struct error *e) {
                 return r;
         dns_withdraw_drained(k, &pods);
         plan = dns_plan_evacuate(&pods, nodes, node, time(NULL));
-        return (r = dns_perform(k, &pods, &plan, e)) < 0 ? r : (int)plan.action;
+        r = dns_perform(k, &pods, &plan, e);
+        /* A budget protects even a pod that is not ready. No lookup depends on it, so it may stay. */
+        if (r < 0 && plan.action == DNS_EVICT && !plan.pod->ready)
+                return DNS_DONE;
+        return r < 0 ? r : (int)plan.action;
 }
 
 static int cordon(struct kube *k, const char *node, struct error *e) {

@@ -132,9 +132,10 @@ static const struct dns_pod *pod_on(const struct dns_pods *pods, const char *nod
         return terminating;
 }
 
-/* No lookup depends on the pod. But it may become ready, and a drain must leave nothing behind. */
+/* No lookup depends on the pod. But it may become ready, and a drain must leave nothing behind. A pod that
+ * tolerates the cordon would return, and be evicted again. */
 static struct dns_plan plan_without_ready_pod(const struct dns_pod *p, const struct dns_node *self) {
-        if (!p || !self->cordoned)
+        if (!p || !self->cordoned || dns_tolerates_cordon(p))
                 return step(DNS_DONE, NULL);
         return step(p->terminating ? DNS_TERMINATING : DNS_EVICT, p);
 }

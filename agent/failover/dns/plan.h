@@ -38,8 +38,8 @@ bool dns_needs_spreading(const struct dns_pods *pods);
  * the maintenance lock, or "". Never returns DNS_TERMINATING, DNS_EVICT, DNS_CORDON or DNS_STAYS. */
 struct dns_plan dns_plan_spread(const struct dns_pods *pods, const json_t *nodes, const char *busy,
                                 time_t now);
-/* Plans to have no pod on `node`. Returns DNS_DONE, too, if the node is not ready, or if it is not cordoned
- * and the cluster has no ready pod, because no lookup depends on the node then. */
+/* Plans to have no pod on `node`. Returns DNS_DONE, too, if the node is not ready, or if no cordon keeps
+ * pods off it and the cluster has no ready pod, because no lookup depends on the node then. */
 struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nodes, const char *node,
                                   time_t now);
 

@@ -174,6 +174,13 @@ static bool tolerates(const struct dns_pod *pod, const json_t *taint) {
         return !strcmp(json_text(taint, "effect"), "PreferNoSchedule");
 }
 
+bool dns_tolerates_cordon(const struct dns_pod *pod) {
+        CLEANUP(jread_decref) json_t *taint = NULL;
+
+        taint = json_pack("{s:s, s:s}", "key", "node.kubernetes.io/unschedulable", "effect", "NoSchedule");
+        return taint && tolerates(pod, taint);
+}
+
 bool dns_node_accepts(const json_t *node, const struct dns_pod *pod) {
         const json_t *labels = json_at(node, "metadata", "labels");
         struct dns_node n = dns_node_parse(node);

@@ -55,6 +55,7 @@ int dns_nodes_load(struct kube *k, const struct dns_pods *pods, const char *name
 /* Checks readiness, cordon, nodeSelector and taints. The scheduler has further rules, which it applies to the
  * surge pod. */
 bool dns_node_accepts(const json_t *node, const struct dns_pod *pod);
+bool dns_tolerates_cordon(const struct dns_pod *pod);
 
 /* Formats a time as the API server does: RFC 3339 in whole seconds. Returns NULL if memory runs out. */
 json_t *dns_timestamp(time_t t);

@@ -13,6 +13,7 @@ struct pod {
         const char *name, *node, *replaces, *replica_set;
         bool unready, terminating, unschedulable;
         time_t age, failed_ago;
+        const char *tolerates;
 };
 struct node {
         const char *name, *taint, *os;
@@ -41,9 +42,9 @@ static json_t *pod_object(const struct pod *p) {
                          "ownerReferences", "kind", "ReplicaSet", "name",
                          p->replica_set ? p->replica_set : "coredns-abc", "uid", "1234", "spec", "nodeName",
                          p->node, "nodeSelector", "kubernetes.io/os", "linux", "tolerations", "key",
-                         "node-role.kubernetes.io/control-plane", "effect", "NoSchedule", "status",
-                         "conditions", "type", "Ready", "status", p->unready ? "False" : "True", "type",
-                         "PodScheduled", "status", p->unschedulable ? "False" : "True");
+                         p->tolerates ?: "node-role.kubernetes.io/control-plane", "effect", "NoSchedule",
+                         "status", "conditions", "type", "Ready", "status", p->unready ? "False" : "True",
+                         "type", "PodScheduled", "status", p->unschedulable ? "False" : "True");
 }
 
 static json_t *node_object(const struct node *n) {
@@ -140,6 +141,8 @@ static const struct row evacuate_rows[] = {
         { "no pod network", { { POD("p1", "a", .unready = true) }, { A_B } }, "a", DNS_DONE, "" },
         { "a drain before any pod is ready",
           { { POD("p1", "a", .unready = true) }, { NODE("a", .cordoned = true), NODE("b") } }, "a", DNS_EVICT, "p1" },
+        { "but not of a pod that would return",
+          { { POD("p1", "a", .unready = true, .tolerates = "node.kubernetes.io/unschedulable") }, { NODE("a", .cordoned = true) } }, "a", DNS_DONE, "" },
         { "and after that eviction",
           { { POD("p1", "a", .terminating = true), POD("p2", "b", .unready = true) }, { NODE("a", .cordoned = true), NODE("b") } }, "a", DNS_TERMINATING, "p1" },
         { "no kubelet could stop that pod",

@@ -1,0 +1,40 @@
+/* The eviction of a CoreDNS pod from a drained node while no pod is ready. */
+#include "agent/failover/dns/move.h"
+#include "tests/unit/kube_script.h"
+
+#define BROKEN_POD                                                                                           \
+        "{'metadata': {'name': 'p', 'namespace': 'kube-system', 'labels': {'k8s-app': 'kube-dns'}, "         \
+        "'ownerReferences': [{'kind': 'ReplicaSet', 'name': 'r'}]}, 'spec': {'nodeName': 'a'}}"
+#define CORDONED_NODE                                                                                        \
+        "{'metadata': {'name': 'a'}, 'spec': {'unschedulable': true}, "                                      \
+        "'status': {'conditions': [{'type': 'Ready', 'status': 'True'}]}}"
+#define BUDGET_REFUSAL                                                                                       \
+        SCRIPT_HEAD("429 Too Many Requests")                                                                 \
+        "{\"kind\": \"Status\", \"code\": 429, \"details\": {\"causes\": [{\"reason\": "                     \
+        "\"DisruptionBudget\"}]}}"
+
+static int step(void *root, const char *eviction) {
+        static struct kube_script script;
+        struct error e;
+        int r;
+
+        script_add_list(&script, BROKEN_POD);
+        script_add_list(&script, CORDONED_NODE);
+        script_add(&script, eviction);
+        r = dns_evacuate_step(script_begin(&script, root), "a", &e);
+        script_end(&script);
+        assert_non_null(strstr(script.server.asked, "/pods/p/eviction"));
+        return r;
+}
+
+static void test_a_budget_does_not_delay_the_drain(void **state) {
+        server_make_pki(*state);
+        assert_int_equal(step(*state, SCRIPT_HEAD("201 Created") "{}"), DNS_EVICT);
+        assert_int_equal(step(*state, BUDGET_REFUSAL), DNS_DONE);
+}
+
+int main(void) {
+        const struct CMUnitTest tests[] = { tmp_test(test_a_budget_does_not_delay_the_drain) };
+
+        return cmocka_run_group_tests(tests, NULL, NULL);
+}

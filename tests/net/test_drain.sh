@@ -88,7 +88,7 @@ upgrade() {
 	check "--application-timeout raises that limit" keeps_draining
 	backdate_drain n1 21
 	run timeout 180 "$triarch" rollout status --watch
-	expect "a blocked drain ends" 'rollout failed on n1: gave up after 20 minutes of draining: pod default/debug'
+	expect "a blocked drain ends" 'rollout failed on n1: gave up after at least 20 minutes of draining: pod default/debug'
 	check "the master is uncordoned" is_schedulable n1
 	check "the verdict keeps the cause" prints_line 'drain of n1 was blocked.*default/debug' verdict
 	eventually "the lock is released" prints '' lock_holder

@@ -198,7 +198,7 @@ static bool report_vacate(struct driver *dr, struct stage *x) {
         }
         if (!v->attempt.overdue || dr->next.id != x->record->id || dr->next.round != x->record->round)
                 return false;
-        snprintf(text, sizeof text, "gave up after %d minutes of %.900s",
+        snprintf(text, sizeof text, "gave up after at least %d minutes of %.900s",
                  (int)(drain_limit_s(v->timeout_us) / 60), dr->blocker);
         progress_fail(x->record, x->listed, dr->config->node_name, text);
         return true;

@@ -135,6 +135,11 @@ class PortsAndFiles(unittest.TestCase):
                  for path in TOP.glob("packaging/systemd/*")}
         self.assertEqual(units, {row[0].strip("`"): row[1].strip("`") for row in self.tables["systemd units"]})
 
+    def test_each_service_has_its_privileges_listed(self):
+        rows = tables("security.md")["Privileges of the services"]
+        listed = {name for row in rows for name in quoted(row[0])}
+        self.assertEqual({path.name.removesuffix(".service.in") for path in TOP.glob("packaging/systemd/*.service.in")} - listed, set())
+
     def test_etcd_keys(self):
         documented = {re.sub(r"[A-Z].*", "", key) for row in self.tables["etcd keys"] for key in quoted(row[0])}
         keys = {value for _, value in self.macros.values() if value.startswith("/triarch/")}

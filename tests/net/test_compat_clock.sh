@@ -7,7 +7,7 @@
 needs chronyd dpkg-deb setpriv
 released=$("$here/../lab/released" 7e4660d3) || exit # 0.6.0
 isolate "$@"
-[ $# -gt 0 ] || { side_by_side {0.6.0,current}\ {monitoring,renewal,restart,rollout}; exit; }
+[ $# -gt 0 ] || { side_by_side {0.6.0,current}\ {monitoring,renewal,restart,rollout,agent_rollout}; exit; }
 cd "$dir" || exit 1
 must dpkg-deb -x "$released" previous
 release=$1 old=$dir/previous/usr/bin/triarch new=$triarch container=/run/systemd/units/invocation:pod-kube-scheduler.service
@@ -156,11 +156,12 @@ renewal() {
 }
 
 upkeep() { while :; do "$triarch" upkeep run; sleep 2; done; }
-start_wrong_master() {
+start_wrong_master() { # [SECONDS]
+	local ahead=${1:-600}
 	start_control_plane 3
 	start_units
-	set_clock n2 -600 && set_clock n3 -600
-	eventually "n1 is 10 minutes ahead" prints '[0, -600, -600]' json_of '[round(m.get("clockOffsetSeconds", 0)) for m in s["members"]]' "$triarch" status
+	set_clock n2 "-$ahead" && set_clock n3 "-$ahead"
+	eventually "n1 is $ahead s ahead" prints "[0, -$ahead, -$ahead]" json_of '[round(m.get("clockOffsetSeconds", 0)) for m in s["members"]]' "$triarch" status
 	from=$SECONDS
 }
 restart() {
@@ -182,6 +183,23 @@ rollout() {
 	run timeout 900 "$triarch" rollout status --watch
 	expect "a rollout completes after $((SECONDS - from)) s" 'generation 2 is (verified|current)' "$(either '!clock' 'waits for at most 5 minutes')"
 	[ "$release" = 0.6.0 ] || check "which includes the whole wait" test $((SECONDS - from)) -ge 300
+}
+restart_agent() { # as systemd would
+	wait_for 300 grep -aq 'RestartUnit triarch-agent' units.log
+	kill "${pid[n1]}"
+	wait_for 20 gone "${pid[n1]}"
+	exec "$triarch" agent
+}
+agent_rollout() {
+	start_wrong_master 120
+	touch units/agent
+	spawn new_agent restart_agent
+	spawn upkeep upkeep
+	"$triarch" config show | sed -E 's/^( *maxOffset:) .*/\1 300ms/' >change.yaml
+	ask_master config apply -f change.yaml --yes --no-wait --settle 1s
+	run timeout 300 "$triarch" rollout status --watch
+	expect "a rollout that restarts the agent completes after $((SECONDS - from)) s" 'generation 2 is (verified|current)'
+	check "the agent was restarted" grep -aq 'RestartUnit triarch-agent' units.log
 }
 
 section="$release, $2"

@@ -2,8 +2,9 @@
  *
  * units DIR
  *
- * The kubelet is active unless DIR/stopped exists, and no other unit is installed. Each job is printed, waits
- * while the test holds an flock on DIR, and then succeeds without any effect. */
+ * The kubelet is active unless DIR/stopped exists. The agent is active if DIR/agent exists, and no other unit
+ * is installed. Each job is printed, waits while the test holds an flock on DIR, and then succeeds without
+ * any effect. */
 #include "agent/base/clients/unit.h"
 #include "tests/unit/unit_states.h"
 #include <sys/file.h>
@@ -38,7 +39,9 @@ static int run_job(sd_bus_message *call) {
 
 static int answer(sd_bus_message *m, void *userdata, sd_bus_error *error) {
         struct unit_status units[] = {
-                { .name = UNIT_KUBELET, .state = access("stopped", F_OK) == 0 ? "inactive" : "active" }, { 0 }
+                { .name = UNIT_KUBELET, .state = access("stopped", F_OK) == 0 ? "inactive" : "active" },
+                { .name = access("agent", F_OK) == 0 ? UNIT_AGENT : NULL, .state = "active" },
+                { 0 }
         };
 
         (void)userdata;

@@ -4,6 +4,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/rollout/apply/stage.h"
 #include "tests/unit/private_machine.h"
+#include "tests/unit/reporting_agent.h"
 #include "tests/unit/unit_states.h"
 
 static const char configuration[] = "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n"
@@ -181,35 +182,11 @@ static void test_no_pod_is_replaced_without_a_kubelet(void **state) {
         unit_states_stop(systemd);
 }
 
-/* Answers each request with the report of an agent whose clock is ten minutes ahead of two other masters. */
-static pid_t start_contradicted_agent(const char *path) {
-        static const char response[] = "HTTP/1.0 200 OK\r\n\r\n{\"node\": \"n1\", \"members\": ["
-                                       "{\"name\": \"n2\", \"systemClockOffsetSeconds\": -600},"
-                                       "{\"name\": \"n3\", \"systemClockOffsetSeconds\": -600}]}";
-        CLEANUP(closep) int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        struct sockaddr_un at = { .sun_family = AF_UNIX };
-        pid_t pid;
-
-        snprintf(at.sun_path, sizeof at.sun_path, "%.100s", path);
-        assert_return_code(bind(listener, (struct sockaddr *)&at, sizeof at), errno);
-        assert_return_code(listen(listener, 4), errno);
-        assert_return_code(pid = fork(), errno);
-        if (pid > 0)
-                return pid;
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        for (;;) {
-                CLEANUP(closep) int fd = accept(listener, NULL, NULL);
-                char request[1024];
-
-                if (read(fd, request, sizeof request) < 0 || write(fd, response, strlen(response)) < 0)
-                        _exit(1);
-        }
-}
-
 static void test_the_wait_for_a_wrong_clock_has_a_limit(void **state) {
         CLEANUP(upgrade_done) struct upgrade u = { 0 };
         char path[PATH_MAX];
-        const pid_t agent = start_contradicted_agent(tmp_path(*state, "agent", path));
+        const pid_t agent =
+                reporting_agent_start(tmp_path(*state, "agent", path), "{" REPORT_CLOCK_OFFSETS("-600") "}");
 
         upgrade_begin(&u, RECORD_MASTERS, false);
         free(u.config->socket_path);
@@ -224,8 +201,7 @@ static void test_the_wait_for_a_wrong_clock_has_a_limit(void **state) {
         private_machine_put(KUBE_ETCD_MANIFEST, "new");
         u.record.back = true;
         assert_int_equal(next(&u), STAGE_STEP);
-        kill(agent, SIGKILL);
-        waitpid(agent, NULL, 0);
+        reporting_agent_stop(agent);
 }
 
 /* The next stage would drop the key of Secrets that are not rewritten yet, or end the rollout. */

@@ -1,5 +1,6 @@
 /* Verification of a step or of its rollback (rules 3 and 7 of agent/lifecycle/maintenance/lock_rules.h). */
 #include "agent/base/clients/agent.h"
+#include "agent/base/clients/clock_trust.h"
 #include "agent/base/clients/unit.h"
 #include "agent/failover/health/checks.h"
 #include "agent/lifecycle/maintenance/facts.h"
@@ -286,11 +287,18 @@ static enum lock_check verify_kubelet(struct verifying *x) {
         return check;
 }
 
-static bool is_unrelated_fault(const json_t *check) {
+/* A new limit can make the clock check fail, but no setting moves a clock by a minute. */
+static bool is_unrelated_fault(const json_t *report, const json_t *check) {
         char reason[HEALTH_REASON];
+        struct clock_check clock;
+        enum health_fault fault;
 
         snprintf(reason, sizeof reason, "%s: %s", json_text(check, "name"), json_text(check, "reason"));
-        return health_fault_is_lasting(health_fault_read(json_text(check, "fault"), reason));
+        fault = health_fault_read(json_text(check, "fault"), reason);
+        if (fault != HEALTH_FAULT_CLOCK)
+                return health_fault_is_lasting(fault);
+        clock_check_status(report, CLOCK_SERIOUS_S, &clock);
+        return clock.trust != CLOCK_TRUSTED;
 }
 
 static bool agent_is_healthy(const json_t *report) {
@@ -300,7 +308,7 @@ static bool agent_is_healthy(const json_t *report) {
         if (strcmp(json_text(report, "class"), "degraded") != 0)
                 return !strcmp(json_text(report, "class"), "healthy");
         json_array_foreach(checks, i, check) {
-                if (strcmp(json_text(check, "class"), "healthy") != 0 && !is_unrelated_fault(check))
+                if (strcmp(json_text(check, "class"), "healthy") != 0 && !is_unrelated_fault(report, check))
                         return false;
         }
         return json_array_size(checks) > 0;

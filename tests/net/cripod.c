@@ -32,9 +32,11 @@ static int ask(struct cri *c, const char *method, struct pb_out *q, char id[128]
         return r < 0 ? cri_failed(c, r, &s, e) : 0;
 }
 
-static void put_uid(struct pb_out *config, unsigned field) {
+static void put_labels(struct pb_out *config, unsigned field, const char *pod) {
         const char *uid = getenv("POD_UID");
 
+        pb_entry(config, field, "io.kubernetes.pod.name", pod);
+        pb_entry(config, field, "io.kubernetes.pod.namespace", "kube-system");
         pb_entry(config, field, "io.kubernetes.pod.uid", uid ? uid : "5e0c1f52-7a51-4c0e-9d55-0b6a3f1c2d4e");
 }
 
@@ -51,7 +53,7 @@ static void put_pod(struct pb_out *q, unsigned field, const char *pod) {
         pb_number(&options, 1, NODE_NAMESPACE);
         pb_sub(&security, 1, &options);
         pb_sub(&os, 2, &security);
-        put_uid(&config, 6);
+        put_labels(&config, 6, pod);
         pb_sub(&config, 8, &os);
         pb_sub(q, field, &config);
 }
@@ -67,9 +69,7 @@ static void put_container(struct pb_out *q, const char *name, const char *pod, c
         for (char **word = image_and_command + 1; *word; word++)
                 pb_text(&config, 3, *word);
         pb_entry(&config, 9, "io.kubernetes.container.name", name);
-        pb_entry(&config, 9, "io.kubernetes.pod.name", pod);
-        pb_entry(&config, 9, "io.kubernetes.pod.namespace", "kube-system");
-        put_uid(&config, 9);
+        put_labels(&config, 9, pod);
         pb_text(&config, 11, "0.log");
         pb_sub(q, 2, &config);
 }

@@ -34,15 +34,19 @@ struct work_status work_read(const struct lock_journal *j) {
         return status;
 }
 
-/* Loads the note of the work in progress. Returns false unless that is of this kind, and its process runs. */
-static bool load_running(const struct lock_journal *j, enum lock_step step, struct state_note *ret) {
+/* Loads the note of the work in progress. Returns false unless that is of this kind, and of this boot. */
+static bool load_current(const struct lock_journal *j, enum lock_step step, struct state_note *ret) {
         char boot[LOCK_BOOT] = "";
         struct error unused;
 
         if (j->phase != LOCK_BEGUN || j->due.step != step)
                 return false;
         boot_id(boot);
-        return state_note_load(ret, &unused) == 0 && ret->id == j->id && state_note_runs(ret, boot);
+        return state_note_load(ret, &unused) == 0 && ret->id == j->id && !strcmp(ret->boot, boot);
+}
+
+static bool load_running(const struct lock_journal *j, enum lock_step step, struct state_note *ret) {
+        return load_current(j, step, ret) && state_note_runs(ret, ret->boot);
 }
 
 bool work_runs_caller(const struct lock_journal *j) {
@@ -57,6 +61,12 @@ pid_t work_other_session(const struct lock_journal *j) {
         if (!load_running(j, LOCK_STEP_MAINTENANCE, &note))
                 return 0;
         return note.pid == getsid(0) || state_note_is_ancestor(&note) ? 0 : note.pid;
+}
+
+bool work_session_is_unknown(const struct lock_journal *j) {
+        struct state_note note;
+
+        return load_current(j, LOCK_STEP_MAINTENANCE, &note) && note.older && note.pid == 0;
 }
 
 void work_record_session(void) {

@@ -150,8 +150,9 @@ two_masters() {
 
 	section="upgrade in a maintenance"
 	change_package current
+	run "${enter[@]}" 1 setsid -w timeout 15 "$dir/a1/triarch" maintenance begin
+	check "another tool's begin still waits" exited 124 'an older release has begun maintenance'
 	stop playbook
-	check "a repeated begin continues it" says 'already in maintenance.*holds the maintenance lock' on 1 maintenance begin
 	end_maintenance "$first"
 
 	section="two masters, one agent restarts"
@@ -190,6 +191,7 @@ kubelet_key() {
 		init_tree 0.6.0 1
 		expect "0.6.0's init then has nothing to repair" '!incomplete'
 		must "${program[$release]}" reset --force --root "$dir/a1"
+		[ $release = 0.6.0 ] || expect "reset names the saved keys" 'kept .*kubelet.key.saved-. and 1 more'
 		check "init and reset keep the operator's files" prints $'mine\nmine' cat $key.saved-1 $own
 		[ $release = current ] || check "reset leaves no private key" prints '' grep -rl 'PRIVATE KEY' a1
 		mv a1 "after-$release"

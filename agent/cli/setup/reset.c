@@ -98,13 +98,16 @@ static int reset_tree(struct reset *r, struct error *e) {
 
 static void print_kept(struct reset *r) {
         static const char unknown[] = "not known to belong to triarch";
+        static const char unneeded[] = "delete these when you no longer need them";
         char etcd_pki[PATH_MAX];
 
         reset_dir_print_kept(r, r->etcd_dir, unknown);
         reset_dir_print_kept(r, KUBE_MANIFESTS_DIR, unknown);
         if (root_path(etcd_pki, r->cert_dir, "/etcd") == 0)
                 reset_dir_print_kept(r, etcd_pki, unknown);
-        reset_dir_print_kept(r, r->cert_dir, "delete these when you no longer need them");
+        reset_dir_print_kept(r, r->cert_dir, unneeded);
+        if (!r->keep_kubernetes)
+                reset_dir_print_kept(r, PKI_KUBELET_DIR, unneeded);
         if (r->keep_kubernetes && root_has(r->root, KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"))
                 reset_warn(r, "the control plane on this machine was kept, because triarch neither created "
                               "nor adopted it. If kubeadm created it, remove it with `kubeadm reset`");

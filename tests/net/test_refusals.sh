@@ -8,7 +8,10 @@ isolate "$@"
 build_hosts 3
 removestep=$BUILD/tests/removestep
 
-decline_reset() { triarch=script on "${1:-1}" -qefc "$triarch reset" /dev/null <<<n; } # [I]
+decline_reset() { # [I]
+	local command="$triarch reset"
+	triarch=script on "${1:-1}" -qefc "$command" /dev/null <<<n
+}
 declines_without_warning() { says 'Continue\?.*canceled' decline_reset && [[ $out != *warning* ]]; }
 
 healthy_cluster() {

@@ -2,8 +2,13 @@
 #include "agent/base/common/jread.h"
 #include "agent/state/members/list.h"
 #include <errno.h>
+#include <sys/param.h>
 
-enum { JUMP = 1000 }; /* more generations than the lost machines can have created on their own */
+enum {
+        JUMP = 1000, /* more generations than the lost machines can have created on their own */
+        SLOT = 4,    /* generations of one master's recovery and its first joins */
+        WINDOW = SLOT * VRRP_LIST_MEMBERS,
+};
 
 static int machine_from_json(const json_t *o, struct lost_machine *m) {
         const struct vrrp_list_member *own;
@@ -79,11 +84,23 @@ static void drop_at(struct lost *l, const struct vrrp_ip *address) {
                 lost_drop(l, (size_t)i);
 }
 
+/* Two masters with equal generations would ignore each other, and both keep the VIP. So each master has its
+ * own slot in a window of generations. */
+static uint64_t next_generation(const struct lost *l, const struct vrrp_list *last,
+                                const struct vrrp_ip *self, uint64_t now_s) {
+        const uint64_t least = MAX(last->gen, l->version) + JUMP;
+        const uint64_t window = MAX((least + WINDOW - 1) / WINDOW, now_s / WINDOW);
+        size_t position = 0;
+
+        while (position < last->n && !vrrp_ip_equal(&last->v[position].address, self))
+                position++;
+        return window * WINDOW + position * SLOT;
+}
+
 int lost_plan(struct lost *l, const struct vrrp_list *last, const struct vrrp_list_member *self,
               uint64_t now_s, struct vrrp_list *ret) {
-        uint64_t gen = (last->gen > l->version ? last->gen : l->version) + JUMP;
-
-        *ret = (struct vrrp_list){ .gen = gen > now_s ? gen : now_s, .n = 1, .v = { *self } };
+        *ret = (struct vrrp_list){ .n = 1, .v = { *self } };
+        ret->gen = next_generation(l, last, &self->address, now_s);
         drop_at(l, &self->address);
         for (size_t i = 0; i < last->n; i++) {
                 const struct vrrp_list_member *m = &last->v[i];

@@ -32,7 +32,7 @@ static void test_the_survivor_stays_who_it_is(void **state) {
         last.v[1].witness = true;
         assert_int_equal(lost_plan(&g, &last, &self, 0, &list), 0);
         assert_true(list.n == 1 && list.v[0].id == 2 && list.v[0].witness);
-        assert_int_equal(list.gen, 1003); /* with a clock at 1970 */
+        assert_int_equal(list.gen, 1028); /* with a clock at 1970 */
         assert_int_equal(g.since, list.gen);
         assert_int_equal(lost_find(&g, "host1"), 0);
         assert_int_equal(lost_find(&g, "Host1"), 0);
@@ -47,12 +47,40 @@ static void test_a_repeated_recovery_forgets_nobody(void **state) {
 
         (void)state;
         assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
-        assert_int_equal(list.gen, 50000);
+        assert_in_range(list.gen, 50000 - 63, 50000);
         assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
         assert_int_equal(lost_plan(&g, &list, &last.v[0], 0, &next), 0);
         assert_true(next.gen > list.gen && list.gen > 50000);
         assert_int_equal(g.n, 2);
         assert_int_equal(g.v[1].knows.n, 3);
+}
+
+static uint64_t recovered_generation(const struct vrrp_list *last, size_t master, uint64_t now_s) {
+        struct lost g = { 0 };
+        struct vrrp_list list;
+
+        assert_int_equal(lost_plan(&g, last, &last->v[master], now_s, &list), 0);
+        assert_true(list.gen >= last->gen + 1000);
+        return list.gen;
+}
+
+/* The first times are before the last generation, as just after another recovery. */
+static void test_two_recoveries_never_tie(void **state) {
+        enum { JOINS = 3 };
+        struct vrrp_list last = hosts(1, LOST_MAX);
+
+        (void)state;
+        last.gen = 50000;
+        for (uint64_t now = 50900; now < 51200; now += 7)
+                for (size_t a = 0; a < last.n; a++)
+                        for (size_t b = 0; b < last.n; b++)
+                                for (uint64_t gap = 0; gap < 70 && a != b; gap++) {
+                                        const uint64_t first = recovered_generation(&last, a, now);
+                                        const uint64_t second = recovered_generation(&last, b, now + gap);
+
+                                        assert_true(first + JOINS < second || second + JOINS < first);
+                                        assert_true(second > first || gap < 64 || now < 51008);
+                                }
 }
 
 static void test_the_longest_list(void **state) {
@@ -76,6 +104,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_the_survivor_stays_who_it_is),
                 cmocka_unit_test(test_a_repeated_recovery_forgets_nobody),
+                cmocka_unit_test(test_two_recoveries_never_tie),
                 cmocka_unit_test(test_the_longest_list),
         };
 

@@ -124,21 +124,23 @@ expect "preflight: another certificate's key" 'ERROR ExternalEtcdClientCertifica
 said all_gone
 expect "preflight: no endpoint answers" 'ERROR ExternalEtcdVersion\]: .*127.0.0.1:2377'
 
-# Resets a copy of host2 that has an encryption key, and lists it again. The copy has no VIP member list to change.
-reset_keeps_key() {
-	local key=$dir/copy/etc/kubernetes/pki/ring/encryption-kaaaaaaaaaaaaaaaa.key
+# Resets a copy of host2 that has an encryption key and the operator's CA, and lists it again. The copy has no VIP member list to change.
+keys_after_reset() {
+	local pki=$dir/copy/etc/kubernetes/pki
 	rm -r "$dir/copy" && cp -a "$dir/2" "$dir/copy"
 	sed -i -e '/^vip:/c keys: {encryption: {active: kaaaaaaaaaaaaaaaa}}' -e '/^kubernetesVersion:/a controlPlaneEndpoint: 10.78.0.100' \
 		"$dir/copy/etc/triarch/config.yaml"
-	install -D /dev/null "$key"
+	install -D /dev/null "$pki/ring/encryption-kaaaaaaaaaaaaaaaa.key"
+	cp "$etcd_pki"/ca.{crt,key} "$pki/"
+	touch "$dir/copy/var/lib/triarch/generated-keys"
 	RESET_FILES=1 must says '1 remaining' "$client" reset "$dir/copy"
 	only_two
-	[ -e "$key" ] && echo yes || echo no
+	find "$dir/copy" -path "$pki/*.key" -printf '%f\n' | sort | xargs
 }
-is "reset keeps the Secrets' key if the other master may be lost" "$(reset_keeps_key)" yes
+is "reset keeps both keys if the other master may be lost" "$(keys_after_reset)" "ca.key encryption-kaaaaaaaaaaaaaaaa.key"
 spawn api openssl s_server -quiet -accept 10.78.0.1:6443 -cert "$etcd_pki/server.crt" -key "$etcd_pki/server.key"
 await_port :6443
-is "and deletes it if that master's API server responds" "$(reset_keeps_key)" no
+is "and deletes them if that master's API server responds" "$(keys_after_reset)" ""
 stop api
 
 (while :; do "$client" reconcile "$dir/1" once; sleep 0.1; done) >/dev/null & # host1 looks from time to time, as its service does

@@ -306,7 +306,8 @@ const struct command tree_setup[] = {
                   "deletes everything that triarch created here, including keys and data.\n"
                   "On a clone, or on a master that has lost its node IP, it cleans only the machine. Remove "
                   "such a master with `triarch master remove`, but not the original of a clone.\n"
-                  "Snapshots are deleted only if this command takes the master out of a running cluster.",
+                  "Snapshots are deleted if the cluster continues, unless this master has already shut "
+                  "itself down.",
           .examples = "# Reset this machine without asking for confirmation\ntriarch reset --yes",
           .options = OPTIONS(YES, { "force", 'f', OPT_FLAG, NULL, "same as --yes, as in kubeadm" },
                              VALUE("cert-dir", "DIR", "certificate directory, if it cannot be detected"),

@@ -74,7 +74,7 @@ void removal_warn_if_needed(const struct config *c) {
         struct removal r;
         struct error why;
 
-        if (removal_probe(&r, c, NULL, &why) < 0 || r.members.external)
+        if (c->etcd_external.endpoints.n || removal_probe(&r, c, NULL, &why) < 0)
                 return;
         for (const struct membership_master *m = r.members.v; m < r.members.v + r.members.n; m++) {
                 const bool has_others = m->self && membership_count(&r.members, m).full > 0;

@@ -240,8 +240,7 @@ static int delist(struct reset *r, const struct etcd_client *client, size_t *ret
         (void)vrrp_ip_parse(c->advertise_address ?: "", &ip);
         if (was_replaced(r, c->node_name, ip, &list))
                 return 0;
-        if (c->encryption_keys.active)
-                r->others_silent = !other_api_responds(c, &list, &ip);
+        r->others_silent = !other_api_responds(c, &list, &ip);
         return masters_delist(c, client, ret_left, e);
 }
 

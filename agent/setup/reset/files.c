@@ -169,11 +169,15 @@ static int remove_kubelet(struct reset *r, struct error *e) {
         return remove_checkpoints(r, e);
 }
 
-/* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys: a lost
- * master stays listed. A repeated reset finds no configuration, and must not delete what the first one has
- * kept. */
+/* A lost master stays listed in an external etcd, so the list alone does not show this. */
+static bool others_have_keys(const struct reset *r) {
+        return (r->left && !r->last_master && !r->others_silent) || root_has(r->root, TRIARCH_RETIRED_FILE);
+}
+
+/* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys. A
+ * repeated reset finds no configuration, and must not delete what the first one has kept. */
 static bool keyring_stays(const struct reset *r) {
-        if ((r->left && !r->others_silent) || root_has(r->root, TRIARCH_RETIRED_FILE))
+        if (others_have_keys(r))
                 return false;
         return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
 }
@@ -215,8 +219,7 @@ static bool cert_stays(const struct reset *r, const char *path) {
 /* A joined machine has only copies. A machine that leaves a running cluster must not keep its CA keys, which
  * the other masters have too. */
 static int find_provided(struct reset *r, struct error *e) {
-        if (r->join_began || r->keep_kubernetes || (r->left && !r->last_master) ||
-            root_has(r->root, TRIARCH_RETIRED_FILE))
+        if (r->join_began || r->keep_kubernetes || others_have_keys(r))
                 return 0;
         return provided_list(r->root, r->cert_dir, &r->provided, e);
 }

@@ -231,8 +231,8 @@ int dns_evacuate_step(struct kube *k, const char *node, struct error *e) {
         dns_withdraw_drained(k, &pods);
         plan = dns_plan_evacuate(&pods, nodes, node, time(NULL));
         r = dns_perform(k, &pods, &plan, e);
-        /* A budget protects even a pod that is not ready. No lookup depends on it, so it may stay. */
-        if (r < 0 && plan.action == DNS_EVICT && !plan.pod->ready)
+        /* A budget protects even a pod that is not ready, and a broken CoreDNS would never satisfy it. */
+        if (r < 0 && plan.action == DNS_EVICT && dns_is_down(&pods))
                 return DNS_DONE;
         return r < 0 ? r : (int)plan.action;
 }

@@ -65,6 +65,10 @@ static bool has_target(const struct dns_pods *pods, const json_t *nodes, const s
         return false;
 }
 
+bool dns_is_down(const struct dns_pods *pods) {
+        return !ready_pod(pods, "");
+}
+
 bool dns_needs_spreading(const struct dns_pods *pods) {
         const struct dns_pod *first = ready_pod(pods, "");
 
@@ -148,7 +152,7 @@ struct dns_plan dns_plan_evacuate(const struct dns_pods *pods, const json_t *nod
 
         if (!self.ready)
                 return step(DNS_DONE, NULL);
-        if (!ready_pod(pods, ""))
+        if (dns_is_down(pods))
                 return plan_without_ready_pod(p, &self);
         if (surge && (p || !*surge->node)) /* an unscheduled surge pod may still land on this node */
                 return continue_move(surge, now);
@@ -170,7 +174,7 @@ enum dns_scope dns_evacuate_scope(const struct dns_pods *pods, const char *node)
 
         if (!p && !surge)
                 return DNS_NO_NODE;
-        return surge || p->terminating || !ready_pod(pods, "") ? DNS_OWN_NODE : DNS_ALL_NODES;
+        return surge || p->terminating || dns_is_down(pods) ? DNS_OWN_NODE : DNS_ALL_NODES;
 }
 
 bool dns_is_drained(const struct dns_pods *pods, const struct dns_pod *pod, time_t now) {

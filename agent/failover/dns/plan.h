@@ -32,6 +32,8 @@ struct dns_plan {
         const char *avoid[2]; /* node names; NULL or "": unused */
 };
 
+/* Returns true if no pod is ready. */
+bool dns_is_down(const struct dns_pods *pods);
 /* Returns false if dns_plan_spread() would return DNS_DONE for any set of nodes. */
 bool dns_needs_spreading(const struct dns_pods *pods);
 /* Plans to have ready pods on two nodes. `nodes` is the array of Node objects. `busy` is the node that holds

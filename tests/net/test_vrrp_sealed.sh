@@ -110,6 +110,9 @@ case_cut() {
 	settle
 	for i in $hosts; do ip -n h0 link set port$i nomaster; done
 	wait_for 3 nobody && pause 0.7 && nobody && ok "each on its own: nobody has it" || bad "each on its own" "$(owners)"
+	for i in $hosts; do
+		wait_for 3 field_is $i 's["vip"]["promisedTo"] == ""' True || bad "n$i reports no expired vote" "$(field $i 's["vip"]')"
+	done
 	for i in $hosts; do ip -n h0 link set port$i master br0; done
 	settle
 	ok "together again: one owner" "n$owner"

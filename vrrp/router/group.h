@@ -94,7 +94,8 @@ struct vrrp_router_status {
         size_t n_peers;
         /* only for election majority */
         uint64_t lease_us;   /* expiry of the lease; 0: no lease */
-        uint64_t promise_to; /* the member that this node acknowledged; 0: none */
+        uint64_t promise_to; /* the member that this node acknowledged last; 0: none */
+        uint64_t promise_us; /* expiry of that promise */
         uint64_t gen;        /* generation of the adopted list */
         unsigned n_members, majority;
         uint64_t guard_fired; /* removals by the guard thread */

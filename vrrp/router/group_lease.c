@@ -288,6 +288,7 @@ static void status(const struct vrrp_router *r, struct vrrp_router_status *ret) 
         ret->active_id = r->state == VRRP_ACTIVE ? r->p.member : r->active_id;
         ret->lease_us = l->lease_us;
         ret->promise_to = l->promise.src;
+        ret->promise_us = l->promise.until_us;
         ret->gen = l->p.list.gen;
         ret->n_members = (unsigned)l->p.list.n;
         ret->majority = vrrp_lease_majority(&l->p.list);

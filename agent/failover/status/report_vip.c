@@ -104,7 +104,8 @@ static void add_lease(json_t *o, const struct report *r, const struct report_gro
             json_integer(s->lease_us > r->router_now_us
                                  ? (json_int_t)((s->lease_us - r->router_now_us) / US_PER_MS)
                                  : 0));
-        set(o, "promisedTo", json_string(name_of_id(r, g, s->promise_to)));
+        set(o, "promisedTo",
+            json_string(s->promise_us > r->router_now_us ? name_of_id(r, g, s->promise_to) : ""));
         set(o, "guardRemovals", json_integer((json_int_t)s->guard_fired));
 }
 

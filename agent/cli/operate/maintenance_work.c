@@ -154,7 +154,7 @@ static int continue_work(struct runner *r, const struct lock_action *a, struct e
         if (work_session_is_unknown(&r->lock_state.journal)) {
                 error_set(e, EXIT_FAILED,
                           "an older release has begun maintenance on this master. Waiting for `triarch "
-                          "maintenance end`");
+                          "maintenance end`. Run it yourself if that work has stopped");
                 return LOOP_RETRY;
         }
         if (!w->repeated)

@@ -50,7 +50,7 @@ static const struct group_metric {
         { "vip_standby", "gauge", "1 if this node is in standby.", standby, false },
         { "vip_last_change_timestamp_seconds", "gauge",
           "Time of the last state change, in seconds since 1970.", last_change, false },
-        { "vip_peers", "gauge", "Number of other routers known to this node.", peers, false },
+        { "vip_peers", "gauge", "Number of other listed members or observed routers.", peers, false },
         { "vip_became_active_total", "counter", "Number of times this node acquired the VIP.", became_active,
           false },
         { "vip_lost_active_total", "counter", "Number of times this node released or lost the VIP.",
@@ -73,8 +73,8 @@ struct count {
 };
 static const struct count router_counts[] = {
         { "vrrp_sent_total", "Advertisements sent.", OF_COUNTERS(sent) },
-        { "vrrp_received_total", "Advertisements that passed every check.", OF_COUNTERS(received) },
-        { "vrrp_claims_total", "Number of times the VIP was added to the interface.", OF_COUNTERS(claims) },
+        { "vrrp_received_total", "Accepted advertisements and lease messages.", OF_COUNTERS(received) },
+        { "vrrp_claims_total", "Attempts to add the VIP to the interface.", OF_COUNTERS(claims) },
         { "vrrp_releases_total", "Number of times the VIP was removed from the interface.",
           OF_COUNTERS(releases) },
         { "vrrp_garp_sent_total", "Gratuitous ARP packets and neighbor advertisements sent.",
@@ -88,7 +88,7 @@ static const struct count router_counts[] = {
           OF_COUNTERS(late) },
 };
 static const struct count lease_counts[] = {
-        { "lease_elections_total", "Elections that this node started as a candidate.", OF_LEASE(elections) },
+        { "lease_elections_total", "Elections that this node won.", OF_LEASE(elections) },
         { "lease_acks_total", "Valid lease acknowledgments received.", OF_LEASE(acks) },
         { "lease_expired_total", "Leases that expired.", OF_LEASE(expired) },
         { "lease_preempts_total", "Preemption requests sent to the VIP holder.", OF_LEASE(preempts) },

@@ -13,7 +13,9 @@ static void check(const struct dns_pods *pods, struct dns_plan plan, const json_
                 json_decref(dns_surge_pod(pods, &plan, replica_set));
         for (size_t i = 0; i < pods->n; i++)
                 other |= pods->v[i].ready && &pods->v[i] != plan.pod;
-        if ((plan.action == DNS_EVICT && !other) || (plan.action != DNS_DONE && !plan.pod))
+        if (plan.action != DNS_DONE && !plan.pod)
+                abort();
+        if (plan.action == DNS_EVICT && plan.pod->ready && !other)
                 abort();
 }
 

@@ -1,8 +1,16 @@
-cmake_minimum_required(VERSION 3.18...3.25)
+cmake_minimum_required(VERSION 4.4)
 project(triarch VERSION 0.7.0 LANGUAGES C
         DESCRIPTION "Highly available Kubernetes control plane from three Linux machines")
 
-# The defaults build only the program, with any compiler. The presets add the tests and -Werror.
+# Clang builds the sanitized programs, the fuzz targets and the portable release. packaging/toolchain looks for the same versions.
+if(NOT "${CMAKE_C_COMPILER_ID}" MATCHES "^(GNU|Clang)$"
+   OR (CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16)
+   OR (CMAKE_C_COMPILER_ID STREQUAL Clang AND CMAKE_C_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "${CMAKE_C_COMPILER} is ${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}, but triarch needs GCC 16 or Clang 22. "
+    "Install one of them, and run CMake again with: --fresh -DCMAKE_C_COMPILER=PROGRAM")
+endif()
+
+# The defaults build only the program. The presets add the tests and -Werror.
 option(TRIARCH_SANITIZE "build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(TRIARCH_FUZZ "build the libFuzzer targets (needs clang)" OFF)
 option(TRIARCH_TESTS "build the tests" OFF)
@@ -10,10 +18,7 @@ option(TRIARCH_UNIT "build the unit programs, too" ON)
 option(TRIARCH_PORTABLE "build the portable release; packaging/release sets this" OFF)
 option(TRIARCH_WERROR "treat warnings as errors" OFF)
 
-set(CMAKE_C_STANDARD 17)
-if(CMAKE_VERSION VERSION_LESS 3.21) # does not know C17, which only corrects C11
-  set(CMAKE_C_STANDARD 11)
-endif()
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -48,9 +53,8 @@ target_compile_options(triarch-flags INTERFACE
   -Wall -Wextra -Wshadow -Wconversion -Wno-sign-conversion -Wstrict-prototypes
   -Wmissing-prototypes -Wvla -Wformat=2 -Wundef -Wpointer-arith -Wwrite-strings
   -fno-strict-aliasing -fno-common)
-if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_C_COMPILER_VERSION VERSION_LESS 12)
-  # These give false warnings about designated initializers, and about |= on a byte.
-  target_compile_options(triarch-flags INTERFACE -Wno-missing-field-initializers -Wno-conversion)
+if(CMAKE_C_COMPILER_ID STREQUAL Clang) # rules of C++; in C, an enumeration constant is a plain number
+  target_compile_options(triarch-flags INTERFACE -Wno-enum-enum-conversion -Wno-enum-float-conversion)
 endif()
 if(TRIARCH_WERROR)
   target_compile_options(triarch-flags INTERFACE -Werror)
@@ -199,8 +203,6 @@ else()
 endif()
 
 include(templates/embed.cmake OPTIONAL)
-include(packaging/completion/embed.cmake)
-include(agent/failover/status/embed.cmake)
 
 add_executable(triarch agent/main.c)
 target_link_libraries(triarch PRIVATE triarch-agent-cli)

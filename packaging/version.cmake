@@ -10,7 +10,7 @@
 # and an archive agree, and the next change of those sources gets a suffix again. With -D MARK=ON, this script writes that file.
 #
 # Every build runs: cmake -D SOURCE=DIR -D PROJECT_VERSION=0.1.0 -D OUTPUT=DIR -P packaging/version.cmake
-cmake_policy(VERSION 3.18)
+cmake_policy(VERSION 4.4)
 set(parts CMakeLists.txt agent packaging pki templates vrrp) # a changed test does not change the version
 set(marker "${SOURCE}/packaging/marker")
 # Everything that the packages are made from. The documents are in them too.
@@ -115,6 +115,4 @@ if(NOT released)
   string(APPEND version "+${now}${suffix}")
 endif()
 file(CONFIGURE OUTPUT "${OUTPUT}/version.h" CONTENT "#define TRIARCH_VERSION \"@version@\"\n" @ONLY)
-# CMake 3.18 drops the line breaks in CONTENT, but keeps those in a variable.
-set(settings "set(version ${version})\nset(time ${time})\n")
-file(CONFIGURE OUTPUT "${OUTPUT}/version.cmake" CONTENT "@settings@" @ONLY)
+file(CONFIGURE OUTPUT "${OUTPUT}/version.cmake" CONTENT "set(version @version@)\nset(time @time@)\n" @ONLY)

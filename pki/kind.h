@@ -2,7 +2,6 @@
 #ifndef PKI_KIND_H
 #define PKI_KIND_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #define PKI_RING_DIR "ring" /* in the certificates directory */

@@ -3,7 +3,6 @@
 #include "pki/base64.h"
 #include "pki/key.h"
 #include <errno.h>
-#include <stdbool.h>
 #include <yaml.h>
 
 DEFINE_CLEANUP(yaml_document_t *, yaml_document_delete)

@@ -14,7 +14,6 @@
 #define PKI_PKI_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 #include <time.h>

@@ -4,7 +4,6 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/hmac.h>
-#include <stdbool.h>
 
 /* Writes v as n big-endian bytes. */
 static void put_uint(uint8_t *out, uint64_t v, size_t n) {

@@ -4,7 +4,6 @@
 #define PKI_SAN_H
 
 #include "pki/ossl.h"
-#include <stdbool.h>
 
 /* Adds an IPv4 address, an IPv6 address or a DNS name. As in kubeadm, a DNS name follows RFC 1123, is in
  * lower case, and may start with "*.". Returns -EINVAL for any other text. */

@@ -16,7 +16,6 @@
 #define PKI_SEAL_H
 
 #include "pki/proof.h"
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define PKI_SEAL_MAGIC "triarch sealed 1\n"

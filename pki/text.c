@@ -3,7 +3,6 @@
 #include "agent/base/util/macros.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 static const char mark[] = "\xef\xbb\xbf";

@@ -3,7 +3,6 @@
 #ifndef PKI_TEXT_H
 #define PKI_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Reads like file_read() (agent/base/util/file.h), and strips a leading UTF-8 byte-order mark. Returns

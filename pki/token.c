@@ -4,7 +4,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <openssl/rand.h>
-#include <stdbool.h>
 #include <string.h>
 
 static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz0123456789";

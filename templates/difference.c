@@ -1,5 +1,4 @@
 #include "templates/difference.h"
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

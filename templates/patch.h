@@ -8,7 +8,6 @@
 #ifndef TEMPLATES_PATCH_H
 #define TEMPLATES_PATCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct tmpl_error {

@@ -3,7 +3,6 @@
 #ifndef TEMPLATES_RELEASES_H
 #define TEMPLATES_RELEASES_H
 
-#include <stdbool.h>
 #include <time.h>
 
 #define TMPL_TABLES_DATE     "2026-11-25" /* later releases of any program may be missing from the tables */

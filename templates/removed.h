@@ -4,7 +4,6 @@
 #ifndef TEMPLATES_REMOVED_H
 #define TEMPLATES_REMOVED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Checks one argument of "kube-apiserver", "kube-controller-manager", "kube-scheduler" or "kubelet" for a

@@ -8,8 +8,6 @@
 #ifndef TEMPLATES_TAGS_H
 #define TEMPLATES_TAGS_H
 
-#include <stdbool.h>
-
 enum tmpl_tag {
         TMPL_TAG_ETCD,
         TMPL_TAG_COREDNS,

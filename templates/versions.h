@@ -4,7 +4,6 @@
 #ifndef TEMPLATES_VERSIONS_H
 #define TEMPLATES_VERSIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum tmpl_trait {

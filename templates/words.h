@@ -2,7 +2,6 @@
 #ifndef TEMPLATES_WORDS_H
 #define TEMPLATES_WORDS_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Returns true if the first `size` bytes of `word` are an item of the list, whose items are separated by

@@ -9,7 +9,6 @@
 #define TEMPLATES_YAML_H
 
 #include "agent/base/util/macros.h"
-#include <stdbool.h>
 
 enum ynode_kind { YNODE_SCALAR, YNODE_LIST, YNODE_MAP };
 enum ynode_type {

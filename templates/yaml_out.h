@@ -3,7 +3,6 @@
 #ifndef TEMPLATES_YAML_OUT_H
 #define TEMPLATES_YAML_OUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <yaml.h>
 

@@ -30,7 +30,7 @@ check_machine() { # TEST
 	suites/release) need_debian12 && need_namespaces && need_checkout ;;
 	suites/* | package/rpm | package/tarball | tools/needs | tools/mirror) need_debian12 && need_namespaces ;;
 	package/help | tools/chaos) need_namespaces ;;
-	tools/site) need_debian12 ;;
+	tools/site | tools/toolchain) need_debian12 ;;
 	tools/gate) need_checkout ;;
 	style/layers) ;;
 	style/format | style/tidy*) need_debian12 && need_checkout ;;
@@ -40,12 +40,13 @@ check_machine() { # TEST
 
 check_programs() { # TEST
 	case ${1%-full} in
-	asan/* | fuzz/*) need_programs clang ld.lld ;;
-	style/c | style/tidy) need_programs clang ld.lld clang-tidy ;;
+	asan/* | fuzz/*) need_programs clang-22 ld.lld-22 ;;
+	style/c | style/tidy) need_programs clang-22 ld.lld-22 clang-tidy-22 ;;
 	style/format) need_programs clang-format ;;
 	style/shell) need_programs shellcheck ;;
 	style/python) need_programs flake8 ;;
-	tools/lint) need_programs clang-tidy shellcheck flake8 ;;
+	tools/lint) need_programs clang-tidy-22 shellcheck flake8 ;;
+	tools/toolchain) need_programs clang-22 python3 ;;
 	tools/docs) need_python yaml jsonschema ;;
 	tools/site) need_programs mkdocs "${CHROMIUM:-chromium}" ;;
 	tools/chaos | tools/shards) need_python yaml ;;
@@ -55,7 +56,7 @@ check_programs() { # TEST
 	package/deb) need_programs lintian ;;
 	package/sign) need_programs openssl ;;
 	package/version) need_programs git dpkg rpm ;;
-	net/threads) need_programs clang ip ;;
+	net/threads) need_programs clang-22 ip ;;
 	net/*) need_programs ip ;;
 	esac
 }
@@ -81,7 +82,8 @@ installs_ci_packages() { can_install && is_debian12 && wants ' (ci|long) '; }
 # Prints the other Debian packages of the selected tests.
 selected_packages() {
 	wants . || return 0
-	printf '%s\n' "${build_packages[@]}" "${unit_packages[@]}"
+	packages_to_build
+	printf '%s\n' "${unit_packages[@]}"
 	! wants_only '^(unit/|sim/|net/demo )' || return 0
 	printf '%s\n' "${default_packages[@]}"
 }

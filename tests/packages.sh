@@ -1,25 +1,21 @@
 # Sourced: what tests need of the host's distribution.
-# shellcheck source=packaging/mirror.sh
-source "$(dirname "${BASH_SOURCE[0]}")/../packaging/mirror.sh"
+# shellcheck source=packaging/download.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../packaging/download.sh"
 
+# Debian's GCC and CMake build only the old releases; see tests/lab/released and packaging/toolchain.
 build_packages=(build-essential cmake ninja-build pkg-config dpkg-dev file libssl-dev zlib1g-dev libcurl4-openssl-dev libyaml-dev
 	libsystemd-dev libjansson-dev libmicrohttpd-dev libmnl-dev libkmod-dev libnghttp2-dev libarchive-dev libnftables-dev libcmocka-dev
 	openssl curl ca-certificates)
 unit_packages=(iproute2 python3 python3-yaml chrony procps nftables iptables util-linux git)
 default_packages=(tcpdump python3-jsonschema keepalived frr strace e2fsprogs zstd systemd-container debootstrap)
-ci_packages=(clang clang-format clang-tidy libclang-rt-14-dev lld shellcheck flake8 containerd runc etcd-server etcd-client lintian rpm
-	zsh fish chromium prometheus systemd-journal-remote time openssh-client ansible-core ansible-lint haproxy
+ci_packages=(clang-22 clang-format clang-tidy-22 libclang-rt-22-dev lld-22 llvm-22 shellcheck flake8 containerd runc etcd-server etcd-client
+	lintian rpm zsh fish chromium prometheus systemd-journal-remote time openssh-client ansible-core ansible-lint haproxy
 	mkdocs mkdocs-material python3-markdown-it)
 
-# patiently COMMAND...: a mirror that does not answer for a moment, or another apt at work, is no reason to fail.
-patiently() {
-	local pause
-	for pause in 10 20 30; do
-		"$@" && return
-		echo "$1 failed; again in $pause s" >&2
-		sleep $pause
-	done
-	"$@"
+# Prints the packages that a build needs on this machine. Debian 12 has no GCC 16, so Clang replaces a missing one.
+packages_to_build() {
+	printf '%s\n' "${build_packages[@]}"
+	! is_debian12 || "${BASH_SOURCE[0]%/*}/../packaging/toolchain" cc &>/dev/null || echo clang-22
 }
 
 apt_get() {

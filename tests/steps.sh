@@ -16,15 +16,17 @@ is_full() { [ "$TEST_CASE" = full ]; }
 # --- builds and downloads
 
 configure() { # PRESET
-	local options=()
+	local options=() compiler
+	compiler=$(packaging/toolchain cc) || return
 	is_debian12 || [ "$TRIARCH_STRICT" != 0 ] || options=(-DTRIARCH_WERROR=OFF) # another compiler has other warnings
-	cmake --preset "$1" "${options[@]}" && return
+	CC=$compiler cmake --preset "$1" "${options[@]}" && return
 	echo "The tests need Ninja, cmocka, and the packages in docs/getting-started/installation.md#build-for-one-distribution."
 	return 1
 }
 
 build() { # PRESET [TARGET...]
 	local quiet=(--quiet)
+	packaging/toolchain cmake >/dev/null || return
 	[ -f "build/$1/build.ninja" ] || configure "$1" || return
 	ninja --quiet --version &>/dev/null || quiet=() # before Ninja 1.11
 	"${priority[@]}" cmake --build "build/$1" ${2:+--target "${@:2}"} -- "${quiet[@]}"
@@ -145,7 +147,7 @@ check_tidy() {
 	local depth=(--extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=1000})
 	! is_full || depth=()
 	git ls-files {agent,pki,vrrp,templates}/'*.c' |
-		"${priority[@]}" xargs -P "$jobs" -n 10 clang-tidy --quiet -p build/asan "${depth[@]}" 2>&1 | sed '/^[0-9]* warnings\? generated\.$/d'
+		"${priority[@]}" xargs -P "$jobs" -n 10 clang-tidy-22 --quiet -p build/asan "${depth[@]}" 2>&1 | sed '/^[0-9]* warnings\? generated\.$/d'
 }
 
 run_style() { # NAME

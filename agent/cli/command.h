@@ -2,8 +2,6 @@
 #ifndef AGENT_CLI_COMMAND_H
 #define AGENT_CLI_COMMAND_H
 
-#include <stdbool.h>
-
 /* Runs a subcommand, whose name is argv[0]. Prints any error itself, and returns the exit status. */
 typedef int (*command_fn)(int argc, char **argv);
 

@@ -6,7 +6,17 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/tree.h"
 #include "agent/setup/init/phase.h"
-#include "completion_scripts.h"
+
+/* The same scripts that the packages install. */
+static const char bash_script[] = {
+#embed "../../packaging/completion/triarch.bash" suffix(, 0)
+};
+static const char zsh_script[] = {
+#embed "../../packaging/completion/triarch.zsh" suffix(, 0)
+};
+static const char fish_script[] = {
+#embed "../../packaging/completion/triarch.fish" suffix(, 0)
+};
 
 static void offer(const char *current, const char *candidate, const char *description) {
         if (!strncmp(candidate, current, strlen(current)))
@@ -109,7 +119,7 @@ int cmd_complete(int argc, char **argv) {
 static int print_script(const struct common *c, struct error *e) {
         static const struct {
                 const char *shell, *script;
-        } scripts[] = { { "bash", COMPLETION_bash }, { "zsh", COMPLETION_zsh }, { "fish", COMPLETION_fish } };
+        } scripts[] = { { "bash", bash_script }, { "zsh", zsh_script }, { "fish", fish_script } };
 
         if (c->n_args != 1)
                 return error_set(e, EXIT_INPUT, "completion: expected one argument: bash, zsh or fish");

@@ -181,13 +181,17 @@ lab_forget_cgroups() {
 
 # The package under test and the lab's own programs; sets TRIARCH_DEB.
 lab_make() {
-        local make_log=$lab_out/make.log
+        local make_log=$lab_out/make.log packages
 
         mkdir -p "$lab_out"
         [ -z "${TRIARCH_DEB:-}" ] || return 0
-        install_missing "${build_packages[@]}"
+        mapfile -t packages < <(packages_to_build)
+        install_missing "${packages[@]}"
         (
                 set -e
+                PATH=$("$lab_source/packaging/toolchain" cmake):$PATH
+                CC=$("$lab_source/packaging/toolchain" cc)
+                export CC
                 [ -f "$lab_build/build.ninja" ] || cmake -S "$lab_source" --preset release -B "$lab_build"
                 cmake --build "$lab_build"
                 rm -f "$lab_build"/*.deb

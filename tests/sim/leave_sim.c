@@ -12,7 +12,7 @@ static const char *const invariants[] = { "none", "safe", "necessary", "bounded"
 struct world world;
 int leave_plant;
 
-static void trace_list(const char *format, va_list ap) {
+PRINTF_LIKE(1, 0) static void trace_list(const char *format, va_list ap) {
         printf("[%5lld] ", (long long)world.now_s);
         vprintf(format, ap);
         putchar('\n');

@@ -128,7 +128,8 @@ static void upgrade(struct work *w) {
 
 static void remove_node(struct work *w) {
         const struct evacuation x = { .node = node_name(w->node),
-                                      .options = { REMOVAL_S * SECOND_US, w->timeout_s * SECOND_US } };
+                                      .options = { .timeout_us = REMOVAL_S * SECOND_US,
+                                                   .application_timeout_us = w->timeout_s * SECOND_US } };
         struct error e;
         const int r = evacuation_run(&x, &e);
 

@@ -12,7 +12,7 @@ holds "each test has a subject, and each folder has a test" tests/by_folder
 
 mkdir -p "$dir"/{agent/{a/{drain/deep,status,rollout/{core,apply}},b/status},packaging,pki,tests/{lab,net,unit/{drain,pki}}}
 cp tests/{run,by_folder,gate.sh,machine.sh,needs.sh,packages.sh,report.sh,steps.sh} "$dir/tests"
-cp packaging/mirror.sh "$dir/packaging"
+cp packaging/{download,mirror}.sh "$dir/packaging"
 cd "$dir"
 touch agent/{a/{drain,drain/deep,status,rollout/{core,apply}},b/status}/x.c pki/x.c tests/lab/test_step.sh \
 	tests/unit/{drain/test_{rule,slow}.c,pki/test_pki.c}

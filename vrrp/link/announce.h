@@ -13,7 +13,6 @@
 #ifndef VRRP_LINK_ANNOUNCE_H
 #define VRRP_LINK_ANNOUNCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

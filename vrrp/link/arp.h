@@ -3,7 +3,6 @@
 #define VRRP_LINK_ARP_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -104,20 +104,20 @@ static int transact(struct vrrp_netlink *n, const void *request, size_t size, st
 
 /* Sends a change. The buffer is small because the guard thread has a small stack. */
 static int change(struct vrrp_netlink *n, const void *request, size_t size) {
-        _Alignas(struct nlmsghdr) uint8_t buf[ACK_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[ACK_SIZE];
         struct transaction t = { .seq = n->seq };
 
         return transact(n, request, size, &t, buf, sizeof buf);
 }
 
 int vrrp_netlink_add(struct vrrp_netlink *n, const struct vrrp_nl_address *a) {
-        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
 
         return change(n, buf, vrrp_nl_add(buf, ++n->seq, a));
 }
 
 int vrrp_netlink_delete(struct vrrp_netlink *n, const struct vrrp_nl_address *a) {
-        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
 
         return change(n, buf, vrrp_nl_delete(buf, ++n->seq, a));
 }
@@ -128,14 +128,14 @@ bool vrrp_netlink_is_privileged(struct vrrp_netlink *n) {
 }
 
 static int query(struct vrrp_netlink *n, const void *request, size_t size, vrrp_nl_fn *fn, void *userdata) {
-        _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         struct transaction t = { .fn = fn, .userdata = userdata, .seq = n->seq };
 
         return transact(n, request, size, &t, buf, sizeof buf);
 }
 
 int vrrp_netlink_links(struct vrrp_netlink *n, vrrp_nl_fn *fn, void *userdata) {
-        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
 
         return query(n, buf, vrrp_nl_dump_ports(buf, ++n->seq, 0), fn, userdata); /* 0: no filter */
 }
@@ -147,7 +147,7 @@ static void note_port(const struct vrrp_nl *m, void *userdata) {
 }
 
 bool vrrp_netlink_has_port(struct vrrp_netlink *n, unsigned bridge) {
-        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
         bool found = false;
 
         (void)query(n, buf, vrrp_nl_dump_ports(buf, ++n->seq, bridge), note_port, &found);
@@ -215,7 +215,7 @@ static void scan_address(const struct vrrp_nl *m, void *userdata) {
 }
 
 static int scan(struct vrrp_netlink *n, const char *name, struct vrrp_interface *ret) {
-        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
         struct scan s = { .found = ret };
         int r;
 
@@ -310,7 +310,7 @@ int vrrp_netlink_open_events(const struct vrrp_netlink *requests, struct mnl_soc
 }
 
 int vrrp_netlink_read(struct mnl_socket *events, vrrp_nl_fn *fn, void *userdata) {
-        _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         int r = 1;
 
         for (unsigned i = 0; i < READ_BOUND && r > 0; i++)
@@ -338,7 +338,7 @@ static void collect(const struct vrrp_nl *m, void *userdata) {
 
 /* Searches for the VIP. An interface that does not exist gives an empty result. */
 static int search(struct vrrp_netlink *n, struct search *s, const char *interface) {
-        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[VRRP_NL_REQUEST_MAX];
         int r;
 
         if (interface && (s->ifindex = if_nametoindex(interface)) == 0)

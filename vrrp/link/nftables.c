@@ -125,7 +125,7 @@ static void on_answer(const struct vrrp_nl *m, void *userdata) {
 }
 
 static int exchange(struct mnl_socket *nl, const struct vrrp_nft *b) {
-        _Alignas(struct nlmsghdr) uint8_t buf[ANSWER_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[ANSWER_SIZE];
         struct answers a = { .left = b->requests };
         ssize_t n;
 

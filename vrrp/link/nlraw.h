@@ -3,7 +3,6 @@
 #define VRRP_LINK_NLRAW_H
 
 #include <libmnl/libmnl.h>
-#include <stdbool.h>
 
 /* An iterator over the messages in a buffer that recv() filled (4-byte aligned). */
 struct vrrp_nl_messages {

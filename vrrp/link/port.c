@@ -30,7 +30,7 @@ struct vrrp_port {
         struct slot {
                 struct iovec iov;
                 struct sockaddr_storage from;
-                _Alignas(struct cmsghdr) uint8_t control[CONTROL];
+                alignas(struct cmsghdr) uint8_t control[CONTROL];
                 uint8_t data[VRRP_PACKET_MAX];
         } slots[BATCH]; /* their pages are touched only when packets are received */
 };
@@ -137,7 +137,7 @@ static void put_source(struct msghdr *m, const struct vrrp_ip *src, unsigned ifi
 
 int vrrp_port_send(struct vrrp_port *port, const struct vrrp_ip *src, const struct vrrp_ip *dst,
                    const void *msg, size_t size) {
-        _Alignas(struct cmsghdr) uint8_t control[CONTROL] = { 0 };
+        alignas(struct cmsghdr) uint8_t control[CONTROL] = { 0 };
         struct iovec iov = { .iov_base = (void *)msg, .iov_len = size };
         struct sockaddr_storage to;
         struct msghdr m = { .msg_name = &to,

@@ -12,7 +12,6 @@
 #ifndef VRRP_LINK_QUEUE_H
 #define VRRP_LINK_QUEUE_H
 
-#include <stdbool.h>
 #include <systemd/sd-event.h>
 
 struct vrrp_queue;

@@ -68,7 +68,7 @@ static void on_message(const struct vrrp_diag *m, void *userdata) {
 }
 
 static int transact(struct vrrp_abort *a, const void *request, size_t size, const struct vrrp_ip *wanted) {
-        _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         struct answer t = { .a = a, .wanted = wanted };
         ssize_t n;
 
@@ -95,7 +95,7 @@ static bool wanted(struct vrrp_abort *a) {
 
 /* Aborts one batch of connections. Returns 1 if there may be more, 0 if all are done, or a negative errno. */
 static int abort_batch(struct vrrp_abort *a, uint8_t family, const struct vrrp_ip *address) {
-        _Alignas(struct nlmsghdr) uint8_t buf[VRRP_DIAG_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[VRRP_DIAG_REQUEST_MAX];
         uint64_t ended = 0;
         int k;
 

@@ -42,7 +42,7 @@ static void on_message(const struct vrrp_diag *m, void *userdata) {
 /* Sends one request on a socket of its own, so that s->found may send further ones. */
 static int transact(const void *request, size_t size, struct search *s) {
         CLEANUP(mnl_socket_closep) struct mnl_socket *nl = mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC);
-        _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         const struct timeval limit = { .tv_sec = 1 };
         ssize_t n;
 
@@ -63,7 +63,7 @@ static bool is_served(const struct search *s, const struct vrrp_diag *m) {
 }
 
 static int search_served(struct search *s) {
-        _Alignas(struct nlmsghdr) uint8_t request[VRRP_DIAG_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t request[VRRP_DIAG_REQUEST_MAX];
         int r = transact(request, vrrp_diag_dump(request, 1, AF_INET6, &s->server->ip), s);
 
         /* Each search scans the kernel's whole table. Only one socket can listen on the port, so a server
@@ -84,7 +84,7 @@ int vrrp_tickle_list(const struct vrrp_endpoint *server, struct vrrp_endpoint *c
 }
 
 static void abort_socket(struct search *s, const struct vrrp_diag *m) {
-        _Alignas(struct nlmsghdr) uint8_t request[VRRP_DIAG_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t request[VRRP_DIAG_REQUEST_MAX];
         const int r = transact(request, vrrp_diag_destroy(request, 1, m), &(struct search){ 0 });
 
         s->n += r == 0;
@@ -111,7 +111,7 @@ static void abort_client(struct search *s, const struct vrrp_diag *m, const stru
 }
 
 int vrrp_tickle_abort_local(const struct vrrp_endpoint *server) {
-        _Alignas(struct nlmsghdr) uint8_t request[VRRP_DIAG_REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t request[VRRP_DIAG_REQUEST_MAX];
 
         return transact(request, vrrp_diag_dump_clients(request, 1, &server->ip),
                         &(struct search){ .server = server, .found = abort_client });
@@ -185,7 +185,7 @@ static void set_source(struct msghdr *m, const struct vrrp_ip *ip) {
 int vrrp_tickle_send_as(const struct vrrp_endpoint *server, const struct vrrp_endpoint *client) {
         CLEANUP(closep)
         int fd = socket(server->ip.family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
-        _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = { 0 };
+        alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = { 0 };
         const bool ipv4 = server->ip.family == AF_INET;
         struct tcphdr h = segment(server, client);
         struct sockaddr_storage to;

@@ -50,7 +50,7 @@ static int open_socket(struct mnl_socket **ret) {
 
 /* Sends a request, and reads until the ACK or the end of the dump. */
 static int transact(struct mnl_socket *nl, const struct nlmsghdr *h, mnl_cb_t fn, void *userdata) {
-        _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         ssize_t n;
         int r = MNL_CB_OK;
 
@@ -79,7 +79,7 @@ static struct nlmsghdr *request(void *buf, uint16_t type, uint16_t flags, unsign
 /* Creates the macvlan in bridge mode. In private mode, an advertisement from another host with the same
  * virtual MAC would reach only this macvlan, and not the parent, where the router listens. */
 static int create(struct mnl_socket *nl, unsigned parent, const struct vrrp_vmac *v) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, 0, 0);
         struct nlattr *info, *data;
 
@@ -101,7 +101,7 @@ struct setting {
 };
 
 static int set_ipv4(struct mnl_socket *nl, unsigned ifindex, const struct setting *settings, size_t n) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_SETLINK, 0, ifindex, 0);
         struct nlattr *spec = mnl_attr_nest_start(h, IFLA_AF_SPEC);
         struct nlattr *ipv4 = mnl_attr_nest_start(h, AF_INET), *conf = mnl_attr_nest_start(h, IFLA_INET_CONF);
@@ -116,7 +116,7 @@ static int set_ipv4(struct mnl_socket *nl, unsigned ifindex, const struct settin
 
 /* Disables the link-local address, because every member would derive the same one from the virtual MAC. */
 static int set_no_ipv6_address(struct mnl_socket *nl, unsigned ifindex) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_SETLINK, 0, ifindex, 0);
         struct nlattr *spec = mnl_attr_nest_start(h, IFLA_AF_SPEC), *ipv6 = mnl_attr_nest_start(h, AF_INET6);
 
@@ -146,7 +146,7 @@ static int set_no_router_advertisements(const char *name) {
 }
 
 static int set_up(struct mnl_socket *nl, unsigned ifindex) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_SETLINK, 0, ifindex, IFF_UP);
 
         mnl_attr_put_strz(h, IFLA_IFALIAS, alias);
@@ -184,7 +184,7 @@ static int conf_attribute(const struct nlattr *a, void *userdata) {
         }
         return MNL_CB_OK;
 }
-_Static_assert((int)AF_INET != (int)IFLA_INET_CONF, "one callback for both levels");
+static_assert((int)AF_INET != (int)IFLA_INET_CONF, "one callback for both levels");
 
 static int spec_attribute(const struct nlattr *a, void *userdata) {
         return mnl_attr_get_type(a) == IFLA_AF_SPEC ? mnl_attr_parse_nested(a, conf_attribute, userdata)
@@ -197,7 +197,7 @@ static int conf_link(const struct nlmsghdr *h, void *userdata) {
 
 /* Applies parent_settings, but keeps any stricter value that the operator has set. */
 static int set_parent(struct mnl_socket *nl, unsigned parent) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct conf c = { 0 };
         int r = transact(nl, request(buf, RTM_GETLINK, 0, parent, 0), conf_link, &c);
 
@@ -208,7 +208,7 @@ static int set_parent(struct mnl_socket *nl, unsigned parent) {
 }
 
 static int delete_link(struct mnl_socket *nl, unsigned ifindex) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         int r = transact(nl, request(buf, RTM_DELLINK, 0, ifindex, 0), NULL, NULL);
 
         return r == -ENODEV ? 0 : r;
@@ -293,7 +293,7 @@ static int stale_link(const struct nlmsghdr *h, void *userdata) {
 /* Searches on a separate socket, so that closing it discards the rest of an interrupted dump. */
 static int find_stale(struct stale *s) {
         CLEANUP(mnl_socket_closep) struct mnl_socket *nl = NULL;
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_GETLINK, NLM_F_DUMP, 0, 0);
         int r = open_socket(&nl);
 
@@ -338,7 +338,7 @@ static int parent_link(const struct nlmsghdr *h, void *userdata) {
  * does not deliver frames from another host with the same MAC. No member would then receive the others'
  * advertisements. */
 static int check_parent(struct mnl_socket *nl, unsigned parent) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct link l = { 0 };
         int r = transact(nl, request(buf, RTM_GETLINK, 0, parent, 0), parent_link, &l);
 
@@ -377,7 +377,7 @@ int vrrp_vmac_up(const struct vrrp_vmac *v) {
 
 int vrrp_vmac_mtu(const struct vrrp_vmac *v, uint32_t mtu) {
         CLEANUP(mnl_socket_closep) struct mnl_socket *nl = NULL;
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_MAX];
         struct nlmsghdr *h = request(buf, RTM_SETLINK, 0, v->ifindex, 0);
         int r = open_socket(&nl);
 

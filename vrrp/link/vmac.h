@@ -9,7 +9,6 @@
 #define VRRP_LINK_VMAC_H
 
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vrrp_vmac {

@@ -4,7 +4,6 @@
 #ifndef VRRP_PROTOCOL_BYTES_H
 #define VRRP_PROTOCOL_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

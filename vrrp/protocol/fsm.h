@@ -19,7 +19,6 @@
 #define VRRP_PROTOCOL_FSM_H
 
 #include "vrrp/protocol/class.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #define VRRP_PROTOCOL_IP_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>

@@ -11,7 +11,6 @@
 #ifndef VRRP_PROTOCOL_KEYRING_H
 #define VRRP_PROTOCOL_KEYRING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -227,7 +227,6 @@
 #ifndef VRRP_PROTOCOL_LEASE_RULES_H
 #define VRRP_PROTOCOL_LEASE_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The rules that a test can disable, individually or together. A simulation that finds no violation is

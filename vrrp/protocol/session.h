@@ -15,7 +15,6 @@
 #ifndef VRRP_PROTOCOL_SESSION_H
 #define VRRP_PROTOCOL_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VRRP_SESSION_LIFE = 16 }; /* in gaps: 4 A, longer than an acknowledgment may take */

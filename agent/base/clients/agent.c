@@ -25,7 +25,8 @@ static size_t on_data(char *data, size_t size, size_t n, void *userdata) {
         return size * n;
 }
 
-static int unreachable(const char *socket_path, const struct http_fetch_result *result, struct error *e) {
+static int report_unreachable(const char *socket_path, const struct http_fetch_result *result,
+                              struct error *e) {
         const int os_errno = result->os_errno;
 
         if (os_errno == EACCES)
@@ -58,7 +59,7 @@ static int send_request(const char *socket_path, const char *path, const char *b
         if (result.code == CURLE_OUT_OF_MEMORY)
                 return error_memory(e);
         if (result.code != CURLE_OK)
-                return unreachable(socket_path, &result, e);
+                return report_unreachable(socket_path, &result, e);
         return (int)result.status;
 }
 

@@ -3,7 +3,6 @@
 #ifndef AGENT_CLIENTS_CHRONY_H
 #define AGENT_CLIENTS_CHRONY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

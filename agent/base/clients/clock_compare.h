@@ -5,7 +5,6 @@
 
 #include "agent/base/common/node_name.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Kubernetes accepts a service account token with a leeway of one minute. A larger error causes other faults.
  */

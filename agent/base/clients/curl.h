@@ -7,7 +7,6 @@
 #define CURL_DISABLE_DEPRECATION /* the successor of CURLOPT_PROTOCOLS needs 7.85 */
 #include "agent/base/util/macros.h"
 #include <curl/curl.h>
-#include <stdbool.h>
 
 /* Sets an option; use this instead of curl_easy_setopt(), whose result is easy to ignore. If libcurl rejects
  * the option, prints its name and aborts: a request must not be sent without its trust anchor or timeout.
@@ -20,8 +19,8 @@ void curl_require(CURLcode code, const char *option);
 /* Options that libcurl added after 7.74. Their numbers are part of its ABI, so the library that is loaded
  * decides whether they are available, not the headers of the build. Each function returns false if the
  * library lacks the option. */
-__attribute__((warn_unused_result)) bool curl_try_ca_blob(CURL *easy, struct curl_blob *pem);    /* 7.77 */
-__attribute__((warn_unused_result)) bool curl_try_connection_lifetime(CURL *easy, long seconds); /* 7.80 */
+[[nodiscard]] bool curl_try_ca_blob(CURL *easy, struct curl_blob *pem);    /* 7.77 */
+[[nodiscard]] bool curl_try_connection_lifetime(CURL *easy, long seconds); /* 7.80 */
 
 /* Sets the defaults. `protocols` is "https", "http" or "http,https", and restricts both the URL and any
  * redirect. */

@@ -6,7 +6,6 @@
 #include "agent/base/clients/kept_connection.h"
 #include "agent/base/common/error.h"
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The cluster and master on whose behalf a client uses an external etcd (etcd_tenant.h). Zero elsewhere. */

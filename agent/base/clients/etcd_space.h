@@ -7,7 +7,6 @@
 #define AGENT_CLIENTS_ETCD_SPACE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ETCD_SPACE_MAX (UINT64_C(1) << 50) /* upper limit for each value */

@@ -13,7 +13,6 @@
 
 #include "agent/base/common/error.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 #define KUBE_FIELD_MANAGER "triarch"
 enum { KUBE_TIMEOUT_MS = 10000, KUBE_PATIENCE_MS = 60000 }; /* as in kubeadm: per attempt, and in total */

@@ -12,7 +12,6 @@
 #ifndef AGENT_CLIENTS_KUBE_FILTER_H
 #define AGENT_CLIENTS_KUBE_FILTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A position in JSON text. Initialize it with zeros. */

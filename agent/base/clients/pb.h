@@ -7,7 +7,6 @@
 #define AGENT_CLIENTS_PB_H
 
 #include "agent/base/util/macros.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A message being written. Initialize it with zeros. An allocation failure is recorded in `failed`, so the

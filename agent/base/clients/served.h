@@ -5,7 +5,6 @@
 #define AGENT_CLIENTS_SERVED_H
 
 #include "agent/base/config/settings.h"
-#include <stdbool.h>
 #include <time.h>
 
 enum { SERVED_TIMEOUT_MS = 1000 };

@@ -6,7 +6,6 @@
 #define AGENT_CLIENTS_UNIT_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 #define UNIT_AGENT           "triarch-agent.service"

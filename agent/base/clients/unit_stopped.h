@@ -5,8 +5,6 @@
 #ifndef AGENT_CLIENTS_UNIT_STOPPED_H
 #define AGENT_CLIENTS_UNIT_STOPPED_H
 
-#include <stdbool.h>
-
 /* Tells whether the unit is inactive or stopping, and no job will start it. A unit that has crashed is not
  * stopped, so a rollback can restart it. */
 bool unit_is_stopped(const char *unit);

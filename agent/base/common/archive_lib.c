@@ -9,7 +9,7 @@ int archive_lib_load(struct archive_lib *l, struct error *e) {
                 return error_set(e, EXIT_FAILED, "failed to load %s: %s. Install the package libarchive13",
                                  SONAME, dlerror());
 #define LOAD(name)                                                                                           \
-        if (!(l->name = (__typeof__(&(name)))dlsym(l->handle, #name)))                                       \
+        if (!(l->name = (typeof(&(name)))dlsym(l->handle, #name)))                                           \
                 return error_set(e, EXIT_FAILED, SONAME " does not provide the function " #name);
         ARCHIVE_FUNCTIONS(LOAD)
 #undef LOAD

@@ -52,7 +52,7 @@
 
 struct archive_lib {
         void *handle;
-#define ARCHIVE_MEMBER(name) __typeof__ (&(name))(name);
+#define ARCHIVE_MEMBER(name) typeof (&(name))(name);
         ARCHIVE_FUNCTIONS(ARCHIVE_MEMBER)
 #undef ARCHIVE_MEMBER
 };

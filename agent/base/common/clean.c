@@ -1,5 +1,4 @@
 #include "agent/base/common/clean.h"
-#include <stdbool.h>
 
 size_t clean_decode(const char *s, unsigned *ret_code) {
         static const unsigned least[] = { 0, 0x80, 0x800, 0x10000 };

@@ -2,7 +2,6 @@
 #ifndef AGENT_BASE_DECIMAL_H
 #define AGENT_BASE_DECIMAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parses a plain decimal number within min..max. Returns false for anything else, because parsers disagree

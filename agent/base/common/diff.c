@@ -2,7 +2,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/scrub.h"
 #include "agent/base/util/macros.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { MAX_CELLS = 4000000 };

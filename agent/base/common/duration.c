@@ -2,7 +2,7 @@
 #include "agent/base/util/macros.h"
 #include <errno.h>
 #include <inttypes.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 
 static const struct unit {
         const char *name;
@@ -36,8 +36,7 @@ static const struct unit *parse_unit(const char **s) {
 
 static int parse_digits(const char **s, uint64_t *value) {
         for (; is_digit(**s); ++*s)
-                if (__builtin_mul_overflow(*value, 10, value) ||
-                    __builtin_add_overflow(*value, (uint64_t)(**s - '0'), value))
+                if (ckd_mul(value, *value, 10) || ckd_add(value, *value, (uint64_t)(**s - '0')))
                         return -ERANGE;
         return 0;
 }
@@ -59,16 +58,14 @@ static int parse_term(const char **s, uint64_t *sum_ns) {
                         return r;
                 digits += (size_t)(*s - dot);
                 for (const char *p = dot; p < *s; p++)
-                        if (__builtin_mul_overflow(scale, 10, &scale))
+                        if (ckd_mul(&scale, scale, 10))
                                 return -ERANGE;
         }
         u = parse_unit(s);
         if (!digits || !u)
                 return -EINVAL;
-        if (__builtin_mul_overflow(whole, u->ns, &whole) ||
-            __builtin_mul_overflow(fraction, u->ns, &fraction) || fraction % scale ||
-            __builtin_add_overflow(*sum_ns, whole, sum_ns) ||
-            __builtin_add_overflow(*sum_ns, fraction / scale, sum_ns))
+        if (ckd_mul(&whole, whole, u->ns) || ckd_mul(&fraction, fraction, u->ns) || fraction % scale ||
+            ckd_add(sum_ns, *sum_ns, whole) || ckd_add(sum_ns, *sum_ns, fraction / scale))
                 return -ERANGE;
         return 0;
 }

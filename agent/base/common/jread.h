@@ -7,7 +7,6 @@
 #define AGENT_BASE_JREAD_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

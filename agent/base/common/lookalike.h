@@ -3,7 +3,6 @@
 #ifndef AGENT_BASE_LOOKALIKE_H
 #define AGENT_BASE_LOOKALIKE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Describes the first such character in `size` bytes of text, as a sentence without a period: `"X"

@@ -4,7 +4,6 @@
 #define AGENT_BASE_OPT_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 enum opt_type {
         OPT_FLAG,   /* bool */

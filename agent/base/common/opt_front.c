@@ -1,7 +1,6 @@
 #include "agent/base/common/opt_front.h"
 #include "agent/base/common/opt.h"
 #include <errno.h>
-#include <stdbool.h>
 
 static bool is_flag(const char *word) {
         return !strcmp(word, "--help") || !strcmp(word, "-h") || !strcmp(word, "--version");

@@ -2,7 +2,6 @@
 #ifndef AGENT_BASE_QUANTITY_H
 #define AGENT_BASE_QUANTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define QUANTITY_MAX (INT64_C(1) << 60) /* a sum of a few does not overflow */

@@ -3,7 +3,6 @@
 #include "agent/base/util/macros.h"
 #include <ctype.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

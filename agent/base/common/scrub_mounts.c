@@ -2,7 +2,6 @@
 #include "agent/base/common/scrub.h"
 #include "agent/base/util/macros.h"
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 static const char *const flags[] = {

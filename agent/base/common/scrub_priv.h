@@ -2,7 +2,6 @@
 #ifndef AGENT_BASE_SCRUB_PRIV_H
 #define AGENT_BASE_SCRUB_PRIV_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "agent/base/common/suggest.h"
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { WORD_MAX = 63 };

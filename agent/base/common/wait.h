@@ -3,7 +3,6 @@
 #ifndef AGENT_BASE_WAIT_H
 #define AGENT_BASE_WAIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct waiting {

@@ -98,7 +98,7 @@ static int on_message(const struct nlmsghdr *h, void *userdata) {
 /* Fills in the kinds and the interfaces. Returns -EINTR if the addresses changed meanwhile. */
 static int ask_kernel(struct local_addresses *all) {
         CLEANUP(vrrp_netlink_close) struct vrrp_netlink nl = { 0 };
-        _Alignas(struct nlmsghdr) uint8_t buf[DUMP_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[DUMP_SIZE];
         struct dump d = { .all = all };
         int r = vrrp_netlink_open(&nl);
 

@@ -4,7 +4,7 @@
 
 enum { EPOCH_MAX = 1000000 };
 
-_Static_assert(ARRAY_SIZE(((struct rotation_texts *)0)->records) == PKI_KINDS, "one record for each kind");
+static_assert(ARRAY_SIZE(((struct rotation_texts *)0)->records) == PKI_KINDS, "one record for each kind");
 
 static const struct {
         const char *word;

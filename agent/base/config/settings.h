@@ -14,7 +14,6 @@
 #include "templates/tags.h"
 #include "vrrp/protocol/ip.h"
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct str_list {

@@ -17,7 +17,7 @@
 /* Transfers ownership of a pointer. The variable is set to NULL, so its cleanup does nothing. */
 #define TAKE_PTR(p)                                                                                          \
         ({                                                                                                   \
-                __typeof__(p) taken_ = (p);                                                                  \
+                typeof(p) taken_ = (p);                                                                      \
                 (p) = NULL;                                                                                  \
                 taken_;                                                                                      \
         })
@@ -33,7 +33,7 @@
 /* Reallocates the array `v` for n > 0 elements. Without memory, returns false and leaves `v` unchanged. */
 #define ARRAY_RESIZE(v, n)                                                                                   \
         ({                                                                                                   \
-                __typeof__(v) resized_ = reallocarray((v), (n), sizeof *(v));                                \
+                typeof(v) resized_ = reallocarray((v), (n), sizeof *(v));                                    \
                 if (resized_)                                                                                \
                         (v) = resized_;                                                                      \
                 resized_ != NULL;                                                                            \
@@ -41,7 +41,7 @@
 
 /* DEFINE_CLEANUP(EVP_PKEY *, EVP_PKEY_free) defines EVP_PKEY_freep() for CLEANUP(). */
 #define DEFINE_CLEANUP(type, func)                                                                           \
-        static inline __attribute__((unused)) void func##p(__typeof__(type) *p) {                            \
+        [[maybe_unused]] static inline void func##p(typeof(type) *p) {                                       \
                 if (*p)                                                                                      \
                         func(*p);                                                                            \
         }
@@ -50,12 +50,12 @@ static inline void freep(void *p) {
         free(*(void **)p);
 }
 
-static inline __attribute__((unused)) void closep(int *fd) {
+[[maybe_unused]] static inline void closep(int *fd) {
         if (*fd >= 0)
                 close(*fd);
 }
 
-static inline __attribute__((unused)) void fclosep(FILE **f) {
+[[maybe_unused]] static inline void fclosep(FILE **f) {
         if (*f)
                 fclose(*f);
 }

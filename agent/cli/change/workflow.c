@@ -56,20 +56,20 @@ static struct workers_request workers_request_of(const struct change_flags *f) {
 
 int change_offer_bundle(const struct session *s, const struct change_flags *f, const json_t *goal, bool share,
                         char ret[ROLLOUT_BUNDLE_REFERENCE], struct error *e) {
-        CLEANUP(stdout_restore) __attribute__((unused)) int out = stdout_divert(f->json);
+        [[maybe_unused]] CLEANUP(stdout_restore) int out = stdout_divert(f->json);
 
         return goal && !f->archive ? rollout_bundle_offer(f->source, s->own, goal, share, ret, e) : 0;
 }
 
 static int begin_content(const struct session *s, const struct proposal *p, const struct change_flags *f,
                          struct error *e) {
-        CLEANUP(stdout_restore) __attribute__((unused)) int out = stdout_divert(f->json);
+        [[maybe_unused]] CLEANUP(stdout_restore) int out = stdout_divert(f->json);
 
         return content_before_rollout(s, p, f->source, e);
 }
 
 static int apply_manifests(struct session *s, const struct change_flags *f, struct error *e) {
-        CLEANUP(stdout_restore) __attribute__((unused)) int out = stdout_divert(f->json);
+        [[maybe_unused]] CLEANUP(stdout_restore) int out = stdout_divert(f->json);
 
         return content_apply_and_wait(s, CONTENT_IF_DUE, e);
 }

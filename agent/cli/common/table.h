@@ -4,7 +4,6 @@
 #define AGENT_CLI_COMMON_TABLE_H
 
 #include "agent/base/common/clean.h"
-#include <stdbool.h>
 
 enum { TABLE_COLUMNS_MAX = 8 };
 

@@ -3,7 +3,6 @@
 #define AGENT_CLI_REMOVAL_PROMPT_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 /* Returns 0 to continue, or a negative errno with *e. Scripts run these commands without --yes, so it asks
  * only in the foreground of a terminal, and if no stream is redirected. */

@@ -13,7 +13,7 @@
 
 #define STATUS_LIST(type)                                                                                    \
         struct {                                                                                             \
-                __typeof__(type) *v;                                                                         \
+                typeof(type) *v;                                                                             \
                 size_t n;                                                                                    \
         }
 

@@ -9,7 +9,6 @@
 #define AGENT_CHECK_PROBE_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CHECK_GREETING "triarch check\n" /* a server sends it to each client, and to its log */

@@ -41,7 +41,7 @@ const struct log_component log_components[] = {
         { .name = "kube-scheduler", .kind = LOG_OF_POD },
         { 0 },
 };
-_Static_assert(ARRAY_SIZE(log_components) <= 64, "a set of components has 64 bits");
+static_assert(ARRAY_SIZE(log_components) <= 64, "a set of components has 64 bits");
 
 /* The client resolves an alias, so a master with an older release receives a name that it knows. */
 static const struct {

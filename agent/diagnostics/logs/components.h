@@ -4,7 +4,6 @@
 #define AGENT_LOGS_COMPONENTS_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 enum log_kind { LOG_OF_UNIT, LOG_OF_KERNEL, LOG_OF_POD };

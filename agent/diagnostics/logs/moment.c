@@ -1,6 +1,7 @@
 #include "agent/diagnostics/logs/moment.h"
 #include "agent/diagnostics/logs/stamp.h"
 #include <ctype.h>
+#include <stdckdint.h>
 
 #define DIGITS  "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyz"
@@ -97,8 +98,7 @@ static bool parse_ago(const char *s, struct moment *m) {
                 if (!take_amount(&s, &amount))
                         return false;
                 take(&s, " ");
-                if (!(unit = take_unit(&s)) || __builtin_mul_overflow(amount, unit, &ns) ||
-                    __builtin_add_overflow(m->ns, ns, &m->ns))
+                if (!(unit = take_unit(&s)) || ckd_mul(&ns, amount, unit) || ckd_add(&m->ns, m->ns, ns))
                         return false;
                 take(&s, " ");
         } while (*s && strcmp(s, "ago") != 0);

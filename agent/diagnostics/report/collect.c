@@ -134,7 +134,7 @@ static void print_entry(FILE *f, const struct stat *st, const char *path) {
 }
 
 /* nftw() passes no user data to its callback, so the output stream is kept here. */
-static _Thread_local FILE *walk_out;
+static thread_local FILE *walk_out;
 
 static int on_entry(const char *path, const struct stat *st, int type, struct FTW *at) {
         (void)type;

@@ -19,7 +19,7 @@
 struct balance_kernel {
         void *handle;
         struct nft_ctx *ctx; /* its netlink socket owns the table */
-#define MEMBER(name) __typeof__ (&(name))(name);
+#define MEMBER(name) typeof (&(name))(name);
         FUNCTIONS(MEMBER)
 #undef MEMBER
 };
@@ -31,7 +31,7 @@ static int load(struct balance_kernel *k, char why[BALANCE_ERROR]) {
                 return -ENOSYS;
         }
 #define LOAD(name)                                                                                           \
-        if (!(k->name = (__typeof__(&(name)))dlsym(k->handle, #name))) {                                     \
+        if (!(k->name = (typeof(&(name)))dlsym(k->handle, #name))) {                                         \
                 snprintf(why, BALANCE_ERROR, SONAME " has no function " #name);                              \
                 return -ENOSYS;                                                                              \
         }

@@ -9,7 +9,6 @@
 
 #include "agent/base/util/macros.h"
 #include "vrrp/protocol/ip.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { BALANCE_TARGETS = 16, BALANCE_VIPS = 32, BALANCE_TEXT = 8192, BALANCE_ERROR = 256 };

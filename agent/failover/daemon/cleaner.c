@@ -55,7 +55,7 @@ static void continue_periodically(void) {
 
 /* The parent-death signal arrives when the agent's main thread exits. A pipe would stay open until its last
  * thread has exited, which may be waiting for the disk. Other signals are meant for the agent. */
-static _Noreturn void run(const struct config *c, pid_t agent, const sigset_t *all, int timer) {
+[[noreturn]] static void run(const struct config *c, pid_t agent, const sigset_t *all, int timer) {
         const int signals = signalfd(-1, all, SFD_NONBLOCK);
         bool armed = false;
         int number;

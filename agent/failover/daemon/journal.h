@@ -6,7 +6,6 @@
 #define AGENT_DAEMON_JOURNAL_H
 
 #include "agent/base/util/macros.h"
-#include <stdbool.h>
 #include <stdint.h>
 #include <syslog.h>
 

@@ -52,7 +52,7 @@ static int open_sealed(struct agent_transport *t, struct error *e) {
         struct vrrp_keyring *ring = NULL;
         int r;
 
-        _Static_assert((int)CONFIG_CLUSTER_TAG == (int)VRRP_SEAL_CLUSTER, "the cluster tag sizes must match");
+        static_assert((int)CONFIG_CLUSTER_TAG == (int)VRRP_SEAL_CLUSTER, "the cluster tag sizes must match");
         config_cluster_tag(t->agent->config, p.cluster);
         if (self)
                 p.address = self->address;

@@ -4,7 +4,6 @@
 #define AGENT_DECISION_SINCE_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { RECENT_US = 5000000, PENALTY_US = 30000000 };

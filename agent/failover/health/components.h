@@ -9,7 +9,6 @@
 
 #include "agent/state/render/component.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 #define COMPONENTS_FILE "/run/triarch-watch/components.json"
 

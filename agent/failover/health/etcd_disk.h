@@ -3,7 +3,6 @@
 #ifndef AGENT_HEALTH_ETCD_DISK_H
 #define AGENT_HEALTH_ETCD_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 #ifndef AGENT_HEALTH_FAULT_H
 #define AGENT_HEALTH_FAULT_H
 
-#include <stdbool.h>
-
 enum health_check {
         HEALTH_API_SERVER,
         HEALTH_ETCD,

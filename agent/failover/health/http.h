@@ -6,7 +6,6 @@
 #define AGENT_HEALTH_HTTP_H
 
 #include "agent/base/util/macros.h"
-#include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-event.h>
 

@@ -4,8 +4,6 @@
 #ifndef AGENT_HEALTH_RANK_H
 #define AGENT_HEALTH_RANK_H
 
-#include <stdbool.h>
-
 enum rank {
         RANK_GOOD,
         RANK_IMPAIRED,      /* it has a fault, but serves */

@@ -7,7 +7,6 @@
 #define AGENT_HEALTH_SUMMARY_H
 
 #include "agent/base/common/node_name.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

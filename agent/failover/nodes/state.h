@@ -9,7 +9,6 @@
 #include "agent/base/config/settings.h"
 #include "agent/failover/health/components.h"
 #include <jansson.h>
-#include <stdbool.h>
 #include <time.h>
 
 #define LOSS_STATE_FILE "/run/triarch-dns/nodes.json"

@@ -1,6 +1,5 @@
 #include "agent/failover/status/html.h"
 #include "agent/base/common/clean.h"
-#include <stdbool.h>
 #include <time.h>
 
 enum { TEXT_MAX = 2048, DAY_S = 86400 };

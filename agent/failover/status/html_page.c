@@ -1,11 +1,15 @@
 /* The frame of the status page, its verdict and its list of events. */
 #include "agent/failover/status/html_page.h"
 #include "agent/failover/status/report_findings.h"
-#include "html_page_css.h"
 #include <ctype.h>
 #include <errno.h>
 
 enum { REFRESH_S = 5, EVENTS_OPEN = 8 };
+
+/* The page carries its style sheet, so that it needs no other file. */
+static const char style_sheet[] = {
+#embed "html_page.css" suffix(, 0)
+};
 
 #define LOGO                                                                                                 \
         "<path d='M12 5 4.5 18.5h15z' fill='none' stroke-width='2'/><circle cx='12' cy='5' r='3'/>"          \
@@ -32,7 +36,7 @@ static void head(FILE *f, const struct html_view *v, const struct style *style) 
              "<link rel=\"icon\" href=\"data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' "
              "viewBox='0 0 24 24' fill='%%23%s' stroke='%%23%s'>" LOGO "</svg>\">\n",
              style->color, style->color);
-        fputs("<style>" HTML_PAGE_CSS "</style></head><body>\n", f);
+        fprintf(f, "<style>%s</style></head><body>\n", style_sheet);
         html(f,
              "<header><div class=\"brand\"><svg viewBox=\"0 0 24 24\" aria-hidden=\"true\">" LOGO
              "</svg><b>triarch</b><span>%s</span></div><p><span>As seen by <b>%s</b> at ",

@@ -31,7 +31,6 @@
 
 #include "agent/failover/health/components.h"
 #include "agent/failover/health/conflict.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #include "agent/failover/health/conflict.h"
 #include "agent/failover/health/fault.h"
 #include "agent/failover/health/takeover.h"
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { STATUS_MASTERS_MAX = 64, STATUS_ADDRESS_SIZE = 48, STATUS_LINE_SIZE = 2048 };

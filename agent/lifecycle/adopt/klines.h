@@ -6,7 +6,6 @@
 #define AGENT_ADOPT_KLINES_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 enum { KLINES_MAX_PARAMETERS = 64, KLINES_ID_SIZE = 256 };
 

@@ -6,7 +6,6 @@
 #define AGENT_ADOPT_KTREE_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 enum { KTREE_MAX_SIZE = 1 << 20, KTREE_MAX_STATEMENTS = 16384, KTREE_MAX_WORDS = 64, KTREE_MAX_DEPTH = 16 };
 

@@ -4,7 +4,6 @@
 #define AGENT_ADOPT_POD_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 #define ADOPT_KEPT "/etc/kubernetes/adopted" /* same file system, so moves are atomic */
 

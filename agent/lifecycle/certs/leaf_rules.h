@@ -41,7 +41,6 @@
 #ifndef AGENT_CERTS_LEAF_RULES_H
 #define AGENT_CERTS_LEAF_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Columns as in LOCK_RULES: name, rule number, and what happens without the rule. */

@@ -3,7 +3,6 @@
 #define AGENT_DRAIN_SELECTOR_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Evaluates a LabelSelector. An empty one matches everything, and a missing one nothing. */
 bool selector_matches_labels(const json_t *selector, const json_t *labels);

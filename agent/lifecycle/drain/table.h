@@ -3,7 +3,6 @@
 #define AGENT_DRAIN_TABLE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 enum { SURVEY_TABLE_BYTES = 32 << 20 };
 

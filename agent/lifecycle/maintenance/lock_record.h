@@ -5,7 +5,6 @@
 #define AGENT_MAINTENANCE_LOCK_RECORD_H
 
 #include "agent/base/common/node_name.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -145,7 +145,6 @@
 #ifndef AGENT_MAINTENANCE_LOCK_RULES_H
 #define AGENT_MAINTENANCE_LOCK_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* In the product, LOCK_RULE(NAME) is the constant true. With LOCK_SWITCHES, which only tests define, it

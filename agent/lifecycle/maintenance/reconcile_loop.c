@@ -32,7 +32,7 @@ static void ask_others(struct reconcile *x, struct query_schedule *a) {
         a->next = wait_begin(a->every_ms * UINT64_C(1000), 0);
 }
 
-_Noreturn void reconcile_loop(struct reconcile *x, void (*watch)(uint64_t *due_us)) {
+[[noreturn]] void reconcile_loop(struct reconcile *x, void (*watch)(uint64_t *due_us)) {
         char last[sizeof((struct error *)0)->message] = "";
         struct query_schedule schedule = { wait_begin(0, 0), PAUSE_MS };
         struct kept_connection connections = { 0 };

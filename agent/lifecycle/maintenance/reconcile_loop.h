@@ -7,6 +7,6 @@
 
 /* Runs until the process is killed. Prints errors and retries. `watch` runs after each pass, with a
  * time that starts as 0 and belongs to it. */
-_Noreturn void reconcile_loop(struct reconcile *x, void (*watch)(uint64_t *due_us));
+[[noreturn]] void reconcile_loop(struct reconcile *x, void (*watch)(uint64_t *due_us));
 
 #endif

@@ -3,8 +3,6 @@
 #ifndef AGENT_NODE_PACKAGE_H
 #define AGENT_NODE_PACKAGE_H
 
-#include <stdbool.h>
-
 enum { KUBELET_VERSION = 64, KUBELET_TEXT = 256 };
 
 /* Returns the version from `kubelet --version`, such as "v1.34.2", or "" if it is unknown. */

@@ -10,7 +10,6 @@
 
 #include "agent/base/common/error.h"
 #include "agent/base/common/node_name.h"
-#include <stdbool.h>
 
 enum sync_mode {
         SYNC_REPORT, /* only report the state */

@@ -12,7 +12,6 @@
 #define AGENT_READDRESS_JOB_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 /* Moves this machine, or resumes its move. If other masters do not have the mapping yet, leaves the work to
  * UNIT_READDRESS. `lost` has the old addresses of a minority that takes no part, or is NULL. */

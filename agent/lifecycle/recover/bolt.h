@@ -5,7 +5,6 @@
 #define AGENT_RECOVER_BOLT_H
 
 #include "agent/base/util/macros.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct span { /* borrowed */

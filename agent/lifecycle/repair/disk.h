@@ -2,8 +2,6 @@
 #ifndef AGENT_REPAIR_DISK_H
 #define AGENT_REPAIR_DISK_H
 
-#include <stdbool.h>
-
 struct disk {
         char device[128], mount_point[256]; /* "": unknown */
         bool unmounted;                     /* /etc/fstab or a mount unit lists it, but it is not mounted */

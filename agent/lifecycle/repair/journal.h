@@ -6,7 +6,6 @@
 #define AGENT_REPAIR_JOURNAL_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct repair_journal {

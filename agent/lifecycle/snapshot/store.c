@@ -221,7 +221,7 @@ void snapshot_store_sweep(const struct snapshot_store *s) {
 /* ---- orphans ---- */
 
 /* nftw() passes no user data to its callback. */
-static _Thread_local uint64_t bytes;
+static thread_local uint64_t bytes;
 
 static int add_size(const char *path, const struct stat *st, int type, struct FTW *at) {
         (void)path;

@@ -3,7 +3,6 @@
 #ifndef AGENT_BUNDLE_CHALLENGE_H
 #define AGENT_BUNDLE_CHALLENGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { CHALLENGE_VALUE = 512 };

@@ -13,7 +13,7 @@ struct tar_header { /* ustar, in POSIX.1-2017's pax */
         uint8_t size[12];
         char mtime[12], checksum[8], type, link[100], magic[6], version[2], unused[247];
 };
-_Static_assert(sizeof(struct tar_header) == TAR_BLOCK, "a header is one block");
+static_assert(sizeof(struct tar_header) == TAR_BLOCK, "a header is one block");
 
 void toc_done(struct toc *t) {
         free(t->text);

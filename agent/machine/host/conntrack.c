@@ -95,7 +95,7 @@ static bool copy_attribute(struct nlmsghdr *h, struct payload entry, uint16_t ty
 }
 
 static int delete_entry(struct mnl_socket *nl, uint8_t family, struct payload entry) {
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_SIZE] = { 0 };
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_SIZE] = { 0 };
         struct nlmsghdr *h = begin_request(buf, IPCTNL_MSG_CT_DELETE, NLM_F_ACK, family);
 
         /* A request without a tuple would flush the whole table. */
@@ -139,7 +139,7 @@ int conntrack_sweep(enum conntrack_phase phase, const struct conntrack_visitor *
         struct mnl_socket *reader = mnl_socket_open2(NETLINK_NETFILTER, SOCK_CLOEXEC);
         CLEANUP(mnl_socket_closep)
         struct mnl_socket *deleter = mnl_socket_open2(NETLINK_NETFILTER, SOCK_CLOEXEC);
-        _Alignas(struct nlmsghdr) uint8_t buf[REQUEST_SIZE] = { 0 };
+        alignas(struct nlmsghdr) uint8_t buf[REQUEST_SIZE] = { 0 };
         struct nlmsghdr *h = begin_request(buf, IPCTNL_MSG_CT_GET, NLM_F_DUMP, AF_UNSPEC);
         struct sweep s = { .phase = phase, .visitor = v, .deleter = deleter };
         int r;

@@ -2,8 +2,6 @@
 #ifndef AGENT_HOST_FORWARDING_H
 #define AGENT_HOST_FORWARDING_H
 
-#include <stdbool.h>
-
 enum { HOST_FORWARDING_KEY = 64 };
 
 /* Tells whether the kernel forwards the packets of an address family that arrive on `interface`, which may be

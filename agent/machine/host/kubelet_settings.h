@@ -5,7 +5,6 @@
 
 #include <glob.h>
 #include <limits.h>
-#include <stdbool.h>
 
 /* Tells whether the command line and all files could be read. If not, a setting that seems unset may have any
  * value, and no check may assume the default. */

@@ -3,7 +3,6 @@
 #define AGENT_HOST_MANAGED_PRIV_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum {

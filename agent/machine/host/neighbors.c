@@ -45,7 +45,7 @@ static int on_entry(const struct nlmsghdr *h, void *userdata) {
 /* Counts the entries to which the limit does not apply. flannel adds one for each node. */
 static int64_t count_exempt(const char *root, const struct table *t) {
         CLEANUP(mnl_socket_closep) struct mnl_socket *nl = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
-        _Alignas(struct nlmsghdr) uint8_t buf[NLMSG_SPACE(sizeof(struct ndmsg))];
+        alignas(struct nlmsghdr) uint8_t buf[NLMSG_SPACE(sizeof(struct ndmsg))];
         struct nlmsghdr *h = vrrp_nl_request(buf, sizeof buf, RTM_GETNEIGH, NLM_F_DUMP, 0);
         struct ndmsg *filter = mnl_nlmsg_put_extra_header(h, sizeof *filter);
         int64_t exempt = 0;

@@ -169,7 +169,7 @@ DEFINE_CLEANUP(struct mnl_socket *, mnl_socket_close)
 /* Dumps the rules of a chain, or all chains if `of` is NULL. The callback may start another dump. */
 static int dump(const struct chain *of, mnl_cb_t callback, void *userdata) {
         CLEANUP(mnl_socket_closep) struct mnl_socket *s = mnl_socket_open2(NETLINK_NETFILTER, SOCK_CLOEXEC);
-        _Alignas(struct nlmsghdr) char buffer[32768];
+        alignas(struct nlmsghdr) char buffer[32768];
         struct nlmsghdr *nlh = mnl_nlmsg_put_header(buffer);
         struct nfgenmsg *g = mnl_nlmsg_put_extra_header(nlh, sizeof *g);
         int r = MNL_CB_OK;

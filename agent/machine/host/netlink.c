@@ -4,7 +4,7 @@
 enum { READ_SIZE = 32768 };
 
 int netlink_transact(struct mnl_socket *nl, const struct nlmsghdr *h, mnl_cb_t on_message, void *userdata) {
-        _Alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[READ_SIZE];
         int r = MNL_CB_OK;
 
         if (mnl_socket_sendto(nl, h, h->nlmsg_len) < 0)

@@ -12,7 +12,7 @@ DEFINE_CLEANUP(struct mnl_socket *, mnl_socket_close)
 
 static int request(uint16_t type, const void *body, size_t size) {
         CLEANUP(mnl_socket_closep) struct mnl_socket *nl = mnl_socket_open2(NETLINK_XFRM, SOCK_CLOEXEC);
-        _Alignas(struct nlmsghdr) uint8_t buf[MESSAGE_SIZE];
+        alignas(struct nlmsghdr) uint8_t buf[MESSAGE_SIZE];
         struct nlmsghdr *h = vrrp_nl_request(buf, sizeof buf, type, NLM_F_ACK, 1);
         ssize_t n;
 

@@ -8,7 +8,7 @@
 enum { DRAIN_MS = 2000, BATCH_SIZE = 512 };
 
 static bool exists(uint8_t family) {
-        _Alignas(struct nlmsghdr) uint8_t buf[BATCH_SIZE] = { 0 };
+        alignas(struct nlmsghdr) uint8_t buf[BATCH_SIZE] = { 0 };
         struct vrrp_nft b = { .buf = buf, .table = TABLE, .family = family };
 
         vrrp_nft_request(&b, NFT_MSG_GETTABLE, 0);
@@ -16,7 +16,7 @@ static bool exists(uint8_t family) {
 }
 
 static int change(uint8_t family, uint16_t request, struct error *e) {
-        _Alignas(struct nlmsghdr) uint8_t buf[BATCH_SIZE] = { 0 };
+        alignas(struct nlmsghdr) uint8_t buf[BATCH_SIZE] = { 0 };
         struct vrrp_nft b = { .buf = buf, .table = TABLE, .family = family };
         int r;
 

@@ -3,7 +3,6 @@
 #define AGENT_HOST_SYSCTL_FILES_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #define SYSCTL_IP_FORWARD "net.ipv4.ip_forward"
 

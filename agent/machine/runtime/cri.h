@@ -8,7 +8,6 @@
 
 #include "agent/base/common/error.h"
 #include "agent/machine/runtime/registry_auth.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cri;

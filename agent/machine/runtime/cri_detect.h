@@ -5,7 +5,6 @@
 #define AGENT_RUNTIME_CRI_DETECT_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #define CRI_CONTAINERD "unix:///var/run/containerd/containerd.sock"
 

@@ -4,7 +4,6 @@
 #define AGENT_RUNTIME_IMAGE_STORE_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 struct image_store {
         char directory[PATH_MAX]; /* "" if unknown */

@@ -3,7 +3,6 @@
 #ifndef AGENT_RUNTIME_LOG_TAIL_H
 #define AGENT_RUNTIME_LOG_TAIL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <time.h>
 

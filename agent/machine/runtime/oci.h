@@ -7,7 +7,6 @@
 #define AGENT_RUNTIME_OCI_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 #define OCI_INDEX     "application/vnd.oci.image.index.v1+json"

@@ -6,7 +6,6 @@
 #ifndef AGENT_RUNTIME_TOML_H
 #define AGENT_RUNTIME_TOML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { TOML_MAX_DEPTH = 12, TOML_MAX_KEY = 256 };

@@ -121,7 +121,7 @@ static int on_child(sd_event_source *source, const siginfo_t *si, void *userdata
         return 0;
 }
 
-static _Noreturn void child_run(const struct child *c, int fd, unsigned hold_s, bool busy) {
+[[noreturn]] static void child_run(const struct child *c, int fd, unsigned hold_s, bool busy) {
         const struct listener *l = c->l;
         struct vrrp_ip_text peer = vrrp_ip_text(&c->address);
         struct enroll_server own = *l->s;

@@ -48,7 +48,6 @@
 #include "pki/pki.h"
 #include "pki/proof.h"
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

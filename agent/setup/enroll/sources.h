@@ -5,7 +5,6 @@
 #define AGENT_ENROLL_SOURCES_H
 
 #include "vrrp/protocol/ip.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { ENROLL_SOURCES = 256, ENROLL_PER_SOURCE = 2, ENROLL_HOLD_MAX_S = 64 };

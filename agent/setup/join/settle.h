@@ -4,7 +4,6 @@
 #define AGENT_JOIN_SETTLE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 enum { JOIN_OBSTACLE_SIZE = 512 };
 

@@ -4,7 +4,6 @@
 #define AGENT_MEMBERS_MASTER_REF_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct master_ref {

@@ -7,7 +7,6 @@
 #define AGENT_MEMBERS_RETIRED_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 struct retired {
         char reason[128], told_by[256];

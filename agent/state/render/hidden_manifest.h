@@ -4,7 +4,6 @@
 
 #include "agent/base/common/error.h"
 #include <limits.h>
-#include <stdbool.h>
 
 /* Returns true if the pod's only manifest is a hidden one. Writes that file's path, without the root. */
 bool hidden_manifest_find(const char *root, const char *pod, char out[PATH_MAX]);

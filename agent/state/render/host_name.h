@@ -2,8 +2,6 @@
 #ifndef AGENT_RENDER_HOST_NAME_H
 #define AGENT_RENDER_HOST_NAME_H
 
-#include <stdbool.h>
-
 enum { HOST_NAME_SIZE = 256 };
 
 /* Finds the host name in lower case. With a root, that is the name which the tree will have after its boot.

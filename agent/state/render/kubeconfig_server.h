@@ -3,7 +3,6 @@
 #define AGENT_RENDER_KUBECONFIG_SERVER_H
 
 #include "agent/base/common/error.h"
-#include <stdbool.h>
 
 /* Tests whether the current context connects to `url`. */
 bool kubeconfig_server_is(const char *path, const char *url);

@@ -6,7 +6,6 @@
 
 #include "agent/base/common/paths.h"
 #include <limits.h>
-#include <stdbool.h>
 
 struct manifest_copy {
         const char *pod;                                     /* "kube-apiserver"; borrowed */

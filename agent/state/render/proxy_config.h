@@ -4,8 +4,6 @@
 #ifndef AGENT_RENDER_PROXY_CONFIG_H
 #define AGENT_RENDER_PROXY_CONFIG_H
 
-#include <stdbool.h>
-
 /* Tells whether both texts set the same fields to the same values. False if one is NULL or not valid YAML. */
 bool proxy_config_same(const char *a, const char *b);
 

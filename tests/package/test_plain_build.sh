@@ -5,12 +5,12 @@
 source "$(dirname "$0")/lib.sh"
 cd "$top"
 
-cmake -B "$dir" >/dev/null
+CC=$(packaging/toolchain cc) cmake -B "$dir" >/dev/null
 holds "a plain build compiles the program" grep -q '"file": ".*/agent/main.c"' "$dir/compile_commands.json"
 is "but no test" 0 "$(grep -cF "\"file\": \"$(pwd -P)/tests/" "$dir/compile_commands.json")"
 is "and without -Werror" 0 "$(grep -c -- '-Werror ' "$dir/compile_commands.json")"
 is "it does not look for cmocka" 0 "$(grep -c CMOCKA "$dir/CMakeCache.txt")"
 for preset in dev release asan; do
-	is "the preset $preset has both" 2 "$(cmake --preset $preset -N | grep -cE 'TRIARCH_(TESTS|WERROR)="ON"')"
+	is "the preset $preset has both" 2 "$(cmake --preset $preset -N --log-level=VERBOSE | grep -cE 'TRIARCH_(TESTS|WERROR)="ON"')"
 done
 exit "$failed"

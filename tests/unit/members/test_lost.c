@@ -47,7 +47,7 @@ static void test_a_repeated_recovery_forgets_nobody(void **state) {
 
         (void)state;
         assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
-        assert_in_range(list.gen, 50000 - 63, 50000);
+        assert_uint_in_range(list.gen, 50000 - 63, 50000);
         assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
         assert_int_equal(lost_plan(&g, &list, &last.v[0], 0, &next), 0);
         assert_true(next.gen > list.gen && list.gen > 50000);

@@ -24,6 +24,8 @@ create_cluster() { # PACKAGE
         say "$(on host1 triarch version)"
         run host1 init "${init_options[@]}"
         exited 0 || give_up "init succeeds"
+        # A CoreDNS that has never reached the API would stay unready, which is another fault than that of failing_check.
+        k -n kube-system rollout status deployment/coredns --timeout 120s >/dev/null
 }
 
 # The rollout cannot tell this kubelet from one that is stuck.
@@ -93,6 +95,7 @@ reset_with_requests() { # FROM TO: seconds
         writer=$!
         run host2 reset --yes
         wait $writer
+        say "  the write: $(cut -c1-200 "$lab_out/during.log")"
         expect "a reset completes during such a write" exited 0 'removed etcd member host2' 'has been reset\.'
         expect "after $1 to $2 s" took "$@"
         expect "and the write fails" grep -E 'Timeout|GOAWAY|EOF' "$lab_out/during.log"

@@ -5,7 +5,7 @@
 # the check can fail. Give "none" for a library whose members are all pure.
 nm=$1 library=$2 allowed=$3 impure=${4%:*} call=${4#*:}
 shift 4
-common='mem(cpy|move|set|cmp|chr)|__mem[a-z]*_chk|(__)?explicit_bzero(_chk)?|str(n?len|cmp)|_GLOBAL_OFFSET_TABLE_|__assert_fail|__stack_chk_fail|__(asan|ubsan|sanitizer|sancov|gcov)_.*'
+common='mem(cpy|move|set|cmp|chr)|bcmp|__mem[a-z]*_chk|(__)?explicit_bzero(_chk)?|str(n?len|cmp)|_GLOBAL_OFFSET_TABLE_|__assert_fail|__stack_chk_fail|__(asan|ubsan|sanitizer|sancov|gcov)_.*'
 
 foreign() { # MEMBER: its undefined symbols that are not allowed
         "$nm" -u "$library" 2>/dev/null |

@@ -27,6 +27,8 @@ set(CPACK_RPM_PACKAGE_LICENSE "Apache-2.0 AND MIT AND curl AND LGPL-2.1-or-later
 # Give every file the time of the commit; rpm's own clamping would keep the older times of a checkout. This also replaces the
 # default step, whose strip may not know the architecture.
 set(CPACK_RPM_SPEC_INSTALL_POST "find %{buildroot} -exec touch -h -d @$SOURCE_DATE_EPOCH {} +")
+# rpm would add the links in /usr/lib/.build-id after that step, with the current time.
 string(APPEND CPACK_RPM_SPEC_MORE_DEFINE "
+%global _build_id_links none
 %global use_source_date_epoch_as_buildtime 1
 %global _buildhost reproducible")

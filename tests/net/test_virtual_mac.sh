@@ -24,7 +24,7 @@ start() { # HOST PRIORITY ADDRESS ADDRESS: those of 1 and 2
 	start_agent $1
 }
 becomes() { must wait_for 10 field_is $1 '[v["state"] for v in s["vips"]]' "['$2', '$2']"; } # HOST STATE
-in_ns 3 tcpdump -Z root -i eth0 -vnl "icmp6[0] == 136 or proto 112 or ip6 proto 112" >"$dir/heard" 2>"$dir/tcpdump3.log" &
+in_ns 3 tcpdump --immediate-mode -Z root -i eth0 -vnl "icmp6[0] == 136 or proto 112 or ip6 proto 112" >"$dir/heard" 2>"$dir/tcpdump3.log" &
 must wait_for 30 grep -qs listening "$dir/tcpdump3.log"
 start 1 200 10.77.0.1 10.77.0.2
 becomes 1 active
@@ -36,13 +36,15 @@ ip -n h3 route add default via fe80::9 dev eth0
 for address in 10.77.0.9 fd77::9 10.2.0.1 fd02::1; do
 	check "the client reaches $address" reaches 3 $address
 done
+must wait_for 10 grep -q "advertisement.* tgt is fe80::9" "$dir/heard"
+must wait_for 10 grep -q " > ff02::12" "$dir/heard"
 out=$(grep -A2 "advertisement.* tgt is fe80::9" "$dir/heard" | head -n 1)
 expect "the active says to be a router" 'Flags \[router, override\]'
 out=$(grep -o "[^ ]* > ff02::12" "$dir/heard" | sort -u)
 expect "it advertises from its link-local address" '^fe80::[^ ]* > ff02::12$'
 
 # To the virtual MAC, by way of the switch that does not know where it is: for a network behind both.
-in_ns 2 tcpdump -Z root -i out -ntl "arp or icmp6[0] == 135" >"$dir/forwarded" 2>"$dir/tcpdump2.log" &
+in_ns 2 tcpdump --immediate-mode -Z root -i out -ntl "arp or icmp6[0] == 135" >"$dir/forwarded" 2>"$dir/tcpdump2.log" &
 must wait_for 30 grep -qs listening "$dir/tcpdump2.log"
 ip -n h0 link set port1 down # who has it must not be the one who answers
 in_ns 3 python3 - <<'PYTHON'

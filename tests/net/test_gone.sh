@@ -117,13 +117,14 @@ eventually "of two recovered machines the later one has the address" eval 'lists
 eventually "and goes on" eval 'reconcile 3 >/dev/null 2>&1'
 eventually "the other retires" says 'is retired' reconcile 2
 
-# Both start from a list whose generation is ahead of the clock, so the time does not order them.
+# Both start from a list whose generation is ahead of the clock, so the time does not order them. Both are second in their
+# lists, because n2 has missed the removal of n1.
 end ${agent[2]} ${agent[3]} ${pid[n2]} ${pid[n3]}
-for i in 2 3; do
-	install_master $i
-	members_json $(($(date +%s) + 500)) n 10.77.0. 3 >"$(own $i members.json)"
-	call $i recover >/dev/null
-done
+ahead=$((($(date +%s) + 500) << 20))
+for i in 2 3; do install_master $i; done
+members_json $ahead n 10.77.0. 3 >"$(own 2 members.json)"
+members_json $((ahead + 1)) n 10.77.0. 3 | sed 's/{"id": "0*1",[^}]*},//' >"$(own 3 members.json)"
+for i in 2 3; do call $i recover >/dev/null; done
 for i in 2 3; do start_member $i new $i; start_agent $i; done
 eventually "after two simultaneous recoveries, only one machine holds the VIP" eval 'lists 2 n3 && owner_is 3'
 eventually "its cluster continues" eval 'reconcile 3 >/dev/null 2>&1'

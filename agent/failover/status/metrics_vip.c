@@ -149,12 +149,15 @@ static void numbers(FILE *f, const struct report *r, const struct group_metric *
         report_metric_head(f, m->name, m->type, m->help);
         for (size_t i = 0; i < r->n_groups; i++) {
                 const struct report_group *g = &r->groups[i];
+                double value;
 
                 if (!g->routing || (m->majority && !has_lease(g)))
                         continue;
                 fprintf(f, "triarch_%s", m->name);
                 group_labels(f, g);
-                fprintf(f, "} %.14g\n", m->value(r, g));
+                value = m->value(r, g);
+                /* A generation needs 16 digits, but they would show the rounding error of a fraction. */
+                fprintf(f, "} %.*g\n", value < 1e14 ? 14 : 16, value);
         }
 }
 

@@ -5,9 +5,10 @@
 #include <sys/param.h>
 
 enum {
-        JUMP = 1000, /* more generations than the lost machines can have created on their own */
-        SLOT = 4,    /* generations of one master's recovery and its first joins */
-        WINDOW = SLOT * VRRP_LIST_MEMBERS,
+        JUMP = 1000,  /* more generations than the lost machines can have created on their own */
+        SLOT = 64,    /* generations for one master's recovery and the joins that follow */
+        LISTS = 1024, /* changes of the list that a master may have missed */
+        PER_SECOND = LISTS * VRRP_LIST_MEMBERS * SLOT, /* until 2242, a generation also fits into a double */
 };
 
 static int machine_from_json(const json_t *o, struct lost_machine *m) {
@@ -84,17 +85,18 @@ static void drop_at(struct lost *l, const struct vrrp_ip *address) {
                 lost_drop(l, (size_t)i);
 }
 
-/* Two masters with equal generations would ignore each other, and both keep the VIP. So each master has its
- * own slot in a window of generations. */
+/* Two masters with equal generations would ignore each other, and both keep the VIP. So each has its own slot
+ * within a second. Their positions differ if they start from the same list, and else the lists' generations
+ * do. */
 static uint64_t next_generation(const struct lost *l, const struct vrrp_list *last,
                                 const struct vrrp_ip *self, uint64_t now_s) {
         const uint64_t least = MAX(last->gen, l->version) + JUMP;
-        const uint64_t window = MAX((least + WINDOW - 1) / WINDOW, now_s / WINDOW);
+        const uint64_t second = MAX(least / PER_SECOND + 1, now_s);
         size_t position = 0;
 
         while (position < last->n && !vrrp_ip_equal(&last->v[position].address, self))
                 position++;
-        return window * WINDOW + position * SLOT;
+        return second * PER_SECOND + (last->gen % LISTS * VRRP_LIST_MEMBERS + position) * SLOT;
 }
 
 int lost_plan(struct lost *l, const struct vrrp_list *last, const struct vrrp_list_member *self,

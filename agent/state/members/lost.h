@@ -66,9 +66,9 @@ char *lost_render(const struct lost *l); /* NULL: out of memory */
 int lost_find(const struct lost *l, const char *machine);
 void lost_drop(struct lost *l, size_t i);
 /* Plans a recovery on `self`, starting from the list `last`. Adds the lost machines to *l and creates the
- * new member list. Its generation follows the time in seconds, so that the later of two independent
- * recoveries wins; within 64 s, the later master in `last` may win instead. Returns -E2BIG if there are too
- * many lost machines. */
+ * new member list. Its generation follows the time, so that the later of two independent recoveries wins.
+ * Within a second, the newer `last` or the later master in it wins. Returns -E2BIG if there are too many lost
+ * machines. */
 int lost_plan(struct lost *l, const struct vrrp_list *last, const struct vrrp_list_member *self,
               uint64_t now_s, struct vrrp_list *ret);
 

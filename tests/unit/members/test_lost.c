@@ -32,7 +32,7 @@ static void test_the_survivor_stays_who_it_is(void **state) {
         last.v[1].witness = true;
         assert_int_equal(lost_plan(&g, &last, &self, 0, &list), 0);
         assert_true(list.n == 1 && list.v[0].id == 2 && list.v[0].witness);
-        assert_int_equal(list.gen, 1028); /* with a clock at 1970 */
+        assert_true(list.gen >= last.gen + 1000); /* with a clock at 1970 */
         assert_int_equal(g.since, list.gen);
         assert_int_equal(lost_find(&g, "host1"), 0);
         assert_int_equal(lost_find(&g, "Host1"), 0);
@@ -47,10 +47,10 @@ static void test_a_repeated_recovery_forgets_nobody(void **state) {
 
         (void)state;
         assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
-        assert_uint_in_range(list.gen, 50000 - 63, 50000);
+        assert_true(list.gen > 50000); /* that of a recovery by 0.7.0 at this time */
         assert_int_equal(lost_plan(&g, &last, &last.v[0], 50000, &list), 0);
         assert_int_equal(lost_plan(&g, &list, &last.v[0], 0, &next), 0);
-        assert_true(next.gen > list.gen && list.gen > 50000);
+        assert_true(next.gen > list.gen);
         assert_int_equal(g.n, 2);
         assert_int_equal(g.v[1].knows.n, 3);
 }
@@ -64,23 +64,37 @@ static uint64_t recovered_generation(const struct vrrp_list *last, size_t master
         return list.gen;
 }
 
-/* The first times are before the last generation, as just after another recovery. */
+/* The second master may have missed changes of the list. A clock at 1970 does not order the two. */
 static void test_two_recoveries_never_tie(void **state) {
-        enum { JOINS = 3 };
-        struct vrrp_list last = hosts(1, LOST_MAX);
+        enum { JOINS = 2 * LOST_MAX };
+        static const uint64_t times[] = { 0, 1800000000 }, missed[] = { 0, 1, 2, 64, 1023 };
+        struct vrrp_list stale = hosts(1, LOST_MAX), last = stale;
 
         (void)state;
-        last.gen = 50000;
-        for (uint64_t now = 50900; now < 51200; now += 7)
-                for (size_t a = 0; a < last.n; a++)
-                        for (size_t b = 0; b < last.n; b++)
-                                for (uint64_t gap = 0; gap < 70 && a != b; gap++) {
-                                        const uint64_t first = recovered_generation(&last, a, now);
-                                        const uint64_t second = recovered_generation(&last, b, now + gap);
+        for (size_t t = 0; t < ARRAY_SIZE(times); t++)
+                for (size_t m = 0; m < ARRAY_SIZE(missed); m++)
+                        for (size_t pair = 0; pair < last.n * stale.n; pair++) {
+                                const size_t a = pair / stale.n, b = pair % stale.n;
+                                uint64_t first, second;
 
+                                last.gen = stale.gen + missed[m];
+                                first = recovered_generation(&last, a, times[t]);
+                                second = recovered_generation(&stale, b, times[t]);
+                                if (missed[m] > 0 || a != b)
                                         assert_true(first + JOINS < second || second + JOINS < first);
-                                        assert_true(second > first || gap < 64 || now < 51008);
-                                }
+                        }
+}
+
+static void test_the_later_recovery_wins(void **state) {
+        struct vrrp_list stale = hosts(1, LOST_MAX), last = stale;
+
+        (void)state;
+        last.gen = 1023;
+        for (uint64_t now = 1800000000; now < 1800000100; now++)
+                assert_true(recovered_generation(&last, last.n - 1, now) <
+                            recovered_generation(&stale, 0, now + 1));
+        assert_true(recovered_generation(&last, last.n - 1, UINT32_MAX) < UINT64_C(1)
+                                                                                  << 53); /* exact in JSON */
 }
 
 static void test_the_longest_list(void **state) {
@@ -105,6 +119,7 @@ int main(void) {
                 cmocka_unit_test(test_the_survivor_stays_who_it_is),
                 cmocka_unit_test(test_a_repeated_recovery_forgets_nobody),
                 cmocka_unit_test(test_two_recoveries_never_tie),
+                cmocka_unit_test(test_the_later_recovery_wins),
                 cmocka_unit_test(test_the_longest_list),
         };
 

@@ -251,6 +251,18 @@ static void test_members_metrics(void **state) {
 
 /* ---- what happened ---- */
 
+static void test_the_generation_of_a_recovery_is_exact(void **state) {
+        CLEANUP(freep) char *text = NULL;
+        struct world w;
+        size_t n;
+
+        (void)state;
+        snapshot_sealed(&w);
+        w.group.router.gen = 1887436800003137;
+        assert_int_equal(report_metrics(&w.report, &text, &n), 0);
+        has_line(text, "triarch_vip_list_generation" GROUP "} 1887436800003137");
+}
+
 static void test_history_keeps_the_newest(void **state) {
         struct history h = { .n = 0 };
         char reason[32];
@@ -294,6 +306,7 @@ int main(void) {
                 cmocka_unit_test(test_etcd_that_is_down_has_no_leader),
                 cmocka_unit_test(test_members_json),
                 cmocka_unit_test(test_members_metrics),
+                cmocka_unit_test(test_the_generation_of_a_recovery_is_exact),
                 cmocka_unit_test(test_history_keeps_the_newest),
                 cmocka_unit_test(test_journal_datagram),
         };

@@ -147,7 +147,8 @@ check_tidy() {
 	local depth=(--extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=1000})
 	! is_full || depth=()
 	git ls-files {agent,pki,vrrp,templates}/'*.c' |
-		"${priority[@]}" xargs -P "$jobs" -n 10 clang-tidy-22 --quiet -p build/asan "${depth[@]}" 2>&1 | sed '/^[0-9]* warnings\? generated\.$/d'
+		"${priority[@]}" xargs -P "$jobs" -n 10 clang-tidy-22 --quiet -p build/asan "${depth[@]}" 2>&1 |
+		sed '/^[0-9]* warnings\? generated\.$/d; / Processing file /d'
 }
 
 run_style() { # NAME

@@ -8,6 +8,7 @@
 #include "agent/lifecycle/rollout/propose/route.h"
 #include "agent/state/render/live_config.h"
 #include "templates/releases.h"
+#include <assert.h>
 
 enum { SKEW = 3 };
 
@@ -188,8 +189,10 @@ static int apply(struct session *s, const struct input *in, struct error *e) {
         const json_t *last = route_goal(rec->route);
         char goal[ROUTE_VERSION];
         const struct preview_generation runs = preview_versions(rec->current_gen);
-        int r = read_goal(in->version, runs.kubernetes, goal, e);
+        int r;
 
+        assert(in->version); /* run() requires a version or a bundle */
+        r = read_goal(in->version, runs.kubernetes, goal, e);
         if (r == 0 && last && rec->kind == RECORD_UPGRADE && has_version(last, goal))
                 return (r = use_bundle(s, in, rec->route, true, e)) < 0 ? r : change_rejoin(s, &in->flags, e);
         if (r == 0 && last && rec->kind == RECORD_DOWNGRADE && has_version(rec->current_gen, goal))

@@ -2,6 +2,7 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/duration.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/common/prompt.h"
 #include "agent/cli/change/content.h"
 #include "agent/cli/change/follow.h"
 #include "agent/cli/change/preview_text.h"
@@ -133,20 +134,7 @@ int change_show(const struct session *s, const struct proposal *p, const struct 
 }
 
 int change_confirm(const struct change_flags *f, struct error *e) {
-        FILE *out = f->json ? stderr : stdout;
-        char answer[16] = "";
-
-        if (f->yes)
-                return 0;
-        if (!isatty(STDIN_FILENO))
-                return error_set(e, EXIT_INPUT,
-                                 "cannot ask for confirmation without a terminal; nothing was changed. Use "
-                                 "--yes to confirm");
-        fputs("Continue? [y/N] ", out);
-        fflush(out);
-        if (!fgets(answer, sizeof answer, stdin) || (*answer != 'y' && *answer != 'Y'))
-                return error_set(e, EXIT_FAILED, "canceled; nothing was changed");
-        return 0;
+        return prompt_confirm(f->yes, f->json ? stderr : stdout, e);
 }
 
 /* Lists the workers that need action, and follows the others. */

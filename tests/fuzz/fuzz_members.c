@@ -1,4 +1,5 @@
 /* Lists of members: what is accepted is a valid list, and written again it is the same. */
+#include "agent/setup/reset/steps.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/lost.h"
 #include "agent/state/members/retired.h"
@@ -29,6 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                 again(&record.list);
         (void)vip_seen_parse((const char *)data, size, &seen);
         (void)retired_parse((const char *)data, size, &retired);
+        (void)reset_journal_parse((const char *)data, size, &(struct reset_journal){ 0 });
         if (lost_parse((const char *)data, size, &gone) == 0) {
                 CLEANUP(freep) char *text = lost_render(&gone);
 

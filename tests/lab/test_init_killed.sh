@@ -18,6 +18,6 @@ for moment in 'starting kubelet' 'created ClusterRole '; do
 done
 expect "the repeated init succeeds" on host1 triarch init "${init_options[@]}"
 cluster_settle 120 host1
-expect "reset succeeds" on host1 triarch reset --force
+expect "reset succeeds" on host1 triarch reset --force --discard-all
 expect "and leaves nothing" diff "$lab_out/before" <(before_init)
 finish

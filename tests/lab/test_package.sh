@@ -66,7 +66,7 @@ expect "purged: no unit is left" [ -z "$(units)" ]
 expect "what is kept is named" grep -q 'kept /etc/triarch /var/lib/triarch .*triarch reset' "$log"
 expect "keys and configuration are as they were" [ "$(on host1 sha256sum "${keys[@]}")" = "$sums" ]
 package --install /root/triarch.deb
-timed on host1 triarch reset --force
+timed on host1 triarch reset --force --discard-all
 expect "installed again, it resets the machine" [ "$status" = 0 ]
 package --purge triarch
 found=$(traces)

@@ -153,9 +153,10 @@ static int run_reset(const char *root, struct error *e) {
                 return k;
         reset_identify(&r, NULL);
         reset_vip_member(&r);
-        reset_etcd_member(&r, join_leave_by_journal);
+        if ((k = reset_etcd_member(&r, join_leave_by_journal, e)) < 0)
+                return k;
         reset_print_spared(&r);
-        printf("%s\n", r.left ? "others are left" : "nobody is left");
+        printf("%s\n", r.journal.left ? "others are left" : "nobody is left");
         return getenv("RESET_FILES") ? reset_files(&r, e) : 0;
 }
 

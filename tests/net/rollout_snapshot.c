@@ -1,6 +1,8 @@
 /* Takes the snapshot of a rollout's stage, and prints its path. The rollout has an intermediate generation.
  *
- * usage: rollout-snapshot ROOT upgrade|downgrade snapshot|masters FROM-VERSION TO-VERSION */
+ * usage: rollout-snapshot ROOT upgrade|downgrade snapshot|masters|record FROM-VERSION TO-VERSION
+ *
+ * "record" prints the rollout's record for etcd instead. */
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/snapshot/daily.h"
 
@@ -40,6 +42,11 @@ int main(int argc, char **argv) {
         rec.stage = !strcmp(argv[3], "snapshot") ? RECORD_SNAPSHOT : RECORD_MASTERS;
         rec.current_gen = generation_of(c, argv[4]);
         rec.route = json_pack("[O, o]", rec.current_gen, generation_of(c, argv[5]));
+        if (!strcmp(argv[3], "record")) {
+                CLEANUP(freep) char *text = record_render(&rec);
+
+                return puts(text) < 0;
+        }
         must(snapshot_for_rollout(argv[1], c, &rec, warn, &day, &e), &e);
         puts(day.file);
         return 0;

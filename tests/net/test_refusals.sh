@@ -8,9 +8,9 @@ isolate "$@"
 build_hosts 3
 removestep=$BUILD/tests/removestep
 
-decline_reset() { # [I]
+decline_reset() {
 	local command="$triarch reset"
-	triarch=script on "${1:-1}" -qefc "$command" /dev/null <<<n
+	triarch=script on 1 -qefc "$command" /dev/null <<<n
 }
 declines_without_warning() { says 'Continue\?.*canceled' decline_reset && [[ $out != *warning* ]]; }
 
@@ -97,7 +97,7 @@ one_master_down() {
 	refuses "a removal keeps the VIP's majority" 1 'VIP would lose its majority without n2' master remove n2
 	end "${pid[n3]}"
 	refuses "and etcd's quorum" 1 'etcd would lose quorum without n2' master remove n2
-	eventually "reset warns of that before it asks" says 'warning: etcd would lose quorum without n1.*Continue\?' decline_reset
+	refuses "so does reset" 2 'etcd would lose quorum without n1' reset --yes
 	refuses "a replacement waits for the master that is down" 1 'n3 is down.*accepts no new member' master replace n2
 	triarch=$removestep impatient refuses "its join checks that again" 1 'n2 has not been replaced yet: n3 is down' before-join n2
 	triarch=$removestep impatient refuses "and once more at its end" 1 'not been replaced yet: etcd would lose quorum' after-join n2
@@ -116,8 +116,6 @@ start_listener() { # NAME ADDRESS: on the API server's port
 # n2 shows one sign of life at a time.
 no_quorum() {
 	end "${pid[n1]}"
-	on_host=3 spawn reset "$client" reset "$dir/a3" # it waits half a minute for a quorum
-	eventually "reset warns on a master that may be the last" says 'warning: etcd has no quorum.*Continue\?' decline_reset 2
 	refuses "a member is not rebuilt without a majority" 1 'no healthy majority' master repair --force
 	refuses "a master whose etcd runs is not lost" 2 'n2 is not lost: its etcd is reachable' recover --lost n2,n3
 	end "${pid[n2]}"
@@ -126,7 +124,6 @@ no_quorum() {
 	on_host=2 start_listener api 10.77.0.2
 	refuses "nor one whose API server accepts connections" 2 'n2 is not lost: its API server is reachable' recover --lost n2,n3
 	check "no recovery has begun" prints '' find "$dir/a1" -name 'member.*' -o -name gone.json
-	eventually "reset says that it could not leave etcd" grep 'ETCD MEMBER WAS NOT REMOVED' "$dir/reset.log"
 }
 
 # This test starts etcd in the kubelet's place.

@@ -45,8 +45,11 @@ static int answer(sd_bus_message *m, void *userdata, sd_bus_error *error) {
         };
 
         (void)userdata;
-        if (sd_bus_message_is_method_call(m, NULL, "AddMatch"))
+        if (sd_bus_message_is_method_call(m, NULL, "AddMatch") ||
+            sd_bus_message_is_method_call(m, NULL, "Reload"))
                 return sd_bus_reply_method_return(m, "");
+        if (sd_bus_message_is_method_call(m, NULL, "GetUnitFileState"))
+                return sd_bus_reply_method_return(m, "s", "disabled");
         if (sd_bus_message_is_method_call(m, NULL, "StartUnit") ||
             sd_bus_message_is_method_call(m, NULL, "RestartUnit") ||
             sd_bus_message_is_method_call(m, NULL, "StopUnit"))

@@ -94,9 +94,9 @@ while IFS=: read -r command options; do
 	done
 done < <(grep -v '^#' "$top/tests/package/released-options")
 
-refusal='no terminal' holds "reset needs a confirmation" refuses reset --yes=false
+refusal='without a terminal' holds "reset needs a confirmation" refuses reset --yes=false
 for option in --yes -y --force -f; do
-	! refusal='no terminal' refuses reset "$option" || holds "$option confirms a reset" false
+	! refusal='without a terminal' refuses reset "$option" || holds "$option confirms a reset" false
 done
 
 # Controls: each style of refusal is recognized.

@@ -1,6 +1,8 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/prompt.h"
+#include "agent/base/common/readdress_paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/key_state.h"
 #include "agent/cli/command.h"
@@ -9,28 +11,12 @@
 #include "agent/lifecycle/adopt/master.h"
 #include "agent/lifecycle/readdress/job.h"
 #include "agent/lifecycle/remove/claims.h"
-#include "agent/lifecycle/remove/removal.h"
+#include "agent/lifecycle/remove/reset_plan.h"
 #include "agent/setup/init/phase.h"
-#include "agent/setup/join/run.h"
 #include "agent/setup/reset/steps.h"
 #include "pki/kubelet.h"
 
-static bool is_live_master(const struct reset *r) {
-        return !is_offline_root(r->root) && r->config && !r->worker && !r->keep_kubernetes &&
-               r->self == SELF_GENUINE;
-}
-
-/* Asks for confirmation. Returns 0 to continue, or a negative value with *e set. Without a terminal,
- * --yes is required. */
-static int confirm(const struct reset *r, struct error *e) {
-        char answer[16] = "";
-
-        if (!isatty(STDIN_FILENO))
-                return error_set(e, EXIT_INPUT,
-                                 "reset deletes keys and data, and there is no terminal to ask for "
-                                 "confirmation. Use --yes to continue");
-        if (is_live_master(r))
-                removal_warn_if_needed(r->config);
+static void print_effect(const struct reset *r) {
         if (r->keep_kubernetes)
                 printf("This stops triarch on this machine%s%s and deletes its files.\n",
                        is_offline_root(r->root) ? " under " : "", r->root);
@@ -52,11 +38,19 @@ static int confirm(const struct reset *r, struct error *e) {
         if (r->last_master && r->self == SELF_GENUINE)
                 puts("Only witnesses will remain, so the cluster will have no API server until a master "
                      "joins.");
-        fputs("Continue? [y/N] ", stdout);
-        fflush(stdout);
-        if (!fgets(answer, sizeof answer, stdin) || (*answer != 'y' && *answer != 'Y'))
-                return error_set(e, EXIT_FAILED, "reset canceled; nothing was changed");
-        return 0;
+}
+
+static void print_losses(const struct reset *r, const struct reset_plan *p) {
+        if (p->decision.lose & DESTROY_QUORUM)
+                clean_line(stderr, "triarch: warning: %s.", p->why.message);
+        if (*p->caution.message)
+                clean_line(stderr, "triarch: warning: %s.", p->caution.message);
+        if (r->discard && !r->keep_kubernetes)
+                puts("Nothing is kept: it also deletes all snapshots on this machine, and a CA that you "
+                     "provided.");
+        else if (p->decision.keep)
+                clean_line(stdout, "A last copy of the %s is kept in %s" TRIARCH_SNAPSHOT_DIR ".",
+                           p->decision.keep & DESTROY_ETCD_DATA ? "data and keys" : "keys", r->root);
 }
 
 /* Resets the running machine. The order matters:
@@ -66,23 +60,28 @@ static int confirm(const struct reset *r, struct error *e) {
  *  3. The manifests are removed while the kubelet is still running, because the kubelet stops their pods.
  *  4. The Node is deleted after its pods have stopped, because Kubernetes then replaces them.
  *  5. The data is deleted after etcd has exited. */
-static int reset_live(struct reset *r, struct error *e) {
+static int reset_live(struct reset *r, struct reset_plan *plan, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         const struct config *c = r->config;
         int k;
 
-        /* The node name of a master that was removed may belong to its successor. */
-        if (c && c->node_name && !c->dns_disabled && !r->worker && !r->last_master && !r->keep_kubernetes &&
-            r->self == SELF_GENUINE && !root_has("", TRIARCH_RETIRED_FILE))
+        if (plan->leaves && c && c->node_name && !c->dns_disabled && !r->last_master)
                 dns_evacuate_removed(c->node_name, "[reset]");
-        reset_vip_member(r);
+        if (plan->has_quorum) {
+                reset_vip_member(r);
+                r->last_master = reset_leaves_only_witnesses(r); /* another master may have left just now */
+        }
         if ((k = unit_bus_open(&b, e)) < 0 || (k = reset_control_plane_off(r, b, e)) < 0)
                 return k;
-        if (!r->keep_kubernetes)
-                reset_etcd_member(r, join_leave_by_journal);
+        if (!r->keep_kubernetes) {
+                if ((k = reset_plan_leave(r, plan, e)) < 0)
+                        return k;
+        }
+        reset_journal_store(r);
         if ((k = reset_etcd_off(r, b, e)) < 0)
                 return k;
         reset_node(r);
+        reset_journal_store(r);
         reset_node_not_ready(r);
         adopt_print_reset_note(r->root);
         return reset_machine(r, b, e);
@@ -106,8 +105,10 @@ static void print_kept(struct reset *r) {
         if (root_path(etcd_pki, r->cert_dir, "/etcd") == 0)
                 reset_dir_print_kept(r, etcd_pki, unknown);
         reset_dir_print_kept(r, r->cert_dir, unneeded);
-        if (!r->keep_kubernetes)
+        if (!r->keep_kubernetes) {
                 reset_dir_print_kept(r, PKI_KUBELET_DIR, unneeded);
+                reset_dir_print_kept(r, KUBE_DIR "/tmp", "kubeadm's backups may contain all Secrets");
+        }
         if (r->keep_kubernetes && root_has(r->root, KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"))
                 reset_warn(r, "the control plane on this machine was kept, because triarch neither created "
                               "nor adopted it. If kubeadm created it, remove it with `kubeadm reset`");
@@ -132,22 +133,6 @@ static void print_result(const struct reset *r) {
              "stay in the kernel. Reboot the machine to remove them.");
 }
 
-static void print_snapshots(const struct reset *r) {
-        const bool has_others = r->self == SELF_CLONE || (r->left && !r->last_master);
-
-        if (root_has(r->root, TRIARCH_SNAPSHOT_DIR))
-                clean_line(stdout,
-                           "The cluster's snapshots were kept in %s" TRIARCH_SNAPSHOT_DIR
-                           " because %s. They contain all of the cluster's keys. Delete that directory when "
-                           "you no longer need them.",
-                           r->root,
-                           has_others ? "other masters may share that storage"
-                                      : "no other master is known to have any");
-        if (r->config && r->config->snapshot_copies && root_has(r->root, r->config->snapshot_copies))
-                clean_line(stdout, "The copies of the snapshots were kept in %s%s.", r->root,
-                           r->config->snapshot_copies);
-}
-
 static void print_key_advice(const struct reset *r) {
         const char *active = r->config ? r->config->encryption_keys.active : NULL;
 
@@ -167,7 +152,7 @@ static void print_key_advice(const struct reset *r) {
                                    ? ", and those that your external CA has signed in " KUBE_DIR
                                      ", " TRIARCH_PKI_DIR " and " PKI_KUBELET_DIR
                                    : "");
-        if (!r->removed || r->worker || !r->left)
+        if (!r->removed || r->worker || !r->journal.left)
                 return;
         puts("Anyone with a copy of this master's keys can still access the cluster. If you no longer trust "
              "this machine, run `triarch vip rotate-key` on another master. Its etcd credentials and CA keys "
@@ -178,74 +163,120 @@ static void print_key_advice(const struct reset *r) {
                      "secrets-encrypt rotate` on another master.");
 }
 
-static int reset_run(const struct common *common, const char *cert_dir, bool yes, struct error *e) {
-        CLEANUP(reset_done) struct reset r;
-        CLEANUP(closep) int lock = -1;
-        const bool live = !is_offline_root(common->root);
-        int k = reset_load(common->root, cert_dir, &r, e);
+struct input {
+        struct common common;
+        const char *cert_dir;
+        bool yes, discard;
+};
+
+/* Reads the machine and asks the cluster. Changes nothing. */
+static int examine(const struct input *in, struct reset *r, struct reset_plan *plan, struct error *e) {
+        const int k = reset_load(in->common.root, in->cert_dir, r, e);
 
         if (k < 0)
                 return k;
-        if (live)
-                reset_identify(&r, NULL);
+        r->discard = in->discard;
+        if (!is_offline_root(r->root))
+                reset_identify(r, NULL);
         /* This may be the original, whose member would stay listed without data, and could cost the quorum.
          */
-        if (r.self == SELF_SHARED_NODE_IP && !r.worker && !r.keep_kubernetes)
+        if (r->self == SELF_SHARED_NODE_IP && !r->worker && !r->keep_kubernetes)
                 return error_set(
                         e, EXIT_PREFLIGHT,
                         "%s. Disconnect the machine that should not have it, and run this command again",
-                        r.not_self.message);
-        if (live && !r.keep_kubernetes && r.self != SELF_CLONE && reset_node_name(&r))
-                (void)removal_warn_claims_from_here(reset_node_name(&r));
-        if (!yes) {
-                if ((k = confirm(&r, e)) < 0)
+                        r->not_self.message);
+        return reset_plan_make(r, plan, e);
+}
+
+static void warn_claims(const struct reset *r) {
+        if (!is_offline_root(r->root) && !r->keep_kubernetes && r->self != SELF_CLONE && reset_node_name(r))
+                (void)removal_warn_claims_from_here(reset_node_name(r));
+}
+
+/* Runs without the lock, so that an open question blocks no service. Nothing that it finds is used later. */
+static int preview(const struct input *in, struct error *e) {
+        CLEANUP(reset_done) struct reset r = { 0 };
+        struct reset_plan plan;
+        const int k = examine(in, &r, &plan, e);
+
+        if (k < 0 || in->yes)
+                return k;
+        warn_claims(&r);
+        print_effect(&r);
+        print_losses(&r, &plan);
+        return prompt_confirm(false, stdout, e);
+}
+
+static void print_summary(struct reset *r) {
+        const bool is_listed = *r->node_name && r->self == SELF_GENUINE && !r->journal.node_gone;
+
+        print_kept(r);
+        print_result(r);
+        reset_print_snapshots(r);
+        reset_print_spared(r);
+        if (!is_offline_root(r->root) && r->removed && is_listed)
+                printf("The cluster still lists this node. To remove it, run on a master: kubectl delete "
+                       "node %s\n",
+                       r->node_name);
+        print_key_advice(r);
+}
+
+static int run_locked(const struct input *in, struct error *e) {
+        CLEANUP(reset_done) struct reset r = { 0 };
+        struct reset_plan plan;
+        int k = examine(in, &r, &plan, e);
+
+        if (k < 0)
+                return k;
+        if (in->yes)
+                warn_claims(&r);
+        phase_sweep(r.root, r.cert_dir);
+        reset_plan_save_snapshot(&r, &plan);
+        reset_journal_store(&r);
+        k = is_offline_root(r.root) ? reset_tree(&r, e) : reset_live(&r, &plan, e);
+        if (k == 0)
+                print_summary(&r);
+        return k;
+}
+
+static int reset_run(const struct input *in, struct error *e) {
+        /* The service of a move may hold the lock, and stopping it is already a change. */
+        const bool ends_move = !is_offline_root(in->common.root) && root_has("", READDRESS_PENDING);
+        CLEANUP(closep) int lock = -1;
+        int k;
+
+        if (!in->yes || ends_move) {
+                if ((k = preview(in, e)) < 0)
                         return k;
         }
-        if (live) {
+        if (ends_move) {
                 if ((k = readdress_abandon(e)) < 0)
                         return k;
         }
-        if ((k = phase_lock(common->root, &lock, e)) < 0)
+        if ((k = phase_lock(in->common.root, &lock, e)) < 0)
                 return k;
-        phase_sweep(common->root, r.cert_dir);
-        if (live)
-                k = reset_live(&r, e);
-        else
-                k = reset_tree(&r, e);
-        if (k < 0)
-                return k;
-        print_kept(&r);
-        print_result(&r);
-        print_snapshots(&r);
-        reset_print_spared(&r);
-        if (live && r.removed && *r.node_name && r.self == SELF_GENUINE)
-                printf("The cluster still lists this node. To remove it, run on a master: kubectl delete "
-                       "node %s\n",
-                       r.node_name);
-        print_key_advice(&r);
-        return 0;
+        return run_locked(in, e);
 }
 
 int cmd_reset(int argc, char **argv) {
-        const char *cert_dir = NULL;
-        struct common common = { .without = OPT_NO_JSON };
-        bool yes = false;
+        struct input in = { .common.without = OPT_NO_JSON };
         const struct binding table[] = {
-                { "yes", &yes },
-                { "force", &yes },
-                { "cert-dir", &cert_dir },
+                { "yes", &in.yes },
+                { "force", &in.yes },
+                { "discard-all", &in.discard },
+                { "cert-dir", &in.cert_dir },
                 { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
-        int r = command_parse_only(argc, argv, "reset", table, &common, &e);
+        int r = command_parse_only(argc, argv, "reset", table, &in.common, &e);
 
         if (r > 0)
                 return EXIT_DONE;
-        if (r == 0 && cert_dir && *cert_dir != '/')
-                r = error_at(&e, "--cert-dir", 0, 0, "\"%s\" is not an absolute path", cert_dir);
-        if (r == 0 && !is_offline_root(common.root) && geteuid() != 0)
+        if (r == 0 && in.cert_dir && *in.cert_dir != '/')
+                r = error_at(&e, "--cert-dir", 0, 0, "\"%s\" is not an absolute path", in.cert_dir);
+        if (r == 0 && !is_offline_root(in.common.root) && geteuid() != 0)
                 r = error_set(&e, EXIT_FAILED, "this command must be run as root");
         if (r == 0)
-                r = reset_run(&common, cert_dir, yes, &e);
+                r = reset_run(&in, &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

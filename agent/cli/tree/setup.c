@@ -306,11 +306,15 @@ const struct command tree_setup[] = {
                   "deletes everything that triarch created here, including keys and data.\n"
                   "On a clone, or on a master that has lost its node IP, it cleans only the machine. Remove "
                   "such a master with `triarch master remove`, but not the original of a clone.\n"
-                  "Snapshots are deleted if the cluster continues, unless this master has already shut "
-                  "itself down.",
-          .examples = "# Reset this machine without asking for confirmation\ntriarch reset --yes",
-          .options = OPTIONS(YES, { "force", 'f', OPT_FLAG, NULL, "same as --yes, as in kubeadm" },
-                             VALUE("cert-dir", "DIR", "certificate directory, if it cannot be detected"),
-                             ROOT) },
+                  "It refuses to break a working quorum. If the cluster continues without this master, it "
+                  "deletes the snapshots. Otherwise it keeps them, and adds a last copy of the data and "
+                  "keys.",
+          .examples = "# Reset this machine without asking for confirmation\ntriarch reset --yes\n"
+                      "# Tear down a cluster in any state; run this on each node\ntriarch reset --yes "
+                      "--discard-all",
+          .options = OPTIONS(
+                  YES, { "force", 'f', OPT_FLAG, NULL, "same as --yes, as in kubeadm" },
+                  FLAG("discard-all", "also break a quorum, and keep no snapshot, etcd data or key"),
+                  VALUE("cert-dir", "DIR", "certificate directory, if it cannot be detected"), ROOT) },
         { 0 },
 };

@@ -70,20 +70,6 @@ void removal_print_quorum(const struct removal *r, const struct membership_maste
         fflush(to);
 }
 
-void removal_warn_if_needed(const struct config *c) {
-        struct removal r;
-        struct error why;
-
-        if (c->etcd_external.endpoints.n || removal_probe(&r, c, NULL, &why) < 0)
-                return;
-        for (const struct membership_master *m = r.members.v; m < r.members.v + r.members.n; m++) {
-                const bool has_others = m->self && membership_count(&r.members, m).full > 0;
-
-                if (has_others && membership_may_remove(&r.members, m, &why) < 0)
-                        clean_line(stderr, "triarch: warning: %s.", why.message);
-        }
-}
-
 int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e) {
         const char *holder = r->lock.node;
 

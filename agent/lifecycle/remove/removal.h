@@ -31,9 +31,6 @@ struct removal {
 int removal_probe(struct removal *r, const struct config *c, const char *endpoint, struct error *e);
 /* Prints the quorum as it is now, and as it would be without `old` (may be NULL). */
 void removal_print_quorum(const struct removal *r, const struct membership_master *old, FILE *to);
-/* Prints a warning if the other masters cannot do without this one. Prints nothing unless it has an etcd
- * member that responds. */
-void removal_warn_if_needed(const struct config *c);
 /* Returns -EBUSY with *e if another master holds the lock. */
 int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e);
 /* Acquires the lock in the name of `old`. Returns -EBUSY if the lock has changed since the probe. */

@@ -157,7 +157,7 @@ static int roll_back(struct join *join, struct error *e) {
                 if ((k = join_load_config(join, e)) < 0 || (k = leave(join, &r, b, e)) < 0)
                         return k;
         }
-        r.left = true;
+        r.journal.left = true;
         phase_sweep(join->root, r.cert_dir);
         return reset_machine(&r, b, e);
 }
@@ -207,8 +207,8 @@ void join_leave_by_journal(struct reset *r) {
         if (join_state_load(r->root, &join.state, &e) < 0 || join.state.finished ||
             !join_may_be_member(r->root, &join.state) || join_has(r->root, JOIN_LEFT))
                 return;
-        r->left = join_load_config(&join, &e) == 0 && leave_etcd(&join, &e) == 0;
-        if (!r->left)
+        r->journal.left = join_load_config(&join, &e) == 0 && leave_etcd(&join, &e) == 0;
+        if (!r->journal.left)
                 reset_warn(r, "this machine may still be an etcd member: %s. Remove the member on a master",
                            e.message);
 }

@@ -37,6 +37,15 @@ static int clear_dirs(struct reset *r, const char *member, const char *wal, stru
         return reset_dir_clear(r, r->etcd_dir, data_names, NULL, e);
 }
 
+bool reset_has_data(const struct reset *r) {
+        char member[PATH_MAX];
+
+        if (!r->own_data || root_path(member, r->etcd_dir, "/member") < 0)
+                return false;
+        return root_has_below(r->root, member, "snap/db") && !reset_keeps(r, member) &&
+               !runs_without_manifest(r);
+}
+
 static int delete_data(struct reset *r, struct error *e) {
         char member[PATH_MAX], wal[PATH_MAX];
         unsigned before = r->removed;

@@ -158,17 +158,23 @@ static bool was_replaced(struct reset *r, const char *name, struct vrrp_ip node_
 
 /* Gets the member list from the first endpoint that can answer for the cluster. A partitioned or removed
  * member cannot, so asking only this node is not enough. */
-static int list_members(const char *root, const struct etcd_files *f, const struct endpoints *l,
-                        unsigned timeout_ms, struct etcd_members *ret, struct error *e) {
-        int r = -ENOENT;
+static int ask_local(const struct reset *r, const struct reset_etcd *m, unsigned timeout_ms,
+                     struct reset_cluster *ret, struct error *e) {
+        struct endpoints endpoints = { 0 };
+        int k = find_files(r, m, &ret->files, e);
 
-        for (size_t i = 0; i < l->n; i++) {
-                struct etcd_client c = etcd_client_with(f, l->v[i], timeout_ms);
-
-                if ((r = minority_list_checked(root, &c, ret, e)) == 0)
-                        return 0;
+        if (k < 0)
+                return k;
+        collect(r, m, &endpoints);
+        ret->client = etcd_client_with(&ret->files, ret->endpoint, timeout_ms);
+        ret->node_ip = reset_etcd_address(m);
+        k = error_file(e, -ENOENT, KUBE_ETCD_MANIFEST, "does not name any etcd member");
+        for (size_t i = 0; i < endpoints.n && k != 0; i++) {
+                memcpy(ret->endpoint, endpoints.v[i], sizeof ret->endpoint);
+                k = minority_list_checked(r->root, &ret->client, &ret->masters, e);
         }
-        return r;
+        ret->own = k == 0 ? find_self(&ret->masters, m) : NULL;
+        return k;
 }
 
 /* Tries the removal once through each of the other voters, until one succeeds. */
@@ -205,13 +211,6 @@ static int remove_self(const char *root, const struct etcd_files *f, const struc
         return r;
 }
 
-static void warn_not_removed(struct reset *r, const struct reset_etcd *m, const struct error *e) {
-        reset_warn(r,
-                   "THIS NODE'S ETCD MEMBER WAS NOT REMOVED: %s. The other masters still count %s (%s) as a "
-                   "member, so they tolerate one failure less. Remove it on one of them",
-                   e->message, m->name, m->peer_url);
-}
-
 static bool other_api_responds(const struct config *c, const struct etcd_members *list,
                                const struct vrrp_ip *own) {
         for (const struct etcd_member *m = list->v; m < list->v + list->n; m++) {
@@ -240,7 +239,7 @@ static int delist(struct reset *r, const struct etcd_client *client, size_t *ret
         (void)vrrp_ip_parse(c->advertise_address ?: "", &ip);
         if (was_replaced(r, c->node_name, ip, &list))
                 return 0;
-        r->others_silent = !other_api_responds(c, &list, &ip);
+        r->journal.others_silent = !other_api_responds(c, &list, &ip);
         return masters_delist(c, client, ret_left, e);
 }
 
@@ -262,7 +261,7 @@ static void leave_external(struct reset *r) {
         }
         if (r->self != SELF_GENUINE)
                 return;
-        r->left = left > 0;
+        r->journal.left = left > 0;
         printf("[reset] removed this machine from the list of masters in the external etcd (%zu remaining)\n",
                left);
         if (left == 0)
@@ -289,81 +288,70 @@ bool reset_etcd_load(const struct reset *r, struct reset_etcd *ret) {
                reset_etcd_parse(text, size, ret, NULL) == 0;
 }
 
-bool reset_list_masters(const struct reset *r, struct etcd_members *ret) {
-        struct endpoints endpoints = { 0 };
-        struct etcd_client client;
-        struct etcd_files files;
-        struct reset_etcd m;
-        struct error unused;
-
-        if (r->config && r->config->etcd_external.endpoints.n)
-                return etcd_own_client(r->config, r->root, QUICK_TIMEOUT_MS, &files, &client, &unused) == 0 &&
-                       masters_list(r->config, &client, ret, &unused) == 0;
-        if (!manifest_describes_member(r) || !reset_etcd_load(r, &m) ||
-            find_files(r, &m, &files, &unused) < 0)
-                return false;
-        collect(r, &m, &endpoints);
-        return list_members(r->root, &files, &endpoints, QUICK_TIMEOUT_MS, ret, &unused) == 0;
-}
-
-static int leave_listed(struct reset *r, const struct reset_etcd *m, const struct etcd_files *f,
-                        const struct etcd_members *list, struct error *e) {
-        const struct etcd_member *self = find_self(list, m);
+static int ask_external(const struct reset *r, struct reset_cluster *ret, struct error *e) {
         int k;
 
-        if (was_replaced(r, m->name, reset_etcd_address(m), list))
-                return 0;
-        if (!self) {
-                r->left = true;
-                puts("[reset] this node is no longer an etcd member");
-                return 0;
-        }
-        if (list->n == 1) {
-                puts("[reset] this node is the only etcd member; skipping member removal");
-                return 0;
-        }
-        if ((k = remove_self(r->root, f, list, self, e)) < 0)
+        if ((k = etcd_own_client(r->config, r->root, QUICK_TIMEOUT_MS, &ret->files, &ret->client, e)) < 0 ||
+            (k = masters_list(r->config, &ret->client, &ret->masters, e)) < 0)
                 return k;
-        r->left = true;
-        clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", m->name, list->n - 1);
+        ret->node_ip = (struct vrrp_ip){ 0 };
+        (void)vrrp_ip_parse(r->config->advertise_address ?: "", &ret->node_ip);
+        ret->own = vip_record_voter(&ret->masters, &ret->node_ip);
         return 0;
 }
 
-static int leave_local(struct reset *r, const struct reset_etcd *m, struct error *e) {
-        struct endpoints endpoints = { 0 };
-        struct etcd_members list = { 0 };
-        struct etcd_files files;
-        int k;
+int reset_ask_cluster(const struct reset *r, struct reset_cluster *ret, struct error *e) {
+        struct reset_etcd m;
 
-        if ((k = find_files(r, m, &files, e)) < 0)
-                return k;
-        collect(r, m, &endpoints);
-        if ((k = list_members(r->root, &files, &endpoints, CALL_TIMEOUT_MS, &list, e)) < 0)
-                return k;
-        return leave_listed(r, m, &files, &list, e);
+        if (!r->worker && r->config && r->config->etcd_external.endpoints.n)
+                return ask_external(r, ret, e);
+        if (r->worker || (!r->config && !r->own_etcd) || !reset_etcd_load(r, &m))
+                return error_file(e, -ENOENT, KUBE_ETCD_MANIFEST, "is missing or not valid");
+        return ask_local(r, &m, QUICK_TIMEOUT_MS, ret, e);
 }
 
-void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r)) {
+static int leave_local(struct reset *r, const struct reset_etcd *m, struct error *e) {
+        struct reset_cluster c;
+        int k = ask_local(r, m, CALL_TIMEOUT_MS, &c, e);
+
+        if (k < 0)
+                return k;
+        if (was_replaced(r, m->name, c.node_ip, &c.masters))
+                return 0;
+        if (!c.own) {
+                reset_note_standing(r, &c);
+                puts("[reset] this node is no longer an etcd member");
+                return 0;
+        }
+        if (c.masters.n == 1) {
+                puts("[reset] this node is the only etcd member; skipping member removal");
+                return 0;
+        }
+        if ((k = remove_self(r->root, &c.files, &c.masters, c.own, e)) < 0)
+                return k;
+        r->journal.left = true;
+        clean_line(stdout, "[reset] removed etcd member %s (%zu remaining)", m->name, c.masters.n - 1);
+        return 0;
+}
+
+int reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r), struct error *e) {
         CLEANUP(freep) char *text = NULL;
-        struct error e = { 0 };
         struct reset_etcd m;
         size_t size;
+        int k;
 
-        if (r->self != SELF_GENUINE)
-                return;
-        if (root_has(r->root, TRIARCH_RETIRED_FILE)) {
-                *r->node_name = '\0'; /* its Node is deleted, and the name may have been reused */
-                return;
-        }
+        if (r->self != SELF_GENUINE || root_has(r->root, TRIARCH_RETIRED_FILE))
+                return 0;
         if (r->config && !r->worker && r->config->etcd_external.endpoints.n) {
                 leave_external(r);
-                return;
+                return 0;
         }
         if (!manifest_describes_member(r) ||
             root_load(r->root, r->etcd_manifest, YAML_MAX_SIZE, &text, &size) < 0) {
                 leave_by_journal(r);
-                return;
+                return 0;
         }
-        if (reset_etcd_parse(text, size, &m, &e) < 0 || leave_local(r, &m, &e) < 0)
-                warn_not_removed(r, &m, &e);
+        if ((k = reset_etcd_parse(text, size, &m, e)) < 0)
+                return k;
+        return leave_local(r, &m, e);
 }

@@ -138,7 +138,8 @@ static int remove_checkpoints(struct reset *r, struct error *e) {
         return k;
 }
 
-/* Keeps the pods' directories, in which volumes may still be mounted. The next kubelet cleans them up. */
+/* Keeps the pods' directories, in which persistent volumes may still be mounted. The next kubelet cleans them
+ * up. */
 static int remove_kubelet(struct reset *r, struct error *e) {
         static const char *const credentials[] = {
                 PKI_KUBELET_DIR "/kubelet-server-*.pem",
@@ -166,18 +167,20 @@ static int remove_kubelet(struct reset *r, struct error *e) {
                 if ((k = remove_glob(r, PKI_KUBELET_DIR "/kubelet-client-*.pem", e)) < 0)
                         return k;
         }
-        return remove_checkpoints(r, e);
+        if ((k = remove_checkpoints(r, e)) < 0)
+                return k;
+        return reset_secret_volumes(r, e);
 }
 
-/* A lost master stays listed in an external etcd, so the list alone does not show this. */
-static bool others_have_keys(const struct reset *r) {
-        return (r->left && !r->last_master && !r->others_silent) || root_has(r->root, TRIARCH_RETIRED_FILE);
+/* Tests whether even those keys are deleted that triarch cannot create again. */
+static bool deletes_all_keys(const struct reset *r) {
+        return r->discard || reset_others_have_keys(r, false);
 }
 
 /* An external etcd keeps the encrypted Secrets, and this may be the last master that has their keys. A
  * repeated reset finds no configuration, and must not delete what the first one has kept. */
 static bool keyring_stays(const struct reset *r) {
-        if (others_have_keys(r))
+        if (deletes_all_keys(r))
                 return false;
         return !r->config || (r->config->etcd_external.endpoints.n && r->config->encryption_keys.active);
 }
@@ -213,13 +216,13 @@ static bool cert_stays(const struct reset *r, const char *path) {
         size_t n = strlen(r->cert_dir);
 
         return !strncmp(path, r->cert_dir, n) &&
-               (r->keep_certs || (!r->own_etcd && strstr(path + n, "etcd")));
+               ((r->keep_certs && !r->discard) || (!r->own_etcd && strstr(path + n, "etcd")));
 }
 
 /* A joined machine has only copies. A machine that leaves a running cluster must not keep its CA keys, which
  * the other masters have too. */
 static int find_provided(struct reset *r, struct error *e) {
-        if (r->join_began || r->keep_kubernetes || others_have_keys(r))
+        if (r->join_began || r->keep_kubernetes || deletes_all_keys(r))
                 return 0;
         return provided_list(r->root, r->cert_dir, &r->provided, e);
 }
@@ -259,9 +262,6 @@ static int remove_external(struct reset *r, struct error *e) {
         return k;
 }
 
-/* Snapshots contain every key of the cluster, so they are deleted if the cluster continues without this
- * machine; the other masters have their own. The last master's snapshots may be all that remains of the
- * cluster, and a link may lead to storage that the masters share. */
 static int empty_state(struct reset *r, struct error *e) {
         /* The target of a link may hold the operator's files too. */
         static const char *const names[] = {
@@ -269,36 +269,29 @@ static int empty_state(struct reset *r, struct error *e) {
                 "images.lock", "certs",           "failed-logs",
                 "host",        "installed.json",  "join",
                 "node",        "positions.json",  ".positions.lock",
-                "readdress",   "recover",         "snapshots",
-                "tokens",      "upkeep",          ".*.triarch",
-                NULL,
+                "readdress",   "recover",         "tokens",
+                "upkeep",      ".*.triarch",      NULL,
         };
-        bool keep = !r->left || r->last_master || reset_is_link(r, TRIARCH_SNAPSHOT_DIR);
-        const char *const except[] = { GENERATED_KEYS_FILE, keep ? TRIARCH_SNAPSHOT_DIR : NULL, NULL };
-        int k = reset_dir_clear(r, TRIARCH_STATE_DIR, reset_is_link(r, TRIARCH_STATE_DIR) ? names : NULL,
-                                except, e);
+        const char *const except[] = { GENERATED_KEYS_FILE, RESET_JOURNAL_FILE, TRIARCH_SNAPSHOT_DIR, NULL };
+        const int k = reset_snapshots(r, e);
 
+        if (k < 0)
+                return k;
         remove_dir_if_empty(r, TRIARCH_SNAPSHOT_DIR);
-        return k;
+        return reset_dir_clear(r, TRIARCH_STATE_DIR, reset_is_link(r, TRIARCH_STATE_DIR) ? names : NULL,
+                               except, e);
 }
 
 /* A repeated reset needs the last two files to find what to delete and what to keep. */
 static const char *const own_files[] = {
-        CLOCK_STAMP_FILE,
-        TRIARCH_ENROLL_DROPIN,
-        TRIARCH_MEMBERS_FILE,
-        TRIARCH_MEMBER_ID,
-        TRIARCH_VIP_KEY,
-        PASSWORDS_FILE,
-        TRIARCH_VIP_ENVELOPE_KEY,
-        TRIARCH_LOST_FILE,
-        TRIARCH_MASTER_ID,
-        TRIARCH_CLUSTER_UID,
-        TRIARCH_RETIRED_FILE,
-        TRIARCH_SERVICES_FILE,
-        (TRIARCH_CONFIG_FILE ".before-recovery"),
-        TRIARCH_CONFIG_FILE,
-        (GENERATED_KEYS_FILE),
+        (RESET_JOURNAL_FILE),  CLOCK_STAMP_FILE,
+        TRIARCH_ENROLL_DROPIN, TRIARCH_MEMBERS_FILE,
+        TRIARCH_MEMBER_ID,     TRIARCH_VIP_KEY,
+        PASSWORDS_FILE,        TRIARCH_VIP_ENVELOPE_KEY,
+        TRIARCH_LOST_FILE,     TRIARCH_MASTER_ID,
+        TRIARCH_CLUSTER_UID,   TRIARCH_RETIRED_FILE,
+        TRIARCH_SERVICES_FILE, (TRIARCH_CONFIG_FILE ".before-recovery"),
+        TRIARCH_CONFIG_FILE,   (GENERATED_KEYS_FILE),
 };
 static const char *const own_dirs[] = {
         (PKI_KUBELET_DIR), PKI_KUBELET_HOME,  KUBE_MANIFESTS_DIR,        KUBE_RETIRED_DIR,    KUBE_DIR,
@@ -337,7 +330,9 @@ static int remove_own_state(struct reset *r, struct error *e) {
 int reset_files(struct reset *r, struct error *e) {
         int k;
 
-        /* First, because every deletion below spares the files that it finds. */
+        if ((k = reset_keep_last_copies(r, e)) < 0)
+                return k;
+        /* Next, because every deletion below spares the files that it finds. */
         if ((k = find_provided(r, e)) < 0)
                 return k;
         if ((k = remove_staged(r, "/etc/hosts", e)) < 0 || (k = remove_staged(r, HOST_CHRONY_FILE, e)) < 0)

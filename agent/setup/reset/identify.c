@@ -44,15 +44,17 @@ static struct self_facts read_master(const struct reset *r, struct reset_etcd *m
 
 static void identify_master(struct reset *r, const struct etcd_members *masters) {
         struct reset_etcd manifest;
-        struct etcd_members listed;
+        struct reset_cluster cluster;
+        struct error unused;
         struct self_facts f = read_master(r, &manifest);
 
         f.id = self_stored_id(r->root);
         f.masters = masters;
         self_probe_original(&f);
         probe_shared(r, &f);
-        if (!masters && !f.original_answers && !f.node_ip_shared && reset_list_masters(r, &listed))
-                f.masters = &listed;
+        if (!masters && !f.original_answers && !f.node_ip_shared &&
+            reset_ask_cluster(r, &cluster, &unused) == 0)
+                f.masters = &cluster.masters;
         r->self = self_decide(&f, &r->not_self);
 }
 

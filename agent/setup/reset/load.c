@@ -57,11 +57,14 @@ static void load_journal(struct reset *r) {
                            why.message);
 }
 
-static bool leaves_only_witnesses(const struct reset *r) {
+bool reset_leaves_only_witnesses(const struct reset *r) {
         struct vrrp_list list;
         char path[PATH_MAX];
         bool any = false;
 
+        /* The list of a retired master is out of date. */
+        if (root_has(r->root, TRIARCH_RETIRED_FILE))
+                return false;
         if (!r->config || root_path(path, r->root, TRIARCH_MEMBERS_FILE) < 0 ||
             members_load(path, &list, NULL) < 0)
                 return false;
@@ -88,9 +91,10 @@ int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct
                 reset_warn(ret, "failed to read %s (%s); taking the paths from the manifests",
                            TRIARCH_CONFIG_FILE, why.message);
         load_journal(ret);
-        ret->last_master = leaves_only_witnesses(ret);
+        ret->last_master = reset_leaves_only_witnesses(ret);
         snprintf(ret->cert_dir, sizeof ret->cert_dir, "%s", cert_dir ? cert_dir : "");
         reset_find_scope(ret);
+        reset_journal_load(ret);
         return 0;
 }
 

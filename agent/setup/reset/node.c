@@ -72,12 +72,14 @@ void reset_node(struct reset *r) {
         const char *name = reset_node_name(r);
         struct error e = { 0 };
 
-        if (!r->left || r->last_master || !name)
+        if (r->self != SELF_GENUINE || !r->journal.left || r->journal.node_gone || r->last_master || !name)
                 return;
         if (reset_node_delete(r, name, &e) < 0)
                 reset_warn(r,
                            "%s. The Node still exists. To delete it, run on a master: kubectl delete node %s",
                            e.message, name);
+        else
+                r->journal.node_gone = true;
         *r->node_name = '\0'; /* suppresses further messages about the Node */
 }
 

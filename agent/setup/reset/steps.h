@@ -12,6 +12,17 @@
 #include "agent/state/members/self.h"
 #include <jansson.h>
 
+/* What an interrupted reset had found out or kept, and cannot find out again. */
+struct reset_journal {
+        bool left;          /* a reset or the operator has removed this master, and the cluster continues */
+        bool others_silent; /* an external etcd lists other masters, but no API server of theirs responds */
+        bool node_gone;     /* its Node is deleted, and the name may have been reused */
+        char cluster[9];    /* the cluster's ID as in the names of snapshots; "": unknown */
+        char upgrade[64];   /* the version that a running upgrade started from; "": none; "*": unknown */
+        char snapshot[NAME_MAX + 1]; /* the last snapshot, in TRIARCH_SNAPSHOT_DIR, or "" */
+        char copy[NAME_MAX + 1];     /* the directory there with the kept files, or "" */
+};
+
 /* The machine's state. Unknown fields are "" or have their default. */
 struct reset {
         const char *root;      /* "" or DIR; with DIR, only files are reset */
@@ -24,9 +35,9 @@ struct reset {
 
         bool worker, join_began, join_added_member; /* according to the join journal */
         bool last_master;                           /* all other members are witnesses */
-        bool left;                                  /* no longer a member of the remaining etcd cluster */
-        bool others_silent; /* an external etcd lists other masters, but no API server of theirs responds */
-        bool kept_ring;     /* Secrets in an external etcd may need the encryption keys */
+        bool discard;                               /* --discard-all */
+        struct reset_journal journal;
+        bool kept_ring;         /* Secrets in an external etcd may need the encryption keys */
         enum self_verdict self; /* unless it is SELF_GENUINE, no step changes the cluster */
         struct error not_self;  /* the reason */
         char node_name[254];
@@ -39,6 +50,8 @@ struct reset {
 int reset_load(const char *root, const char *cert_dir, struct reset *ret, struct error *e);
 /* Fills in the paths and what belongs to triarch, as a part of reset_load(). */
 void reset_find_scope(struct reset *r);
+/* Tests by the VIP's member list whether all other members are witnesses. */
+bool reset_leaves_only_witnesses(const struct reset *r);
 void reset_done(struct reset *r);
 bool reset_keeps(const struct reset *r, const char *name); /* true if r->found or r->provided lists it */
 void reset_warn(struct reset *r, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -50,11 +63,31 @@ void reset_identify(struct reset *r, const struct etcd_members *masters);
 void reset_print_spared(const struct reset *r);
 const char *reset_node_name(const struct reset *r); /* or NULL */
 
-/* Removes this node's etcd member through the other members. Never fails: a problem is a prominent
- * warning. Calls `leave_by_journal` instead if no manifest describes the member. */
-void reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r));
+/* ---- the cluster ---- */
+
+/* The answer of an etcd with a quorum. It points into itself, and must not be copied. */
+struct reset_cluster {
+        struct etcd_files files;
+        char endpoint[256];
+        struct etcd_client client;
+        struct etcd_members masters;
+        struct vrrp_ip node_ip;
+        const struct etcd_member *own; /* NULL: not listed */
+};
+/* Asks the other masters, and then this one, with short timeouts. Needs only etcd's manifest, or the
+ * configuration of an external etcd. Returns -ENOENT without either, or else the error of the last endpoint.
+ */
+int reset_ask_cluster(const struct reset *r, struct reset_cluster *ret, struct error *e);
+/* Sets r->journal.left and .upgrade from that answer, which is NULL if there is none. A master that a
+ * recovery has removed has not left, because it may have newer data than the cluster. */
+void reset_note_standing(struct reset *r, const struct reset_cluster *c);
+/* Removes this node's etcd member through the other members, and sets r->journal.left. Fails only if the
+ * member of a local etcd is still listed, or may be. Calls `leave_by_journal` instead if no manifest
+ * describes the member. */
+[[nodiscard]] int reset_etcd_member(struct reset *r, void (*leave_by_journal)(struct reset *r),
+                                    struct error *e);
 /* Deletes a master's Node object. Call it after the master has left etcd, and its kubelet and pods have
- * stopped. Never fails, as above. */
+ * stopped. Never fails: a problem is a warning. */
 void reset_node(struct reset *r);
 int reset_node_delete(const struct reset *r, const char *name, struct error *e); /* the same, but can fail */
 /* Marks a worker's Node as not Ready, with the kubelet's own credentials. Call it after the kubelet has
@@ -83,9 +116,36 @@ void reset_wait_for_pods(struct reset *r, struct unit_bus *b, bool etcd);
 unsigned reset_count_pods(const char *dir, bool of_static);
 /* Returns the kubelet's --root-dir. `c` may be NULL. */
 const char *reset_kubelet_dir(const struct config *c);
+/* Tests whether reset_etcd_data() would delete a database. */
+bool reset_has_data(const struct reset *r);
 int reset_etcd_data(struct reset *r, struct error *e);
+/* Unmounts and deletes the pods' Secrets and tokens. Leaves their persistent volumes as they are. */
+int reset_secret_volumes(struct reset *r, struct error *e);
 /* Deletes etcd's data and all other files that triarch created. */
 int reset_files(struct reset *r, struct error *e);
+
+/* ---- keeping (agent/base/common/destroy.h) ---- */
+
+/* Tests whether a running master has the cluster's keys. `leaves` assumes that this one will leave it. */
+bool reset_others_have_keys(const struct reset *r, bool leaves);
+/* Returns the set of losses, data and keys, of which this machine may have the last copy. */
+unsigned reset_last_copies(const struct reset *r, bool leaves);
+/* Copies those that are not in the last snapshot to a directory beside the snapshots. Call it after etcd has
+ * stopped. */
+[[nodiscard]] int reset_keep_last_copies(struct reset *r, struct error *e);
+/* Deletes the snapshots that the cluster does not need, and says which have stayed, and why. */
+[[nodiscard]] int reset_snapshots(struct reset *r, struct error *e);
+void reset_print_snapshots(const struct reset *r);
+
+#define RESET_JOURNAL_FILE TRIARCH_STATE_DIR "/reset.json"
+/* Returns 0, -EBADMSG or -EPROTO. Pure. */
+int reset_journal_parse(const char *text, size_t size, struct reset_journal *ret);
+/* Sets r->journal from the file, unless that is from an earlier life of this machine. */
+void reset_journal_load(struct reset *r);
+/* Stores r->journal, or removes the file if there is nothing to remember. A failure is only a warning,
+ * because a full disk must not prevent a reset. Without the journal, a repeated reset keeps more, never less.
+ */
+void reset_journal_store(struct reset *r);
 
 /* ---- deleting; all paths are without the root, and reset_keeps() is obeyed ---- */
 
@@ -111,8 +171,6 @@ int reset_etcd_parse(const char *text, size_t size, struct reset_etcd *ret, stru
 bool reset_etcd_load(const struct reset *r, struct reset_etcd *ret);
 /* Returns the address in peer_url, or none. Pure. */
 struct vrrp_ip reset_etcd_address(const struct reset_etcd *m);
-/* Lists the masters with short timeouts. Returns false if no etcd with a quorum responds. */
-bool reset_list_masters(const struct reset *r, struct etcd_members *ret);
 /* Derives the client URL of the i-th other member from initial_cluster ("a=https://x:2380,..."), skipping
  * peer_url. Returns false past the end. Pure. */
 bool reset_etcd_other(const struct reset_etcd *m, size_t i, char out[256]);

@@ -72,6 +72,10 @@ int lost_find(const struct lost *l, const char *machine) {
         return -1;
 }
 
+bool lost_has_machine(const struct lost *l, const struct vrrp_ip *node_ip, const struct vrrp_list *own) {
+        return own->gen != 0 && own->gen < l->since && lost_find(l, vrrp_ip_text(node_ip).v) >= 0;
+}
+
 void lost_drop(struct lost *l, size_t i) {
         l->n--;
         memmove(&l->v[i], &l->v[i + 1], (l->n - i) * sizeof l->v[0]);

@@ -64,6 +64,9 @@ int lost_parse(const char *text, size_t size, struct lost *ret);
 char *lost_render(const struct lost *l); /* NULL: out of memory */
 /* Returns the index of the machine with this name or address, or -1. */
 int lost_find(const struct lost *l, const char *machine);
+/* Tests whether the machine with this node IP and this list on its disk is lost. A new machine at a lost
+ * machine's address has no list, or a list from after the recovery. */
+bool lost_has_machine(const struct lost *l, const struct vrrp_ip *node_ip, const struct vrrp_list *own);
 void lost_drop(struct lost *l, size_t i);
 /* Plans a recovery on `self`, starting from the list `last`. Adds the lost machines to *l and creates the
  * new member list. Its generation follows the time, so that the later of two independent recoveries wins.

@@ -34,8 +34,7 @@ enum removal { REMOVAL_NONE, REMOVAL_BY_RECOVERY, REMOVAL_BY_OPERATOR };
 /* Returns -EOWNERDEAD once the retirement is recorded, or the error that prevented it. */
 static int retire(const struct reconcile *x, const struct etcd_client *by, enum removal removal,
                   struct error *e) {
-        const char *reason = removal == REMOVAL_BY_RECOVERY ? "the cluster was recovered without it"
-                                                            : "it was removed from the masters";
+        const char *reason = removal == REMOVAL_BY_RECOVERY ? RETIRED_BY_RECOVERY : RETIRED_BY_OPERATOR;
         struct retired note = { 0 };
         int r;
 
@@ -55,18 +54,15 @@ int reconcile_marked(const struct etcd_client *client, uint64_t id, struct error
         return (r = etcd_get(client, key, &v, e)) < 0 ? r : v.revision > 0;
 }
 
-/* Sets *ret if a recovery has removed this machine. A new machine at a lost machine's address has no
- * list, or a list from after the recovery. */
+/* Sets *ret if a recovery has removed this machine. */
 static int check_lost(const struct reconcile *x, const struct etcd_client *client, const struct known *k,
                       enum removal *ret, struct error *e) {
         struct lost l;
-        int r = lost_read(client, &l, NULL, e);
+        const int r = lost_read(client, &l, NULL, e);
 
-        if (r < 0 || k->list.gen == 0 || k->list.gen >= l.since ||
-            lost_find(&l, vrrp_ip_text(&x->self).v) < 0)
-                return r;
-        *ret = REMOVAL_BY_RECOVERY;
-        return 0;
+        if (r >= 0 && lost_has_machine(&l, &x->self, &k->list))
+                *ret = REMOVAL_BY_RECOVERY;
+        return r;
 }
 
 /* Sets *ret if the operator has removed this machine. It keeps running while it is still a member,

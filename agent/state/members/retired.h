@@ -2,11 +2,15 @@
  * exists, regardless of its content, the machine does not participate in the cluster. triarch-reconcile
  * writes it, agent/setup/reset/retire.h acts on it, and `reset` removes it.
  *
- *   {"reason": free text, "toldBy": URL of an etcd endpoint, "confirmed": bool} */
+ *   {"reason": one of those below, "toldBy": URL of an etcd endpoint, "confirmed": bool} */
 #ifndef AGENT_MEMBERS_RETIRED_H
 #define AGENT_MEMBERS_RETIRED_H
 
 #include "agent/base/common/error.h"
+
+/* The reasons that every release has stored. */
+#define RETIRED_BY_OPERATOR "it was removed from the masters"
+#define RETIRED_BY_RECOVERY "the cluster was recovered without it"
 
 struct retired {
         char reason[128], told_by[256];

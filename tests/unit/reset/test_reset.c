@@ -187,9 +187,10 @@ static void test_keepalived_is_named_after_an_adoption(void **state) {
 
 /* The other masters have theirs, and these have every key in them. */
 static void test_snapshots_go_where_the_cluster_lives_on(void **state) {
-        struct reset r = {
-                .root = *state, .cert_dir = "/etc/kubernetes/pki", .etcd_dir = "/var/lib/etcd", .left = true
-        };
+        struct reset r = { .root = *state,
+                           .cert_dir = "/etc/kubernetes/pki",
+                           .etcd_dir = "/var/lib/etcd",
+                           .journal.left = true };
         char path[PATH_MAX];
         struct error e;
 

@@ -1,9 +1,12 @@
 /* What `triarch reset --root` deletes and what it keeps. */
 #include "agent/base/common/rootpath.h"
+#include "agent/lifecycle/remove/reset_plan.h"
 #include "agent/setup/init/provided.h"
 #include "agent/setup/reset/steps.h"
+#include "agent/state/members/retired.h"
 #include "tests/unit/init_tree.h"
 #include "tests/unit/tree_file.h"
+#include <glob.h>
 #include <sched.h>
 #include <sys/file.h>
 #include <sys/mount.h>
@@ -155,7 +158,7 @@ static void test_data_of_the_operators_running_etcd_is_kept(void **state) {
 
 static void test_mounted_snapshots_are_kept(void **state) {
         struct tree *t = *state;
-        struct reset r = { .root = t->dir, .cert_dir = KUBE_PKI_DIR, .left = true };
+        struct reset r = { .root = t->dir, .cert_dir = KUBE_PKI_DIR, .journal.left = true };
         char path[PATH_MAX];
 
         if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
@@ -252,7 +255,7 @@ static void test_leaving_master_keeps_no_ca_key(void **state) {
         provide_ca(t, &unused);
         init(t, CLUSTER);
         assert_int_equal(reset_load(t->dir, NULL, &r, NULL), 0);
-        r.left = true;
+        r.journal.left = true;
         assert_int_equal(reset_files(&r, NULL), 0);
         assert_false(root_has(t->dir, KUBE_PKI_DIR));
 }
@@ -320,6 +323,167 @@ static void test_kubelet_state_is_deleted_but_not_volumes(void **state) {
         expect_all(t, true, others);
 }
 
+static size_t count(struct tree *t, const char *pattern) {
+        char path[PATH_MAX];
+        glob_t g = { 0 };
+        const size_t n = glob(tmp_path(t->dir, pattern, path), 0, NULL, &g) == 0 ? g.gl_pathc : 0;
+
+        globfree(&g);
+        return n;
+}
+
+#define KEPT TRIARCH_SNAPSHOT_DIR "/reset-*"
+
+static void test_root_ca_of_unknown_origin_is_moved_aside(void **state) {
+        struct tree *t = *state;
+
+        init(t, CLUSTER);
+        move(t, GENERATED_KEYS_FILE, "/unused"); /* as on an adopted master */
+        for (int i = 0; i < 2; i++) {
+                reset(t);
+                assert_false(root_has(t->dir, KUBE_PKI_DIR));
+                assert_int_equal(count(t, KEPT KUBE_PKI_DIR "/ca.key"), 1);
+        }
+}
+
+static void test_unused_keys_are_not_kept(void **state) {
+        struct tree *t = *state;
+
+        init(t, CLUSTER);
+        reset(t);
+        assert_false(root_has(t->dir, TRIARCH_SNAPSHOT_DIR));
+}
+
+/* Each reset gets further than the one before. */
+static void test_killed_reset_keeps_one_copy_of_the_data(void **state) {
+        struct tree *t = *state;
+        struct fault f = { .log = -1 };
+
+        init(t, CLUSTER);
+        put_all(t, PATHS(KUBE_ETCD_DIR DB, KUBE_ETCD_DIR "/member/wal" WAL));
+        do
+                f.countdown++;
+        while (run(t, &f, cmd_reset, "reset", "--force", (char *)NULL) == 128 + SIGKILL);
+        expect_all(t, false, PATHS(KUBE_ETCD_DIR, KUBE_PKI_DIR, RESET_JOURNAL_FILE));
+        assert_int_equal(count(t, KEPT), 1);
+        assert_int_equal(count(t, KEPT KUBE_ETCD_DIR DB), 1);
+        assert_int_equal(count(t, KEPT KUBE_ETCD_DIR "/member/wal" WAL), 1);
+        assert_int_equal(count(t, KEPT KUBE_PKI_DIR "/sa.key"), 1);
+}
+
+static void test_data_stays_if_it_cannot_be_kept(void **state) {
+        struct tree *t = *state;
+
+        init(t, CLUSTER);
+        put_all(t, PATHS(KUBE_ETCD_DIR DB, TRIARCH_SNAPSHOT_DIR));
+        expect_exit(t, run(t, NULL, cmd_reset, "reset", "--force", (char *)NULL), EXIT_FAILED);
+        expect_output(t, "--discard-all");
+        expect_all(t, true, PATHS(KUBE_ETCD_DIR DB, KUBE_PKI_DIR "/ca.key"));
+}
+
+static void test_discard_all_keeps_nothing(void **state) {
+        struct tree *t = *state;
+        struct listing unused;
+
+        provide_ca(t, &unused);
+        for (int after_reset = 0; after_reset < 2; after_reset++) {
+                init(t, CLUSTER);
+                put_all(t, PATHS(KUBE_ETCD_DIR DB,
+                                 TRIARCH_SNAPSHOT_DIR "/n1-0123abcd-20260101T000000Z.tar.zst"));
+                if (after_reset)
+                        reset(t);
+                expect_exit(t, run(t, NULL, cmd_reset, "reset", "--yes", "--discard-all", (char *)NULL), 0);
+                expect_all(t, false, PATHS(KUBE_ETCD_DIR, KUBE_PKI_DIR, TRIARCH_SNAPSHOT_DIR));
+        }
+}
+
+static void put_snapshot(struct tree *t, const char *cluster, const char *series) {
+        char path[PATH_MAX];
+
+        snprintf(path, sizeof path, TRIARCH_SNAPSHOT_DIR "/n1-%s-20260101T000000Z%s.tar.zst", cluster,
+                 series);
+        tree_put(t->dir, path, "x");
+}
+
+static void retire(struct tree *t, const char *reason) {
+        CLEANUP(reset_done) struct reset r = { 0 };
+        struct retired note = { 0 };
+
+        init(t, CLUSTER);
+        assert_int_equal(reset_load(t->dir, NULL, &r, NULL), 0);
+        put_snapshot(t, r.journal.cluster, "");
+        put_snapshot(t, r.journal.cluster, "-upgrade-from-v1.32.1-20260101T000000Z");
+        put_snapshot(t, "0123abcd", "");
+        tree_put(t->dir, KUBE_ETCD_DIR DB, "x");
+        snprintf(note.reason, sizeof note.reason, "%s", reason);
+        assert_int_equal(retired_store(t->dir, &note, NULL), 0);
+}
+
+/* No etcd answers, so an upgrade may be running. */
+static void test_removed_master_keeps_only_snapshots_that_may_be_needed(void **state) {
+        struct tree *t = *state;
+        struct fault f = { .log = -1 };
+
+        retire(t, RETIRED_BY_OPERATOR);
+        do
+                f.countdown++;
+        while (run(t, &f, cmd_reset, "reset", "--force", (char *)NULL) == 128 + SIGKILL);
+        assert_int_equal(count(t, TRIARCH_SNAPSHOT_DIR "/*"), 2);
+        assert_int_equal(count(t, TRIARCH_SNAPSHOT_DIR "/*upgrade*"), 1);
+        assert_int_equal(count(t, TRIARCH_SNAPSHOT_DIR "/*0123abcd*"), 1);
+}
+
+static void test_master_that_a_recovery_removed_keeps_all(void **state) {
+        struct tree *t = *state;
+
+        retire(t, RETIRED_BY_RECOVERY);
+        reset(t);
+        assert_int_equal(count(t, TRIARCH_SNAPSHOT_DIR "/*.zst"), 3);
+        assert_int_equal(count(t, KEPT KUBE_ETCD_DIR DB), 1);
+}
+
+static void test_journal_of_an_earlier_life_is_ignored(void **state) {
+        CLEANUP(reset_done) struct reset r = { 0 };
+        struct tree *t = *state;
+
+        init(t, CLUSTER);
+        assert_int_equal(reset_load(t->dir, NULL, &r, NULL), 0);
+        r.journal.left = true;
+        reset_journal_store(&r);
+        tree_put(t->dir, KUBE_ETCD_DIR DB, "x");
+        reset(t);
+        assert_int_equal(count(t, KEPT KUBE_ETCD_DIR DB), 1);
+}
+
+/* The first master is the one that is reset. u: up, d: down, a: without an agent, h: holds the lock, l: a
+ * learner that is down. */
+static void test_only_a_working_quorum_is_protected(void **) {
+        static const struct {
+                const char *masters;
+                bool breaks;
+        } cases[] = {
+                { "u", false },    { "uu", false },   { "uuu", false },   { "uud", true },
+                { "duu", false },  { "uuud", false }, { "uuudd", true },  { "uuuud", false },
+                { "uua", true },   { "uaa", false },  { "auu", false },   { "uuh", true },
+                { "huu", false },  { "uh", false },   { "uuuuh", false }, { "uul", false },
+                { "uuudh", true }, { "luu", false },  { "duh", false },
+        };
+
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                const char *kinds = cases[i].masters, *holder = strchr(kinds, 'h');
+                struct membership all = { .n = strlen(kinds), .agreed = true };
+                struct error why;
+
+                for (size_t k = 0; k < all.n; k++)
+                        all.v[k] = (struct membership_master){ .up = !strchr("dl", kinds[k]),
+                                                               .unreachable = strchr("dla", kinds[k]),
+                                                               .learner = kinds[k] == 'l' };
+                if (reset_breaks_quorum(&all, all.v, holder ? &all.v[holder - kinds] : NULL, &why) !=
+                    cases[i].breaks)
+                        fail_msg("%s", kinds);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 TREE_TEST(test_external_etcd_is_kept),
@@ -337,6 +501,15 @@ int main(void) {
                 TREE_TEST(test_manifests_replace_a_damaged_configuration),
                 TREE_TEST(test_interrupted_reset_finds_patched_directories),
                 TREE_TEST(test_kubelet_state_is_deleted_but_not_volumes),
+                TREE_TEST(test_root_ca_of_unknown_origin_is_moved_aside),
+                TREE_TEST(test_unused_keys_are_not_kept),
+                TREE_TEST(test_killed_reset_keeps_one_copy_of_the_data),
+                TREE_TEST(test_data_stays_if_it_cannot_be_kept),
+                TREE_TEST(test_discard_all_keeps_nothing),
+                TREE_TEST(test_removed_master_keeps_only_snapshots_that_may_be_needed),
+                TREE_TEST(test_master_that_a_recovery_removed_keeps_all),
+                TREE_TEST(test_journal_of_an_earlier_life_is_ignored),
+                cmocka_unit_test(test_only_a_working_quorum_is_protected),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

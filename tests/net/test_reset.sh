@@ -76,10 +76,9 @@ start_cluster() { # COUNT
 	done
 	for i in $hosts; do must wait_for 180 says '^0$' call "$i" once; done
 	for i in $hosts; do spawn "reconcile$i" on "$i" reconcile --follow; done
-	put default
 }
 
-put() { must wait_for 60 kv 1 put "/registry/namespaces/$1" 0 "${2:-data}"; } # NAME [VALUE]
+put() { must wait_for 60 kv 1 put "/registry/notes/$1" 0 "${2:-data}"; } # NAME [VALUE]
 reset() { run on "$1" reset --yes "${@:2}"; out+=$'\n'"status $status"; } # I [OPTION...]
 power_off() { end_programs "$1" .; }                                      # I
 members() { kv "$1" list | grep -o 'n[123]' | sort | xargs; }             # I
@@ -218,9 +217,9 @@ last_master() {
 removal() {
 	start_cluster 3
 	put late "$secret"
+	start_api
 	removed_master
 	must wait_for 60 kv 1 delete /triarch/declared/state
-	start_api
 	interrupted_reset
 	last_master
 }

@@ -116,15 +116,40 @@ static int locate(struct kube_any *a, const struct kube_ref *ref, struct place *
         return 0;
 }
 
-int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e) {
+static int get_fields(struct kube_any *a, const struct kube_ref *ref, const char *fields, json_t **ret,
+                      struct error *e) {
         struct place p;
+        const struct kube_request q = {
+                .method = "GET", .path = p.path, .subject = p.subject, .fields = fields
+        };
         int r = locate(a, ref, &p, e);
 
-        return r < 0 ? r
-                     : request(a,
-                               &(struct kube_request){
-                                       .method = "GET", .path = p.path, .subject = p.subject },
-                               ret, e);
+        return r < 0 ? r : request(a, &q, ret, e);
+}
+
+int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e) {
+        return get_fields(a, ref, NULL, ret, e);
+}
+
+int kube_any_find(struct kube_any *a, struct kube_ref *ref, char version[KUBE_SUBJECT_SIZE],
+                  const char *fields, json_t **ret, struct error *e) {
+        int r = get_fields(a, ref, fields, ret, e);
+
+        if (r != -EOPNOTSUPP)
+                return r;
+        if ((r = kube_any_preferred(a, ref->api_version, version, e)) < 0)
+                return r;
+        ref->api_version = version;
+        return get_fields(a, ref, fields, ret, e);
+}
+
+bool kube_any_definition(const struct kube_any *a, const struct kube_ref *ref, char ret[KUBE_SUBJECT_SIZE]) {
+        const json_t *resource = resource_of(json_object_get(a->discovery, ref->api_version), ref->kind);
+
+        snprintf(ret, KUBE_SUBJECT_SIZE, "%s.%.*s", json_text(resource, "name"),
+                 (int)strcspn(ref->api_version, "/"), ref->api_version);
+        /* The group of a custom resource has a dot. */
+        return resource && strchr(ref->api_version, '.');
 }
 
 static int list_items(struct kube_any *a, const struct place *p, const char *accept, json_t **ret,

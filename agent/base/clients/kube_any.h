@@ -15,6 +15,13 @@ void kube_any_done(struct kube_any *a);
 
 /* In all calls, the namespace of a cluster-scoped kind is ignored, and a missing one means "default". */
 int kube_any_get(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e);
+/* Does the same, but tries the group's preferred version if that of `ref` is no longer served. `ref` then
+ * borrows from `version`. `fields` is as in kube_filter.h, or NULL for all. */
+int kube_any_find(struct kube_any *a, struct kube_ref *ref, char version[KUBE_SUBJECT_SIZE],
+                  const char *fields, json_t **ret, struct error *e);
+/* Formats the name of the CustomResourceDefinition for an object that this client has read. Returns false if
+ * the kind cannot have one. */
+bool kube_any_definition(const struct kube_any *a, const struct kube_ref *ref, char ret[KUBE_SUBJECT_SIZE]);
 /* List the objects of a kind as an array, in one request: all of them, or only the metadata of those with a
  * label, which must need no URL escaping. ref->name is NULL. */
 int kube_any_list(struct kube_any *a, const struct kube_ref *ref, json_t **ret, struct error *e);

@@ -67,9 +67,9 @@ static int confirm_prune(const struct session *s, struct kube *k, bool yes, stru
                 return r;
         puts("This deletes every object that has left the files, including namespaces, "
              "CustomResourceDefinitions\nand volumes with everything in them, unless an object in the files "
-             "needs it.");
+             "needs it.\nKubernetes then also deletes the volumes that these objects own.");
         for (const struct inventory_item *i = x.v; i && i < x.v + x.n; i++)
-                if (!manifest_set_find(&current, &i->ref)) {
+                if (i->state == INVENTORY_KEPT || !manifest_set_find(&current, &i->ref)) {
                         kube_subject(&i->ref, subject);
                         clean_line(stdout, "  %s (%s)", subject,
                                    i->state == INVENTORY_KEPT && i->note ? i->note

@@ -236,9 +236,8 @@ int content_apply_and_wait(struct session *s, enum content_mode mode, struct err
                 return r < 0 ? r : -EIO;
         progress_print("[manifests] objects applied: %zu", inventory_count(&x, INVENTORY_APPLIED));
         if (inventory_count(&x, INVENTORY_KEPT))
-                progress_print(
-                        "[manifests] objects kept although they have left the files: %zu. `triarch manifests "
-                        "status` lists them",
-                        inventory_count(&x, INVENTORY_KEPT));
+                progress_print("[manifests] objects kept to protect their data: %zu. `triarch manifests "
+                               "status` lists them",
+                               inventory_count(&x, INVENTORY_KEPT));
         return 0;
 }

@@ -5,7 +5,7 @@
 #include "agent/base/common/progress.h"
 #include "agent/base/util/file.h"
 #include "agent/state/manifests/admission.h"
-#include "agent/state/manifests/prune.h"
+#include "agent/state/manifests/needs.h"
 #include "agent/state/manifests/stored.h"
 #include "agent/state/manifests/write.h"
 #include <assert.h>
@@ -20,6 +20,7 @@ struct run {
         struct kube_any api;
         struct inventory *inventory;
         struct manifest_set set;
+        struct pruner pruner;
         enum manifests_mode mode;
         bool unknown; /* an object that may be valid could not be created */
         bool second_pass;
@@ -28,6 +29,7 @@ struct run {
 };
 
 static void run_done(struct run *x) {
+        pruner_done(&x->pruner);
         kube_any_done(&x->api);
         manifest_set_done(&x->set);
 }
@@ -39,6 +41,24 @@ static int hold(struct run *x, struct error *e) {
 
 static int renew(struct run *x, struct error *e) {
         return llabs(time(NULL) - x->inventory->held_s) < RENEW_S ? 0 : hold(x, e);
+}
+
+static int renew_in_search(void *userdata, struct error *e) {
+        struct run *x = userdata;
+        const int r = renew(x, e);
+
+        /* The search fails only one object. The next renewal must not wait, and stops the run. */
+        if (r < 0)
+                x->inventory->held_s = 0;
+        return r;
+}
+
+/* Each pass searches for owners again, because operators react to the objects that were applied before. */
+static void begin_pass(struct run *x) {
+        pruner_done(&x->pruner);
+        x->pruner = pruner_begin(&x->api, &x->set, x->mode == MANIFESTS_PRUNE);
+        x->pruner.owners.tick = renew_in_search;
+        x->pruner.owners.userdata = x;
 }
 
 static void print_change(const char *verb, const struct kube_ref *ref, const char *rest) {
@@ -76,6 +96,19 @@ static void note_change(struct run *x, const char *verb, const struct kube_ref *
                 x->established = wait_begin(ESTABLISHED_S * UINT64_C(1000000), POLL_MS);
         if (admission_is_gate(ref))
                 x->reloaded = wait_begin(RELOADED_S * UINT64_C(1000000), POLL_MS);
+}
+
+static void keep(struct inventory_item *item, const struct prune_result *why, const char *verb) {
+        char subject[KUBE_SUBJECT_SIZE];
+
+        kube_subject(&item->ref, subject);
+        if (item->state != INVENTORY_KEPT && why->outcome == PRUNE_IN_USE)
+                progress_print("[manifests] kept %s. %s", subject, why->reason);
+        else if (item->state != INVENTORY_KEPT)
+                progress_print("[manifests] kept %s%s%s. To %s, run " PRUNE_COMMAND, subject,
+                               *why->reason ? ", because " : "", why->reason, verb);
+        set_state(item, INVENTORY_KEPT, NULL);
+        set_note(item, why->reason);
 }
 
 /* ---- applying ---- */
@@ -119,22 +152,24 @@ static void report_write(struct run *x, const struct kube_ref *ref, const struct
 
 static int apply_one(struct run *x, const struct manifest *m, struct error *e) {
         struct inventory_item *item = inventory_find_object(x->inventory, &m->ref);
+        const struct write_options options = { .undo = x->mode == MANIFESTS_UNDO, .pruner = &x->pruner };
         struct write_result result;
         unsigned tries = 0;
         struct error why;
         int r;
 
         assert(item); /* list_objects() has added it */
-        if (item->state == INVENTORY_APPLIED)
+        if (item->state == INVENTORY_APPLIED || item->state == INVENTORY_KEPT)
                 return 0;
         do
-                r = manifest_write(&x->api, m, (struct write_options){ .undo = x->mode == MANIFESTS_UNDO },
-                                   &result, &why);
+                r = manifest_write(&x->api, m, options, &result, &why);
         while (r < 0 && should_retry(x, m, r, &why, &tries));
         if (r < 0) {
                 set_state(item, INVENTORY_FAILED, &why);
                 item->collides = result.collides;
                 x->unknown |= !result.existed && r != -EINVAL;
+        } else if (result.outcome == WRITE_KEPT) {
+                keep(item, &result.kept, "delete this hook with its data, and apply the new one");
         } else {
                 set_state(item, INVENTORY_APPLIED, NULL);
                 set_note(item, result.remarks.warnings);
@@ -148,6 +183,7 @@ static int apply_all(struct run *x, struct error *e) {
         int r = 0;
 
         x->unknown = false;
+        begin_pass(x);
         for (unsigned rank = 0; rank < MANIFEST_RANKS; rank++)
                 for (size_t i = 0; r == 0 && i < x->set.n; i++)
                         if (manifest_rank(&x->set.v[i].ref) == rank)
@@ -157,22 +193,6 @@ static int apply_all(struct run *x, struct error *e) {
 
 /* ---- pruning ---- */
 
-static void keep(struct inventory_item *item, const struct manifest *user) {
-        char subject[KUBE_SUBJECT_SIZE], note[KUBE_SUBJECT_SIZE + 32] = "";
-
-        if (user) {
-                kube_subject(&user->ref, subject);
-                snprintf(note, sizeof note, "%s still needs it", subject);
-        }
-        kube_subject(&item->ref, subject);
-        if (item->state != INVENTORY_KEPT)
-                progress_print("[manifests] kept %s. %s", subject,
-                               user ? note
-                                    : "To delete it with its data, run `triarch manifests apply --prune`");
-        set_state(item, INVENTORY_KEPT, NULL);
-        set_note(item, note);
-}
-
 static void prune_one(struct run *x, size_t i) {
         struct inventory_item *item = &x->inventory->v[i];
         struct prune_result result;
@@ -180,14 +200,14 @@ static void prune_one(struct run *x, size_t i) {
         int r;
 
         do
-                r = prune_object(&x->api, &x->set, &item->ref, x->mode == MANIFESTS_PRUNE, &result, &why);
+                r = prune_object(&x->pruner, &item->ref, false, &result, &why);
         while (r < 0 && admission_has_blocked(&why) && wait_more(&x->reloaded));
         if (r < 0) {
                 set_state(item, INVENTORY_FAILED, &why);
                 return;
         }
-        if (result.outcome == PRUNE_PROTECTED || result.outcome == PRUNE_IN_USE) {
-                keep(item, result.user);
+        if (prune_is_kept(&result)) {
+                keep(item, &result, "delete it with its data");
                 return;
         }
         if (result.outcome == PRUNE_NOT_OURS)
@@ -215,7 +235,7 @@ static bool is_in_the_way(struct run *x, const struct kube_ref *ref) {
                         return false;
                 if (!live && kube_any_get(&x->api, ref, &live, &unused) < 0)
                         return false;
-                if (i->collides && prune_makes_room(live, failed->object))
+                if (i->collides && needs_collide(live, failed->object))
                         return true;
         }
         return admission_is_gate(ref);
@@ -227,6 +247,7 @@ static int prune_all(struct run *x, bool (*filter)(struct run *x, const struct k
         struct inventory *all = x->inventory;
         int r = hold(x, e);
 
+        begin_pass(x);
         for (unsigned rank = MANIFEST_RANKS; rank-- > 0;)
                 for (size_t i = all->n; r == 0 && i-- > 0;) {
                         const struct kube_ref *ref = &all->v[i].ref;

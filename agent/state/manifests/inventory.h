@@ -19,7 +19,7 @@ enum inventory_state {
         INVENTORY_PENDING, /* to be applied or pruned */
         INVENTORY_APPLIED,
         INVENTORY_FAILED,
-        INVENTORY_KEPT, /* has left the files, and is pruned only on request */
+        INVENTORY_KEPT, /* has left the files, or is a changed hook, and is deleted only on request */
         INVENTORY_STATES,
 };
 const char *inventory_state_word(enum inventory_state s);
@@ -29,7 +29,7 @@ struct inventory_item { /* all strings are owned */
         struct kube_ref ref;
         enum inventory_state state;
         char *why;  /* of a failure, or NULL */
-        char *note; /* the API server's warnings, or what needs a kept object; or NULL */
+        char *note; /* the API server's warnings, or why an object is kept; or NULL */
         /* Only during a run. A stored digest would let the ConfigMap's readers guess a Secret's values. */
         uint8_t digest[INVENTORY_DIGEST];
         bool collides; /* only during a run: as in struct write_result */

@@ -1,122 +1,92 @@
 #include "agent/state/manifests/prune.h"
+#include "agent/base/common/destroy.h"
 #include "agent/base/common/jread.h"
+#include "agent/base/util/text.h"
+#include "agent/state/manifests/needs.h"
 #include <errno.h>
 
-/* Tests whether a field with that name and value occurs at any depth. */
-static bool mentions(json_t *node, const char *field, const json_t *value) {
-        const char *key;
-        json_t *child;
-        size_t i;
+/* With --prune, only the volumes that the files still need can keep their owners. */
+struct pruner pruner_begin(struct kube_any *api, const struct manifest_set *set, bool discard) {
+        return (struct pruner){ set, discard, { .api = api, .needed_by = discard ? set : NULL } };
+}
 
-        json_array_foreach(node, i, child) {
-                if (mentions(child, field, value))
-                        return true;
+void pruner_done(struct pruner *p) {
+        owners_done(&p->owners);
+}
+
+bool prune_is_kept(const struct prune_result *result) {
+        return result->outcome == PRUNE_PROTECTED || result->outcome == PRUNE_IN_USE;
+}
+
+/* ---- the decision ---- */
+
+/* Its claims may not name it as their owner yet, because the controller adds that later. */
+static bool deletes_its_claims(const struct kube_ref *ref, const json_t *live) {
+        const json_t *policy = json_at(live, "spec", "persistentVolumeClaimRetentionPolicy");
+
+        return manifest_ref_is(ref, "apps", "StatefulSet") &&
+               !strcmp(json_text(policy, "whenDeleted"), "Delete") &&
+               json_array_size(json_at(live, "spec", "volumeClaimTemplates")) > 0;
+}
+
+static bool keeps(const struct pruner *p, bool volume_at_risk) {
+        const struct destroy_facts facts = { .at_risk = volume_at_risk ? DESTROY_VOLUME : 0,
+                                             .keepable = DESTROY_VOLUME,
+                                             .discard = p->discard };
+
+        /* DESTROY_ASK needs no question here: `manifests apply --prune` has asked before the run. */
+        return destroy_decide(facts).keep != 0;
+}
+
+static void keep_for(const struct manifest *user, const char *what, struct prune_result *ret) {
+        ret->outcome = PRUNE_IN_USE;
+        kube_subject(&user->ref, ret->reason);
+        text_append(ret->reason, sizeof ret->reason, " still needs %s", what);
+}
+
+static int fail_unknown(const struct pruner *p, const struct kube_ref *ref, const struct error *why,
+                        struct error *e) {
+        char subject[KUBE_SUBJECT_SIZE];
+
+        kube_subject(ref, subject);
+        return error_file(e, -EAGAIN, NULL,
+                          "%s is kept until triarch can tell whether it owns a volume: %.500s%s", subject,
+                          why->message, p->discard ? "" : ". To delete it with any data, run " PRUNE_COMMAND);
+}
+
+int prune_decide(struct pruner *p, const struct kube_ref *ref, const json_t *live, struct prune_result *ret,
+                 struct error *e) {
+        const struct manifest *user = needs_find_user(p->owners.api, p->set, ref, live);
+        struct owned_volume volume;
+        struct error why;
+
+        *ret = (struct prune_result){ .outcome = PRUNE_PROTECTED };
+        if (user) {
+                keep_for(user, "it", ret);
+                return 0;
         }
-        json_object_foreach(node, key, child) {
-                if ((!strcmp(key, field) && json_equal(child, value)) || mentions(child, field, value))
-                        return true;
-        }
-        return false;
-}
+        if (keeps(p, manifest_is_protected(ref, live)))
+                return 0;
+        if (owners_find_volume(&p->owners, live, &volume, &why) < 0)
+                return fail_unknown(p, ref, &why, e);
 
-/* ---- objects in the way ---- */
-
-static bool shares_item(const json_t *old, const json_t *new, const char *list, const char *field) {
-        const json_t *item;
-        size_t i;
-
-        json_array_foreach(json_at(old, "spec", list), i, item) {
-                if (mentions(json_at(new, "spec", list), field, json_object_get(item, field)))
-                        return true;
-        }
-        return false;
-}
-
-bool prune_makes_room(const json_t *old, const json_t *new) {
-        const char *kind = json_text(old, "kind"), *ip = json_text(json_object_get(old, "spec"), "clusterIP");
-
-        if (strcmp(kind, json_text(new, "kind")) != 0)
-                return false;
-        if (!strcmp(kind, "Service"))
-                return shares_item(old, new, "ports", "nodePort") ||
-                       (strpbrk(ip, ".:") &&
-                        !strcmp(ip, json_text(json_object_get(new, "spec"), "clusterIP")));
-        if (!strcmp(kind, "Ingress"))
-                return shares_item(old, new, "rules", "host");
-        return !strcmp(kind, "PriorityClass") && json_flag(old, "globalDefault") &&
-               json_flag(new, "globalDefault");
-}
-
-/* ---- objects in use ---- */
-
-static bool is_in(const struct manifest *m, const char *namespace) {
-        return !strcmp(m->ref.namespace && *m->ref.namespace ? m->ref.namespace : "default", namespace);
-}
-
-/* A StatefulSet names its claims TEMPLATE-NAME-ORDINAL. */
-static bool generates_claim(const struct manifest *m, const char *claim) {
-        char prefix[KUBE_SUBJECT_SIZE];
-        const json_t *template;
-        size_t i;
-
-        json_array_foreach(json_at(m->object, "spec", "volumeClaimTemplates"), i, template) {
-                snprintf(prefix, sizeof prefix, "%s-%s-", manifest_metadata(template, "name"), m->ref.name);
-                if (!strncmp(claim, prefix, strlen(prefix)))
-                        return true;
-        }
-        return false;
-}
-
-/* `claim` has the fields "namespace" and "name". */
-static bool uses_claim(const struct manifest *m, const json_t *claim) {
-        const char *name = json_text(claim, "name");
-
-        if (!is_in(m, json_text(claim, "namespace")))
-                return false;
-        if (manifest_ref_is(&m->ref, "", "PersistentVolumeClaim"))
-                return !strcmp(m->ref.name, name);
-        return mentions(m->object, "claimName", json_object_get(claim, "name")) || generates_claim(m, name);
-}
-
-/* Charts often give a namespace to cluster-scoped objects, too. */
-static bool is_cluster_scoped(struct kube_any *api, const struct manifest *m) {
-        CLEANUP(jread_decref) json_t *live = NULL;
-        struct error unused;
-
-        return kube_any_get(api, &m->ref, &live, &unused) == 0 && !*manifest_metadata(live, "namespace");
-}
-
-static bool needs(struct kube_any *api, const struct manifest *m, const struct kube_ref *ref,
-                  const json_t *live) {
-        const json_t *spec = json_object_get(live, "spec");
-
-        if (manifest_ref_is(ref, "", "Namespace"))
-                return is_in(m, ref->name) && !is_cluster_scoped(api, m);
-        if (manifest_ref_is(ref, "apiextensions.k8s.io", "CustomResourceDefinition"))
-                return manifest_ref_is(&m->ref, json_text(spec, "group"),
-                                       json_text(json_object_get(spec, "names"), "kind"));
-        if (manifest_ref_is(ref, "", "PersistentVolumeClaim"))
-                return uses_claim(m, json_object_get(live, "metadata"));
-        if (manifest_ref_is(ref, "", "PersistentVolume"))
-                return uses_claim(m, json_object_get(spec, "claimRef")) ||
-                       mentions(m->object, "volumeName", json_at(live, "metadata", "name"));
-        return false;
+        if (volume.user)
+                keep_for(volume.user, volume.subject, ret);
+        else if (keeps(p, *volume.subject != '\0'))
+                snprintf(ret->reason, sizeof ret->reason, "it owns volumes, such as %s", volume.subject);
+        else if (keeps(p, deletes_its_claims(ref, live)))
+                snprintf(ret->reason, sizeof ret->reason, "it has whenDeleted: Delete for its claims");
+        else
+                ret->outcome = PRUNE_DELETED;
+        return 0;
 }
 
 /* ---- the deletion ---- */
 
-/* The version in which the object was applied may no longer be served. `ref` then borrows from `version`. */
 static int get_live(struct kube_any *api, struct kube_ref *ref, char version[KUBE_SUBJECT_SIZE], json_t **ret,
                     struct error *e) {
-        int r = kube_any_get(api, ref, ret, e);
+        const int r = kube_any_find(api, ref, version, NULL, ret, e);
 
-        if (r == -EOPNOTSUPP) {
-                r = kube_any_preferred(api, ref->api_version, version, e);
-                if (r == 0) {
-                        ref->api_version = version;
-                        r = kube_any_get(api, ref, ret, e);
-                }
-        }
         return r == -EOPNOTSUPP || r == -EINVAL ? -ENOENT : r;
 }
 
@@ -144,35 +114,29 @@ static int find_alias(struct kube_any *api, const struct manifest_set *set, cons
         return 0;
 }
 
-static struct prune_result decide(struct kube_any *api, const struct manifest_set *set,
-                                  const struct kube_ref *ref, const json_t *live, bool with_data) {
-        if (!manifest_is_ours(live))
-                return (struct prune_result){ PRUNE_NOT_OURS, NULL };
-        for (const struct manifest *m = set->v; m && m < set->v + set->n; m++)
-                if (needs(api, m, ref, live))
-                        return (struct prune_result){ PRUNE_IN_USE, m };
-        if (manifest_is_protected(ref, live) && !with_data)
-                return (struct prune_result){ PRUNE_PROTECTED, NULL };
-        return (struct prune_result){ PRUNE_DELETED, NULL };
-}
-
-int prune_object(struct kube_any *api, const struct manifest_set *set, const struct kube_ref *ref,
-                 bool with_data, struct prune_result *ret, struct error *e) {
+int prune_object(struct pruner *p, const struct kube_ref *ref, bool dry_run, struct prune_result *ret,
+                 struct error *e) {
+        struct kube_any *api = p->owners.api;
         CLEANUP(jread_decref) json_t *live = NULL;
         char version[KUBE_SUBJECT_SIZE];
         struct kube_ref served = *ref;
         bool in_set;
         int r = get_live(api, &served, version, &live, e);
 
-        *ret = (struct prune_result){ PRUNE_NOTHING, NULL };
+        *ret = (struct prune_result){ .outcome = PRUNE_NOTHING };
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        if ((r = find_alias(api, set, live, &in_set, e)) < 0)
+        if ((r = find_alias(api, p->set, live, &in_set, e)) < 0)
                 return r;
         if (in_set)
                 return 0;
-        *ret = decide(api, set, ref, live, with_data);
-        if (ret->outcome != PRUNE_DELETED)
+        if (!manifest_is_ours(live)) {
+                ret->outcome = PRUNE_NOT_OURS;
+                return 0;
+        }
+        if ((r = prune_decide(p, ref, live, ret, e)) < 0)
+                return r;
+        if (ret->outcome != PRUNE_DELETED || dry_run)
                 return 0;
         /* The UID protects an object of that name that was created after the checks. */
         r = kube_any_delete(api, &served, manifest_metadata(live, "uid"), e);

@@ -20,6 +20,7 @@ struct write {
         struct kube_any *api;
         const struct manifest *m;
         bool dry_run, undo;
+        struct pruner *pruner;
         struct write_result *result;
 };
 
@@ -297,6 +298,12 @@ static int replace(const struct write *w, const json_t *live, struct error *e) {
                 w->result->outcome = WRITE_SKIPPED;
                 return 0;
         }
+        if ((r = prune_decide(w->pruner, &w->m->ref, live, &w->result->kept, e)) < 0)
+                return r;
+        if (prune_is_kept(&w->result->kept)) {
+                w->result->outcome = WRITE_KEPT;
+                return 0;
+        }
         w->result->outcome = is_omitted(w) ? WRITE_OMITTED : WRITE_REPLACED;
         if (w->dry_run)
                 return 0;
@@ -381,7 +388,7 @@ static void classify_failure(const struct error *e, struct write_result *result)
 
 int manifest_write(struct kube_any *api, const struct manifest *m, struct write_options options,
                    struct write_result *ret, struct error *e) {
-        const struct write w = { api, m, options.dry_run, options.undo, ret };
+        const struct write w = { api, m, options.dry_run, options.undo, options.pruner, ret };
         int r = -EBUSY;
 
         for (unsigned i = 0; r == -EBUSY && i < CONFLICTS_MAX; i++)

@@ -269,9 +269,7 @@ static void test_diff_hides_secrets(void **state) {
         FILE *f = open_memstream(&text, &size);
 
         (void)state;
-        parse(&from,
-              SECRET("old-pin") "---\n" MAP("same") "---\n" MAP("gone") "---\n" MAP(
-                      "b, labels: {v: one}") "---\n{apiVersion: v1, kind: Namespace, metadata: {name: ns}}");
+        parse(&from, SECRET("old-pin") "---\n" MAP("same") "---\n" MAP("b, labels: {v: one}"));
         parse(&to,
               SECRET("new-pin") "---\n" MAP("same") "---\n" MAP("new") "---\n" MAP("b, labels: {v: two}"));
         content_print_changes(&from, &to, f);
@@ -280,8 +278,6 @@ static void test_diff_hides_secrets(void **state) {
         assert_null(strstr(text, "-pin"));
         assert_null(strstr(text, "same"));
         assert_non_null(strstr(text, "+ ConfigMap new\n"));
-        assert_non_null(strstr(text, "- ConfigMap gone (pruned"));
-        assert_non_null(strstr(text, "- Namespace ns (kept"));
         assert_non_null(strstr(text, "\"v\": \"two\""));
 }
 

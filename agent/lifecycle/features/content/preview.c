@@ -8,7 +8,7 @@
 #include "agent/lifecycle/features/content/service.h"
 #include "agent/state/manifests/admission.h"
 #include "agent/state/manifests/inventory.h"
-#include "agent/state/manifests/prune.h"
+#include "agent/state/manifests/needs.h"
 #include "agent/state/manifests/write.h"
 #include <errno.h>
 
@@ -51,12 +51,6 @@ void content_print_changes(const struct manifest_set *from, const struct manifes
                 else if (changes(from, m))
                         print_changed(old, m, f);
         }
-        for (const struct manifest *m = from->v; m && m < from->v + from->n; m++)
-                if (!manifest_set_find(to, &m->ref))
-                        print_object(f, '-', &m->ref,
-                                     manifest_is_protected(&m->ref, m->object)
-                                             ? " (kept until `triarch manifests apply --prune`)"
-                                             : " (pruned if triarch created it)");
 }
 
 /* A dry run cannot judge an object whose namespace or definition comes with the same change. */
@@ -80,6 +74,7 @@ static bool depends_on_change(const struct manifest_set *from, const struct mani
 struct dry_run {
         struct kube_any api;
         const struct manifest_set *from, *to;
+        struct pruner pruner;
         struct preview *preview;
         unsigned failures;
 };
@@ -129,8 +124,8 @@ static bool cause_changes(const struct dry_run *x, const struct manifest *m,
                 if (admission_is_gate(&old->ref) && admission_has_blocked(why) &&
                     (!next || !json_equal(rules_of(old), rules_of(next))))
                         return true;
-                if (result->collides && prune_makes_room(old->object, m->object) &&
-                    (!next || !prune_makes_room(next->object, m->object)))
+                if (result->collides && needs_collide(old->object, m->object) &&
+                    (!next || !needs_collide(next->object, m->object)))
                         return true;
         }
         return false;
@@ -141,10 +136,10 @@ static bool cause_changes(const struct dry_run *x, const struct manifest *m,
 static void try_object(struct dry_run *x, const struct manifest *m) {
         const struct proposal *p = x->preview->proposal;
         const bool rollback = p->undoes || p->kind == RECORD_DOWNGRADE;
+        const struct write_options options = { .dry_run = true, .undo = rollback, .pruner = &x->pruner };
         struct write_result result;
         struct error e;
-        int r = manifest_write(&x->api, m, (struct write_options){ .dry_run = true, .undo = rollback },
-                               &result, &e);
+        int r = manifest_write(&x->api, m, options, &result, &e);
 
         if (r < 0) {
                 const bool may_pass = result.inexact || cause_changes(x, m, &result, &e);
@@ -162,19 +157,56 @@ static void try_object(struct dry_run *x, const struct manifest *m) {
                 warn(x, m, "this hook stays unchanged, because it is only for the installation", "");
         if (result.outcome == WRITE_OMITTED)
                 warn(x, m, "a rollback does not run this hook", "");
+        if (result.outcome == WRITE_KEPT)
+                warn(x, m, "this hook stays unchanged until " PRUNE_COMMAND ", because ", result.kept.reason);
         if (*result.remarks.conflicts)
                 warn(x, m, "the change also overwrites ", result.remarks.conflicts);
         if (*result.remarks.warnings)
                 warn(x, m, "", result.remarks.warnings);
 }
 
+/* Returns false if the fate of the object is unknown. Stops asking after some failures, because each may have
+ * cost a timeout. */
+static bool try_removal(struct dry_run *x, const struct manifest *m, struct prune_result *ret) {
+        struct error e;
+
+        *ret = (struct prune_result){ .outcome = PRUNE_PROTECTED };
+        if (manifest_is_protected(&m->ref, m->object))
+                return true;
+        if (x->failures >= FAILURES_MAX)
+                return false;
+        if (prune_object(&x->pruner, &m->ref, true, ret, &e) == 0)
+                return true;
+        add_finding(x, FINDING_WARNING, m, e.message);
+        x->failures++;
+        return false;
+}
+
+static void print_removed(struct dry_run *x, const struct manifest *m, FILE *f) {
+        char remark[PRUNE_REASON_SIZE + 128] = " (pruned if triarch created it)";
+        struct prune_result result;
+
+        if (!try_removal(x, m, &result))
+                snprintf(remark, sizeof remark, " (pruned if triarch created it, and it owns no volume)");
+        else if (prune_is_kept(&result))
+                snprintf(remark, sizeof remark, " (kept until " PRUNE_COMMAND "%s%s)",
+                         *result.reason ? ", because " : "", result.reason);
+        print_object(f, '-', &m->ref, remark);
+}
+
+/* Tries the changed objects, and prints what happens to the removed ones. */
 static void dry_run(struct kube *k, const struct manifest_set *from, const struct manifest_set *to,
-                    struct preview *p) {
+                    struct preview *p, FILE *f) {
         struct dry_run x = { .api = { k, MANIFESTS_MANAGER, NULL }, .from = from, .to = to, .preview = p };
 
+        x.pruner = pruner_begin(&x.api, to, false);
         for (const struct manifest *m = to->v; m && m < to->v + to->n && x.failures < FAILURES_MAX; m++)
                 if (changes(from, m) && !depends_on_change(from, to, m))
                         try_object(&x, m);
+        for (const struct manifest *m = from->v; m && m < from->v + from->n; m++)
+                if (!manifest_set_find(to, &m->ref))
+                        print_removed(&x, m, f);
+        pruner_done(&x.pruner);
         kube_any_done(&x.api);
 }
 
@@ -199,11 +231,11 @@ static int preview_sets(const struct preview_check *c, const char *old, const ch
         if (p->proposal->manifests.own &&
             manifest_set_check_emptied(p->proposal->manifests.own, &from, &to, e) < 0)
                 finding_add_error(p->findings, e);
-        if ((f = open_memstream(&p->objects, &size))) {
-                content_print_changes(&from, &to, f);
-                fclose(f);
-        }
-        dry_run(k, &from, &to, p);
+        if (!(f = open_memstream(&p->objects, &size)))
+                return error_memory(e);
+        content_print_changes(&from, &to, f);
+        dry_run(k, &from, &to, p, f);
+        fclose(f);
         return 0;
 }
 

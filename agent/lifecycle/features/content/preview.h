@@ -5,7 +5,7 @@
 #include "agent/lifecycle/rollout/propose/preview_check.h"
 
 void content_preview(const struct preview_check *c);
-/* Prints the objects that are added, changed and removed. It shows no value of a Secret. Pure. */
+/* Prints the objects that are added and changed. It shows no value of a Secret. Pure. */
 void content_print_changes(const struct manifest_set *from, const struct manifest_set *to, FILE *f);
 
 #endif

@@ -47,6 +47,15 @@ await_port :2379
 must wait_for 120 curl -sf http://127.0.0.1:2381/health
 must openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=n1@1 -keyout kubelet.key -out kubelet.crt
 
+section="the log of init"
+install -m 644 -o nobody /dev/null init.log
+setpriv --bounding-set -fowner "$triarch" init phase show-join-command --config config.yaml >>init.log
+out="status $? $(<init.log)"
+expect "gets no token if it stays readable" 'status 0' 'no token was created' '!--token '
+"$triarch" init phase show-join-command --config config.yaml >>init.log
+out="$(stat -c %a init.log) $(<init.log)"
+expect "otherwise becomes private" '^600 ' '--token '
+
 section="by node-ip"
 expect_genuine
 spawn kubelet "${kubelet[@]}"

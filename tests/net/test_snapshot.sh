@@ -117,6 +117,36 @@ exits "a sealed one that was cut" 1
 snapshot check "$dir/piped"
 exits "through a pipe" 0
 
+# Secrets on standard output.
+umask 022
+echo '{apiVersion: kubeadm.k8s.io/v1beta3, kind: InitConfiguration, bootstrapTokens: [{token: abcdef.0123456789abcdef}]}' >"$dir/kubeadm.yaml"
+redirected() { "$triarch" "$@" >"$dir/redirected" && [ -s "$dir/redirected" ] && stat -c %a "$dir/redirected"; } # ARGUMENT...
+# Without CAP_FOWNER, root can write to the file of another user, but cannot change its mode.
+unowned() { chown nobody "$dir/redirected" && setpriv --bounding-set -fowner "$triarch" "$@" >"$dir/redirected"; } # ARGUMENT...
+while read -ra command; do
+	rm -f "$dir/redirected"
+	check "${command[*]:0:2} > FILE is private" prints 600 redirected "${command[@]}"
+	chmod 644 "$dir/redirected"
+	run unowned "${command[@]}"
+	check "... or it fails" exited 1 'refusing to write a secret.*mode 0644'
+	check "... and writes nothing" test ! -s "$dir/redirected"
+done <<END
+snapshot new-key
+snapshot save - --root $root
+snapshot unseal $dir/s - --key $dir/key
+certs kubeconfig --root $root
+token create --root $root
+config migrate --old-config $dir/kubeadm.yaml
+END
+check "a refusal leaves no token" prints 1 json_of 'len(s)' "$triarch" token list --root "$root"
+check "an encrypted snapshot may go to a shared file" unowned snapshot save - --root "$root" --seal-to "$key"
+rm "$dir/redirected"
+check "other output keeps the mode" prints 644 redirected token list --root "$root"
+out=$("$triarch" token create --root "$root" 2>&1 >>"$dir/redirected"; stat -c %a "$dir/redirected")
+expect "a log becomes private, with a notice" 'now has mode 0600' '^600$'
+"$triarch" snapshot new-key >"$dir/null"
+check "a device keeps its mode" omits '^600$' stat -c %a "$dir/null"
+
 # Every day.
 mkdir -p "$root/etc/kubernetes/tmp/kubeadm-backup-etcd-2026-01-01-00-00-00"
 snapshot save --daily --root "$root"

@@ -2,6 +2,7 @@
 #include "agent/base/common/duration.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/secret_output.h"
 #include "agent/base/common/time_text.h"
 #include "agent/base/util/file.h"
 #include "agent/cli/command.h"
@@ -72,6 +73,8 @@ static int run(const struct common *common, const char *config_file, const char 
         /* No file changes, and the administrator may need the access to correct another master. */
         if (!ignore_clock &&
             (r = clock_require(common->root, c, CLOCK_DISPUTED, "sign a certificate", e)) < 0)
+                return r;
+        if ((r = secret_output_protect(e)) < 0)
                 return r;
         p = leaves_params(common->root, c);
         p.leaf_s = ttl_s ? ttl_s : p.leaf_s;

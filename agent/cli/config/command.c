@@ -1,6 +1,8 @@
 /* `triarch config`: its dispatcher, `migrate` and `print-defaults`. */
 #include "agent/cli/command.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/scrub.h"
+#include "agent/base/common/secret_output.h"
 #include "agent/base/config/migrate.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
@@ -9,14 +11,30 @@
 
 /* ---- migrate ---- */
 
+/* A kubeadm configuration may contain a bootstrap token or a certificate key. */
+static bool may_have_secret(const char *text, size_t size) {
+        CLEANUP(freep) char *scrubbed = NULL;
+        size_t scrubbed_size;
+
+        return scrub(text, size, &scrubbed, &scrubbed_size) < 0 || strstr(scrubbed, SCRUB_MARK);
+}
+
+static int print_output(const char *text, size_t size, struct error *e) {
+        const int r = may_have_secret(text, size) ? secret_output_protect(e) : 0;
+
+        if (r < 0)
+                return r;
+        return fwrite(text, 1, size, stdout) == size
+                       ? 0
+                       : error_errno(e, -EIO, NULL, "failed to write the output");
+}
+
 static int write_output(const char *file, const char *text, size_t size, struct error *e) {
         char why[FILE_WHY_SIZE];
         int r;
 
         if (!file)
-                return fwrite(text, 1, size, stdout) == size
-                               ? 0
-                               : error_errno(e, -EIO, NULL, "failed to write the output");
+                return print_output(text, size, e);
         r = file_write(file, 0600, (gid_t)-1, text, size, FILE_EXCL);
         if (r == -EEXIST)
                 return error_at(e, file, 0, 0,

@@ -1,4 +1,5 @@
 #include "agent/lifecycle/snapshot/out.h"
+#include "agent/base/common/secret_output.h"
 #include <errno.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -119,6 +120,11 @@ int snapshot_out_open(struct snapshot_out *o, const struct snapshot_to *to, stru
         *o = (struct snapshot_out){ .to = to, .part = FILE_PART };
         if (r < 0)
                 return r;
+        if (!to->ret_size && !strcmp(to->path, "-")) {
+                /* An encrypted snapshot may also go to a file that others can read. */
+                if ((r = secret_output_protect(e)) < 0 && !to->seal_to)
+                        return r;
+        }
         block_signals(o);
         if (to->ret_size)
                 return 0;

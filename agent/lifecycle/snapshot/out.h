@@ -1,6 +1,7 @@
-/* The output stream of a snapshot: standard output, or a new file with mode 0600 that gets its final name
- * only when it is complete and synced. The stream is encrypted if a key is given. While it is open,
- * SIGINT, SIGTERM and SIGHUP are blocked, so that a partial file is removed before the process exits. */
+/* The output stream of a snapshot: standard output (see secret_output.h), or a new file with mode 0600 that
+ * gets its final name only when it is complete and synced. The stream is encrypted if a key is given. While
+ * it is open, SIGINT, SIGTERM and SIGHUP are blocked, so that a partial file is removed before the process
+ * exits. */
 #ifndef AGENT_SNAPSHOT_OUT_H
 #define AGENT_SNAPSHOT_OUT_H
 

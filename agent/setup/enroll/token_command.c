@@ -2,6 +2,7 @@
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/secret_output.h"
 #include <openssl/crypto.h>
 
 enum { CALL_TIMEOUT_MS = 9000 };
@@ -57,7 +58,7 @@ int token_print_new(const char *root, const struct config *c, const struct token
                 if ((r = find_pin(root, c, pin, e)) < 0)
                         return r;
         }
-        if ((r = token_access_open(&a, root, c, e)) < 0 ||
+        if ((r = secret_output_protect(e)) < 0 || (r = token_access_open(&a, root, c, e)) < 0 ||
             (r = token_create(&a.store, key, terms, token, e)) < 0)
                 return r;
         if (r == TOKEN_HERE_ONLY)

@@ -13,7 +13,8 @@ struct token_access {
  * and c. */
 int token_access_open(struct token_access *a, const char *root, const struct config *c, struct error *e);
 
-/* Creates a token and prints it after `lead`. If printing fails, the token is deleted.
+/* Creates a token and prints it after `lead`. If printing fails, the token is deleted. Standard output is
+ * protected as in secret_output.h.
  *
  * With `whole`, prints the join command: "triarch join [--worker] 172.18.0.154:7644 --token ...
  * --discovery-token-ca-cert-hash sha256:...". The command names this master instead of the VIP, because

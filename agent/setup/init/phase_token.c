@@ -1,6 +1,7 @@
 #include "agent/base/common/duration.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/secret_output.h"
 #include "agent/setup/enroll/token_command.h"
 #include "agent/setup/init/phase.h"
 
@@ -30,6 +31,15 @@ static int print_command(struct phase_ctx *ctx, struct error *e) {
         return r;
 }
 
+/* The master is complete by now, so a log that cannot be protected costs only the token. */
+static bool may_print_token(void) {
+        if (secret_output_protect(NULL) >= 0)
+                return true;
+        puts("[show-join-command] other users can read the file on standard output, and its mode cannot be "
+             "changed");
+        return false;
+}
+
 int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e) {
         (void)sub;
         if (phase_is_dry(ctx)) {
@@ -44,7 +54,7 @@ int phase_show_join(struct phase_ctx *ctx, const char *sub, struct error *e) {
                 return 0;
         }
         /* A token in a tree would be available to anyone who boots the tree, and would be stale by then. */
-        if (!is_offline_root(ctx->root) && !ctx->skip_token && !had_tokens(ctx))
+        if (!is_offline_root(ctx->root) && !ctx->skip_token && !had_tokens(ctx) && may_print_token())
                 return print_command(ctx, e);
         printf("[show-join-command] no token was created. To add a master, run `triarch token create "
                "--print-join-command`; for a worker, add --worker\n");

@@ -4,6 +4,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/secret_output.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/print_json.h"
 #include "agent/cli/common/snapshot_text.h"
@@ -229,31 +230,20 @@ static int list(const struct args *a, struct error *e) {
 
 /* ---- new-key ---- */
 
-/* Returns whether standard output is redirected to a regular file. If so, restricts the file to its owner
- * before the private key is written. */
-static bool is_file(void) {
-        struct stat st;
-
-        if (fstat(STDOUT_FILENO, &st) < 0 || !S_ISREG(st.st_mode))
-                return false;
-        if ((st.st_mode & 077) && fchmod(STDOUT_FILENO, 0600) < 0)
-                fputs("triarch: warning: other users may be able to read the file that contains the private "
-                      "key\n",
-                      stderr);
-        return true;
-}
-
 /* Generates a key pair and prints it in the file format that --key reads. */
 static int new_key(const struct args *a, struct error *e) {
         uint8_t private[PKI_X25519_SIZE], public[PKI_X25519_SIZE];
         char open[PKI_SEAL_TEXT], seal[PKI_SEAL_TEXT];
+        const int output = secret_output_protect(e);
 
         (void)a;
+        if (output < 0)
+                return output;
         if (pki_x25519_generate(private, public) < 0)
                 return error_set(e, EXIT_FAILED, "failed to generate a key pair");
         pki_seal_key_text(private, false, open);
         pki_seal_key_text(public, true, seal);
-        if (is_file())
+        if (output == SECRET_OUTPUT_FILE)
                 fprintf(stderr, "%s\n", seal);
         printf("# Snapshots are sealed to this key (--seal-to, snapshotCopies.sealTo):\n"
                "# %s\n"

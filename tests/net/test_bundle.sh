@@ -242,6 +242,8 @@ init_tree offline --bundle origin.tar
 check "with a bundle, the kubelet uses each image that is present" grep 'Policy: NeverVerify$' offline/var/lib/kubelet/config.yaml
 init_tree offline
 check "a repeated init keeps that policy" exited 0 'nothing was changed'
+init_tree downloading --download --mirror $mirror --digests digests --profile hardened
+check "--download keeps the kubelet's check of pull credentials" [ "$status $(grep -cE 'imagePullCred|EnsureSecret' downloading/var/lib/kubelet/config.yaml)" = "0 0" ]
 init_tree online
 check "without a bundle, the kubelet keeps its default" [ "$status $(grep -c NeverVerify online/var/lib/kubelet/config.yaml)" = "0 0" ]
 

@@ -79,7 +79,13 @@ if pull || ! grep -q 'is damaged, and the repair failed' "$dir/out"; then
 fi
 
 cut_power && format && boot
+# A kubelet that was pulling one of the images would not run it without a registry.
+must mount -t tmpfs none /var/lib
+pulling=/var/lib/kubelet/image_manager/pulling
+intent() { echo "$pulling/sha256-$(printf %s "$1" | sha256sum | cut -c1-64)"; } # IMAGE
+mkdir -p $pulling && touch "$(intent "${names[0]}")" "$(intent private:1)"
 load || fail load
+check "a load ends the kubelet's pull of only those images" prints "$(intent private:1)" find $pulling -type f
 cut_power && boot
 keeps load
 if [ "$snapshotter" = overlayfs ]; then

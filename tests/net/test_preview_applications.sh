@@ -7,6 +7,8 @@ isolate "$@"
 cd "$dir" || exit 1
 
 create_master() { # without a reserve, as older releases did
+	printf '%s\n' --- 'apiVersion: kubelet.config.k8s.io/v1beta1' 'kind: KubeletConfiguration' \
+		'featureGates: {KubeletEnsureSecretPulledImages: true}' >>config.yaml # the default from 1.35
 	must init_tree
 	sed -i '/^\(kube\|system\)Reserved:/,+1d' "$tree"/{etc/triarch,var/lib/kubelet}/config.yaml
 }
@@ -47,6 +49,11 @@ expect "a master's own flag would make it a limit" '^error: .* on n1 would enfor
 rm /etc/default/kubelet
 ask_master upgrade plan v1.34.3 -o json
 expect "replicas on two nodes survive the drains" '"disruptions": ?\[\]' '!failed to check'
+ask_master upgrade plan v1.34.3 --download
+expect "--download keeps the check of pull credentials" '^next: ' '!NeverVerify'
+touch images.tar
+ask_master upgrade plan v1.34.3 --images images.tar
+expect "an offline upgrade turns it off" 'gets imagePullCredentialsVerificationPolicy: NeverVerify'
 "$triarch" config show >now.yaml
 sed -i '/^nodeRegistration:/,/^[a-z-]/{/^nodeRegistration:/d;/^  /d}' now.yaml
 

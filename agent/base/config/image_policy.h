@@ -1,4 +1,4 @@
-/* The kubelet's policy for images that triarch loads without a registry.
+/* The kubelet's policy for an offline cluster, whose images come from --bundle or --images.
  *
  * With the gate KubeletEnsureSecretPulledImages, which is on from 1.35, the kubelet pulls an image that is
  * present if it has a record of an earlier pull: an interrupted one, one with a Secret, or one under another

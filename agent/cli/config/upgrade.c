@@ -84,13 +84,13 @@ static int read_goal(const char *given, const char *now, char goal[ROUTE_VERSION
 
 static int propose(const struct session *s, const struct input *in, const char *version, struct proposal *p,
                    struct error *e) {
-        const bool loads_images = bundle_source_given(&in->bundle) || in->flags.archive;
+        const bool is_offline = in->bundle.file || in->flags.archive;
         const struct tmpl_tags goal = delivery_upgrade_tags(&in->bundle, version);
         int r;
 
         *p = (struct proposal){ .kind = RECORD_UPGRADE, .findings = json_array() };
         r = route_to_version(&s->record, s->own, &goal, in->intermediate, &p->route, p->findings, e);
-        return r < 0 || !loads_images ? r : add_image_policy(s, p, e);
+        return r < 0 || !is_offline ? r : add_image_policy(s, p, e);
 }
 
 /* Formats the newest known patch release of `minor`, or "" if no supported one is newer than `now`. */

@@ -91,14 +91,15 @@ static int inherit_content(const struct init_input *in) {
         return 0;
 }
 
-/* Only a new cluster gets the policy, so that a repeated init finds its files unchanged. */
+/* Only a new cluster gets the policy, so that a repeated init finds its files unchanged. A cluster that
+ * downloads is online, and keeps the kubelet's check. */
 static int set_image_policy(const struct init_input *in) {
         bool added = false;
         int r = 0;
 
         if (stored_cluster(in))
                 r = image_policy_inherit(in->config, in->stored);
-        else if (in->ctx.bundle && !in->ctx.one_phase)
+        else if (in->ctx.bundle && in->ctx.bundle->file && !in->ctx.one_phase)
                 r = image_policy_add(in->config, &added);
         if (added)
                 progress_print("[init] " IMAGE_POLICY_NOTICE);

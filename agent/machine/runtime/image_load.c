@@ -4,6 +4,7 @@
 #include "agent/machine/runtime/image_pin.h"
 #include "agent/machine/runtime/images.h"
 #include "agent/machine/runtime/meter.h"
+#include "agent/machine/runtime/pull_intent.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/statvfs.h>
@@ -288,6 +289,8 @@ static int finish_image(struct load *l, const struct archive_image *image, struc
         if ((r = label_manifest(l, image, e)) < 0 || (r = unpack(l, image, e)) < 0)
                 return r;
         r = name_image(l, image, repaired || r > 0, e);
+        if (r == 0)
+                pull_intent_remove(image->name);
         fflush(stdout);
         return r;
 }

@@ -53,8 +53,8 @@ const struct command tree_content[] = {
                          "were edited or deleted. The exit status is 1 if an object fails.",
           .examples = "# Restore an object that was deleted\ntriarch manifests apply\n# Also delete a "
                       "namespace that has left the files\ntriarch manifests apply --prune",
-          .options = OPTIONS(FLAG("prune", "also delete the namespaces, CustomResourceDefinitions, volumes "
-                                           "and claims that have left the files"),
+          .options = OPTIONS(FLAG("prune", "also delete the namespaces, CustomResourceDefinitions, volumes, "
+                                           "claims and owners of volumes that have left the files"),
                              YES) },
         { 0 },
 };

@@ -67,7 +67,8 @@ const struct command tree_backup[] = {
                   "endpoint. It changes no file, and needs neither "
                   "etcd nor the API server.\n"
                   "Kubernetes cannot revoke a certificate, so choose a short lifetime.",
-          .examples = "# Create a kubeconfig that is valid for 30 days\ntriarch certs kubeconfig --ttl 30d > "
+          .examples = "# Create a kubeconfig that is valid for 30 days. The file gets mode 0600\n"
+                      "triarch certs kubeconfig --ttl 30d > "
                       "admin.kubeconfig",
           .options =
                   OPTIONS(VALUE("ttl", "DURATION",
@@ -197,7 +198,8 @@ const struct command tree_backup[] = {
           .description = "Prints a new key pair in the format that `triarch snapshot check --key` reads. "
                          "triarch does not store the private key. Keep it outside the cluster, in a file "
                          "that only you can read.",
-          .examples = "# Generate a key pair\ntriarch snapshot new-key > backup.key" },
+          .examples =
+                  "# Generate a key pair. The file gets mode 0600\ntriarch snapshot new-key > backup.key" },
         { .path = "recover",
           .needs = NEEDS_ROOT,
           .run = cmd_recover,

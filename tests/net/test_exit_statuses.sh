@@ -59,7 +59,7 @@ check "the help lists the commands" test "$(wc -l <commands)" -gt 80
 for machine in plain worker; do
 	for user in root nobody; do
 		section="$machine, $user"
-		rm -f previous.out current.out
+		for version in previous current; do install -m 600 /dev/null $version.out; done # `snapshot new-key` refuses a readable file
 		for version in previous current; do statuses $version $machine $user >$version.statuses; done
 		check "each command keeps its exit status" diff previous.statuses current.statuses
 		check "none hangs or crashes" omits ': 1[2-9].$' cat current.statuses

@@ -8,6 +8,9 @@ triarch_bundle: ""  # for `triarch init --bundle`
 triarch_init_options: []
 triarch_join_options: []
 
+# Install or upgrade only the packages, and run neither `triarch init` nor `triarch join`, for example before a recovery.
+triarch_package_only: false
+
 # The packages to install from the distribution, if they are missing.
 triarch_dependencies: "{{ triarch_packager.dependencies }}"
 

@@ -18,6 +18,8 @@
     that: triarch_known[item].stdout_lines | intersect(triarch_known[0].stdout_lines) | length > 0
     fail_msg: >-
       {{ triarch_known[item].item }} and {{ triarch_known[0].item }} belong to different clusters, or one has missed a CA rotation:
-      their /etc/kubernetes/kubelet.conf files have no CA in common. Correct the inventory, or reset the machine that should join.
+      their /etc/kubernetes/kubelet.conf files have no CA in common.
+      Correct the inventory. If the masters were reinstalled, leave the other machines as they are, and restore their cluster
+      from a snapshot: see docs/getting-started/automation.md.
     quiet: true
   loop: "{{ range(1, triarch_known | length) | list }}"

@@ -1,7 +1,6 @@
 ---
 - name: Join with a single-use token
   vars:
-    triarch_sponsors: "{{ triarch_members | select('in', triarch_masters) | list }}"
     triarch_worker: "{{ ['--worker'] if 'workers' in group_names else [] }}"
     triarch_words: "{{ (triarch_token.stdout | regex_search('triarch join .*')).split() | reject('eq', '--worker') | list }}"
   block:
@@ -10,7 +9,7 @@
         that: triarch_sponsors | length > 0
         fail_msg: >-
           No master of the inventory has completed `triarch init` or `triarch join`. Run the playbook for {{ triarch_masters[0] }}.
-          It creates a cluster only if no other master or witness is in use.
+          It creates a cluster only if no other machine is in use.
         quiet: true
 
     - name: Create a token

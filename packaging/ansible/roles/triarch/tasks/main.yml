@@ -21,23 +21,23 @@
     fail_msg: "Two restarting agents leave the VIP without a majority. Set `serial: 1` in the play."
     quiet: true
 
+- name: Check whether this machine belongs to a cluster
+  ansible.builtin.shell: "{{ triarch_state_script }}"  # noqa: command-instead-of-shell
+  register: triarch_own
+  changed_when: false
+  when: triarch_package_only | bool
+
 # All masters must answer, also with --limit: a reinstalled first master would otherwise create a second cluster.
 - name: Find the machines that belong to the cluster
-  ansible.builtin.shell: |
-    journal=/var/lib/triarch/join/state.json
-    if [ -e $journal ]; then
-      grep -q '"finished": *true' $journal && echo member || echo joining
-    elif [ -e {{ triarch_init_dir }} ]; then
-      echo initializing
-    elif [ -e /etc/kubernetes/kubelet.conf ] || [ -e /etc/triarch/members.json ]; then
-      echo member
-    else
-      echo new
-    fi
+  ansible.builtin.shell: "{{ triarch_state_script }}"  # noqa: command-instead-of-shell
   delegate_to: "{{ item }}"
-  loop: "{{ triarch_voters | union([inventory_hostname]) }}"
+  loop: "{{ ([] if triarch_package_only | bool and triarch_own.stdout != 'member' else triarch_voters) | union([inventory_hostname]) }}"
   register: triarch_survey
   changed_when: false
+
+- name: Check that no cluster has lost its masters
+  ansible.builtin.include_tasks: survivors.yml
+  when: inventory_hostname in triarch_voters and not triarch_sponsors and not triarch_package_only | bool
 
 - name: Check that these machines belong to one cluster
   ansible.builtin.include_tasks: cluster.yml
@@ -48,13 +48,15 @@
 
 - name: Create the cluster
   ansible.builtin.include_tasks: init.yml
-  when: triarch_creates_cluster | bool
+  when: triarch_creates_cluster | bool and not triarch_package_only | bool
 
 - name: Join the cluster
   ansible.builtin.include_tasks: join.yml
-  when: triarch_state != 'member' and not triarch_creates_cluster | bool
+  when: triarch_state != 'member' and not triarch_creates_cluster | bool and not triarch_package_only | bool
 
 # An unchanged master is not checked: the unhealthy one may be a later machine whose join this run completes.
 - name: Verify the change
   ansible.builtin.include_tasks: health.yml
-  when: inventory_hostname in triarch_voters and (triarch_changes_version | bool or triarch_state != 'member')
+  when:
+    - inventory_hostname in triarch_voters
+    - (triarch_changes_version | bool if triarch_state == 'member' else not triarch_package_only | bool)

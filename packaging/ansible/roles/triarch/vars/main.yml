@@ -31,9 +31,24 @@ triarch_packager: "{{ triarch_packagers[triarch_format] }}"
 triarch_package_copy: "{{ triarch_cache_dir }}/triarch.{{ triarch_format }}"
 triarch_changes_version: "{{ triarch_installed.stdout != triarch_offered.stdout }}"
 
+triarch_state_script: |
+  journal=/var/lib/triarch/join/state.json
+  if [ -e $journal ]; then
+    grep -q '"finished": *true' $journal && echo member || echo joining
+  elif [ -e {{ triarch_init_dir }} ]; then
+    echo initializing
+  elif [ -e /etc/kubernetes/kubelet.conf ] || [ -e /etc/triarch/members.json ]; then
+    echo member
+  elif [ -e /var/lib/etcd/member ]; then
+    echo data
+  else
+    echo new
+  fi
+
 # From the survey in tasks/main.yml.
 triarch_state: "{{ (triarch_survey.results | selectattr('item', 'eq', inventory_hostname) | first).stdout }}"
 triarch_members: "{{ triarch_survey.results | selectattr('stdout', 'eq', 'member') | map(attribute='item') | list }}"
+triarch_sponsors: "{{ triarch_members | select('in', triarch_masters) | list }}"
 triarch_joined_voters: "{{ triarch_members | union([inventory_hostname]) | intersect(triarch_voters) }}"
 triarch_in_use: "{{ triarch_survey.results | rejectattr('stdout', 'eq', 'new') | map(attribute='item') | list }}"
 triarch_creates_cluster: >-

@@ -2,6 +2,7 @@
 #include "agent/base/clients/unit.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/config/key_state.h"
 #include "agent/setup/reset/steps.h"
 #include "pki/kubelet.h"
 #include <glob.h>
@@ -58,6 +59,8 @@ int join_found_save(const struct join *join, struct error *e) {
         for (size_t i = 0; i < ARRAY_SIZE(places); i++)
                 list(out, join->root, places[i], "");
         list(out, join->root, c->cert_dir, "/etcd");
+        /* A reset may have kept the only keys for the Secrets of an earlier cluster. */
+        list(out, join->root, c->cert_dir, "/" KEY_RING_DIR);
         if (!is_offline_root(join->root) && kubelet_is_enabled())
                 fputs(UNIT_KUBELET "\n", out);
         if (fclose(out) != 0)

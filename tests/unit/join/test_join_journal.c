@@ -228,8 +228,12 @@ static void test_number_stands_beside_the_words(void **state) {
 /* No etcd has answered, so none is needed to take it back. */
 static void test_undo_keeps_what_was_there(void **state) {
         struct fixture *f = fixture_begin(state);
-        char path[PATH_MAX], key[PATH_MAX];
+        char path[PATH_MAX], key[PATH_MAX], old_key[PATH_MAX];
 
+        file_under(f, "/etc/kubernetes/pki/ring", path);
+        assert_int_equal(file_mkdir_p(path, 0700), 0);
+        file_under(f, "/etc/kubernetes/pki/ring/encryption-0123abcd.key", old_key);
+        assert_int_equal(file_write_text(old_key, 0600, "of an earlier cluster"), 0);
         file_under(f, "/var/lib/etcd/lost+found", path);
         assert_int_equal(file_mkdir_p(path, 0700), 0);
         run_until(f, STEP_ETCD);
@@ -238,6 +242,7 @@ static void test_undo_keeps_what_was_there(void **state) {
         assert_int_equal(join_undo(&f->join, NULL), 0);
         assert_int_equal(access(key, F_OK), -1);
         assert_int_equal(access(path, F_OK), 0);
+        assert_int_equal(access(old_key, F_OK), 0);
         assert_false(join_has(f->root, ""));
         fixture_end(f);
 }

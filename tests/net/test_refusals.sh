@@ -108,6 +108,20 @@ one_master_down() {
 }
 sorted_members() { kv 1 list | grep -o 'n[123]' | sort; }
 
+# n1 has a vote, but the journal says that its join is unfinished. n3 is down.
+undo_join() {
+	local journal=$dir/a1/var/lib/triarch/join
+	must install -D "$(own 1 config.yaml)" "$journal/config.yaml"
+	touch "$journal/member"
+	cat >"$journal/state.json" <<-END
+		{"version": 2, "role": "master", "step": 15, "finished": false, "node": "n1", "address": "10.77.0.1", "cluster": "c",
+		 "position": 0, "endpoints": ["https://10.77.0.2:2379"], "initial_cluster": "", "key": "$(printf %064d 0)"}
+	END
+	refuses "the undo of a join keeps the quorum" 1 'cannot undo the join: etcd would lose quorum without n1.*Nothing was changed' join --undo
+	check "and the join can still be completed" test ! -e "$journal/undo" -a -e "$dir/a1/etc/kubernetes/manifests/kube-apiserver.yaml"
+	rm -r "$journal"
+}
+
 start_listener() { # NAME ADDRESS: on the API server's port
 	spawn "$1" python3 -c "import signal, socket; s = socket.create_server(('$2', 6443)); signal.pause()"
 	await_port :6443
@@ -132,7 +146,6 @@ no_quorum() {
 # This test starts etcd in the kubelet's place.
 recovery() {
 	local journal=$dir/a1/var/lib/triarch/recover/journal.json
-	start_units
 	stop api
 	on_host=1 start_listener own_api 10.77.0.1
 	impatient refuses "no data is replaced under a running API server" 1 'timed out waiting for kube-apiserver to stop' recover --lost n2,n3
@@ -154,5 +167,7 @@ maintenance_lock
 own_agent_down
 slow_answer
 one_master_down
+start_units
+undo_join
 no_quorum
 recovery

@@ -5,6 +5,7 @@
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/lifecycle/remove/replace.h"
+#include "agent/lifecycle/remove/undo.h"
 #include "agent/setup/join/run.h"
 #include "agent/setup/join/token.h"
 #include <openssl/crypto.h>
@@ -194,6 +195,7 @@ int cmd_join(int argc, char **argv) {
         if (r > 0)
                 return EXIT_DONE;
         j.forget = peer_lock_forget;
+        j.may_undo = undo_check;
         j.replace = replace_master;
         if (r == 0)
                 r = a.undo ? join_undo(&j, &e) : join_run(&j, &e);

@@ -54,5 +54,8 @@ int membership_check_agreed(const struct membership *all, struct error *e);
 int membership_may_remove(const struct membership *all, const struct membership_master *old, struct error *e);
 int membership_may_replace(const struct membership *all, const struct membership_master *old, bool destroyed,
                            struct error *e);
+/* Does the same for a machine whose join is unfinished, so its agent and its API server do not count. */
+int membership_may_undo_join(const struct membership *all, const struct membership_master *self,
+                             struct error *e);
 
 #endif

@@ -1,3 +1,4 @@
+#include "agent/base/common/destroy.h"
 #include "agent/lifecycle/remove/membership.h"
 #include "agent/state/members/minority.h"
 #include <errno.h>
@@ -75,15 +76,26 @@ static bool costs_vip_majority(const struct membership_master *old, const struct
         return !rest->unreachable->self || (old->answers && rest->voters > 1);
 }
 
-static int check_rest(const struct membership *all, const struct membership_master *old, struct error *e) {
-        struct membership_count rest = membership_count(all, old);
+static int check_quorum(const struct membership *all, const struct membership_master *old, struct error *e) {
+        const struct membership_count rest = membership_count(all, old);
+        const struct destroy_facts facts = { .at_risk = rest.up < rest.needed && rest.down ? DESTROY_QUORUM
+                                                                                           : 0 };
 
-        if (rest.up < rest.needed && rest.down)
-                return refuse(e,
-                              "etcd would lose quorum without %s: %zu of %zu members would be up, and %zu "
-                              "are needed. %s is down (%s). Bring it back%s",
-                              old->who.name, rest.up, rest.voters, rest.needed, rest.down->who.name,
-                              rest.down->why, old->up ? ", or remove it first" : "");
+        if (destroy_decide(facts).action != DESTROY_REFUSE)
+                return 0;
+        return refuse(e,
+                      "etcd would lose quorum without %s: %zu of %zu members would be up, and %zu "
+                      "are needed. %s is down (%s). Bring it back%s",
+                      old->who.name, rest.up, rest.voters, rest.needed, rest.down->who.name, rest.down->why,
+                      old->up ? ", or remove it first" : "");
+}
+
+static int check_rest(const struct membership *all, const struct membership_master *old, struct error *e) {
+        const struct membership_count rest = membership_count(all, old);
+        const int k = check_quorum(all, old, e);
+
+        if (k < 0)
+                return k;
         if (costs_vip_majority(old, &rest))
                 return refuse(e,
                               "the VIP would lose its majority without %s, because the agent on %s is "
@@ -109,6 +121,18 @@ int membership_may_remove(const struct membership *all, const struct membership_
                               "replace it",
                               old->who.name, old->who.name);
         return check_rest(all, old, e);
+}
+
+int membership_may_undo_join(const struct membership *all, const struct membership_master *self,
+                             struct error *e) {
+        const int k = membership_check_agreed(all, e);
+
+        if (k < 0 || !self || self->learner)
+                return k;
+        if (membership_count(all, self).full == 0)
+                return refuse(e, "%s is the last master with an API server, so the cluster would be lost",
+                              self->who.name);
+        return all->external ? 0 : check_quorum(all, self, e);
 }
 
 int membership_may_replace(const struct membership *all, const struct membership_master *old, bool destroyed,

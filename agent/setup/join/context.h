@@ -25,6 +25,8 @@ struct join {
         /* Called when a join is undone, to delete this machine's automatic maintenance state from etcd.
          * May be NULL. */
         int (*forget)(const struct etcd_client *c, const char *node, struct error *e);
+        /* Called before the join of a voter is undone, and refuses if the cluster needs it. May be NULL. */
+        int (*may_undo)(const struct join *join, struct error *e);
 
         struct join_state state;
         bool resumed;          /* an earlier run left a journal */

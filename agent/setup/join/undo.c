@@ -122,10 +122,16 @@ static int leave(struct join *join, struct reset *r, struct unit_bus *b, struct 
         if (!is_offline_root(r->root))
                 reset_identify(r, etcd.members.n ? &etcd.members : NULL);
         member &= r->self == SELF_GENUINE;
+        const bool votes = member && (join_etcd_is_external(join) || (etcd.own && !etcd.own->learner));
+
+        if (votes && join->may_undo) {
+                if ((k = join->may_undo(join, e)) < 0)
+                        return k;
+        }
         /* From here on, the join cannot be resumed. */
         if ((k = join_mark(join->root, JOIN_UNDO, e)) < 0)
                 return k;
-        if (member && (join_etcd_is_external(join) || (etcd.own && !etcd.own->learner)))
+        if (votes)
                 reset_vip_member(r);
         if ((k = reset_control_plane_off(r, b, e)) < 0)
                 return k;

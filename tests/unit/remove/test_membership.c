@@ -92,6 +92,27 @@ static void test_no_removal_loses_the_quorum(void **state) {
                 }
 }
 
+static void test_the_undo_of_a_join(void **state) {
+        static const struct {
+                const char *letters, *refusal;
+                bool external;
+        } cases[] = {
+                { "uu", NULL, false },          { "duu", NULL, false },        { "us", NULL, false },
+                { "ua", NULL, false },          { "lud", "no quorum", false }, { "luud", NULL, false },
+                { "uud", "n3 is down", false }, { "uud", NULL, true },         { "u", "last master", false },
+                { "uw", "last master", false }, { "u", "last master", true },
+        };
+
+        (void)state;
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                struct membership r = roster_of(cases[i].letters);
+                struct error e;
+
+                r.external = cases[i].external;
+                expect(cases[i].letters, membership_may_undo_join(&r, r.v, &e), &e, cases[i].refusal);
+        }
+}
+
 static void test_spellings(void **state) {
         static const char *const words[] = { "n2", "N2", "fd00::2", "FD00:0::02", "ab1", "0000000000000AB1" };
         struct membership r = roster_of("uuu");
@@ -107,6 +128,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_the_first_of_these),
                 cmocka_unit_test(test_no_removal_loses_the_quorum),
+                cmocka_unit_test(test_the_undo_of_a_join),
                 cmocka_unit_test(test_spellings),
         };
 

@@ -25,7 +25,7 @@ static int run(const char *step, const char *name, struct error *e) {
                 return error_set(e, EXIT_INPUT, "%s is not a master", name);
         old = found->who;
         if (!strcmp(step, "drain"))
-                return removal_drain(&removal, &old, brief, e);
+                return removal_drain(&removal, &old, brief, "", e);
         if (strcmp(step, "remove") != 0)
                 return replace_master(&(struct join){ .config = c }, &old, !strcmp(step, "after-join"), e);
         dprintf(STDOUT_FILENO, "probed\n");

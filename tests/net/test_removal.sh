@@ -45,6 +45,79 @@ add_master() { # ADDRESS ID
 	add_node "$1" "$@"
 }
 
+bare_node() { # NAME ADDRESS READY
+	create "{apiVersion: v1, kind: Node, metadata: {name: $1}, status: {addresses: [{type: InternalIP, address: $2}], conditions: [{type: Ready, status: '$3'}]}}"
+}
+add_pod() { # NAME NODE [CONTROLLER [VOLUME]]
+	local owner="{apiVersion: apps/v1, kind: ${3:-}, name: $1, uid: x, controller: true}"
+	create "{apiVersion: v1, kind: Pod, metadata: {name: $1, ownerReferences: [${3:+$owner}]},
+  spec: {nodeName: $2, terminationGracePeriodSeconds: 0, containers: [{name: c, image: c}], volumes: [${4:-}]}}"
+}
+
+# Runs triarch at a terminal until it asks.
+open_prompt() { # ARGUMENT...
+	exec {answers}<> <(:)
+	rm -f "$dir/prompt.log"
+	spawn prompt at_terminal "$@"
+	must wait_for 120 grep -qs 'Continue?' "$dir/prompt.log"
+}
+at_terminal() { script -qefc "$triarch $*" /dev/null <&"$answers"; }
+say_yes() { echo y >&"$answers"; }
+prompt_ends() { wait "${pid[prompt]}"; status=$? out="$(<"$dir/prompt.log")"$'\n'"status $status"; }
+
+two_writers='does not answer. Make sure that it is powered off: if it is only disconnected, two pods may write to one volume'
+
+cut_off_workers() {
+	bare_node w7 $dead Unknown
+	add_pod web w7 ReplicaSet '{name: v, emptyDir: {}}'
+	add_pod agent w7 DaemonSet '{name: v, persistentVolumeClaim: {claimName: shared}}'
+	invoke node remove w7
+	expect "a cut-off worker with stateless pods is removed unasked" '^status 0' '!warning'
+
+	bare_node w8 $dead Unknown
+	add_pod queue w8 StatefulSet
+	must kubectl patch pod queue -p 'metadata: {finalizers: [example.com/keep]}'
+	must kubectl delete pod queue --wait=false
+	add_pod wiki w8 ReplicaSet '{name: v, persistentVolumeClaim: {claimName: shared}}'
+	invoke node remove w8
+	expect "one with stateful pods needs --yes" '^status 3' "^w8 $two_writers" '^  default/queue' '^  default/wiki' 'Use --yes'
+	invoke node out-of-service w8
+	expect "as node out-of-service does" '^status 3' "^w8 $two_writers"
+	open_prompt node remove w8
+	add_pod shell w8
+	say_yes
+	prompt_ends
+	expect "an answer covers only the pods that were named" '^status 1' 'would now delete the pod default/shell'
+	must kubectl taint node w8 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
+	invoke node remove w8
+	expect "a worker that is out of service is removed unasked" '^status 0' '!warning'
+
+	bare_node w9 $dead Unknown
+	add_pod tool w9
+	invoke node remove w9
+	expect "a pod without a controller needs --yes too" '^status 3' 'no controller recreates' '^  default/tool' '!two pods'
+	invoke node remove w9 --yes
+	expect "which answers the question" '^status 0' '^  default/tool'
+}
+
+has_aged() { (($(date +%s) > $1)); } # TIME
+
+# A pod that is created after the cordon is not evicted.
+late_pod() {
+	bare_node w10 $running True
+	add_pod slow w10 ReplicaSet
+	must kubectl patch pod slow -p 'metadata: {finalizers: [example.com/keep]}'
+	spawn late "$triarch" node remove w10
+	must wait_for 120 is_terminating slow
+	must wait_for 5 has_aged "$(date +%s)"
+	add_pod latecomer w10
+	must kubectl patch pod slow --type merge -p 'metadata: {finalizers: null}'
+	wait "${pid[late]}"
+	check "a pod that appears during a drain stops the removal" grep 'delete the pod default/latecomer.*was not removed\. ' "$dir/late.log"
+	check "and the worker is uncordoned" omits SchedulingDisabled kubectl get node w10
+	must kubectl delete node w10
+}
+
 workers() {
 	add_node w1 $running a
 	answer n node remove w1
@@ -160,13 +233,29 @@ running_master() {
 	check "the master is uncordoned" omits SchedulingDisabled kubectl get node $running
 	check "and the lock is free" prints '' lock_holder
 
-	must kubectl run debug --image c --overrides '{"spec": {"nodeName": "'$running'", "terminationGracePeriodSeconds": 0}}'
-	spawn removal "$triarch" master remove $running
-	eventually "a pod without a controller is evicted" is_deleted pod debug
+	add_pod debug $running
+	invoke master remove $running
+	expect "a pod without a controller needs --yes" '^status 3' 'no controller recreates' '^  default/debug' '!two pods'
+	invoke master replace $running
+	expect "also in a replacement" '^status 3' '^  default/debug' '!^triarch join'
+	open_prompt master remove $running
+	add_pod early $running
+	say_yes
+	prompt_ends
+	expect "an answer covers no later pod" '^status 1' 'would now delete the pod default/early'
+	check "and nothing is evicted" exists pod debug early
+
+	open_prompt master remove $running
+	say_yes
+	eventually "a pod that was named is evicted" is_deleted pod debug
 	check "under the maintenance lock" prints $running lock_holder
 	check "the Node outlives its pods" exists node $running
+	add_pod later $running
 	must kubectl delete poddisruptionbudget keep
-	eventually "the removal completes" grep 'was removed' "$dir/removal.log"
+	eventually "the drain waits for a pod that was not named" grep 'delete the pod default/later' "$dir/prompt.log"
+	must kubectl delete pod later
+	prompt_ends
+	expect "the removal then completes" '^status 0' 'was removed'
 	check "after the drain" is_deleted pod db-c
 }
 
@@ -174,6 +263,36 @@ dead_master() {
 	add_master $dead d
 	answer n master remove $dead --yes
 	expect "a dead master is not drained, even while it is Ready" default/data-d '!drain' '!Continue' 'was removed'
+}
+
+before_join() { run "$BUILD/tests/removestep" before-join "$1"; } # MASTER
+
+cut_off_master() {
+	add_master $dead l
+	invoke master replace $dead
+	expect "a local volume cannot get a second writer" '^status 0' default/data-l '!two pods' '^triarch join'
+	add_pod ledger $dead StatefulSet
+	before_join $dead
+	check "the join of a replacement frees no pod unasked" exited 1 "free the stateful pod default/ledger.*triarch master remove $dead"
+	invoke master remove $dead
+	expect "a cut-off master with stateful pods needs --yes" '^status 3' "$two_writers" '^  default/ledger'
+	invoke master remove $dead --dry-run
+	expect "a dry run only names them" '^status 0' '^  default/ledger'
+	invoke master replace $dead
+	expect "its replacement needs --yes too" '^status 3' "$two_writers" '!^triarch join'
+	invoke master replace $dead --old-machine-destroyed
+	expect "unless it is destroyed" '^status 0' '!two pods'
+	mv /etc/kubernetes/admin.conf "$dir"
+	invoke master remove $dead
+	expect "pods that cannot be listed need --yes" '^status 3' 'failed to list the pods'
+	mv "$dir/admin.conf" /etc/kubernetes
+
+	answer y master replace $dead
+	before_join $dead
+	check "the join has the answer to the replacement" exited 0 'is no longer a member'
+	invoke master remove $dead
+	expect "a removal that has begun does not ask again" '^status 0' 'was removed'
+	check "and deletes the answer" prints '' etcd_ctl get --prefix /triarch/upkeep/consent/
 }
 
 serving_master() {
@@ -211,11 +330,14 @@ start_master --disable-admission-plugins ServiceAccount
 must ip address add $running/24 dev eth0
 must ip route add unreachable $dead
 workers
+cut_off_workers
+late_pod
 broken_workers
 job
 slow_pods
 running_master
 dead_master
+cut_off_master
 own_reset
 reset_worker
 serving_master

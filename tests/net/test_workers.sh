@@ -125,7 +125,7 @@ invoke node remove w4 --timeout 1s
 expect "a drain that times out names the pod" 'failed to drain w4 .*default/bare has no controller.*The node was not removed$'
 await "and is undone" '^w4 +worker +Ready +v'
 set_ready w4 Unknown
-invoke node remove w4
+invoke node remove w4 --yes
 expect "a worker that is off is removed" '^w4 was removed'
 invoke node remove w4
 expect "an unknown name is refused" 'there is no node w4'

@@ -179,22 +179,45 @@ static int check_removal(const struct removal *r, const struct master_ref *old, 
         return removal_check_lock(r, old, e);
 }
 
-/* Checks again afterwards, because the operator may take long to answer. */
-static int confirm_removal(struct master *m, const struct master_ref *old, struct error *e) {
-        const struct waiting fresh = wait_begin(PROBE_TIMEOUT_MS * UINT64_C(1000), 0);
-        int r = removal_prompt(m->yes, e);
+/* Shows what the removal would do, and asks. A dry run returns no consent. */
+static int confirm_removal(struct master *m, const struct master_ref *old, char **ret_consent,
+                           struct error *e) {
+        const bool has_claims = removal_warn_claims_from_here(old->name);
+        CLEANUP(applications_done) struct applications a = { 0 };
+        const int r = removal_read_applications(&m->r, old, m->drain.no_eviction, &a, e);
 
-        if (r < 0 || !wait_is_over(&fresh))
+        if (r < 0)
                 return r;
-        if ((r = removal_probe(&m->r, m->r.x.config, NULL, e)) < 0)
-                return r;
-        return check_removal(&m->r, old, e);
+        if (a.drains)
+                removal_announce_drain(&m->r, old);
+        if (!m->dry_run)
+                return removal_prompt(&a.losses, old->name, has_claims, m->yes, ret_consent, e);
+        (void)losses_warn(&a.losses, old->name);
+        return 0;
 }
 
-static int drain_and_remove(struct master *m, const struct master_ref *old, struct error *e) {
-        const bool has_claims = removal_warn_claims_from_here(old->name);
-        bool drains;
-        int r = removal_check_applications(&m->r, old, &drains, e);
+static int drain_and_remove(struct master *m, const struct master_ref *old, const char *consent,
+                            struct error *e) {
+        CLEANUP(applications_done) struct applications a = { 0 };
+        struct error why;
+        int r = removal_read_applications(&m->r, old, m->drain.no_eviction, &a, e);
+
+        if (r < 0)
+                return r;
+        if (losses_check(&a.losses, consent, old->name, &why) < 0)
+                return error_set(e, EXIT_FAILED, "%.900s. Nothing was changed. Run the command again",
+                                 why.message);
+        if (a.drains) {
+                if ((r = removal_drain(&m->r, old, m->drain, consent, e)) < 0)
+                        return r;
+        }
+        return remove_member(m, old, e);
+}
+
+static int confirm_and_remove(struct master *m, const struct master_ref *old, struct error *e) {
+        const struct waiting fresh = wait_begin(PROBE_TIMEOUT_MS * UINT64_C(1000), 0);
+        CLEANUP(freep) char *consent = NULL;
+        int r = confirm_removal(m, old, &consent, e);
 
         if (r < 0)
                 return r;
@@ -202,15 +225,13 @@ static int drain_and_remove(struct master *m, const struct master_ref *old, stru
                 clean_line(stdout, "%s would be removed. Nothing was changed.", old->name);
                 return 0;
         }
-        if (has_claims) {
-                if ((r = confirm_removal(m, old, e)) < 0)
+        /* The operator may have taken long to answer. */
+        if (wait_is_over(&fresh)) {
+                if ((r = removal_probe(&m->r, m->r.x.config, NULL, e)) < 0 ||
+                    (r = check_removal(&m->r, old, e)) < 0)
                         return r;
         }
-        if (drains) {
-                if ((r = removal_drain(&m->r, old, m->drain, e)) < 0)
-                        return r;
-        }
-        return remove_member(m, old, e);
+        return drain_and_remove(m, old, consent, e);
 }
 
 static int remove_one(struct master *m, struct error *e) {
@@ -229,19 +250,26 @@ static int remove_one(struct master *m, struct error *e) {
         removal_print_quorum(&m->r, listed, stdout);
         if ((r = check_removal(&m->r, &old, e)) < 0)
                 return r;
-        return drain_and_remove(m, &old, e);
+        return confirm_and_remove(m, &old, e);
 }
 
-/* Only the join refuses, because the operator can power the old machine off until then. */
+/* Only the join refuses, because the operator can power the old machine off or repair the API until then. */
 static int confirm_replacement(const struct master *m, const struct master_ref *old, struct error *e) {
+        CLEANUP(applications_done) struct applications a = { 0 };
+        CLEANUP(freep) char *consent = NULL;
         struct error why;
-        bool drains;
+        bool has_claims;
+        int r;
 
-        if (removal_check_applications(&m->r, old, &drains, &why) < 0)
+        if (removal_read_applications(&m->r, old, false, &a, &why) < 0)
                 clean_line(stderr, "warning: %s", why.message);
-        if (!removal_warn_claims_from_here(old->name))
-                return 0;
-        return removal_prompt(m->yes, e);
+        a.losses.unknown = false;
+        if (a.drains)
+                removal_announce_drain(&m->r, old);
+        has_claims = removal_warn_claims_from_here(old->name);
+        if ((r = removal_prompt(&a.losses, old->name, has_claims, m->yes, &consent, e)) < 0)
+                return r;
+        return removal_store_consent(&m->r, old, consent, e);
 }
 
 static void list_required_files(const struct config *c) {

@@ -3,6 +3,7 @@
 #include "agent/base/clients/curl.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
+#include "agent/base/common/prompt.h"
 #include "agent/cli/change/workers_follow.h"
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
@@ -145,12 +146,8 @@ static int out_of_service(const struct input *in, struct error *e) {
                 return 0;
         }
         if (!in->yes)
-                clean_line(stdout,
-                           "%s does not answer. Make sure that it is powered off: if it is only "
-                           "disconnected, two pods may write to one volume.",
-                           name);
-        fflush(stdout);
-        if ((r = change_confirm(&(struct change_flags){ .yes = in->yes }, e)) < 0 ||
+                out_of_service_warn(name, stdout);
+        if ((r = prompt_confirm(in->yes, stdout, e)) < 0 ||
             (r = out_of_service_set(k, name, own->node_name, e)) < 0)
                 return r;
         clean_line(stdout,

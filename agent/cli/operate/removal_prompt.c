@@ -1,5 +1,5 @@
 #include "agent/cli/operate/removal_prompt.h"
-#include "agent/cli/change/workflow.h"
+#include "agent/base/common/prompt.h"
 #include <unistd.h>
 
 static bool is_interactive(void) {
@@ -10,6 +10,13 @@ static bool is_interactive(void) {
         return isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) && isatty(STDERR_FILENO);
 }
 
-int removal_prompt(bool yes, struct error *e) {
-        return change_confirm(&(struct change_flags){ .yes = yes || !is_interactive() }, e);
+int removal_prompt(const struct losses *l, const char *node, bool has_claims, bool yes, char **ret_consent,
+                   struct error *e) {
+        const bool asks = losses_warn(l, node) || (has_claims && is_interactive());
+        const int r = asks ? prompt_confirm(yes, stderr, e) : 0;
+
+        if (r < 0)
+                return r;
+        *ret_consent = losses_consent(l, yes);
+        return *ret_consent ? 0 : error_memory(e);
 }

@@ -1,6 +1,7 @@
 #include "agent/failover/nodes/out_of_service.h"
 #include "agent/base/clients/kube_event.h"
 #include "agent/base/clients/kube_node.h"
+#include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/progress.h"
 #include "agent/base/common/wait.h"
@@ -33,6 +34,18 @@ bool out_of_service_is_ours(const json_t *node) {
                         return true;
         }
         return false;
+}
+
+bool out_of_service_is_set(const json_t *node) {
+        return json_find(json_at(node, "spec", "taints"), "key", OUT_OF_SERVICE_TAINT);
+}
+
+void out_of_service_warn(const char *name, FILE *to) {
+        clean_line(
+                to,
+                "%s does not answer. Make sure that it is powered off: if it is only disconnected, two pods "
+                "may write to one volume.",
+                name);
 }
 
 static int read_node(struct kube *k, const char *name, json_t **ret, struct error *e) {
@@ -72,9 +85,7 @@ int out_of_service_check(struct kube *k, const char *name, struct error *e) {
 
         if (r < 0)
                 return r;
-        return json_find(json_at(node, "spec", "taints"), "key", OUT_OF_SERVICE_TAINT)
-                       ? 1
-                       : require_silence(k, node, name, e);
+        return out_of_service_is_set(node) ? 1 : require_silence(k, node, name, e);
 }
 
 struct node_lease {

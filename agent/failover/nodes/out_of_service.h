@@ -16,6 +16,11 @@
 bool out_of_service_is_our_taint(const json_t *taint);
 bool out_of_service_is_ours(const json_t *node);
 
+/* Checks whether the Node has the taint, whoever has set it. Pure. */
+bool out_of_service_is_set(const json_t *node);
+/* Prints the risk of freeing the stateful pods of a node that does not answer. */
+void out_of_service_warn(const char *name, FILE *to);
+
 /* Probes all addresses of the node, and changes nothing. Returns 0 if none answers, 1 if the Node already has
  * the taint, or a negative errno with *e. */
 int out_of_service_check(struct kube *k, const char *name, struct error *e);

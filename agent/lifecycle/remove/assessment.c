@@ -1,6 +1,7 @@
 #include "agent/lifecycle/remove/assessment.h"
 #include "agent/base/common/jread.h"
 #include "agent/failover/dns/pods.h"
+#include "agent/failover/nodes/out_of_service.h"
 #include "agent/failover/nodes/probe.h"
 #include "agent/failover/nodes/successor.h"
 #include "agent/setup/reset/steps.h"
@@ -35,8 +36,10 @@ static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
 }
 
 static enum evacuation_need need_with_pods(struct kube *k, const json_t *node, bool known_alive) {
-        if (reset_node_was_reset(node) || !is_running(k, node, known_alive))
+        if (reset_node_was_reset(node))
                 return EVACUATION_STOPPED;
+        if (!is_running(k, node, known_alive))
+                return out_of_service_is_set(node) ? EVACUATION_STOPPED : EVACUATION_SILENT;
         /* A kubelet that reports a fault can usually stop its pods, and even a broken runtime may return. */
         return ready_is(node, "Unknown") ? EVACUATION_NO_KUBELET : EVACUATION_DRAIN;
 }

@@ -8,7 +8,8 @@
 
 enum evacuation_need {
         EVACUATION_NO_PODS,
-        EVACUATION_STOPPED, /* the machine is off, or was reset */
+        EVACUATION_STOPPED, /* the machine was reset, or the operator has confirmed that it is off */
+        EVACUATION_SILENT,  /* it is off, or only disconnected */
         EVACUATION_DRAIN,
         EVACUATION_NO_KUBELET, /* pods may be running, and nothing can stop them */
 };

@@ -125,6 +125,25 @@ int removal_acquire_lock(struct removal *r, const struct master_ref *old, const 
         return k;
 }
 
+int removal_store_consent(const struct removal *r, const struct master_ref *old, const char *consent,
+                          struct error *e) {
+        char key[KEY_SIZE];
+
+        key_of(REMOVAL_CONSENT_PREFIX, old, key);
+        return *consent ? etcd_put_own(&r->x.client, key, consent, e) : etcd_delete(&r->x.client, key, e);
+}
+
+int removal_load_consent(const struct removal *r, const struct master_ref *old, char **ret, struct error *e) {
+        CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
+        char key[KEY_SIZE];
+        const int k = etcd_get(&r->x.client, key_of(REMOVAL_CONSENT_PREFIX, old, key), &v, e);
+
+        if (k < 0)
+                return k;
+        *ret = strdup(v.data ?: "");
+        return *ret ? 0 : error_memory(e);
+}
+
 /* Marks the master as removed. This precedes the change of the member list, because a running master that
  * is not marked adds itself again. */
 static int mark(struct removal *r, const struct master_ref *old, struct error *e) {
@@ -283,7 +302,10 @@ static int clean_or_warn(struct removal *r, const struct master_ref *old, struct
 
 static int mark_finished(struct removal *r, const struct master_ref *old, struct error *e) {
         char key[KEY_SIZE];
+        const int k = removal_store_consent(r, old, "", e);
 
+        if (k < 0)
+                return k;
         return etcd_delete(&r->x.client, key_of(REMOVAL_PREFIX, old, key), e);
 }
 

@@ -13,8 +13,9 @@
 #include "agent/lifecycle/remove/membership.h"
 #include "agent/state/members/reconcile.h"
 
-#define REMOVAL_STEP   "remove"            /* in the lock record */
-#define REMOVAL_PREFIX "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/master_ref.h */
+#define REMOVAL_STEP           "remove"            /* in the lock record */
+#define REMOVAL_PREFIX         "/triarch/leaving/" /* + id, 16 hex digits: as in agent/state/members/master_ref.h */
+#define REMOVAL_CONSENT_PREFIX "/triarch/upkeep/consent/" /* + id: as in losses.h */
 
 struct removal {
         struct reconcile x;
@@ -38,6 +39,12 @@ void removal_warn_if_needed(const struct config *c);
 int removal_check_lock(const struct removal *r, const struct master_ref *old, struct error *e);
 /* Acquires the lock in the name of `old`. Returns -EBUSY if the lock has changed since the probe. */
 int removal_acquire_lock(struct removal *r, const struct master_ref *old, const char *step, struct error *e);
+
+/* Pass the answer to `master replace` on to the join that removes the master. *ret is malloc'ed, and is "" if
+ * there is none. */
+int removal_store_consent(const struct removal *r, const struct master_ref *old, const char *consent,
+                          struct error *e);
+int removal_load_consent(const struct removal *r, const struct master_ref *old, char **ret, struct error *e);
 
 /* Removes the master from the VIP's member list, then from etcd. The caller has checked the membership.
  * -EBUSY means that nothing was changed, because another master holds the lock or has held it since the

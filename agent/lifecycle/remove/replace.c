@@ -9,24 +9,42 @@
 
 enum { PAUSE_MS = 1000 };
 
+/* The operator has answered `master replace`, perhaps long ago, and a join does not ask. */
+static int check_consent(const struct losses *l, const char *consent, const struct master_ref *old,
+                         struct error *e) {
+        struct error why;
+        const int k = losses_check(l, consent, old->name, &why);
+
+        if (k == 0)
+                return 0;
+        return error_file(e, k, NULL,
+                          "%.500s. To confirm that, run `triarch master remove %s` on another master",
+                          why.message, old->name);
+}
+
 static int take_out(struct removal *r, const struct master_ref *old, struct error *e) {
         const struct membership_master *m = membership_by_id(&r->members, old->id);
         const struct evacuation_options options = { .timeout_us = EVACUATION_TIMEOUT_US };
-        bool drains;
+        CLEANUP(applications_done) struct applications a = { 0 };
+        CLEANUP(freep) char *consent = NULL;
         int k = m ? removal_check_lock(r, old, e) : 0;
 
         if (k < 0 || !m)
                 return k;
+        if ((k = removal_read_applications(r, old, false, &a, e)) < 0 ||
+            (k = removal_load_consent(r, old, &consent, e)) < 0 ||
+            (k = check_consent(&a.losses, consent, old, e)) < 0)
+                return k;
         removal_print_quorum(r, m, stdout);
         (void)removal_warn_claims_from_here(old->name);
-        if ((k = removal_check_applications(r, old, &drains, e)) < 0)
-                return k;
-        if (drains) {
+        (void)losses_warn(&a.losses, old->name);
+        if (a.drains) {
+                removal_announce_drain(r, old);
                 clean_line(stdout,
                            "[remove] for other timeouts, interrupt the join, run `triarch master remove %s` "
                            "with its options on a master, and repeat the join",
                            old->name);
-                if ((k = removal_drain(r, old, options, e)) < 0)
+                if ((k = removal_drain(r, old, options, consent, e)) < 0)
                         return k;
         }
         return removal_remove_member(r, old, e);

@@ -1,6 +1,7 @@
 /* The steps before a Node is deleted, when the API fails. None may take a failure for an empty node. */
 #include "agent/lifecycle/drain/local_claims.h"
 #include "agent/lifecycle/remove/evacuation.h"
+#include "agent/lifecycle/remove/losses.h"
 #include "tests/unit/kube_script.h"
 #include "tests/unit/tree_file.h"
 
@@ -110,6 +111,33 @@ static void test_the_search_for_local_volumes(void **state) {
         assert_needs_each(*state, add_local_volumes, count_claims, 2);
 }
 
+static int read_losses(struct kube *k) {
+        CLEANUP(losses_done) struct losses l = { 0 };
+        const int r = losses_read(k, "n1", EVACUATION_SILENT, &l, &why);
+
+        return r < 0 ? r : losses_check(&l, "pod 1\n", "n1", &why);
+}
+
+static void test_unknown_volumes_pin_no_pod(void **state) {
+        server_make_pki(*state);
+        script_add(&script, SCRIPT_REFUSAL);
+        script_add_list(&script,
+                        "{'metadata': {'namespace': 'a', 'name': 'db', 'uid': '1'}, 'spec': {'volumes': "
+                        "[{'persistentVolumeClaim': {'claimName': 'data'}}]}}");
+        assert_int_equal(run(*state, read_losses), -ECANCELED);
+        assert_contains(why.message, "free the stateful pod a/db");
+}
+
+static void test_unknown_pods_are_not_lost_unasked(void **state) {
+        server_make_pki(*state);
+        script_add_list(&script, "");
+        script_add(&script, SCRIPT_REFUSAL);
+        assert_true(run(*state, read_losses) < 0);
+        assert_contains(why.message, "refused");
+        assert_int_equal(losses_check(&(struct losses){ .unknown = true }, "", "n1", &why), -EAGAIN);
+        assert_int_equal(losses_check(&(struct losses){ .unknown = true }, LOSSES_ANY, "n1", &why), 0);
+}
+
 static int read_into_full_table(struct kube *k) {
         CLEANUP(local_claims_done) struct local_claims c = { .claims.incomplete = true };
 
@@ -136,6 +164,8 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_the_search_for_pods),
                 tmp_test(test_the_search_for_local_volumes),
+                tmp_test(test_unknown_volumes_pin_no_pod),
+                tmp_test(test_unknown_pods_are_not_lost_unasked),
                 tmp_test(test_too_many_volumes_are_an_error),
                 tmp_test(test_a_failed_drain_stops_the_removal),
         };

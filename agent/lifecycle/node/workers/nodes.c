@@ -105,6 +105,54 @@ static int read_worker(struct kube *k, const struct kube_ref *ref, struct node_i
         return r;
 }
 
+/* Finds out whether the worker is drained, and what its removal would lose. A drain loses nothing, because it
+ * waits for the pods without a controller. */
+static int assess(struct kube *k, const struct kube_ref *ref, bool *ret_drains, struct losses *ret,
+                  struct error *e) {
+        struct evacuation_state state = { .need = EVACUATION_DRAIN };
+        struct node_info node;
+        int r = read_worker(k, ref, &node, e);
+
+        if (r < 0)
+                return r;
+        if (!node.ready) {
+                if ((r = evacuation_assess(k, ref->name, false, &state, e)) < 0 ||
+                    (r = evacuation_check(&state, ref->name, e)) < 0)
+                        return r;
+        }
+        *ret_drains = state.need == EVACUATION_DRAIN;
+        return *ret_drains ? 0 : losses_read(k, ref->name, state.need, ret, e);
+}
+
+/* Assesses the worker again after the question, because the operator may take long to answer. */
+static int confirm(struct kube *k, const struct kube_ref *ref, const struct node_removal *q, bool *ret_drains,
+                   struct error *e) {
+        CLEANUP(losses_done) struct losses named = { 0 };
+        CLEANUP(losses_done) struct losses now = { 0 };
+        CLEANUP(freep) char *consent = NULL;
+        struct error why;
+        int r;
+
+        if ((r = assess(k, ref, ret_drains, &named, e)) < 0 ||
+            (r = q->confirm(&named, q->name, removal_warn_claims(k, q->name), q->yes, &consent, e)) < 0 ||
+            (r = assess(k, ref, ret_drains, &now, e)) < 0)
+                return r;
+        if (losses_check(&now, consent, q->name, &why) < 0)
+                return error_set(e, EXIT_FAILED, "%.900s. Nothing was changed. Run the command again",
+                                 why.message);
+        return 0;
+}
+
+/* A drain leaves the pods that are created after its cordon, and the deletion of the Node would lose them. */
+static int check_newcomers(struct kube *k, const struct node_removal *q, struct error *e) {
+        struct error why, unused;
+
+        if (q->yes || q->options.no_eviction || losses_check_drain(k, "", q->name, &why) == 0)
+                return 0;
+        return error_set(e, EXIT_FAILED, "%.900s. The node was not removed%s. Run the command again",
+                         why.message, drain_end(k, q->name, &unused) < 0 ? ", and is still cordoned" : "");
+}
+
 static int drain(struct kube *k, const struct config *own, const struct node_removal *q, struct error *e) {
         struct facts_etcd etcd;
         const struct evacuation x = { .kube = k,
@@ -112,31 +160,23 @@ static int drain(struct kube *k, const struct config *own, const struct node_rem
                                       .node = q->name,
                                       .options = q->options,
                                       .moves_dns = !own->dns_disabled };
-        int r = facts_etcd_init(&etcd, own, e);
+        int r;
 
-        return r < 0 ? r : evacuation_run(&x, e);
+        if ((r = facts_etcd_init(&etcd, own, e)) < 0 || (r = evacuation_run(&x, e)) < 0)
+                return r;
+        return check_newcomers(k, q, e);
 }
 
 /* The pods of a machine that is off would never terminate. Kubernetes deletes them after the Node. */
 int node_remove(const struct config *own, const struct node_removal *q, struct error *e) {
         const struct kube_ref ref = { "v1", "Node", NULL, q->name };
         CLEANUP(kube_freep) struct kube *k = NULL;
-        struct evacuation_state state = { .need = EVACUATION_DRAIN };
-        struct node_info node;
+        bool drains;
         int r;
 
-        if ((r = kube_open_local(own, &k, e)) < 0 || (r = read_worker(k, &ref, &node, e)) < 0)
+        if ((r = kube_open_local(own, &k, e)) < 0 || (r = confirm(k, &ref, q, &drains, e)) < 0)
                 return r;
-        if (!node.ready) {
-                if ((r = evacuation_assess(k, q->name, false, &state, e)) < 0 ||
-                    (r = evacuation_check(&state, q->name, e)) < 0)
-                        return r;
-        }
-        if (removal_warn_claims(k, q->name)) {
-                if ((r = q->confirm(q->yes, e)) < 0)
-                        return r;
-        }
-        if (state.need != EVACUATION_DRAIN)
+        if (!drains)
                 progress_print("[drain] %s is not Ready, so it is not drained", q->name);
         else if ((r = drain(k, own, q, e)) < 0)
                 return r;

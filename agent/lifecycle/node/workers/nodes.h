@@ -5,6 +5,7 @@
 #include "agent/lifecycle/node/workers/api.h"
 #include "agent/lifecycle/node/workers/feature.h"
 #include "agent/lifecycle/remove/evacuation.h"
+#include "agent/lifecycle/remove/losses.h"
 
 struct node_list { /* must be zero-initialized */
         const struct session *session;
@@ -27,7 +28,9 @@ struct node_removal {
         const char *name;
         struct evacuation_options options;
         bool yes;
-        int (*confirm)(bool yes, struct error *e); /* called if the worker has local volumes */
+        /* Asks the operator, as removal_prompt() does. */
+        int (*confirm)(const struct losses *l, const char *node, bool has_claims, bool yes,
+                       char **ret_consent, struct error *e);
 };
 /* Drains a worker and deletes its Node, and prints the progress. A drain that times out is undone. */
 int node_remove(const struct config *own, const struct node_removal *q, struct error *e);

@@ -53,10 +53,13 @@ const struct command tree_operate[] = {
           .summary = "remove another master from the cluster",
           .usage = "NODE [OPTIONS]",
           .description = "Removes another master from etcd, the VIP's member list and Kubernetes, and "
-                         "rotates the VIP key. A running master is drained first if the API works. If it has "
-                         "local volumes, the command names their claims, and asks for confirmation at a "
-                         "terminal. NODE is a name, node IP or ID from `triarch master list`. To forget a "
-                         "machine that a recovery removed, add `--old-machine-destroyed`.",
+                         "rotates the VIP key. A running master is drained first. NODE is a name, node IP or "
+                         "ID from `triarch master list`. To forget a "
+                         "machine that a recovery removed, add `--old-machine-destroyed`.\n"
+                         "The command asks before it deletes a pod without a controller, unless "
+                         "`--disable-eviction` is given, and before it frees the stateful pods of a master "
+                         "that does not answer. It also asks if it cannot list the pods. It names the claims "
+                         "of local volumes, but asks about them only at a terminal.",
           .examples = "# Check that the cluster keeps its quorum without cp3\ntriarch master remove cp3 "
                       "--dry-run\n# Remove cp3\ntriarch master remove cp3",
           .options =
@@ -67,9 +70,9 @@ const struct command tree_operate[] = {
           .usage = "NODE [OPTIONS]",
           .description =
                   "Prints the join command for a new machine. NODE is not removed until the new machine runs "
-                  "that command, which also drains it. If it has local volumes, this command names their "
-                  "claims, and asks for confirmation at a terminal. NODE is a name, node IP or ID from "
-                  "`triarch master list`.",
+                  "that command, which also drains it. This command asks the questions of `triarch master "
+                  "remove`, and the join stops if it would lose another pod. NODE is a name, node IP or ID "
+                  "from `triarch master list`.",
           .examples = "# Replace cp3 with a reinstalled machine that has the same name and node IP\ntriarch "
                       "master replace cp3 --old-machine-destroyed",
           .options = OPTIONS(VALUE("ttl", "DURATION", "how long the join command is valid; default: 30m"),
@@ -106,10 +109,11 @@ const struct command tree_operate[] = {
           .usage = "NAME [OPTIONS]",
           .description = "Drains a worker and deletes its Node. Afterwards, run `triarch reset` on the "
                          "worker. If the drain times out, the worker is uncordoned and stays in the cluster. "
-                         "An unreachable worker is deleted without a drain, so make sure that it is off. One "
-                         "that still runs pods without a kubelet is refused. If it has local volumes, the "
-                         "command names their claims, and asks for confirmation at a terminal. Evicted pods "
-                         "lose their emptyDir volumes.",
+                         "A worker that still runs pods without a kubelet is refused. Evicted pods lose "
+                         "their emptyDir volumes.\n"
+                         "An unreachable worker is deleted without a drain, so make sure that it is off. The "
+                         "command asks if that frees stateful pods, or deletes a pod without a controller. "
+                         "It names the claims of local volumes, but asks about them only at a terminal.",
           .examples = "# Remove worker7\ntriarch node remove worker7",
           .options = OPTIONS(REMOVAL_OPTIONS) },
         { .path = "node out-of-service",

@@ -103,7 +103,7 @@ const struct command tree_setup[] = {
                   "machine.\n"
                   "`--undo` removes the etcd member, Node, units, host settings and files of an unfinished "
                   "join, and the programs that triarch installed. It fails while the cluster is unreachable, "
-                  "and can be repeated.",
+                  "or needs this master, and can be repeated.",
           .examples =
                   "# Join as a master, with the token in a file\n"
                   "triarch join 192.0.2.11 --token-file token.txt --discovery-token-ca-cert-hash sha256:HEX\n"

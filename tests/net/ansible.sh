@@ -1,4 +1,5 @@
 # The Ansible role on machines that are chroots into overlays of this system. A machine that does not exist is unreachable.
+# shellcheck shell=bash
 . "$(dirname "${BASH_SOURCE[0]}")/fixture.sh"
 playbook=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../packaging/ansible/site.yml")
 

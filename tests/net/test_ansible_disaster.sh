@@ -13,6 +13,7 @@ on_m1() { # [OPTION...]: sets out
 }
 inventory() { printf '[masters]\n%s\n[witnesses]\n%s\n[workers]\n%s\n' "${1// /$'\n'}" "$2" "$3" >inventory; } # MASTERS WITNESS WORKER
 
+# shellcheck disable=SC2016 # the program expands it
 printf '#!/bin/sh\necho "$1" >>/ran\nexit 1\n' | install -D /dev/stdin package/usr/bin/triarch
 package triarch 1 .
 for name in m1 m2 witness old new; do machine $name; done

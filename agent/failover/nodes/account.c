@@ -70,6 +70,8 @@ static const char *const objects[] = {
                 RBAC("Role", NOTICE, IN("kube-system"))
                 "rules: [{" ON_LEASE(NOTICE, "patch") "}]\n"
                 BINDING("RoleBinding", "Role", NOTICE, IN("kube-system"))
+                /* A node that shuts down must know whether the Job controller runs. */
+                GRANT_NODES("triarch-node-shutdown", ON_LEASE("kube-controller-manager", "get"))
                 OBJECT("v1", "ConfigMap", ENABLED, IN("kube-system")),
 };
 

@@ -106,11 +106,13 @@ job() {
 	local version=$out
 	invoke node remove w4 --timeout 1s
 	expect "a budget protects a Job's pod" '^status 1' 'budget backup'
-	check "which still counts" job_is_counted
-	check "and was never changed" prints "$version" kubectl get pod backup -o 'jsonpath={.metadata.resourceVersion}'
+	check "which was never changed" prints "$version" kubectl get pod backup -o 'jsonpath={.metadata.resourceVersion}'
+	invoke node remove w4 --timeout 1s --disable-eviction
+	check "--disable-eviction overrides the budget" is_terminating backup
+	check "and leaves the pod to its Job" job_is_counted
+	must kubectl patch pod backup --type merge -p 'metadata: {finalizers: null}'
 	invoke node remove w4 --timeout 60s --disable-eviction
-	expect "--disable-eviction overrides the budget" 'w4 was removed'
-	check "and the Job cannot count the interrupted pod" is_deleted pod backup
+	expect "after which the node is removed" 'w4 was removed'
 }
 
 is_terminating() { prints_line . kubectl get pod "$1" -o 'jsonpath={.metadata.deletionTimestamp}'; }

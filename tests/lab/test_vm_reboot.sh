@@ -78,8 +78,8 @@ both_jobs() { # BOOT-ID EVENT
         [ "$(pod_events "$1" | awk -v event="$2" '$3 == event { print $2 }' | sort | xargs)" = "never retry" ]
 }
 
-jobs_have_no_failure() {
-        [ "$(k get jobs -o 'jsonpath={range .items[*]}{.status.succeeded}/{.status.failed} {end}')" = "1/ 1/ " ]
+jobs_have_one_failure() {
+        [ "$(k get jobs -o 'jsonpath={range .items[*]}{.status.succeeded}/{.status.failed} {end}')" = "1/1 1/1 " ]
 }
 
 # Prints the UID, phase, readiness and start time of each pod under test.
@@ -181,7 +181,7 @@ expect "after the boot, each process starts again" poll 180 all_started "$new_bo
 expect "the same pods are running and ready" poll 90 same_are_ready
 expect "the endpoint is back" poll 60 both_endpoints_are_ready
 expect "both Jobs run again" poll 120 both_jobs "$new_boot" complete
-expect "and complete without a failure" poll 60 jobs_have_no_failure
+expect "and count one failure, as after a drain" poll 60 jobs_have_one_failure
 k delete jobs --all >/dev/null
 expect "no pod has failed" poll 60 no_pod_has_failed
 k get pods -A -o wide --field-selector "spec.nodeName=$worker"

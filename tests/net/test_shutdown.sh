@@ -96,7 +96,7 @@ dependencies() {
 	running=$!
 	wait_for 120 becomes '^2' '{.metadata.deletionTimestamp} {.status.conditions[*].type} {.metadata.finalizers}' pod import
 	expect "a Job's pod is marked as in a drain" DisruptionTarget
-	expect "and its Job will not count it" example.com/keep '!job-tracking'
+	expect "and keeps its finalizers" example.com/keep job-tracking
 	must kubectl patch pod import --type merge -p '{"metadata": {"finalizers": null}}'
 	wait "$running" || bad "the shutdown succeeds" "$(<"$dir/shutdown.log")"
 	out=$(grep rollout "$dir/shutdown.log")
@@ -262,12 +262,12 @@ job_with_webhook() {
 	webhook_down UPDATE 'pods, pods/status'
 	"$triarch" cluster shutdown --yes >"$dir/job.log" 2>&1 &
 	running=$!
-	check_within 60 "a Job's pod stops although its finalizer cannot be removed" becomes '^2' '{.metadata.deletionTimestamp}' pod import
+	check_within 60 "a Job's pod stops although it cannot be marked" becomes '^2' '{.metadata.deletionTimestamp}' pod import
 	webhook_gone
 	must kubectl patch pod import --type merge -p '{"metadata": {"finalizers": null}}'
 	wait "$running"
 	out="status $?"$'\n'$(<"$dir/job.log")
-	expect "with a warning" '^status 0' 'default/import may count it as complete.*policy.example.com'
+	expect "with a warning" '^status 0' 'DisruptionTarget on the pod default/import.*policy.example.com'
 	must "$triarch" cluster shutdown --cancel
 }
 
@@ -280,16 +280,6 @@ stop_with_webhooks() {
 	webhook_down UPDATE 'pods, pods/status' "$silent_port"
 	invoke cluster shutdown --yes
 	expect "the pods stop although their updates hang" '^status 0'
-	webhook_gone
-	create "$(pod default/import Job 'nodeName: w1' 'finalizers: [batch.kubernetes.io/job-tracking]')"
-	webhook_down DELETE pods
-	invoke cluster shutdown --yes --timeout 10s
-	get '{.metadata.finalizers}' pod import
-	expect "a Job's pod that cannot be deleted still counts" job-tracking
-	webhook_gone
-	webhook_down UPDATE pods/status
-	invoke cluster shutdown --yes
-	expect "it stops although its status cannot be written" '^status 0'
 	webhook_gone
 	webhook_down UPDATE nodes "$silent_port" Ignore
 	invoke cluster shutdown --cancel

@@ -4,12 +4,13 @@
  *
  * The kubelet is active unless DIR/stopped exists. The agent is active if DIR/agent exists, and no other unit
  * is installed. Each job is printed, waits while the test holds an flock on DIR, and then succeeds without
- * any effect. */
+ * any effect. The system is shutting down if DIR/stopping exists. */
 #include "agent/base/clients/unit.h"
 #include "tests/unit/unit_states.h"
 #include <sys/file.h>
 
-#define JOB "/org/freedesktop/systemd1/job/1"
+#define MANAGER "/org/freedesktop/systemd1"
+#define JOB     MANAGER "/job/1"
 
 static int await_test(void) {
         CLEANUP(closep) int dir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -29,7 +30,7 @@ static int run_job(sd_bus_message *call) {
                 return r;
         if ((r = sd_bus_reply_method_return(call, "o", JOB)) < 0)
                 return r;
-        if ((r = sd_bus_message_new_signal(sd_bus_message_get_bus(call), &done, "/org/freedesktop/systemd1",
+        if ((r = sd_bus_message_new_signal(sd_bus_message_get_bus(call), &done, MANAGER,
                                            "org.freedesktop.systemd1.Manager", "JobRemoved")) < 0 ||
             (r = sd_bus_message_set_sender(done, ":1.0")) < 0 ||
             (r = sd_bus_message_append(done, "uoss", 1, JOB, unit, "done")) < 0)
@@ -47,6 +48,9 @@ static int answer(sd_bus_message *m, void *userdata, sd_bus_error *error) {
         (void)userdata;
         if (sd_bus_message_is_method_call(m, NULL, "AddMatch"))
                 return sd_bus_reply_method_return(m, "");
+        if (sd_bus_message_is_method_call(m, NULL, "Get") && !strcmp(sd_bus_message_get_path(m), MANAGER))
+                return sd_bus_reply_method_return(m, "v", "s",
+                                                  access("stopping", F_OK) == 0 ? "stopping" : "running");
         if (sd_bus_message_is_method_call(m, NULL, "StartUnit") ||
             sd_bus_message_is_method_call(m, NULL, "RestartUnit") ||
             sd_bus_message_is_method_call(m, NULL, "StopUnit"))

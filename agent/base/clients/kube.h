@@ -85,8 +85,6 @@ int kube_list_cached(struct kube *k, const struct kube_ref *ref, const char *lab
                      json_t **ret, struct error *e);
 /* Evicts a pod. Returns -EAGAIN at once if a disruption budget does not allow it. */
 int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e);
-/* Does the same as a dry run. */
-int kube_try_evict(struct kube *k, const struct kube_ref *pod, struct error *e);
 
 enum kube_patch { KUBE_PATCH_STRATEGIC, KUBE_PATCH_MERGE, KUBE_PATCH_JSON };
 int kube_patch(struct kube *k, const struct kube_ref *ref, enum kube_patch how, const json_t *patch,

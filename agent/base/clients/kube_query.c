@@ -53,7 +53,8 @@ void kube_wrap_fields(const char *outer, const char *fields, char out[KUBE_FIELD
 
 static void append_selectors(const struct kube_query *q, char path[KUBE_PATH_SIZE]) {
         if (q->ref.name)
-                text_append(path, KUBE_PATH_SIZE, "&fieldSelector=metadata.name%%3D%s", q->ref.name);
+                text_append(path, KUBE_PATH_SIZE, "&fieldSelector=metadata.name%%3D%s%s%s", q->ref.name,
+                            q->node ? ",spec.nodeName%3D" : "", q->node ?: "");
         else if (q->node)
                 text_append(path, KUBE_PATH_SIZE, "&fieldSelector=spec.nodeName%%3D%s%s", q->node,
                             q->unfinished ? ",status.phase!%3DSucceeded,status.phase!%3DFailed" : "");

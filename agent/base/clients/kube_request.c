@@ -118,22 +118,14 @@ int kube_approve(struct kube *k, const json_t *csr, const char *reason, const ch
         return r < 0 ? r : send_to(k, &to, "application/merge-patch+json", body, NULL, e);
 }
 
-static int evict(struct kube *k, const struct kube_ref *pod, const char *suffix, struct error *e) {
+int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e) {
         CLEANUP(jread_decref)
         json_t *body = json_pack("{s:s, s:s, s:{s:s, s:s}}", "apiVersion", "policy/v1", "kind", "Eviction",
                                  "metadata", "namespace", pod->namespace, "name", pod->name);
         struct target to = { .method = "POST" };
-        int r = body ? address(pod, false, suffix, &to, e) : no_memory(pod->kind, e);
+        int r = body ? address(pod, false, "/eviction", &to, e) : no_memory(pod->kind, e);
 
         return r < 0 ? r : send_to(k, &to, "application/json", body, NULL, e);
-}
-
-int kube_evict(struct kube *k, const struct kube_ref *pod, struct error *e) {
-        return evict(k, pod, "/eviction", e);
-}
-
-int kube_try_evict(struct kube *k, const struct kube_ref *pod, struct error *e) {
-        return evict(k, pod, "/eviction?dryRun=All", e);
 }
 
 int kube_delete_now(struct kube *k, const struct kube_ref *ref, struct error *e) {

@@ -1,5 +1,4 @@
 #include "agent/lifecycle/drain/evict.h"
-#include "agent/base/clients/kube_job.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/dns/move.h"
@@ -84,13 +83,7 @@ static bool evict(struct kube *k, const struct survey_pod *pod, const struct dra
                           ref.namespace, ref.name, ref.namespace, ref.name);
                 return false;
         }
-        if (pod->role == SURVEY_POD_JOB)
-                r = kube_job_interrupt(k, &ref, pod->uid, d->no_eviction ? KUBE_JOB_DELETE : KUBE_JOB_EVICT,
-                                       &why);
-        else if (d->no_eviction)
-                r = kube_delete(k, &ref, &why);
-        else
-                r = kube_evict(k, &ref, &why);
+        r = d->no_eviction ? kube_delete(k, &ref, &why) : kube_evict(k, &ref, &why);
         if (r == 0 || r == -ENOENT)
                 return true;
         if ((budget = strstr(why.message, "The disruption budget")))

@@ -186,16 +186,20 @@ static bool is_canceled(struct writes *w) {
 static bool stop_pod(struct kube *k, size_t index, void *userdata) {
         struct writes *w = userdata;
         const struct shutdown_pod *pod = &w->round->pods.v[index];
+        bool marked;
 
         if (pod->exemption || pod->waits || pod->terminating || pod->rank > w->rank)
                 return true;
         if (wait_is_over(w->deadline) || is_canceled(w))
                 return false;
-        (void)shutdown_pod_mark(&w->marks, k, pod);
+        marked = shutdown_pod_mark(&w->marks, k, pod) == 0;
         if (shutdown_pod_delete(&w->deletions, k, pod) < 0) {
                 *w->error = w->deletions.failure;
                 return true;
         }
+        if (!marked)
+                clean_line(stderr, "warning: failed to set DisruptionTarget on the pod %s/%s: %s",
+                           pod->ref.namespace, pod->ref.name, w->marks.failure.message);
         /* The pod may be gone before the next round. */
         w->round->applications->replacement = wait_begin(REPLACEMENT_US, 0);
         return true;

@@ -1,15 +1,14 @@
 #include "agent/lifecycle/shutdown/writer.h"
 #include "agent/base/clients/kube_any.h"
-#include "agent/base/clients/kube_job.h"
+#include "agent/base/clients/kube_disruption.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
-#include "agent/base/common/time_text.h"
 #include "agent/lifecycle/shutdown/nodes.h"
 #include <errno.h>
 
 enum { TOLERATED_NODES_MAX = 32 };
 enum { LOST_MAX_US = 4500000 }; /* less than one request that times out */
-enum verb { PATCH, PATCH_STATUS, DELETE };
+enum verb { PATCH, MARK, DELETE };
 
 void shutdown_writer_done(struct shutdown_writer *w) {
         json_decref(TAKE_PTR(w->lost_us));
@@ -18,14 +17,13 @@ void shutdown_writer_done(struct shutdown_writer *w) {
 
 static int request(struct kube *k, const struct shutdown_pod *pod, enum verb verb, const json_t *patch,
                    struct error *e) {
-        if (verb == DELETE && !strcmp(pod->controller, "Job"))
-                return kube_job_interrupt(k, &pod->ref, pod->uid, KUBE_JOB_DELETE, e);
+        if (verb == MARK)
+                return kube_mark_disrupted(k, &pod->ref, pod->uid, "ClusterShutdown",
+                                           "triarch is shutting the cluster down", e);
         if (verb == DELETE)
                 return kube_delete_uid(k, &pod->ref, pod->uid, e);
         if (!patch)
                 return error_memory(e);
-        if (verb == PATCH_STATUS)
-                return kube_patch_status(k, &pod->ref, patch, e);
         return kube_patch(k, &pod->ref, KUBE_PATCH_MERGE, patch, NULL, e);
 }
 
@@ -72,17 +70,7 @@ static bool ignores_mark(const char *controller) {
 }
 
 int shutdown_pod_mark(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod) {
-        CLEANUP(jread_decref) json_t *patch = NULL;
-        char since[TIME_TEXT_SIZE];
-
-        if (ignores_mark(pod->controller))
-                return 0;
-        time_text((struct timespec){ .tv_sec = time(NULL) }, since);
-        patch = json_pack("{s:{s:s}, s:{s:[{s:s, s:s, s:s, s:s, s:s}]}}", "metadata", "uid", pod->uid,
-                          "status", "conditions", "type", "DisruptionTarget", "status", "True", "reason",
-                          "ClusterShutdown", "message", "triarch is shutting the cluster down",
-                          "lastTransitionTime", since);
-        return write_pod(w, k, pod, PATCH_STATUS, patch);
+        return ignores_mark(pod->controller) ? 0 : write_pod(w, k, pod, MARK, NULL);
 }
 
 int shutdown_pod_delete(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod) {

@@ -18,8 +18,7 @@ void shutdown_writer_done(struct shutdown_writer *w);
 /* Sets the condition DisruptionTarget as an eviction does. Skips a pod whose controller is known to ignore
  * it. */
 int shutdown_pod_mark(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod);
-/* Deletes the pod with its grace period, but never a replacement with the same name. A Job runs its pod again
- * (kube_job.h). */
+/* Deletes the pod with its grace period, but never a replacement with the same name. */
 int shutdown_pod_delete(struct shutdown_writer *w, struct kube *k, const struct shutdown_pod *pod);
 
 /* Removes the time limits of a pod's tolerations, and saves them in an annotation. Otherwise Kubernetes

@@ -168,19 +168,6 @@ int cri_container_result(struct cri *c, const char *id, struct cri_exited *ret, 
         return r < 0 ? cri_failed(c, r, &s, e) : ret->finished_us > 0;
 }
 
-int cri_container_remove(struct cri *c, const char *id, struct error *e) {
-        struct pb_out q = { 0 };
-        struct grpc_status s;
-        int r;
-
-        pb_text(&q, 1, id);
-        r = cri_call(c, "/runtime.v1.RuntimeService/RemoveContainer", &q, &(struct cri_answer){ NULL, NULL },
-                     ASK_TIMEOUT_S, &s);
-        if (r == -EREMOTEIO && s.code == GRPC_NOT_FOUND)
-                return 0;
-        return r < 0 ? cri_failed(c, r, &s, e) : 0;
-}
-
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e) {
         struct pb_out q = { 0 };
         struct grpc_status s;

@@ -36,7 +36,5 @@ int cri_container_exited(struct cri *c, const char *name, const char *node, stru
 /* Stops a container with SIGTERM (or the image's stop signal), and with SIGKILL after grace_s seconds.
  * Returns when it has exited. A container that no longer exists is not an error. */
 int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct error *e);
-/* Removes a container, and with it its exit status. One that no longer exists is not an error. */
-int cri_container_remove(struct cri *c, const char *id, struct error *e);
 
 #endif

@@ -16,7 +16,6 @@ struct kind {
         uint64_t state; /* of the items that are wanted */
 };
 static const struct kind containers = { SERVICE "ListContainers", 6, 8, 1 };
-static const struct kind exited_containers = { SERVICE "ListContainers", 6, 8, 2 };
 static const struct kind sandboxes = { SERVICE "ListPodSandbox", 3, 5, 0 };
 
 struct listing {
@@ -127,16 +126,6 @@ int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e) {
         const int r = stop_containers(c, grace_s, e);
 
         stop_sandboxes(c);
-        return r;
-}
-
-int cri_pod_remove_exited(struct cri *c, const char *uid, struct error *e) {
-        CLEANUP(listing_done)
-        struct listing l = { .kind = &exited_containers, .label = UID_LABEL, .value = uid };
-        int r = list(c, &l, e);
-
-        for (size_t i = 0; r == 0 && i < l.n; i++)
-                r = cri_container_remove(c, l.ids[i], e);
         return r;
 }
 

@@ -175,7 +175,6 @@ static int read_pod_label(struct cri_running *x, const struct pb_value *label) {
 
         if (r < 0)
                 return r;
-        x->labels.revision |= !strcmp(key, "pod-template-hash") || !strcmp(key, "controller-revision-hash");
         x->labels.daemon_set |= !strcmp(key, "pod-template-generation");
         x->labels.job |= !strcmp(key, "job-name") || !strcmp(key, "batch.kubernetes.io/job-name");
         return 0;

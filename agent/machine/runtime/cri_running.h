@@ -15,7 +15,6 @@ struct cri_running { /* all strings are owned, and NULL if the runtime does not 
         char *pod_ip;
         bool host_network;
         struct {
-                bool revision; /* of a Deployment, StatefulSet or DaemonSet */
                 bool daemon_set, job;
         } labels;      /* whether its pod has those that these controllers set */
         char **mounts; /* the paths on the host */

@@ -162,7 +162,6 @@ items:
   kind: Job
   metadata: {name: never, namespace: default}
   spec:
-    backoffLimit: 0
     template:
       spec:
         nodeSelector: *worker
@@ -187,7 +186,6 @@ items:
   kind: Job
   metadata: {name: retry, namespace: default}
   spec:
-    backoffLimit: 0
     template:
       spec:
         nodeSelector: *worker

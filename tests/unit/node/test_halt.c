@@ -125,50 +125,23 @@ static void test_labels_stand_in_for_the_api(void **state) {
         static struct halt_pods pods;
 
         (void)state;
-        assert_true(halt_pod_of(&no_pods, &x).completes);
-        x.labels.revision = x.labels.daemon_set = true;
-        assert_false(halt_pod_of(&no_pods, &x).completes);
+        x.labels.daemon_set = true;
+        assert_false(halt_pod_of(&no_pods, &x).of_job);
         assert_true(halt_pod_of(&no_pods, &x).of_daemon_set);
 
-        add_pod(&pods, "a", "Job", "{\"restartPolicy\": \"OnFailure\"}");
-        assert_true(halt_pod_of(&pods, &x).completes);
+        add_pod(&pods, "a", "Job", "{}");
         assert_true(halt_pod_of(&pods, &x).of_job);
 
         x.labels.job = true; /* its template has the labels of another pod */
-        assert_true(halt_pod_of(&no_pods, &x).completes);
-        assert_false(halt_pod_of(&no_pods, &x).of_job);
+        assert_true(halt_pod_of(&no_pods, &x).of_job);
+        assert_false(halt_pod_of(&no_pods, &x).of_daemon_set);
 
         x.pod_uid = (char *)"5e0c1f527a514c0e9d550b6a3f1c2d4e"; /* of a static pod */
-        assert_false(halt_pod_of(&no_pods, &x).completes);
+        assert_false(halt_pod_of(&no_pods, &x).of_job);
 
         pods.n = HALT_PODS_MAX;
         add_pod(&pods, "b", "Job", "{}");
         assert_int_equal(pods.n, HALT_PODS_MAX);
-}
-
-static void test_some_pods_of_jobs_are_not_replaced(void **state) {
-        static const struct {
-                const char *policy, *fields;
-                bool replaced;
-        } rows[] = {
-                { "OnFailure", "\"volumes\": [{\"emptyDir\": {}}]", false },
-                { "OnFailure", "\"volumes\": [{}, {\"ephemeral\": {}}]", false },
-                { "OnFailure", "\"volumes\": [{\"emptyDir\": {\"medium\": \"Memory\"}}, {}]", true },
-                { "Never", "\"volumes\": [{\"emptyDir\": {}}]", true },
-                { "Never", "\"hostPID\": true", false },
-        };
-        static struct halt_pods pods;
-
-        (void)state;
-        for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-                char spec[256];
-
-                snprintf(spec, sizeof spec, "{\"restartPolicy\": \"%s\", %s}", rows[i].policy,
-                         rows[i].fields);
-                add_pod(&pods, "a", "Job", spec);
-                assert_int_equal(pods.v[i].of_job, rows[i].replaced);
-                assert_true(pods.v[i].completes);
-        }
 }
 
 static void test_the_url_of_a_hook(void **state) {
@@ -277,7 +250,6 @@ int main(void) {
                 cmocka_unit_test(test_the_grace_period_is_that_of_the_pod),
                 cmocka_unit_test(test_sidecars_stop_last_and_in_order),
                 cmocka_unit_test(test_labels_stand_in_for_the_api),
-                cmocka_unit_test(test_some_pods_of_jobs_are_not_replaced),
                 cmocka_unit_test(test_the_url_of_a_hook),
                 cmocka_unit_test(test_a_hook_that_hangs_ends_at_the_limit),
                 cmocka_unit_test(test_a_sleep_ends_at_the_limit),

@@ -1,7 +1,7 @@
 /* The requests of a node that shuts down, when the API refuses some of them. */
 #include "agent/base/clients/shutdown.h"
 #include "agent/base/common/paths.h"
-#include "agent/lifecycle/node/halt/api.h"
+#include "agent/lifecycle/node/halt/job.h"
 #include "tests/unit/kube_script.h"
 #include "tests/unit/private_master.h"
 
@@ -53,27 +53,50 @@ static void test_the_pods_are_listed_although_a_webhook_refuses_the_announcement
         assert_int_equal(pods.n, 1);
 }
 
-static void test_a_job_is_rerun_through_the_second_server(void **state) {
-        const struct cri_running job = { .namespace = (char *)"a",
-                                         .pod = (char *)"backup",
-                                         .pod_uid = (char *)"1" };
-        struct halt_api api;
+#define JOB_POD(metadata)                                                                                    \
+        "{'metadata': {'uid': '1', 'ownerReferences': [{'kind': 'Job', 'controller': true}]" metadata "}}"
 
-        server_make_pki(*state);
-        script_add_json(&script, "{}");
-        script_add_json(&script, "{}");
-        api = begin(*state);
-        api.servers[0] = "https://127.0.0.1:1";
-        halt_rerun_job(&api, &job);
+static bool interrupt(void *root, const char *first_server) {
+        const struct cri_running x = { .namespace = (char *)"a",
+                                       .pod = (char *)"backup",
+                                       .pod_uid = (char *)"1" };
+        const struct waiting limit = wait_begin(120000000, 0);
+        struct halt_api api = begin(root);
+        struct halt_job job = { .api = &api, .container = &x, .limit = &limit };
+        struct error e;
+        bool known;
+
+        api.servers[0] = first_server ?: api.servers[0];
+        known = halt_job_interrupt(&job, &e);
         script_end(&script);
-        script_assert_methods(&script, "GET DELETE");
+        return known;
+}
+
+static void test_a_job_is_interrupted_through_the_second_server(void **state) {
+        server_make_pki(*state);
+        script_add_list(&script, JOB_POD(""));
+        script_add_json(&script, "{}");
+        script_add_json(&script, "{}");
+        script_add_list(&script, JOB_POD(", 'deletionTimestamp': 'now'"));
+        assert_true(interrupt(*state, "https://127.0.0.1:1"));
+        script_assert_methods(&script, "GET PATCH DELETE GET");
+}
+
+static void test_another_pod_with_the_same_name_stays(void **state) {
+        server_make_pki(*state);
+        script_add_list(
+                &script,
+                "{'metadata': {'uid': '2', 'ownerReferences': [{'kind': 'Job', 'controller': true}]}}");
+        assert_true(interrupt(*state, NULL));
+        script_assert_methods(&script, "GET");
 }
 
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_a_clone_announces_nothing),
                 tmp_test(test_the_pods_are_listed_although_a_webhook_refuses_the_announcement),
-                tmp_test(test_a_job_is_rerun_through_the_second_server),
+                tmp_test(test_a_job_is_interrupted_through_the_second_server),
+                tmp_test(test_another_pod_with_the_same_name_stays),
         };
 
         return private_machine_enter() ? cmocka_run_group_tests(tests, add_interface, NULL) : 77;

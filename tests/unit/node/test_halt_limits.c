@@ -1,8 +1,9 @@
-/* The time limits of a node's shutdown, on a virtual clock, and the results that it discards. lab/setup and
+/* The time limits of a node's shutdown, on a virtual clock, and how it stops the pod of a Job. lab/setup and
  * lab/reboot have a real runtime. */
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
+#include "agent/lifecycle/node/halt/job.h"
 #include "agent/lifecycle/node/halt/run.h"
 #include "agent/lifecycle/node/halt/stop.h"
 #include "agent/lifecycle/node/halt/volumes.h"
@@ -24,8 +25,9 @@ static struct world {
         pid_t hung[8];
         size_t n_hung;
         atomic_bool sidecar_stopped;
-        bool job_exited;
-        int job_status; /* after its stop; negative: the stop fails, and so does the removal */
+        atomic_bool job_exited;
+        bool job_hangs;   /* its stop fails */
+        bool job_unaware; /* the Job does not learn of the interruption */
         struct halt_pods pods;
 } * world;
 
@@ -46,16 +48,25 @@ static void stop_clock(void) {
         world->hangs = false;
 }
 
-/* ---- replacements of api.c, volumes.c, cri_running.c, cri_container.c and cri_pods.c ---- */
+/* ---- replacements of api.c, job.c, volumes.c, cri_running.c, cri_container.c and cri_pods.c ---- */
 
 void halt_announce(const struct halt_api *api, const struct waiting *limit, struct halt_pods *ret) {
         (void)api, (void)limit, (void)ret;
         hang("announce", 0);
 }
 
-void halt_rerun_job(const struct halt_api *api, const struct cri_running *x) {
-        (void)api, (void)x;
-        record("rerun", 0);
+bool halt_job_interrupt(struct halt_job *j, struct error *e) {
+        record("delete", 0);
+        j->deleted = true;
+        error_set(e, EXIT_FAILED, "no API");
+        world->hangs = world->job_unaware;
+        return !world->job_unaware;
+}
+
+void halt_job_report(struct halt_job *j, const struct halt_exit *exits, size_t n) {
+        (void)j;
+        for (size_t i = 0; i < n; i++)
+                text_append(world->trace, sizeof world->trace, "report %s\n", exits[i].container);
 }
 
 bool cri_pod_is_static(const char *uid) {
@@ -68,22 +79,10 @@ int cri_pods_stop(struct cri *c, unsigned grace_s, struct error *e) {
         return error_errno(e, -ENOSYS, NULL, "failed to stop the pods");
 }
 
-int cri_pod_remove_exited(struct cri *c, const char *uid, struct error *e) {
-        (void)c, (void)uid, (void)e;
-        record("remove the rest", 0);
-        return 0;
-}
-
 int cri_container_result(struct cri *c, const char *id, struct cri_exited *ret, struct error *e) {
         (void)c, (void)id, (void)e;
-        *ret = (struct cri_exited){ .status = world->job_status };
+        *ret = (struct cri_exited){ 0 };
         return world->job_exited;
-}
-
-int cri_container_remove(struct cri *c, const char *id, struct error *e) {
-        (void)c;
-        record("remove", 0);
-        return world->job_status < 0 ? error_errno(e, -EIO, id, "failed to remove") : 0;
 }
 
 void halt_release_volumes(void) {
@@ -97,7 +96,6 @@ static struct cri_running container(const char *name, const char *namespace, con
                                      .namespace = (char *)namespace,
                                      .pod = (char *)name,
                                      .pod_uid = (char *)uid,
-                                     .labels.revision = true,
                                      .grace = (char *)grace_s };
 }
 
@@ -147,7 +145,7 @@ int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct e
         (void)c;
         if (!strcmp(id, "job")) {
                 record(id, grace_s);
-                world->job_exited = world->job_status >= 0;
+                world->job_exited = !world->job_hangs;
                 return world->job_exited ? 0 : error_errno(e, -EIO, id, "failed to stop");
         }
         if (!strcmp(id, "sidecar")) {
@@ -234,7 +232,7 @@ static void test_a_sidecar_waits_only_for_the_grace_period(void **state) {
                                           "[30] sidecar within 2 s\n");
 }
 
-static void test_a_job_runs_again_only_after_its_sidecar_has_stopped(void **state) {
+static void test_a_job_is_reported_only_after_its_sidecar_has_stopped(void **state) {
         struct cri_running v[] = { container("sidecar", "shop", "1", "30"),
                                    container("job", "shop", "1", "30") };
         const struct halt_plan plan = { .socket = "/run/absent.sock",
@@ -242,44 +240,28 @@ static void test_a_job_runs_again_only_after_its_sidecar_has_stopped(void **stat
                                         .pods = &world->pods };
 
         (void)state;
-        world->job_status = 143;
-        world->pods.v[world->pods.n++] =
-                (struct halt_pod){ "1", .completes = true, .of_job = true, .sidecars = "\nsidecar\n" };
+        world->pods.v[world->pods.n++] = (struct halt_pod){ "1", .of_job = true, .sidecars = "\nsidecar\n" };
         assert_int_equal(halt_stop_stage(&plan, HALT_APPLICATIONS, 120).stopped, 2);
-        assert_string_equal(world->trace, "[0] job within 30 s\n"
+        assert_string_equal(world->trace, "[0] delete\n"
+                                          "[0] job within 30 s\n"
                                           "[0] sidecar within 30 s\n"
-                                          "[0] rerun\n");
+                                          "report sidecar\n"
+                                          "report job\n");
 }
 
-static void test_only_an_interrupted_success_is_discarded(void **state) {
+static void test_a_job_gets_sigterm_only_if_it_knows_of_the_interruption(void **state) {
+        static char *volume = (char *)"/var/lib/kubelet/pods/1/volumes/kubernetes.io~nfs/data";
         static const struct {
-                struct halt_pod pod;
-                bool exited_before;
-                int status;
                 const char *trace;
+                bool of_job, exited, hangs, unaware, served;
+                size_t left;
         } rows[] = {
-                { { "1", .completes = true, .of_job = true },
-                  false,
-                  0,
-                  "[0] job within 30 s\n[0] remove\n[0] rerun\n[0] remove the rest\n" },
-                { { "1", .completes = true, .of_job = true },
-                  false,
-                  143,
-                  "[0] job within 30 s\n[0] rerun\n" },
-                { { "1", .completes = true, .of_job = true },
-                  false,
-                  -1,
-                  "[0] job within 30 s\n[0] remove\n" },
-                { { "1", .completes = true, .of_job = true }, true, 0, "" },
-                { { "1", .completes = true, .of_job = true, .sidecars = "\njob\n" },
-                  false,
-                  0,
-                  "[0] job within 30 s\n" },
-                { { "1", .completes = true },
-                  false,
-                  0,
-                  "[0] job within 30 s\n[0] remove\n[0] remove the rest\n" },
-                { { "1", .completes = false }, false, 0, "[0] job within 30 s\n" },
+                { "[0] job within 30 s\n", .of_job = false },
+                { "[0] job within 30 s\n", .of_job = true, .exited = true },
+                { "[0] delete\n[0] job within 30 s\nreport job\n", .of_job = true, .served = true },
+                { "[0] delete\n[0] job within 30 s\n", .of_job = true, .hangs = true },
+                { "[0] delete\n", .of_job = true, .unaware = true, .left = 1 },
+                { "[0] delete\n[30] job\n", .of_job = true, .unaware = true, .served = true },
         };
         struct cri_running job = container("job", "shop", "1", "30");
         const struct halt_plan plan = { .socket = "/run/absent.sock",
@@ -287,13 +269,19 @@ static void test_only_an_interrupted_success_is_discarded(void **state) {
                                         .pods = &world->pods };
 
         (void)state;
-        world->pods.n = 1;
+        job.mounts = &volume;
         for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+                struct halt_result result;
+
                 *world->trace = '\0';
-                world->pods.v[0] = rows[i].pod;
-                world->job_exited = rows[i].exited_before;
-                world->job_status = rows[i].status;
-                assert_int_equal(halt_stop_stage(&plan, HALT_APPLICATIONS, 120).failed, rows[i].status < 0);
+                job.labels.job = rows[i].of_job;
+                job.n_mounts = rows[i].served;
+                world->job_exited = rows[i].exited;
+                world->job_hangs = rows[i].hangs;
+                world->job_unaware = rows[i].unaware;
+                result = halt_stop_stage(&plan, HALT_APPLICATIONS, 120);
+                assert_int_equal(result.failed, rows[i].hangs);
+                assert_int_equal(result.left, rows[i].left);
                 assert_string_equal(world->trace, rows[i].trace);
         }
 }
@@ -306,10 +294,10 @@ int main(void) {
                                                 tmp_teardown),
                 cmocka_unit_test_setup_teardown(test_a_sidecar_waits_only_for_the_grace_period, begin,
                                                 tmp_teardown),
-                cmocka_unit_test_setup_teardown(test_a_job_runs_again_only_after_its_sidecar_has_stopped,
+                cmocka_unit_test_setup_teardown(test_a_job_is_reported_only_after_its_sidecar_has_stopped,
                                                 begin, tmp_teardown),
-                cmocka_unit_test_setup_teardown(test_only_an_interrupted_success_is_discarded, begin,
-                                                tmp_teardown),
+                cmocka_unit_test_setup_teardown(test_a_job_gets_sigterm_only_if_it_knows_of_the_interruption,
+                                                begin, tmp_teardown),
         };
 
         world = mmap(NULL, sizeof *world, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

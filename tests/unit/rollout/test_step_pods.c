@@ -56,11 +56,6 @@ int cri_container_stop(struct cri *c, const char *id, unsigned grace_s, struct e
         return error_errno(e, -ENOSYS, id, "failed to stop");
 }
 
-int cri_container_remove(struct cri *c, const char *id, struct error *e) {
-        (void)c;
-        return error_errno(e, -ENOSYS, id, "failed to remove");
-}
-
 int cri_compare(struct cri *c, const char *id, const struct static_pod *pod, const char *name,
                 char ret[CRI_DIFFERENCE_SIZE], struct error *e) {
         (void)c, (void)id, (void)pod, (void)name, (void)e;

@@ -1,8 +1,6 @@
 #include "agent/lifecycle/node/halt/api.h"
-#include "agent/base/clients/kube_job.h"
 #include "agent/base/clients/kube_query.h"
 #include "agent/base/clients/shutdown.h"
-#include "agent/base/common/clean.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/progress.h"
 #include "agent/failover/nodes/departure.h"
@@ -10,12 +8,9 @@
 
 enum {
         CALL_MS = 1200,
-        JOB_CALL_MS = 3000,
         RETRY_MS = 200,
         TOO_LATE_S = 3, /* kube-proxy would no longer learn of it in time */
 };
-
-/* ---- before the pods stop ---- */
 
 static void list_pods(struct kube *k, const char *node, struct halt_pods *ret) {
         const struct kube_query pods = { .ref = { .api_version = "v1", .kind = "Pod" },
@@ -65,34 +60,4 @@ void halt_announce(const struct halt_api *api, const struct waiting *limit, stru
         }
         while (wait_more(limit))
                 ;
-}
-
-/* ---- after a Job's pod has stopped ---- */
-
-static int interrupt(const char *server, const struct cri_running *x, struct error *e) {
-        CLEANUP(kube_freep) struct kube *k = NULL;
-        int r = kube_open(KUBE_KUBELET_CONF, server, &k, e);
-
-        if (r < 0)
-                return r;
-        kube_limits(k, JOB_CALL_MS, 0);
-        return kube_job_interrupt(k, &(struct kube_ref){ "v1", "Pod", x->namespace, x->pod }, x->pod_uid,
-                                  KUBE_JOB_DELETE_STOPPED, e);
-}
-
-void halt_rerun_job(const struct halt_api *api, const struct cri_running *x) {
-        struct error e;
-        int r = interrupt(api->servers[0], x, &e);
-
-        if (r < 0 && r != -ENOENT)
-                r = interrupt(api->servers[1], x, &e);
-        flockfile(stdout);
-        if (r == 0)
-                clean_line(stdout, "deleted the interrupted pod %s/%s, so that its Job runs it again",
-                           x->namespace, x->pod);
-        else if (r != -ENOENT)
-                clean_line(stdout, "warning: the Job of the interrupted pod %s/%s may count a failure: %s",
-                           x->namespace, x->pod, e.message);
-        fflush(stdout);
-        funlockfile(stdout);
 }

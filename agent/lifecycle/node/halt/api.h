@@ -14,7 +14,5 @@ struct halt_api { /* borrowed */
 /* Announces the shutdown, lists the node's pods, and then gives the masters and kube-proxy the rest of the
  * time. Returns earlier if the API is down. A clone of a running node does neither. */
 void halt_announce(const struct halt_api *api, const struct waiting *limit, struct halt_pods *ret);
-/* Lets the Job of a container's pod replace that pod, without counting a failure. It must have stopped. */
-void halt_rerun_job(const struct halt_api *api, const struct cri_running *x);
 
 #endif

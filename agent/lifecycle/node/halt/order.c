@@ -66,6 +66,10 @@ enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct h
         return pod.of_daemon_set ? HALT_NODE_AGENTS : HALT_APPLICATIONS;
 }
 
+bool halt_has_served_volume(const struct cri_running_list *all, const struct cri_running *x) {
+        return traits_of(all, x).served;
+}
+
 unsigned halt_grace_s(const struct cri_running *x) {
         const char *text = x->deletion_grace ? x->deletion_grace : x->grace;
         long long seconds;

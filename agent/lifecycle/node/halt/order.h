@@ -16,6 +16,8 @@ enum halt_stage {
 /* Returns the stage of a container, which is the same for its whole pod. */
 enum halt_stage halt_stage_of(const struct cri_running_list *all, const struct halt_pods *pods,
                               const struct cri_running *x);
+/* Checks whether its pod has a volume that may need a storage pod. */
+bool halt_has_served_volume(const struct cri_running_list *all, const struct cri_running *x);
 /* Returns the grace period of its pod. */
 unsigned halt_grace_s(const struct cri_running *x);
 /* Checks whether a path on the host is a pod's volume that may need a storage pod. */

@@ -19,34 +19,11 @@ static void list_sidecars(const json_t *object, struct halt_pod *pod) {
         }
 }
 
-/* The kubelet restarts such a pod after the boot, with files that a replacement would not have. */
-static bool resumes_with_data(const json_t *spec) {
-        const json_t *volume;
-        size_t i;
-
-        if (strcmp(json_text(spec, "restartPolicy"), "OnFailure") != 0)
-                return false;
-        json_array_foreach(json_object_get(spec, "volumes"), i, volume) {
-                const json_t *directory = json_object_get(volume, "emptyDir");
-
-                if (json_object_get(volume, "ephemeral") || (directory && !*json_text(directory, "medium")))
-                        return true;
-        }
-        return false;
-}
-
-/* A pod with hostPID may have requested this reboot. Unless it counts, its Job would do that for ever. */
-static bool is_replaceable(const json_t *spec) {
-        return !json_flag(spec, "hostPID") && !resumes_with_data(spec);
-}
-
 int halt_pods_add(void *userdata, const json_t *object, bool deleted) {
         const struct survey_pod parsed = survey_pod_parse(object);
-        const json_t *spec = json_object_get(object, "spec");
         struct halt_pods *pods = userdata;
         struct halt_pod pod = {
-                .completes = strcmp(json_text(spec, "restartPolicy"), "Always") != 0,
-                .of_job = parsed.role == SURVEY_POD_JOB && is_replaceable(spec),
+                .of_job = parsed.role == SURVEY_POD_JOB,
                 .of_daemon_set = parsed.role == SURVEY_POD_DAEMON,
                 .critical = parsed.critical,
         };
@@ -68,7 +45,7 @@ struct halt_pod halt_pod_of(const struct halt_pods *pods, const struct cri_runni
         for (size_t i = 0; i < pods->n; i++)
                 if (!strcmp(pods->v[i].uid, x->pod_uid))
                         return pods->v[i];
-        return (struct halt_pod){ .completes = !is_static && (x->labels.job || !x->labels.revision),
+        return (struct halt_pod){ .of_job = !is_static && x->labels.job,
                                   .of_daemon_set = x->labels.daemon_set && !x->labels.job,
                                   .critical = is_static };
 }

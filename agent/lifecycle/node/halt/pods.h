@@ -9,9 +9,7 @@
 
 struct halt_pod {
         char uid[40];
-        bool completes; /* its restartPolicy is not Always, or may not be, so an exit status is a result */
-        bool of_job;    /* only if the API has said so, and the Job should replace the pod */
-        bool of_daemon_set;
+        bool of_job, of_daemon_set;
         bool critical;       /* the kubelet would stop it last */
         char sidecars[1024]; /* a newline and "NAME\n" for each, in the order of their stop */
 };
@@ -23,8 +21,7 @@ struct halt_pods { /* initially zero. It has no pointers, so that a child proces
 };
 
 #define HALT_POD_FIELDS                                                                                      \
-        "metadata{uid ownerReferences{kind controller}} spec{priority restartPolicy initContainers{name "    \
-        "restartPolicy} hostPID volumes{emptyDir{medium} ephemeral{}}}"
+        "metadata{uid ownerReferences{kind controller}} spec{priority initContainers{name restartPolicy}}"
 /* Adds a Pod with those fields, if there is room. It is a kube_object_fn for a struct halt_pods. */
 int halt_pods_add(void *pods, const json_t *object, bool deleted);
 /* Returns the pod of a container. */

@@ -130,7 +130,7 @@ static bool stop_stage(const void *argument) {
         const struct halt_result r = halt_stop_stage(s->plan, s->stage, s->limit_s);
 
         progress_print("%s: stopped %zu of %zu containers in %.1f s", stages[s->stage].name, r.stopped,
-                       r.stopped + r.failed, wait_seconds(&clock));
+                       r.stopped + r.failed + r.left, wait_seconds(&clock));
         return r.failed == 0;
 }
 

@@ -1,8 +1,9 @@
 /* The concurrent stop of one stage's containers. As with the kubelet, each runs its preStop hook, a sidecar
  * then waits for its turn, and the main process gets SIGTERM, and SIGKILL when the grace period is over.
  *
- * After the boot, the kubelet would report a program that has exited with status 0 on SIGTERM as completed.
- * So such a container is removed, and the kubelet then treats it as after a power loss. */
+ * After the boot, the kubelet reports every exit status that the runtime has recorded. So a Job's pod is only
+ * stopped like this once its Job knows of the interruption (job.h). Otherwise it is left to systemd, which
+ * stops the runtime first (packaging/triarch-container.conf), so that the exit status is lost. */
 #ifndef AGENT_HALT_STOP_H
 #define AGENT_HALT_STOP_H
 
@@ -16,7 +17,7 @@ struct halt_plan { /* borrowed */
         struct halt_api api;
 };
 struct halt_result {
-        size_t stopped, failed;
+        size_t stopped, failed, left; /* the last: to systemd */
 };
 /* Shortens the grace periods to `limit_s`, and prints a warning for each failure. */
 struct halt_result halt_stop_stage(const struct halt_plan *plan, enum halt_stage stage, unsigned limit_s);

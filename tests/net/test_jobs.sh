@@ -123,6 +123,10 @@ start_cluster() {
 
 # ---- the comparison
 
+has_exited() { [ "$(grep -c " $1-.*-exits-[0-9]* exits with .* on $1$" "$dir/nodes.log")" -ge $((2 * ${#shapes[@]} + 2)) ]; } # NODE: with the idle pods of queues
+
+rebooted_jobs_have_ended() { ! nodes outcomes | grep '^reboot-[^h].* unfinished'; }
+
 interrupt_nodes() {
 	local node
 	for node in kubectl drain; do start_on $node "$(all_jobs $node)"; done
@@ -132,13 +136,17 @@ interrupt_nodes() {
 	install_worker reboot
 	install_worker offline 1
 
+	# Each begins when the one before has done most of its work, because a busy API server would change the outcomes.
+	shut_down offline
+	shut_down reboot
+	must wait_for 120 has_exited reboot
 	spawn kubectl kubectl drain kubectl --timeout 3m
+	must wait_for 120 has_exited kubectl
 	spawn drain "$triarch" node remove drain --yes
-	for node in reboot offline; do shut_down $node; done
 	for node in offline reboot; do await $node; done
 	run kubectl get pods -l job-name=reboot-host -o 'jsonpath={..deletionTimestamp}{..conditions[*].type}'
 	expect "a pod with hostPID is neither marked nor deleted" '^PodScheduled$'
-	check_within 120 "the other Jobs do not wait for the boot" omits '^reboot-[^h].* unfinished' nodes outcomes
+	check_within 120 "the other Jobs do not wait for the boot" rebooted_jobs_have_ended
 	for node in offline reboot; do boot $node; done
 	for node in kubectl drain; do await $node; done
 }

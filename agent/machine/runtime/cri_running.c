@@ -62,7 +62,7 @@ static bool is_of_kubelet(const struct cri_running *x) {
 }
 
 static int read_container(struct cri_running_list *l, struct pb_in in) {
-        CLEANUP(running_done) struct cri_running x = { 0 };
+        CLEANUP(running_done) struct cri_running x = { .labels.unread = true };
         bool running = false;
         struct pb_value f;
         int r;
@@ -194,9 +194,11 @@ static int read_network(struct cri_running *x, const struct pb_in *in) {
 
 int cri_running_read_sandbox(void *container, struct pb_in *in) {
         enum { LABELS = 7 };
-        const int r = read_repeated(container, in, LABELS, read_pod_label);
+        struct cri_running *x = container;
+        const int r = read_repeated(x, in, LABELS, read_pod_label);
 
-        return r < 0 ? r : read_network(container, in);
+        x->labels.unread = r < 0;
+        return r < 0 ? r : read_network(x, in);
 }
 
 static int ask(struct cri *c, const char *method, const char *id, const struct cri_answer *a,

@@ -16,8 +16,9 @@ struct cri_running { /* all strings are owned, and NULL if the runtime does not 
         bool host_network;
         struct {
                 bool daemon_set, job;
-        } labels;      /* whether its pod has those that these controllers set */
-        char **mounts; /* the paths on the host */
+                bool unread; /* so far, or the runtime has not reported them */
+        } labels;            /* whether its pod has those that these controllers set */
+        char **mounts;       /* the paths on the host */
         size_t n_mounts;
 };
 struct cri_running_list { /* initially zero */

@@ -125,6 +125,10 @@ static void test_labels_stand_in_for_the_api(void **state) {
         static struct halt_pods pods;
 
         (void)state;
+        x.labels.unread = true;
+        assert_true(halt_pod_of(&no_pods, &x).of_job);
+
+        x.labels.unread = false;
         x.labels.daemon_set = true;
         assert_false(halt_pod_of(&no_pods, &x).of_job);
         assert_true(halt_pod_of(&no_pods, &x).of_daemon_set);

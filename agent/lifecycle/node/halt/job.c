@@ -1,4 +1,5 @@
 #include "agent/lifecycle/node/halt/job.h"
+#include "agent/base/clients/kube_admission.h"
 #include "agent/base/clients/kube_any.h"
 #include "agent/base/clients/kube_disruption.h"
 #include "agent/base/clients/kube_query.h"
@@ -9,12 +10,13 @@
 #include <sys/param.h>
 
 enum {
-        CALL_MS = 3000,
-        POLL_MS = 400,
-        MARK_S = 2,        /* then the pod is deleted without the condition */
-        API_S = 5,         /* for the deletion, and for the report */
-        CONTROLLER_S = 25, /* covers the election of another controller manager */
+        POLL_MS = 500,
+        PROBE_MS = 3000,   /* for a request to an API that was down when the shutdown began */
+        PROBE_S = 5,       /* for all of them */
+        MARK_S = 20,       /* then the pod is deleted without the condition */
+        CONTROLLER_S = 40, /* covers a slow API, and the election of another controller manager */
         BACKLOG_S = 20,    /* for a Job controller that is busy with the other pods of the node */
+        REPORT_S = 15,
 };
 
 /* ---- the pod in the API ---- */
@@ -30,7 +32,7 @@ static int connect_once(const struct halt_job *j, struct kube **k, struct error 
                 return 0;
         if ((r = kube_open(KUBE_KUBELET_CONF, j->api->servers[j->server], k, e)) < 0)
                 return r;
-        kube_limits(*k, CALL_MS, 0);
+        kube_limits(*k, j->api_responds ? KUBE_TIMEOUT_MS : PROBE_MS, 0);
         return 0;
 }
 
@@ -82,7 +84,7 @@ static int delete_pod(struct interruption *x, struct error *e) {
                                                "triarch is shutting the node down", &unmarked);
         int r;
 
-        if (marked < 0 && wait_seconds(&x->limit) < MARK_S) {
+        if (admission_api_is_down(marked, &unmarked) && wait_seconds(&x->limit) < MARK_S) {
                 *e = unmarked;
                 return marked;
         }
@@ -121,6 +123,7 @@ static int read_state(struct interruption *x, struct error *e) {
 
         if (r < 0)
                 return r;
+        x->job->api_responds = true;
         x->state = halt_job_state_of(pod, &x->watch);
         if (json_at(pod, "metadata", "deletionTimestamp"))
                 note_deletion(x->job);
@@ -155,7 +158,7 @@ bool halt_job_interrupt(struct halt_job *j, struct error *e) {
         restart_watch(&x);
         do {
                 if (advance(&x, e) < 0) {
-                        if (!j->deleted && wait_seconds(&x.limit) >= API_S)
+                        if (!j->api_responds && wait_seconds(&x.limit) >= PROBE_S)
                                 return false;
                         change_server(j, &x.kube);
                         restart_watch(&x);
@@ -210,7 +213,7 @@ static int report(const struct halt_job *j, struct kube *k, const struct halt_ex
 }
 
 void halt_job_report(struct halt_job *j, const struct halt_exit *exits, size_t n) {
-        struct waiting patience = wait_begin(API_S * UINT64_C(1000000), POLL_MS);
+        struct waiting patience = wait_begin(REPORT_S * UINT64_C(1000000), POLL_MS);
         CLEANUP(kube_freep) struct kube *k = NULL;
         struct error e;
 
@@ -225,7 +228,7 @@ void halt_job_report(struct halt_job *j, const struct halt_exit *exits, size_t n
                         return;
                 if (r == REPORT_LATER) {
                         error_set(&e, EXIT_FAILED, "the time for this stage has run out");
-                        patience = wait_begin(API_S * UINT64_C(1000000), POLL_MS);
+                        patience = wait_begin(REPORT_S * UINT64_C(1000000), POLL_MS);
                 } else
                         change_server(j, &k);
         } while (!wait_is_over(j->limit) && wait_more(&patience));

@@ -10,6 +10,7 @@ struct halt_job {
         const struct halt_api *api;
         const struct cri_running *container; /* any of the pod */
         const struct waiting *limit;         /* of the stage */
+        bool api_responds;                   /* it has done so during this shutdown */
 
         /* Initially zero. */
         size_t server;

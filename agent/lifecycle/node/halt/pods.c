@@ -45,7 +45,7 @@ struct halt_pod halt_pod_of(const struct halt_pods *pods, const struct cri_runni
         for (size_t i = 0; i < pods->n; i++)
                 if (!strcmp(pods->v[i].uid, x->pod_uid))
                         return pods->v[i];
-        return (struct halt_pod){ .of_job = !is_static && x->labels.job,
+        return (struct halt_pod){ .of_job = !is_static && (x->labels.job || x->labels.unread),
                                   .of_daemon_set = x->labels.daemon_set && !x->labels.job,
                                   .critical = is_static };
 }

@@ -9,7 +9,8 @@
 
 struct halt_pod {
         char uid[40];
-        bool of_job, of_daemon_set;
+        bool of_job; /* or it may be */
+        bool of_daemon_set;
         bool critical;       /* the kubelet would stop it last */
         char sidecars[1024]; /* a newline and "NAME\n" for each, in the order of their stop */
 };

@@ -173,7 +173,9 @@ static void add_task(struct batch *b, const struct cri_running *x, unsigned limi
         t->grace = begin_grace(x, limit_s);
         for (t->first = b->v; strcmp(t->first->container->pod_uid, x->pod_uid) != 0;)
                 t->first++;
-        t->job = (struct halt_job){ .api = &b->plan->api, .container = x, .limit = &b->limit };
+        t->job = (struct halt_job){
+                .api = &b->plan->api, .container = x, .limit = &b->limit, .api_responds = b->plan->pods->n > 0
+        };
         t->method = pod.of_job ? METHOD_UNDECIDED : METHOD_SIGTERM;
 }
 

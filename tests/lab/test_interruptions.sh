@@ -77,7 +77,7 @@ outcome() { # JOB
 
         echo "$(k -n "$namespace" get job "$1" -o "jsonpath=$ended failed={.status.failed}"): $(all_events | sed -n "/ start$/d; s/^$1 //p" | xargs)"
 }
-outcome_is() { [ "$(outcome "$1")" = "$2" ]; } # JOB OUTCOME
+outcome_is() { [[ $(outcome "$1") =~ ^$2$ ]]; } # JOB REGEX
 expect_job() { # EVENT JOB OUTCOME
         expect "$1: Job $2: $3" poll 120 outcome_is "$2" "$3"
         outcome_is "$2" "$3" || say "    it is $(outcome "$2")"
@@ -148,11 +148,11 @@ start_scope() {
 		trap 'pgrep -x containerd || echo scope after-runtime >>/var/log/$namespace/events; exit' TERM
 		sleep 86400 & wait
 	END
-        on "$worker" systemd-run --quiet systemd-run --scope --unit cri-containerd-test sh /run/scope
+        on "$worker" systemd-run --quiet -p DefaultDependencies=no systemd-run --scope --unit cri-containerd-test sh /run/scope
         poll 30 on "$worker" systemctl -q is-active cri-containerd-test.scope || die "the scope does not start"
 }
 
-# The path of the hostPath volume makes it look like a network volume.
+# The path of the hostPath volume makes it look like a network volume. Without scopes, systemd gives the other pods no time to exit.
 reboot_without_api() {
         start 3 "$(
                 job default Never '' "$(task exit 0)"
@@ -168,8 +168,8 @@ reboot_without_api() {
         last_shutdown
         expect "the node had no API" grep 'failed to announce' <(last_shutdown)
         expect "systemd stops the containers after the runtime" ran_once scope after-runtime
-        expect_job "without the API" default 'Complete failed=1: SIGTERM exit again'
-        expect_job "without the API" on-failure 'Complete failed=: SIGTERM exit again'
+        expect_job "without the API" default 'Complete failed=1: .*again'
+        expect_job "without the API" on-failure 'Complete failed=: .*again'
         expect "without the API: a container that had finished does not run again" ran_once first 'done'
         expect_job "without the API" volume 'Complete failed=1: again'
 }

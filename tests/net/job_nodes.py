@@ -117,8 +117,8 @@ class Nodes:
 
     def advance(self, run):
         """Ends a program upon the controller's reaction rather than at a fixed time, so that a busy machine changes no outcome."""
-        if run.program == "completes":
-            return run.end(0)
+        if run.program == "completes" and all(other.ended for other in self.runs_of(run.job) if other.signaled):
+            run.end(0)
         if not run.signaled:
             return
         seconds, status = time.time() - run.signaled, self.objects[JOBS].get(run.job, {}).get("status", {})
@@ -127,13 +127,14 @@ class Nodes:
 
     def is_over(self, run, seconds, job_status):
         per_index = "batch.kubernetes.io/job-index-failure-count" in run.meta.get("annotations", {})
-        if run.program != "finishes":  # with per_index, the exit status counts only during the back-off of 10 s
-            return per_index or not job_status.get("active")
-        if job_status.get("conditions") or any(other.started > run.signaled for other in self.runs_of(run.job)):
+        if run.program != "finishes":  # it exits within the back-off of 10 s
+            replaced = len(self.bound.get(run.job, [])) > int(run.meta["labels"].get("parallelism", 1))
+            return per_index or replaced or not job_status.get("active")
+        if job_status.get("conditions"):
             return True
-        if per_index or job_status.get("failed"):  # it outlasts the back-off
-            return self.is_tainted("spare") and job_status.get("active") and job_status.get("terminating")
-        return seconds > 15 and not job_status.get("active")
+        if job_status.get("failed"):  # it outlasts the back-off
+            return self.is_tainted("spare") or self.runs_of(run.job)[-1] is not run
+        return not per_index and seconds > 15 and not job_status.get("active")
 
     def start(self, pod):
         labels = pod["metadata"]["labels"]

@@ -15,10 +15,10 @@ struct cri_running { /* all strings are owned, and NULL if the runtime does not 
         char *pod_ip;
         bool host_network;
         struct {
-                bool revision; /* of a Deployment, StatefulSet or DaemonSet */
                 bool daemon_set, job;
-        } labels;      /* whether its pod has those that these controllers set */
-        char **mounts; /* the paths on the host */
+                bool unread; /* so far, or the runtime has not reported them */
+        } labels;            /* whether its pod has those that these controllers set */
+        char **mounts;       /* the paths on the host */
         size_t n_mounts;
 };
 struct cri_running_list { /* initially zero */

@@ -1,11 +1,15 @@
 #include "agent/state/render/profile.h"
+#include "agent/base/common/jread.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/profile.h"
 #include "agent/base/util/file.h"
 #include "agent/state/render/output.h"
 #include "templates/data.h"
 #include <errno.h>
+#include <openssl/sha.h>
 #include <sys/stat.h>
+
+constexpr size_t POLICY_SIZE_MAX = 64 << 10;
 
 static const char *const files[] = { PROFILE_ADMISSION, PROFILE_AUDIT_POLICY };
 
@@ -21,20 +25,31 @@ static const struct tmpl_data *template_of(const char *path) {
         return tmpl_data_find(strrchr(path, '/') + 1);
 }
 
-/* Tells whether the file is the unchanged audit policy of a release up to 0.6.0, which lacks one rule. */
-static bool is_outdated(const char *root, const char *file) {
-        static const char rule[] = "- {level: None, users: [triarch-healthcheck], verbs: [get]}\n";
-        const struct tmpl_data *data = template_of(file);
-        const char *text = (const char *)data->text, *at = memmem(text, data->size, rule, strlen(rule));
-        CLEANUP(freep) char *found = NULL;
-        char path[PATH_MAX];
-        size_t size, head;
+/* The SHA-256 of each policy file that a release has written, and that its template no longer matches. If you
+ * change a template, add a row for the text that you replace. */
+static const struct {
+        const char *file, *sha256;
+} outdated[] = {
+        /* up to 0.6.0 */
+        { PROFILE_AUDIT_POLICY, "f50ceeb6aaf6329fc82f867a2a64a29c4424d42aa2b350604a07afb9f41d5ac2" },
+};
 
-        if (!at || root_path(path, root, file) < 0 || file_read(path, data->size, &found, &size) < 0)
+/* Tells whether an older release has written the file, and the operator has not edited it. */
+static bool is_outdated(const char *root, const char *file) {
+        char path[PATH_MAX], sha256[2 * SHA256_DIGEST_LENGTH + 1];
+        uint8_t digest[SHA256_DIGEST_LENGTH];
+        CLEANUP(freep) char *text = NULL;
+        size_t size;
+
+        if (root_path(path, root, file) < 0 || file_read(path, POLICY_SIZE_MAX, &text, &size) < 0)
                 return false;
-        head = (size_t)(at - text);
-        return size == data->size - strlen(rule) && memcmp(found, text, head) == 0 &&
-               memcmp(found + head, at + strlen(rule), size - head) == 0;
+        if (!SHA256((const uint8_t *)text, size, digest))
+                return false;
+        hex_encode(digest, sizeof digest, sha256);
+        for (size_t i = 0; i < ARRAY_SIZE(outdated); i++)
+                if (!strcmp(outdated[i].file, file) && !strcmp(outdated[i].sha256, sha256))
+                        return true;
+        return false;
 }
 
 int profile_files_put(struct phase_ctx *ctx, const char *phase, struct error *e) {

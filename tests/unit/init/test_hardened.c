@@ -316,21 +316,19 @@ static void test_signed_kubelets_without_the_profile(void **state) {
 }
 
 static void test_the_older_audit_policy_is_accepted_and_updated(void **state) {
-        static const char rule[] = "- {level: None, users: [triarch-healthcheck], verbs: [get]}\n";
         const struct config hardened = { .profile = PROFILE_HARDENED };
-        CLEANUP(freep) char *policy = NULL, *updated = NULL, *kept = NULL;
+        CLEANUP(freep) char *policy = NULL, *current = NULL, *updated = NULL, *kept = NULL;
         struct error e;
-        char *at;
 
+        assert_int_equal(file_read("tests/samples/audit-policy-0.6.0.yaml", 65536, &policy, NULL), 0);
         assert_int_equal(init(*state, AGENT, "--profile=hardened"), 0);
-        policy = tree_get(*state, PROFILE_AUDIT_POLICY);
-        assert_non_null(at = strstr(policy, rule));
-        memmove(at, at + strlen(rule), strlen(at + strlen(rule)) + 1);
+        current = tree_get(*state, PROFILE_AUDIT_POLICY);
+        assert_string_not_equal(policy, current);
         tree_put(*state, PROFILE_AUDIT_POLICY, policy);
         assert_int_equal(init(*state, AGENT, "--profile=hardened"), 0);
         assert_int_equal(profile_files_prepare(*state, &hardened, &e), 0);
         updated = tree_get(*state, PROFILE_AUDIT_POLICY);
-        assert_contains(updated, rule);
+        assert_string_equal(updated, current);
 
         policy[2] = 'w'; /* the operator has edited it */
         tree_put(*state, PROFILE_AUDIT_POLICY, policy);

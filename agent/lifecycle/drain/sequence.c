@@ -30,7 +30,8 @@ int sequence_parse_timeout(const char *text, int64_t *ret_us, struct error *e) {
         return 0;
 }
 
-/* An invalid record counts as none, because it would never expire. */
+/* An invalid record counts as none, because it would never expire. One of a newer format is rejected with
+ * -EPROTO, because it may name nodes that are out. */
 static int load(const struct etcd_client *etcd, struct absences *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
         int r = etcd_get(etcd, ABSENCE_KEY, &v, e);
@@ -40,6 +41,11 @@ static int load(const struct etcd_client *etcd, struct absences *ret, struct err
         r = absences_parse(v.data, v.size, ret);
         if (r < 0)
                 absences_done(ret);
+        if (r == -EPROTO)
+                return error_file(
+                        e, r, NULL,
+                        "cannot tell which nodes are out of service, because a newer release wrote the "
+                        "etcd key " ABSENCE_KEY ". Upgrade triarch on this node");
         ret->revision = v.revision;
         return r == -ENOMEM ? error_memory(e) : 0;
 }
@@ -187,7 +193,10 @@ static int update(const struct etcd_client *etcd, struct update u, struct error 
                 CLEANUP(absences_done) struct absences all = { 0 };
                 bool changed = false;
 
-                if ((r = load(etcd, &all, e)) < 0)
+                r = load(etcd, &all, e);
+                if (r == -EPROTO) /* that must not keep a node from returning to service */
+                        return 0;
+                if (r < 0)
                         return r;
                 for (size_t i = 0; i < ABSENCE_SLOTS; i++)
                         changed |= apply(&u, &all.v[i]);

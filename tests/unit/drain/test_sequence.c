@@ -188,6 +188,21 @@ static void test_a_node_records_only_its_own_return(void **state) {
         assert_null(strstr(record, "\"out\":true"));
 }
 
+static void test_a_record_of_a_newer_format_is_left_alone(void **state) {
+        static const char newer[] = "{\"format\": 2, \"out\": [\"n1\", \"n2\"]}";
+        struct world w = begin(*state);
+
+        strcpy(record, newer);
+        assert_false(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
+        assert_contains(w.why.message, "a newer release wrote the etcd key " ABSENCE_KEY);
+        assert_int_equal(sequence_return(NULL, "n1", 0, &w.why), 0);
+        assert_string_equal(record, newer);
+
+        strcpy(record, "{\"out\": [\"n1\", \"n2\"]}"); /* an invalid one is replaced */
+        assert_true(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
+        assert_contains(record, "\"out\":true");
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_a_pod_that_keeps_failing_reaches_the_limit),
@@ -197,6 +212,7 @@ int main(void) {
                 tmp_test(test_a_large_deployment_needs_no_list),
                 tmp_test(test_no_node_leaves_without_a_record),
                 tmp_test(test_a_node_records_only_its_own_return),
+                tmp_test(test_a_record_of_a_newer_format_is_left_alone),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

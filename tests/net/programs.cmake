@@ -86,3 +86,7 @@ target_link_libraries(rollout-snapshot PRIVATE triarch-agent-cli)
 # What the repeated checks read, through agent/machine/host.
 add_executable(readers net/readers.c)
 target_link_libraries(readers PRIVATE triarch-agent-cli)
+
+# The records that the releases have stored, through their readers and writers.
+add_executable(records net/records.c)
+target_link_libraries(records PRIVATE triarch-agent-cli)

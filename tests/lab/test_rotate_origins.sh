@@ -1,7 +1,7 @@
 #!/bin/bash
-# Clusters of other origins rotate all keys: one that kubeadm made and triarch adopted, one of an earlier release, one with a
-# witness, and a hardened one. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from before the
-# rotation, and undo.
+# Clusters of other origins rotate all keys: one that kubeadm made and triarch adopted, one with the CAs of the oldest release,
+# one with a witness, and a hardened one. They also cover `kubeadm certs renew` in the middle, --same-key, a snapshot from
+# before the rotation, and undo.
 # Each run has one of the four, selected by TEST_SEED.
 # Level: long, timed
 # Frugal
@@ -84,14 +84,15 @@ cluster_of() { # SNAPSHOT
 }
 
 part_released() {
-        local released kubelet_minor=$kube_old_minor
+        local root=$lab_state/host1/root
 
-        released=$("$lab_dir/released" oldest) || exit $?
         machines_fresh host1 "$worker"
-        install_triarch host1 "$released" dpkg -i
-        run host1 init "${init_options[@]}" --kubernetes-version "$(kube_version_of "$kube_old_minor")"
-        exited 0 || give_up "the earlier release creates a cluster"
-        install_triarch host1 "$TRIARCH_DEB" apt-get install -y
+        # The sample's other files have the addresses of another network. net/rotate_ca uses all of them.
+        tar --zstd -xf "$lab_dir/../samples/eda9edc7/files.tar.zst" -C "$root" --strip-components 2 \
+                "./default$pki"/{{ca,front-proxy-ca,etcd/ca}.{crt,key},sa.{key,pub}}
+        run host1 init "${init_options[@]}"
+        exited 0 || give_up "init accepts the CAs of the oldest release"
+        on host1 rm -f /var/lib/triarch/generated-keys # which that release did not write
         cluster_settle
         worker_join
         begin_rotation

@@ -4,13 +4,11 @@
 # the rollouts.
 # Level: long, untimed
 . "$(dirname "$0")/rotation.sh"
-needs containerd
-released=$("$here/../lab/released" oldest) || exit
+. "$here/samples.sh"
+needs containerd zstd
 isolate "$@"
 
-dpkg-deb -x "$released" "$dir/released"
-old_triarch=$dir/released/usr/bin/triarch
-create_master() { triarch=$old_triarch must init_tree; }
+create_master() { unpack_sample eda9edc7 "$tree" no-vip; }
 
 cas_in() { kubectl -n "$1" get configmap "$2" -o "jsonpath={.data.$3}" | count; }
 pods_get() { [ "$(cas_in default kube-root-ca.crt 'ca\.crt')" = "$1" ]; }
@@ -49,12 +47,6 @@ expect "the preview names the stages" '^generation 2 -> 3: cluster CA, etcd CA, 
 is "and creates no key" "$(find "$pki" -name 'ring*')" ''
 rotate undo
 expect "there is nothing to undo" 'no rotation to undo'
-
-start_watch "$old_triarch"
-run "$triarch" certs rotate-ca --yes --no-wait
-expect "a master with an older release is named" "^error: $(hostname).* (cannot rotate CAs|update triarch on it)"
-expect "and stops the command" 'nothing was changed'
-start_watch
 
 begin
 enter

@@ -1,11 +1,11 @@
 #!/bin/bash
 # A later release with other image tags gets this release's machine and bundle. Bundles have the etcd that an upgrade uses.
-# In the case "releases", it gets a stored configuration for each row in the tables of the releases that recorded no tags.
+# It also gets a stored configuration for each row in the tables of the releases that recorded no tags.
 # Level: ci, untimed
-# Case releases: long, untimed
 . "$(dirname "$0")/fixture.sh"
 . "$here/tables.sh"
-needs python3
+. "$here/samples.sh"
+needs python3 zstd
 isolate "$@"
 cd "$dir" || exit 1
 version=v1.33.4 later=$dir/later
@@ -17,31 +17,19 @@ init() { # PROGRAM ROOT OPTION...
 		--apiserver-advertise-address 192.0.2.1 --ignore-preflight-errors all "${@:3}"
 }
 
-# Prints "VERSION COREDNS PAUSE ETCD FLANNEL PLUGIN" for each row.
-table_of() { # COMMIT
-	local flannel
-	flannel=$(git -C "$here" show "$1:templates/images.c" | sed -n 's/.*"flannel[a-z-]*", "\(.*\)".*/\1/p' | xargs)
-	git -C "$here" show "$1:templates/versions.c" |
-		sed -En 's/^ *\{ ([0-9]+), ([0-9]+), "([^"]*)", "([^"]*)", "([^"]*)".*/v1.\1.\2 \4 \5 \3 '"$flannel/p"
-}
-
-stored_tags() { # VERSION
+stored_images() { # VERSION
 	echo "{apiVersion: kubeadm.k8s.io/v1beta4, kind: ClusterConfiguration, kubernetesVersion: $1}" | install -D /dev/stdin old/etc/triarch/config.yaml
-	"$later" config images list --root old | sed '/\/kube-/d; s/.*://' | xargs
+	"$later" config images list --root old | xargs
 }
+without_kubernetes() { xargs -n 1 | grep -v -e /kube- -e '^v1'; }
 
-if is_case releases; then
-	releases=$("$here/../lab/released" --list) || exit
-	for release in $releases; do
-		! git -C "$here" cat-file -e "$release:templates/tags.h" 2>/dev/null || continue
-		table_of "$release" >table
-		while read -r row _; do echo "$row $(stored_tags "$row")"; done <table >found
-		check "${release:0:8} has a table" grep -q '^v1.33.0 ' table
-		check "its clusters keep their images" diff table found
-	done
-	is "a later minor version has the last row" "$(stored_tags v1.99.0)" "$(tail -n 1 table | cut -d' ' -f2-)"
-	exit
-fi
+for release in eda9edc7 7024430c d63b2db8 18fa0772 f2553429 6182e61e ed456746; do
+	unpack_sample $release $release
+	while read -r row _; do echo "$row $(stored_images "$row")"; done <$release/images >found
+	check "$release has a table" grep -q '^v1.33.0 ' $release/images
+	check "its clusters keep their images" diff $release/images found
+done
+check "a later minor version has the last row" diff <(stored_images v1.99.0 | without_kubernetes) <(tail -n 1 ed456746/images | without_kubernetes)
 
 images=$("$triarch" config images list --kubernetes-version $version)
 is "the later release differs in five images" "$("$later" config images list --kubernetes-version $version | grep -cvxF "$images")" 5

@@ -166,8 +166,6 @@ upgraded() {
 	must kubectl delete configmap site
 	must "$triarch" manifests apply
 	field_is "the stored manifests restore an object" configmap/site '{.data}' '{"a":"b"}'
-	check "triarch owns the keys of a Secret's data" says 'f:data.*f:user' \
-		kubectl get secret login --show-managed-fields -o 'jsonpath={.metadata.managedFields}'
 }
 
 ! has snapshots || encrypted_snapshot

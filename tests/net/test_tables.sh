@@ -23,13 +23,15 @@ stored_images() { # VERSION
 }
 without_kubernetes() { xargs -n 1 | grep -v -e /kube- -e '^v1'; }
 
-for release in eda9edc7 7024430c d63b2db8 18fa0772 f2553429 6182e61e ed456746; do
-	unpack_sample $release $release
-	while read -r row _; do echo "$row $(stored_images "$row")"; done <$release/images >found
-	check "$release has a table" grep -q '^v1.33.0 ' $release/images
-	check "its clusters keep their images" diff $release/images found
+for release in $(sample_names); do
+	unpack_sample "$release" "$release"
+	! grep -q ' pause=' "$release/default/etc/triarch/config.yaml" || continue
+	cat "$release/images" >>unrecorded
+	while read -r row _; do echo "$row $(stored_images "$row")"; done <"$release/images" >found
+	check "$release has a table" grep -q '^v1.33.0 ' "$release/images"
+	check "its clusters keep their images" diff "$release/images" found
 done
-check "a later minor version has the last row" diff <(stored_images v1.99.0 | without_kubernetes) <(tail -n 1 ed456746/images | without_kubernetes)
+check "a later minor version has the last row" diff <(stored_images v1.99.0 | without_kubernetes) <(sort -V unrecorded | tail -n 1 | without_kubernetes)
 
 images=$("$triarch" config images list --kubernetes-version $version)
 is "the later release differs in five images" "$("$later" config images list --kubernetes-version $version | grep -cvxF "$images")" 5

@@ -36,11 +36,11 @@ if [ $# = 0 ]; then
 	while read -r commit version; do
 		check "$version has a sample" test -s "$samples/${commit:0:8}/files.tar.zst"
 	done < <(grep '^[^#]' "$here/../../packaging/releases")
+	while read -ra pair; do side_by_side "${pair[@]}" </dev/null; done < <(sample_names | xargs -n 2)
 	must mount -t tmpfs none /var/lib
 	for file in "$samples"/lab-18fa0772/*.json; do
 		check "lab-18fa0772: ${file##*/}" keeps_all "$(basename "$file" .json)" "$file"
 	done
-	while read -ra pair; do side_by_side "${pair[@]}"; done < <(sample_names | xargs -n 2)
 	exit
 fi
 

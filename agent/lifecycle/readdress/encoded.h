@@ -5,7 +5,7 @@
 
 #include "agent/base/clients/pb.h"
 #include "agent/lifecycle/readdress/mapping.h"
-#include "agent/lifecycle/recover/bolt.h"
+#include "agent/lifecycle/snapshot/bolt.h"
 
 enum { ENCODED_METADATA = 1, ENCODED_SPEC = 2, ENCODED_STATUS = 3 };
 

@@ -2,8 +2,8 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/readdress/staged.h"
-#include "agent/lifecycle/recover/bolt.h"
 #include "agent/lifecycle/recover/wal.h"
+#include "agent/lifecycle/snapshot/bolt.h"
 #include <endian.h>
 #include <fcntl.h>
 #include <glob.h>

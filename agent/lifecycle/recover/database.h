@@ -8,7 +8,7 @@
 #define AGENT_RECOVER_DATABASE_H
 
 #include "agent/base/clients/etcd.h"
-#include "agent/lifecycle/recover/bolt.h"
+#include "agent/lifecycle/snapshot/bolt.h"
 
 enum { DATABASE_NEWEST_MINOR = 7 };
 

@@ -1,6 +1,6 @@
 /* Trees of each shape are read as they were written, and damage is noticed. That etcd agrees is
  * net/recover's. */
-#include "agent/lifecycle/recover/bolt_priv.h"
+#include "agent/lifecycle/snapshot/bolt_priv.h"
 #include "tests/unit/tmpdir.h"
 #include <endian.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "agent/lifecycle/recover/bolt_priv.h"
+#include "agent/lifecycle/snapshot/bolt_priv.h"
 #include <errno.h>
 #include <sys/stat.h>
 

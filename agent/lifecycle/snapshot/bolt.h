@@ -1,8 +1,8 @@
 /* A reader and a writer for etcd's database file: bbolt format 2, with one B+tree per bucket, in the
  * machine's byte order. Both hold only a few pages at a time, so their memory use does not grow with the
  * file. Nothing is modified in place. Nested buckets are rejected, because etcd does not use them. */
-#ifndef AGENT_RECOVER_BOLT_H
-#define AGENT_RECOVER_BOLT_H
+#ifndef AGENT_SNAPSHOT_BOLT_H
+#define AGENT_SNAPSHOT_BOLT_H
 
 #include "agent/base/util/macros.h"
 #include <stdint.h>

@@ -1,8 +1,8 @@
 /* The on-disk layout of bbolt's pages. */
-#ifndef AGENT_RECOVER_BOLT_PRIV_H
-#define AGENT_RECOVER_BOLT_PRIV_H
+#ifndef AGENT_SNAPSHOT_BOLT_PRIV_H
+#define AGENT_SNAPSHOT_BOLT_PRIV_H
 
-#include "agent/lifecycle/recover/bolt.h"
+#include "agent/lifecycle/snapshot/bolt.h"
 
 #define BOLT_MAGIC UINT32_C(0xed0cdaed)
 enum { BOLT_VERSION = 2, BOLT_IS_BUCKET = 1, BOLT_MAX_KEY = 32768, BOLT_MAX_DEPTH = 32 };

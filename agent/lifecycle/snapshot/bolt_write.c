@@ -1,4 +1,4 @@
-#include "agent/lifecycle/recover/bolt_priv.h"
+#include "agent/lifecycle/snapshot/bolt_priv.h"
 #include <errno.h>
 
 enum { PAGE = 4096, FREELIST = 2, MAX_BUCKETS = 64 };

@@ -44,13 +44,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(closep) int fd = memfd_create("input", 0);
         struct recover_journal journal;
         uint8_t key[PKI_X25519_SIZE];
-        char missing[ENCRYPTION_TEXT];
+        struct decrypt_report report;
 
         if (write(fd, data, size) == (ssize_t)size && database_read(fd, &d) == 0) {
-                (void)encryption_find_missing(&d, NULL, NULL, missing);
+                (void)encryption_try(&d, NULL, NULL, &report);
                 write_and_read(&d);
         }
-        (void)encryption_find_missing(secret(), text, text, missing);
+        (void)encryption_try(secret(), text, NULL, &report);
         (void)recover_journal_parse((const char *)data, size, &journal);
         (void)member_dir_wal_owner((struct span){ data, size });
         (void)snapshot_key_find(text, false, key);

@@ -219,6 +219,7 @@ void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verd
                 check_pair(c, i, ret);
         if (*c->about.encryption && !c->has_encryption)
                 remark(&ret->missing, "encryption configuration: %s is missing", c->about.encryption);
+        ret->grade = ret->missing.n ? SNAPSHOT_UNUSABLE : SNAPSHOT_GOOD;
 }
 
 /* ---- checking a whole file ---- */

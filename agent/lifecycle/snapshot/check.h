@@ -4,6 +4,8 @@
 #ifndef AGENT_SNAPSHOT_CHECK_H
 #define AGENT_SNAPSHOT_CHECK_H
 
+#include "agent/lifecycle/snapshot/decrypt.h"
+#include "agent/lifecycle/snapshot/grade.h"
 #include "agent/lifecycle/snapshot/read.h"
 
 enum { SNAPSHOT_REMARKS = 8 };
@@ -12,6 +14,7 @@ struct snapshot_remarks {
         size_t n;
 };
 struct snapshot_verdict {
+        enum snapshot_grade grade; /* unusable if anything is missing, else doubtful if there are doubts */
         struct snapshot_metadata about;
         uint64_t database; /* size in bytes, including its hash */
         char sha256[65];   /* of the database, as sent by etcd */
@@ -19,7 +22,9 @@ struct snapshot_verdict {
         bool corrupt_alarm; /* etcd had this alarm; only snapshot_save() sets it */
         size_t files;
         struct snapshot_remarks missing; /* problems that prevent a restore */
+        struct snapshot_remarks doubts;  /* why the data may be older than the snapshot, or damaged */
         struct snapshot_remarks notes;   /* things that must come from elsewhere */
+        struct decrypt_report keys;      /* the snapshot's keys, tried on its data; the remarks repeat it */
 };
 
 struct snapshot_check;

@@ -5,7 +5,7 @@
 # Level: ci, untimed
 # Case full: long, untimed
 . "$(dirname "$0")/fixture.sh"
-needs etcd etcdctl zstd gzip setpriv prlimit
+needs etcd etcdctl openssl zstd gzip setpriv prlimit
 isolate "$@"
 root=$dir/m etcd_pki=$dir/pki data=$dir/m/var/lib/etcd manifests=$dir/m/etc/kubernetes/manifests self=172.18.0.154
 ip address add $self/32 dev lo
@@ -36,11 +36,18 @@ init() {
 	"$triarch" init --root "$1" --vip 172.18.0.192/22 --interface eth0 --node-name host1 --apiserver-advertise-address $self \
 		>/dev/null || exit 1
 }
-keys() { echo "resources: [{providers: [{aescbc: {keys: [{name: $1, secret: $2}]}}]}]" >"$root/etc/kubernetes/pki/keys.yaml"; }
+keys() { # NAME LETTER: the key consists of 32 such letters
+	echo "resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: $1, secret: $(printf "$2%.0s" {1..32} | base64)}]}}]}]" \
+		>"$root/etc/kubernetes/pki/keys.yaml"
+}
+encrypted() { # with the key of `keys one a`
+	printf 'k8s:enc:aescbc:v1:one:0000000000000000'
+	printf 'k8s\0secret' | openssl enc -aes-256-cbc -K "$(printf '61%.0s' {1..32})" -iv "$(printf '30%.0s' {1..16})"
+}
 
 init "$root"
 cp -r "$root/etc/kubernetes/pki/etcd" "$etcd_pki"
-keys one b25l
+keys one a
 sed -i '/^    - kube-apiserver$/a\    - --encryption-provider-config=/etc/kubernetes/pki/keys.yaml' "$manifests/kube-apiserver.yaml"
 ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379 --max-txn-ops 5000
 {
@@ -51,7 +58,7 @@ ETCD=${ETCD_BEFORE:-${ETCD:-}} start host1 "$data" 2379 --max-txn-ops 5000
 	ctl put /registry/pods/3 back
 	lease=$(ctl lease grant 3600 | cut -d' ' -f2)
 	ctl put /registry/events/a '' --lease "$lease"
-	ctl put /registry/secrets/a k8s:enc:aescbc:v1:one:xyz
+	encrypted | ctl put /registry/secrets/a
 	ctl put /triarch/enroll/token old
 	ctl role add reader
 	ctl snapshot save "$dir/etcdctl.db"
@@ -99,11 +106,11 @@ refused 3 ': Host1 is this machine' --lost ' Host1, host9'
 refused 3 'member/snap/db not found' --disk "$dir"
 refused 3 'cannot be used together' --disk "$dir/ahead" --from "$dir/plain"
 TMPDIR=$dir/none refused 1 'Set TMPDIR to another directory' --from "$dir/plain"
-keys two b25l
+keys two a
 refused 2 'encrypted with the key aescbc:v1:one.*Add the key to /etc/kubernetes/pki/keys.yaml'
-keys one dHdv
+keys one b
 refused 2 'encrypted with .*contains the keys in files/etc/' --from "$dir/plain"
-keys one b25l
+keys one a
 cp "$manifests/kube-apiserver.yaml" "$dir"
 sed -i 's/kube-apiserver:v.*/kube-apiserver:v1.30.9/' "$manifests/kube-apiserver.yaml"
 refused 3 'this machine runs v1.30.9' --from "$dir/plain"

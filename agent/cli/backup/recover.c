@@ -144,7 +144,8 @@ static int check(struct recover *x, bool json, struct error *e) {
 }
 
 static void print_loss(const struct recover *x) {
-        char age[SNAPSHOT_TEXT], key[ENCRYPTION_TEXT];
+        char age[SNAPSHOT_TEXT];
+        struct decrypt_report needed;
 
         if (x->source->kind == SOURCE_BACKUP)
                 puts("Everything written after this backup was taken will be missing.");
@@ -163,11 +164,11 @@ static void print_loss(const struct recover *x) {
                      "keys "
                      "return, and every worker must join again.");
         if (x->config->witness && x->ring.n == 0 &&
-            encryption_find_missing(&x->source->db, NULL, NULL, key) > 0)
+            encryption_try(&x->source->db, NULL, NULL, &needed) == 0 && needed.n)
                 clean_line(stdout,
                            "The data is encrypted with the key %s, which a witness does not have. The next "
                            "master that joins needs this key.",
-                           key);
+                           needed.v[0].key);
 }
 
 static void print_next_steps(const struct config *c) {

@@ -212,30 +212,32 @@ static const char *keys_in(const struct source *s) {
 }
 
 static int check_keys(const struct recover *x, const struct static_pod *api, struct error *e) {
-        const char *flag = static_pod_flag(api, "encryption-provider-config"), *had = keys_in(x->source);
+        const char *flag = static_pod_flag(api, "encryption-provider-config");
         CLEANUP(secret_freep) char *have = NULL;
-        char path[PATH_MAX] = "the API server's --encryption-provider-config", missing[ENCRYPTION_TEXT];
+        char path[PATH_MAX] = "the API server's --encryption-provider-config", text[DECRYPT_TEXT];
+        const struct decrypt_finding *failure;
+        struct decrypt_report report;
+        bool in_snapshot = keys_in(x->source) && !decrypt_report_failure(&x->source->verdict.keys);
         int r;
 
         if (!key_state_is_off(&x->keys)) {
                 have = keyring_render(&x->ring, &x->keys);
-                had = NULL; /* a key's ID is its hash, so the same name means the same key */
+                in_snapshot = false;
         } else if (flag && snapshot_files_on_host(api, flag, path)) {
                 if ((r = recover_check_readable(x, path, e)) < 0)
                         return r;
                 have = recover_file(x, path);
         }
-        if ((r = encryption_find_missing(&x->source->db, have, had, missing)) < 0)
+        if ((r = encryption_try(&x->source->db, have, static_pod_flag(api, "etcd-prefix"), &report)) < 0)
                 return source_read_failed(x->source, r, e);
-        if (r == ENCRYPTION_READABLE)
+        if (!(failure = decrypt_report_failure(&report)))
                 return 0;
-        return error_set(e, EXIT_PREFLIGHT,
-                         "the data is encrypted with the key %s, which this machine's API server does not "
-                         "have. Add the key to %s%s%s",
-                         missing, path,
-                         had ? ". The snapshot is a tar archive that contains the keys in " SNAPSHOT_FILES
-                             : "",
-                         had ? x->source->verdict.about.encryption : "");
+        return error_set(e, EXIT_PREFLIGHT, "%s. Add the key to %s%s%s",
+                         decrypt_finding_text(failure, "this machine's API server", text), path,
+                         in_snapshot
+                                 ? ". The snapshot is a tar archive that contains the keys in " SNAPSHOT_FILES
+                                 : "",
+                         in_snapshot ? x->source->verdict.about.encryption : "");
 }
 
 static int check_compatible(struct recover *x, struct error *e) {
@@ -256,28 +258,20 @@ static int check_compatible(struct recover *x, struct error *e) {
         return check_keys(x, &api, e);
 }
 
+/* A snapshot has its verdict already. A backup has no keys. */
 static int check_snapshot(struct recover *x, struct error *e) {
-        char key[ENCRYPTION_TEXT];
-        struct snapshot_remarks *missing;
+        struct decrypt_report report;
         int r = source_from_file(x->from, x->key, &x->source, e);
 
-        if (r < 0)
+        if (r < 0 || x->source->kind != SOURCE_BACKUP)
                 return r;
-        missing = &x->source->verdict.missing;
-        if (missing->n)
-                return 0;
-        if ((r = encryption_find_missing(&x->source->db, keys_in(x->source), NULL, key)) < 0)
+        if ((r = encryption_try(&x->source->db, NULL, NULL, &report)) < 0)
                 return source_read_failed(x->source, r, e);
-        if (r == ENCRYPTION_READABLE)
-                return 0;
-        if (x->source->kind == SOURCE_BACKUP)
+        if (report.n)
                 recover_warn(x,
                              "the data is encrypted with the key %s. The master that restores this backup "
                              "needs that key",
-                             key);
-        else
-                snprintf(missing->v[missing->n++], sizeof *missing->v,
-                         "the data is encrypted with the key %s, which is not in the snapshot", key);
+                             report.v[0].key);
         return 0;
 }
 

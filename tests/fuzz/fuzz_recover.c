@@ -3,6 +3,7 @@
 #include "agent/cli/common/snapshot_text.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/journal.h"
+#include "agent/lifecycle/snapshot/pages.h"
 #include <sys/mman.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -31,11 +32,22 @@ static const struct database *secret(void) {
         if (bolt_out_new(fd = memfd_create("secret", 0), &o) < 0)
                 abort();
         bolt_out_put(o, (struct span){ revision, sizeof revision },
-                     span_of("\x0a\x02/k\x2a\x17k8s:enc:aescbc:v1:one:x"));
+                     span_of("\x0a\x0b/registry/k\x2a\x17k8s:enc:aescbc:v1:one:x"));
         bolt_out_bucket(o, span_of("key"));
         if (bolt_out_end(o) < 0 || database_read(fd, &d) < 0)
                 abort();
         return &d;
+}
+
+/* Returns false if the stream is not a database. */
+static bool read_as_stream(const uint8_t *data, size_t size, struct decrypt_report *ret) {
+        CLEANUP(decrypt_keys_freep) struct decrypt_keys *keys = NULL;
+        CLEANUP(snapshot_pages_freep) struct snapshot_pages *pages = NULL;
+
+        return decrypt_keys_new(NULL, NULL, &keys) == 0 && snapshot_pages_new(keys, &pages) == 0 &&
+               snapshot_pages_feed(pages, data, size / 2) == 0 &&
+               snapshot_pages_feed(pages, data + size / 2, size - size / 2) == 0 &&
+               snapshot_pages_end(pages, ret) == 0;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
@@ -44,10 +56,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         CLEANUP(closep) int fd = memfd_create("input", 0);
         struct recover_journal journal;
         uint8_t key[PKI_X25519_SIZE];
-        struct decrypt_report report;
+        struct decrypt_report report, streamed;
+        const bool streams = size && read_as_stream(data, size, &streamed);
 
         if (write(fd, data, size) == (ssize_t)size && database_read(fd, &d) == 0) {
-                (void)encryption_try(&d, NULL, NULL, &report);
+                if (encryption_try(&d, NULL, NULL, &report) == 0 && streams && report.n != streamed.n)
+                        abort();
                 write_and_read(&d);
         }
         (void)encryption_try(secret(), text, NULL, &report);

@@ -102,6 +102,8 @@ snapshot check "$dir/s" --key "$dir/other"
 exits "... with another's" 3
 snapshot check "$dir/s" --key "$dir/key"
 exits "... with its own" 0
+expect "the check prints what a restore needs" 'master +host1, node IP 172.18.0.154, interface eth0' 'others +none' \
+	"^  triarch recover --from $dir/s --key $dir/key$"
 { echo '```'; sed 's/.*/  & /' "$dir/key"; echo '```'; } >"$dir/pasted"
 snapshot check "$dir/s" --key "$dir/pasted"
 exits "... also when it was pasted from a wiki" 0
@@ -122,7 +124,7 @@ mkdir -p "$root/etc/kubernetes/tmp/kubeadm-backup-etcd-2026-01-01-00-00-00"
 snapshot save --daily --root "$root"
 exits "the daily one" 0
 snapshot list --root "$root"
-expect "listed" "$state/host1-[0-9a-f]{8}-[0-9TZ]+\.tar\.zst  .* complete"
+expect "listed" "$state/host1-[0-9a-f]{8}-[0-9TZ]+\.tar\.zst  .* old, good$"
 expect "... with what kubeadm has left" '/etc/kubernetes/tmp/kubeadm-backup-etcd-2026-01-01-00-00-00 '
 out=$(stat -c %a "$state")
 expect "the mode of its directory" '^700$'
@@ -146,6 +148,41 @@ exits "copied" 0
 snapshot check "$root"/share/host1-*.tar.zst.sealed --key "$dir/key"
 exits "... the copy is sealed, and whole" 0
 
+# A key that is lost. The share and the disk have a full week of earlier days.
+count() { find "$1" -name "host1-*${2:-}*" | wc -l; } # DIRECTORY [TEXT]
+daily() { sleep 1 && snapshot save --daily --root "$root"; }
+prefix=$(find "$state" -name 'host1-*' | sed 's/-[0-9TZ]*.tar.zst$//; q')
+good=$(find "$state" -name 'host1-*' | sort | tail -n 1)
+touch "$prefix"-2020010{1..8}T000000Z.tar.zst "$root/share/${prefix##*/}"-2020010{1..8}T000000Z.tar.zst.sealed
+etcd_ctl put /registry/secrets/a/lost k8s:enc:aescbc:v1:old:xyz >/dev/null
+for _ in 1 2 3 4; do daily; done
+check "data without its key fails the day" exited 1 'is unusable: the data is encrypted with the key aescbc:v1:old \(1 object\)'
+is "no good snapshot or copy is displaced" "$(count "$state" -202001) $(count "$root/share" -202001)" "8 8"
+is "and only three failed ones stay" "$(count "$state" .unusable.) $(count "$root/share" .unusable.)" "3 3"
+snapshot list --root "$root"
+expect "the list has the verdicts" 'unusable: the data is encrypted' "^$good .* good$" '20200101T.* the file is empty'
+mkdir "$dir/empty"
+run "$triarch" recover --root "$dir/empty" --from "$(find "$state" -name '*.unusable.*' -print -quit)"
+check "a recovery refuses it, and names a better one" exited 2 "aescbc:v1:old.*The newest good snapshot of host1 is $good$"
+run "$BUILD/tests/rollout-snapshot" "$root" upgrade snapshot v1.33.4 v1.34.3
+exits "no upgrade begins with it" 1
+etcd_ctl del /registry/secrets/a/lost >/dev/null
+daily
+exits "an earlier revision needs no key" 0
+
+# A recovery has stopped the pods.
+mkdir -p "$root/var/lib/triarch/recover/etc/kubernetes/manifests"
+mv "$root"/etc/kubernetes/manifests/kube-* "$root/var/lib/triarch/recover/etc/kubernetes/manifests"
+daily
+check "a snapshot during a recovery is unusable" exited 1 'is unusable: .*/kube-apiserver.yaml is missing'
+mv "$root"/var/lib/triarch/recover/etc/kubernetes/manifests/* "$root/etc/kubernetes/manifests"
+rm -r "$root/var/lib/triarch/recover" "$state"/*{-202001,.unusable.}* "$root"/share/*
+
+mkdir -p "$dir/many/var/lib/triarch/snapshots"
+(cd "$dir/many/var/lib/triarch/snapshots" && touch n1-0123abcd-20{10..59}0101T{10..19}{10..19}00Z.tar.zst)
+snapshot list --root "$dir/many"
+is "the list has all of 5,000 files, the newest first" "$(wc -l <<<"$out") ${out%%  *}" '5000 .*-20590101T191900Z.tar.zst'
+
 # The time server disputes the clock. Of ten earlier days, the first is beyond the retention.
 daily_with_clock_error() { # SECONDS
 	head -c 8 /dev/zero >"$dir/shift"
@@ -166,14 +203,12 @@ check "an error of an hour does not suspend the pruning" test ! -e "${earlier[0]
 rm -f "${earlier[@]}"
 
 # A crowded disk, and a share that is unmounted. The kubelet evicts pods below 45 MiB.
-count() { find "$1" -name 'host1-*' | wc -l; } # DIRECTORY
 daily_with_free() { # MIB
 	rm -f "$state/images" "$root"/share/*
 	must fallocate -l $(($(df -m --output=avail "$state" | tail -n 1) - $1))M "$state/images"
 	sleep 1
 	snapshot save --daily --root "$root"
 }
-prefix=$(find "$state" -name 'host1-*' | sed 's/-[0-9TZ]*.tar.zst$//; q')
 must mount -t tmpfs -o size=300m disk "$state"
 must mount -t tmpfs share "$root/share"
 for day in 1 2 3 4; do must fallocate -l 1M "$prefix-2020010${day}T000000Z.tar.zst"; done
@@ -183,6 +218,15 @@ daily_with_free 46
 is "a snapshot that would cause evictions goes only to the share" "$status $(count "$state") $(count "$root/share")" "1 2 1"
 snapshot check "$root"/share/host1-*.tar.zst.sealed --key "$dir/key"
 exits "that copy is complete" 0
+
+# Others have filled the share.
+rm -f "$state"/* "$root"/share/*
+must mount -o remount,size=40m "$root/share"
+for day in 1 2 3 4; do must fallocate -l 9M "$root/share/${prefix##*/}-2020010${day}T000000Z.tar.zst.sealed"; done
+must fallocate -l 1M "$root/share/others"
+daily
+check "the operator learns that the share loses days" exited 0 'share is nearly full, so copies of earlier days were deleted'
+must mount -o remount,size=2g "$root/share"
 
 # The operator repeats the daily run while one of the two disks is broken.
 for broken in "$state" "$root/share"; do
@@ -275,6 +319,10 @@ etcd_ctl member add host2 --peer-urls=https://127.0.0.1:2580 >/dev/null
 out=$(etcd_ctl --command-timeout 1s put /registry/b two 2>&1)
 expect "no quorum" 'Error|deadline|timed out'
 snapshot save "$dir/q" --root "$root"
-exits "saved without a quorum" 0
+check "saved without a quorum, with a warning" exited 0 'is doubtful: the etcd member had no quorum'
 snapshot check "$dir/q"
-exits "... it is whole" 0
+check "the check repeats it" exited 0 'verdict +doubtful'
+run "$triarch" recover --root "$dir/empty" --from "$dir/q" --lost https://127.0.0.1:2580
+expect "a recovery says what may be missing" 'writes since the member was cut off are missing'
+snapshot save --daily --root "$root"
+check "the day has failed" exited 1 '\.doubtful\.tar\.zst: the snapshot is doubtful'

@@ -11,6 +11,7 @@
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/snapshot/daily.h"
 #include "agent/lifecycle/snapshot/save.h"
+#include "agent/lifecycle/snapshot/verdicts.h"
 #include "agent/state/members/self.h"
 #include <errno.h>
 #include <sys/stat.h>
@@ -55,6 +56,13 @@ static void print_saved(const char *file, const struct snapshot_verdict *v) {
         snapshot_print_remarks(file, v);
 }
 
+static int fail_if_unusable(const char *file, const struct snapshot_verdict *v, struct error *e) {
+        if (v->grade != SNAPSHOT_UNUSABLE)
+                return 0;
+        return error_file(e, -ENODATA, file, "the cluster cannot be restored from this snapshot: %s",
+                          snapshot_verdict_reason(v));
+}
+
 static int save(const struct args *a, struct error *e) {
         CLEANUP(freep) struct snapshot_verdict *v = calloc(1, sizeof *v);
         CLEANUP(config_freep) struct config *c = NULL;
@@ -83,7 +91,7 @@ static int save(const struct args *a, struct error *e) {
         if ((r = snapshot_save(&job, v, e)) < 0)
                 return r;
         print_saved(job.to.path, v);
-        return 0;
+        return fail_if_unusable(job.to.path, v, e);
 }
 
 static int save_daily(const struct args *a, struct error *e) {
@@ -136,12 +144,10 @@ static int check(const struct args *a, struct error *e) {
                 r = print_json(snapshot_verdict_json(file, v), e);
         else {
                 snapshot_print_verdict(file, v);
+                snapshot_print_restore(file, a->key_file, v);
                 snapshot_print_remarks(file, v);
         }
-        return r < 0 || !v->missing.n
-                       ? r
-                       : error_file(e, -ENODATA, file,
-                                    "the cluster cannot be restored from this snapshot: %s", v->missing.v[0]);
+        return r < 0 ? r : fail_if_unusable(file, v, e);
 }
 
 static int unseal(const struct args *a, struct error *e) {
@@ -166,30 +172,24 @@ static int unseal(const struct args *a, struct error *e) {
 
 /* ---- list ---- */
 
-static int list_one(const struct snapshot_store *s, const struct snapshot_entry *one, json_t *list) {
-        CLEANUP(freep) struct snapshot_verdict *v = calloc(1, sizeof *v);
+static void list_one(const struct snapshot_store *s, const struct snapshot_entry *one, const json_t *verdicts,
+                     json_t *list) {
+        const struct snapshot_recorded v = snapshot_verdicts_find(verdicts, one);
+        const char *verdict = v.known ? snapshot_grade_name(v.grade) : "unchecked";
         char path[PATH_MAX], size[SNAPSHOT_TEXT], age[SNAPSHOT_TEXT];
-        struct error why = { 0 };
-        int r;
 
         snprintf(path, sizeof path, "%s/%s", s->dir, one->name);
-        r = v ? snapshot_check_file(path, NULL, v, &why) : error_memory(&why);
-        if (r == 0 && v->missing.n)
-                snprintf(why.message, sizeof why.message, "%s", v->missing.v[0]);
-        if (list) {
-                json_t *o = json_pack("{s:s, s:I, s:I, s:b, s:s}", "file", path, "ageSeconds",
-                                      (json_int_t)(time(NULL) - one->time_s), "bytes", (json_int_t)one->size,
-                                      "whole", !*why.message, "problem", why.message);
-
-                return json_array_append_new(list, o);
-        }
-        clean_line(stdout, "%s  %s, %s old, %s%s", path, snapshot_size_text(one->size, size),
-                   snapshot_age_text(one->time_s, age),
-                   !*why.message             ? "complete"
-                   : r == 0 || r == -EBADMSG ? "DAMAGED OR INCOMPLETE: "
-                                             : "not checked: ",
-                   why.message);
-        return 0;
+        if (list)
+                json_array_append_new(
+                        list,
+                        json_pack("{s:s, s:I, s:I, s:o, s:s, s:s}", "file", path, "ageSeconds",
+                                  (json_int_t)(time(NULL) - one->time_s), "bytes", (json_int_t)one->size,
+                                  "whole", v.known ? json_boolean(v.grade != SNAPSHOT_UNUSABLE) : json_null(),
+                                  "problem", v.reason, "verdict", verdict));
+        else
+                clean_line(stdout, "%s  %s, %s old, %s%s%s", path, snapshot_size_text(one->size, size),
+                           snapshot_age_text(one->time_s, age), verdict, v.known && !*v.reason ? "" : ": ",
+                           v.known ? v.reason : "run `triarch snapshot check` on it");
 }
 
 static int print_list_json(json_t *list, const struct snapshot_orphan *f, size_t n, struct error *e) {
@@ -206,6 +206,7 @@ static int list(const struct args *a, struct error *e) {
         CLEANUP(freep) struct snapshot_orphan *f = calloc(MAX_KUBEADM_COPIES, sizeof *f);
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
         CLEANUP(jread_decref) json_t *json = a->common.json ? json_array() : NULL;
+        CLEANUP(jread_decref) json_t *verdicts = snapshot_verdicts_load(a->common.root);
         char dir[PATH_MAX];
         const struct snapshot_store s = { .dir = dir };
         size_t n, shown;
@@ -216,7 +217,7 @@ static int list(const struct args *a, struct error *e) {
         if ((r = snapshot_store_list(&s, &l, e)) < 0)
                 return r;
         for (size_t i = 0; i < l.n; i++)
-                list_one(&s, &l.v[i], json);
+                list_one(&s, &l.v[i], verdicts, json);
         n = snapshot_orphan(a->common.root, f, MAX_KUBEADM_COPIES);
         shown = n < MAX_KUBEADM_COPIES ? n : MAX_KUBEADM_COPIES;
         if (json)

@@ -13,9 +13,16 @@ const char *snapshot_age_text(int64_t time_s, char out[SNAPSHOT_TEXT]);
 /* Returns the result of a snapshot check as JSON, or NULL if out of memory. */
 json_t *snapshot_verdict_json(const char *file, const struct snapshot_verdict *v);
 void snapshot_print_verdict(const char *file, const struct snapshot_verdict *v);
+/* Prints the master that a new machine must replace, and the command for it. `key_file` may be NULL. */
+void snapshot_print_restore(const char *file, const char *key_file, const struct snapshot_verdict *v);
 /* Prints what is missing from the snapshot and what must be restored from elsewhere, one line each, to
  * standard error. */
 void snapshot_print_remarks(const char *file, const struct snapshot_verdict *v);
+
+/* Saves a snapshot after a command has created keys. Prints only a warning, if there is no good snapshot.
+ * Does nothing with --root. */
+struct config;
+void snapshot_save_or_warn(const char *root, const struct config *c);
 
 /* Prints the etcd backups that kubeadm left behind, and how to remove them. `v` has the first n; `of` is
  * the total. */

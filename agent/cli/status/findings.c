@@ -17,6 +17,7 @@ static struct status_certs read_certs(const struct config *c) {
 static void read_snapshot(const struct config *c, struct status_snapshot *ret) {
         const struct snapshot_store store = { .dir = TRIARCH_SNAPSHOT_DIR };
         CLEANUP(snapshot_list_done) struct snapshot_list list = { 0 };
+        const struct snapshot_entry *good;
         struct error unused;
 
         if (!c->cluster || c->witness || c->etcd_external.endpoints.n)
@@ -24,11 +25,11 @@ static void read_snapshot(const struct config *c, struct status_snapshot *ret) {
         if (access(TRIARCH_STATE_DIR, R_OK | X_OK) < 0 || snapshot_store_list(&store, &list, &unused) < 0)
                 return;
         ret->expected = true;
-        if (list.n == 0)
+        if (!(good = snapshot_list_newest(&list, SNAPSHOT_GOOD)))
                 return;
         ret->exists = true;
-        ret->age_s = time(NULL) - list.v[0].time_s;
-        snprintf(ret->file, sizeof ret->file, "%s/%s", store.dir, list.v[0].name);
+        ret->age_s = time(NULL) - good->time_s;
+        snprintf(ret->file, sizeof ret->file, "%s/%s", store.dir, good->name);
 }
 
 bool status_snapshot_is_overdue(const struct status_snapshot *snapshot) {

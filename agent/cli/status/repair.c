@@ -34,6 +34,7 @@ static bool is_only_master(void) {
 static void advise_snapshot(bool restore, struct error *advice) {
         const struct snapshot_store store = { .dir = TRIARCH_SNAPSHOT_DIR };
         CLEANUP(snapshot_list_done) struct snapshot_list list = { 0 };
+        const struct snapshot_entry *best = NULL;
         char age[SNAPSHOT_TEXT];
         struct error unused;
 
@@ -41,13 +42,16 @@ static void advise_snapshot(bool restore, struct error *advice) {
                 error_set(advice, EXIT_FAILED,
                           "this is the only master, so first check whether that disk can be "
                           "brought back");
-        if (snapshot_store_list(&store, &list, &unused) < 0 || list.n == 0)
+        (void)snapshot_store_list(&store, &list, &unused);
+        for (enum snapshot_grade grade = SNAPSHOT_GOOD; !best && grade <= SNAPSHOT_UNUSABLE; grade++)
+                best = snapshot_list_newest(&list, grade);
+        if (!best)
                 text_append(advice->message, sizeof advice->message, ". No snapshot was found in %s",
                             store.dir);
         else
                 text_append(advice->message, sizeof advice->message,
-                            ". The newest snapshot is %s/%s (%s old)", store.dir, list.v[0].name,
-                            snapshot_age_text(list.v[0].time_s, age));
+                            ". The newest snapshot is %s/%s (%s old)", store.dir, best->name,
+                            snapshot_age_text(best->time_s, age));
         if (restore)
                 text_append(advice->message, sizeof advice->message,
                             ". To restore a snapshot and lose all later changes, run `triarch recover --from "

@@ -1,10 +1,12 @@
 /* The checks that this master has a recent snapshot, and that its copy was saved. */
+#include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/failover/health/summary.h"
 #include "agent/lifecycle/recheck/checks.h"
 #include "agent/lifecycle/snapshot/outcome.h"
 #include "agent/lifecycle/snapshot/store.h"
+#include "agent/lifecycle/snapshot/verdicts.h"
 #include "agent/machine/host/software.h"
 #include <errno.h>
 #include <sys/stat.h>
@@ -57,12 +59,14 @@ static bool is_overdue(const char *root) {
         if (snapshot_store_list(&store, &l, &unused) == -EACCES) /* the snapshot service has more rights */
                 return false;
         for (size_t i = 0; i < l.n; i++)
-                if (llabs(now - l.v[i].time_s) <= SUMMARY_SNAPSHOT_LATE_S)
+                if (l.v[i].grade == SNAPSHOT_GOOD && llabs(now - l.v[i].time_s) <= SUMMARY_SNAPSHOT_LATE_S)
                         return false;
         return was_master_at(root, now - SUMMARY_SNAPSHOT_LATE_S);
 }
 
 void recheck_snapshot(const struct phase_ctx *ctx, struct node_findings *out) {
+        CLEANUP(jread_decref) json_t *verdicts = snapshot_verdicts_load(ctx->root);
+        const struct snapshot_recorded verdict = snapshot_verdicts_last(verdicts);
         struct snapshot_outcome last;
 
         if (ctx->config->etcd_external.endpoints.n)
@@ -73,6 +77,9 @@ void recheck_snapshot(const struct phase_ctx *ctx, struct node_findings *out) {
                                   "the last snapshot was not saved in " TRIARCH_SNAPSHOT_DIR
                                   ": %s. Free some space or repair the disk first",
                                   last.disk_error);
+        else if (verdict.grade != SNAPSHOT_GOOD)
+                node_findings_add(out, "the last snapshot is %s: %s. Fix the cause first",
+                                  snapshot_grade_name(verdict.grade), verdict.reason);
         else if (is_overdue(ctx->root))
                 node_findings_add(out, "no snapshot was taken for two days, so recent data cannot be "
                                        "restored. See `journalctl -u triarch-snapshot`");
@@ -85,10 +92,19 @@ void recheck_snapshot_copy(const struct phase_ctx *ctx, struct node_findings *ou
         struct snapshot_outcome last;
 
         snapshot_outcome_load(ctx->root, ctx->config->snapshot_copies, &last);
-        if (!*last.copy_error && (!last.copying_s || last.copying_s > time(NULL) - COPY_HANGS_S))
+        if (*last.copy_error || (last.copying_s && last.copying_s <= time(NULL) - COPY_HANGS_S))
+                node_findings_add(
+                        out, "the last snapshot has no copy in %s, so it would be lost with this master: %s",
+                        last.directory, *last.copy_error ? last.copy_error : SNAPSHOT_COPY_UNFINISHED);
+        else if (last.mount_is_listed && !snapshot_outcome_is_mounted(last.mount))
+                node_findings_add(
+                        out,
+                        "%s is no longer mounted, so the next snapshot will have no copy. Mount it first",
+                        last.mount);
+        else if (last.displaced)
+                node_findings_add(out, "%s " SNAPSHOT_SHARE_FULL ". Free some space there first",
+                                  last.directory);
+        else
                 return;
-        node_findings_add(out,
-                          "the last snapshot has no copy in %s, so it would be lost with this master: %s",
-                          last.directory, *last.copy_error ? last.copy_error : SNAPSHOT_COPY_UNFINISHED);
         advise_retry(ctx->root, out);
 }

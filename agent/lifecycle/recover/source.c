@@ -3,6 +3,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/evp.h>
+#include <sys/param.h>
+#include <sys/statvfs.h>
+
+enum { RESERVE_BYTES = 256 << 20, RESERVE_PERCENT = 5 }; /* the smaller one stays free */
 
 DEFINE_CLEANUP(EVP_MD_CTX *, EVP_MD_CTX_free)
 
@@ -64,9 +68,23 @@ int source_new(enum source_kind kind, const char *name, struct source **ret, str
         return 0;
 }
 
+int source_check_room(const struct source *s, uint64_t size, struct error *e) {
+        struct statvfs fs;
+        uint64_t reserve, available;
+
+        if (fstatvfs(s->fd, &fs) < 0 || fs.f_blocks == 0)
+                return 0;
+        reserve = MIN(RESERVE_BYTES, (uint64_t)fs.f_blocks * fs.f_frsize / 100 * RESERVE_PERCENT);
+        available = (uint64_t)fs.f_bavail * fs.f_frsize;
+        return available < reserve || available - reserve < size ? scratch_failed(s, -ENOSPC, e) : 0;
+}
+
 int source_append(const struct source *s, const void *data, size_t size, struct error *e) {
         const off_t end = lseek(s->fd, 0, SEEK_END);
+        const int r = source_check_room(s, size, e);
 
+        if (r < 0)
+                return r;
         for (size_t done = 0; done < size;) {
                 ssize_t n = pwrite(s->fd, (const char *)data + done, size - done, end + (off_t)done);
 
@@ -124,15 +142,25 @@ static int hash_keys(const struct source *s, uint8_t ret[EVP_MAX_MD_SIZE], struc
         return EVP_DigestFinal_ex(sha256, ret, NULL) == 1 ? 0 : error_memory(e);
 }
 
+static int add_size(void *userdata, const struct database_key *key) {
+        *(uint64_t *)userdata += key->revision.size + key->record.size;
+        return 0;
+}
+
 int source_try(const struct source *s, struct error *e) {
         const struct database_fresh fresh = {
                 1, 1, "trial", "https://localhost", s->db.revision + 1, "/triarch/trial", ""
         };
         CLEANUP(source_freep) struct source *again = NULL;
         uint8_t before[EVP_MAX_MD_SIZE] = { 0 }, after[EVP_MAX_MD_SIZE] = { 0 };
+        uint64_t size = 0;
         int r = source_new(s->kind, s->name, &again, e);
 
         if (r < 0)
+                return r;
+        if ((r = database_each(&s->db, add_size, &size)) < 0)
+                return source_read_failed(s, r, e);
+        if ((r = source_check_room(again, size + size / 8, e)) < 0) /* pages are not quite full */
                 return r;
         if ((r = database_write(&s->db, &fresh, again->fd)) < 0)
                 return scratch_failed(s, r, e);

@@ -151,10 +151,13 @@ static void load_done(struct load *l) {
 static int on_begin(void *userdata, const struct snapshot_member *m, struct error *e) {
         struct load *l = userdata;
         size_t size = strlen(m->name);
+        int r;
 
         l->in_database = !l->had_database && !strcmp(m->name, SNAPSHOT_ETCD);
         l->had_database |= l->in_database;
         l->file = NULL;
+        if (l->in_database && (r = source_check_room(l->source, m->size, e)) < 0)
+                return r;
         if (span_begins(span_of(m->name), SNAPSHOT_FILES "/")) {
                 if (!(l->file = malloc(sizeof *l->file + size)))
                         return error_memory(e);
@@ -165,7 +168,7 @@ static int on_begin(void *userdata, const struct snapshot_member *m, struct erro
                 if (!l->file->text)
                         return error_memory(e);
         }
-        return snapshot_check_begin(l->check, m->name);
+        return snapshot_check_begin(l->check, m->name) < 0 ? error_memory(e) : 0;
 }
 
 /* Appends data to the current file. Avoids realloc(), which would leave keys in freed memory. */

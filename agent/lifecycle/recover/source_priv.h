@@ -7,6 +7,8 @@
 
 /* Creates a source with an empty scratch file. The caller frees *ret after a failure, too. */
 int source_new(enum source_kind kind, const char *name, struct source **ret, struct error *e);
+/* Fails unless `size` more bytes fit, and leave room for etcd, which often shares the disk. */
+int source_check_room(const struct source *s, uint64_t size, struct error *e);
 int source_append(const struct source *s, const void *data, size_t size, struct error *e);
 /* Parses the scratch file into s->db. */
 int source_parse(struct source *s, struct error *e);

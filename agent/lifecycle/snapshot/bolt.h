@@ -20,6 +20,7 @@ static inline bool span_is(struct span s, const char *text) {
         return span_compare(s, span_of(text)) == 0;
 }
 bool span_begins(struct span s, const char *text);
+uint64_t span_hash(struct span s); /* FNV-1a */
 
 /* ---- reading: -EBADMSG means that the file is damaged. Any other errno is a failure of the machine ---- */
 

@@ -32,12 +32,16 @@ static bool copy(struct span s, uint64_t at, void *to, size_t size) {
         return true;
 }
 
-uint64_t bolt_meta_sum(const struct bolt_meta *m) {
-        uint64_t sum = UINT64_C(14695981039346656037); /* FNV-1a */
+uint64_t span_hash(struct span s) {
+        uint64_t sum = UINT64_C(14695981039346656037);
 
-        for (size_t i = 0; i < offsetof(struct bolt_meta, sum); i++)
-                sum = (sum ^ ((const uint8_t *)m)[i]) * UINT64_C(1099511628211);
+        for (size_t i = 0; i < s.size; i++)
+                sum = (sum ^ s.data[i]) * UINT64_C(1099511628211);
         return sum;
+}
+
+uint64_t bolt_meta_sum(const struct bolt_meta *m) {
+        return span_hash((struct span){ (const uint8_t *)m, offsetof(struct bolt_meta, sum) });
 }
 
 bool bolt_has_magic(struct span head) {

@@ -1,44 +1,40 @@
 #include "agent/lifecycle/snapshot/check.h"
 #include "agent/base/clients/etcd_snapshot.h"
 #include "agent/base/common/jread.h"
-#include "pki/fits.h"
+#include "agent/base/common/paths.h"
+#include "agent/lifecycle/snapshot/pages.h"
+#include "agent/state/render/encryption.h"
 #include <errno.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <stdarg.h>
 
-/* The key pairs in the certificates directory. */
-static const struct pair {
-        const char *what, *file[2]; /* the public file, then the private key */
-        bool ca;                    /* a CA, whose key may be external */
-        bool own_etcd;              /* not required with an external etcd */
-} pairs[] = {
-        { "cluster CA", { "ca.crt", "ca.key" }, true, false },
-        { "front proxy CA", { "front-proxy-ca.crt", "front-proxy-ca.key" }, true, false },
-        { "etcd CA", { "etcd/ca.crt", "etcd/ca.key" }, true, true },
-        { "service account key pair", { "sa.pub", "sa.key" }, false, false },
-};
+enum { FILES_MAX_BYTES = 256 << 20 };
 
 /* The state of the streamed database, whose last bytes are its hash. */
 struct database {
-        EVP_MD_CTX *sha256;
-        uint8_t head[32], tail[ETCD_SNAPSHOT_HASH], hash[EVP_MAX_MD_SIZE];
+        EVP_MD_CTX *sha256; /* NULL: the caller verifies the hash */
+        uint8_t tail[ETCD_SNAPSHOT_HASH], hash[EVP_MAX_MD_SIZE];
         uint64_t size;
+        struct decrypt_keys *keys;
+        struct snapshot_pages *pages;
+        struct decrypt_report report;
+        bool intact;
 };
 
 struct text {
-        char *data;
+        struct text *next;
+        char *data; /* NULL if it is empty */
         size_t size;
-        bool present;
+        char path[];
 };
 
 struct snapshot_check {
         struct snapshot_metadata about;
-        struct text first, pairs[ARRAY_SIZE(pairs)][2];
-        struct text *current; /* buffer for the current member; NULL: it is not kept */
+        struct text *texts;   /* the files, last first, and then the metadata with an empty path */
+        struct text *current; /* NULL: the current member is not kept */
         struct database db;
-        bool begun, in_db, has_db, has_encryption;
-        size_t files;
+        bool begun, in_db, has_db;
+        size_t files, bytes;
 };
 
 int snapshot_check_new(struct snapshot_check **ret) {
@@ -54,68 +50,113 @@ int snapshot_check_new(struct snapshot_check **ret) {
         return 0;
 }
 
-static void text_done(struct text *t) {
-        secret_free_bytes(t->data, t->size);
-}
-
 void snapshot_check_free(struct snapshot_check *c) {
         if (!c)
                 return;
-        text_done(&c->first);
-        for (size_t i = 0; i < ARRAY_SIZE(pairs); i++)
-                for (size_t k = 0; k < 2; k++)
-                        text_done(&c->pairs[i][k]);
+        for (struct text *t; (t = c->texts); free(t)) {
+                c->texts = t->next;
+                secret_free_bytes(t->data, t->size);
+        }
+        snapshot_pages_free(c->db.pages);
+        decrypt_keys_free(c->db.keys);
         EVP_MD_CTX_free(c->db.sha256);
         free(c);
 }
 
-/* ---- archive members ---- */
+void snapshot_check_trust_hash(struct snapshot_check *c) {
+        EVP_MD_CTX_free(TAKE_PTR(c->db.sha256));
+}
 
-static struct text *find_text(struct snapshot_check *c, const char *path) {
-        size_t n = strlen(c->about.cert_dir);
+/* ---- the keys that a recovery would use ---- */
 
-        while (n > 1 && c->about.cert_dir[n - 1] == '/')
-                n--;
-        if (!n || strncmp(path, c->about.cert_dir, n) != 0 || path[n] != '/')
-                return NULL;
-        for (size_t i = 0; i < ARRAY_SIZE(pairs); i++)
-                for (size_t k = 0; k < 2; k++)
-                        if (!strcmp(path + n + 1, pairs[i].file[k]))
-                                return &c->pairs[i][k];
+static const char *find_file(const struct snapshot_check *c, const char *path) {
+        for (const struct text *t = c->texts; t; t = t->next)
+                if (*path && !strcmp(t->path, path))
+                        return t->data ? t->data : "";
         return NULL;
 }
 
-int snapshot_check_begin(struct snapshot_check *c, const char *name) {
-        size_t n = strlen(SNAPSHOT_FILES);
+static int add_ring_key(struct decrypt_keys *keys, const struct text *t) {
+        const char *name = strstr(t->path, "/" KEY_RING_DIR "/encryption-");
+        const char *id = name ? strrchr(name, '-') + 1 : "";
+        struct key_state state = { .v = { [1] = { KEY_IDENTITY } }, .n = 2 };
+        CLEANUP(keyring_done) struct keyring ring = { 0 };
+        CLEANUP(secret_freep) char *text = NULL;
 
-        c->current = c->begun ? NULL : &c->first;
-        c->in_db = c->begun && !c->has_db && !strcmp(name, SNAPSHOT_ETCD);
-        c->has_db |= c->in_db;
-        if (!strncmp(name, SNAPSHOT_FILES "/", n + 1)) {
-                c->files++;
-                c->has_encryption |= !strcmp(name + n, c->about.encryption);
-                c->current = find_text(c, name + n);
-        }
-        if (c->current)
-                c->current->present = true;
+        if (!key_id_parse(id, strcspn(id, "."), &state.v[0]) || !keyring_add_text(&ring, state.v[0], t->data))
+                return 0;
+        text = keyring_render(&ring, &state);
+        return text ? decrypt_keys_add(keys, text) : -ENOMEM;
+}
+
+/* Without a configuration of the operator's, a recovery accepts each key of the ring that the data needs. */
+static int load_keys(struct snapshot_check *c) {
+        const char *manifest = find_file(c, KUBE_MANIFESTS_DIR "/kube-apiserver.yaml"), *prefix = NULL;
+        CLEANUP(static_pod_done) struct static_pod api = { 0 };
+        struct key_state unused;
+        const bool uses_ring = !*c->about.encryption || key_state_from_path(c->about.encryption, &unused);
+        int r;
+
+        if (manifest && static_pod_parse(manifest, strlen(manifest), "", &api, NULL) == 0)
+                prefix = static_pod_flag(&api, "etcd-prefix");
+        r = decrypt_keys_new(uses_ring ? NULL : find_file(c, c->about.encryption), prefix, &c->db.keys);
+        for (const struct text *t = c->texts; t && uses_ring && r == 0; t = t->next)
+                r = add_ring_key(c->db.keys, t);
+        return r;
+}
+
+/* ---- archive members ---- */
+
+static int begin_text(struct snapshot_check *c, const char *path) {
+        struct text *t = calloc(1, sizeof *t + strlen(path) + 1);
+
+        if (!t)
+                return -ENOMEM;
+        memcpy(t->path, path, strlen(path) + 1);
+        t->next = c->texts;
+        c->current = c->texts = t;
         return 0;
 }
 
-static int add_text(struct text *t, const void *data, size_t size) {
+int snapshot_check_begin(struct snapshot_check *c, const char *name) {
+        int r;
+
+        c->current = NULL;
+        if (!c->begun)
+                return begin_text(c, "");
+        if (span_begins(span_of(name), SNAPSHOT_FILES "/")) {
+                c->files++;
+                return begin_text(c, name + strlen(SNAPSHOT_FILES));
+        }
+        if (c->has_db || strcmp(name, SNAPSHOT_ETCD) != 0)
+                return 0;
+        if ((r = load_keys(c)) < 0 || (r = snapshot_pages_new(c->db.keys, &c->db.pages)) < 0)
+                return r;
+        c->in_db = c->has_db = true;
+        return 0;
+}
+
+static int add_text(struct snapshot_check *c, const void *data, size_t size) {
+        struct text *t = c->current;
         char *more;
 
-        if (size > SNAPSHOT_FILE_MAX - t->size)
+        c->bytes += size;
+        if (size > SNAPSHOT_FILE_MAX - t->size || c->bytes > FILES_MAX_BYTES)
                 return -EFBIG;
-        if (!(more = malloc(t->size + size + 1))) /* realloc() would leave keys in freed memory */
+        if (!(more = calloc(1, t->size + size + 1))) /* realloc() would leave keys in freed memory */
                 return -ENOMEM;
         if (t->size)
                 memcpy(more, t->data, t->size);
         memcpy(more + t->size, data, size);
-        size += t->size;
-        text_done(t);
+        secret_free_bytes(t->data, t->size);
         t->data = more;
-        t->size = size;
+        t->size += size;
         return 0;
+}
+
+static void hash(const struct database *d, const void *data, size_t size) {
+        if (d->sha256)
+                EVP_DigestUpdate(d->sha256, data, size);
 }
 
 /* Hashes a block of the database. Holds back the last bytes received, because they may be the appended
@@ -123,125 +164,113 @@ static int add_text(struct text *t, const void *data, size_t size) {
 static void add_database(struct database *d, const uint8_t *data, size_t size) {
         size_t kept = d->size < sizeof d->tail ? (size_t)d->size : sizeof d->tail, out;
 
-        if (d->size < sizeof d->head)
-                memcpy(d->head + d->size, data,
-                       size < sizeof d->head - d->size ? size : sizeof d->head - (size_t)d->size);
         d->size += size;
         out = kept + size > sizeof d->tail ? kept + size - sizeof d->tail : 0;
         if (out <= kept) {
-                EVP_DigestUpdate(d->sha256, d->tail, out);
+                hash(d, d->tail, out);
                 memmove(d->tail, d->tail + out, kept - out);
                 memcpy(d->tail + kept - out, data, size);
                 return;
         }
-        EVP_DigestUpdate(d->sha256, d->tail, kept);
-        EVP_DigestUpdate(d->sha256, data, out - kept);
+        hash(d, d->tail, kept);
+        hash(d, data, out - kept);
         memcpy(d->tail, data + out - kept, sizeof d->tail);
 }
 
 int snapshot_check_data(struct snapshot_check *c, const void *data, size_t size) {
-        if (c->in_db)
-                add_database(&c->db, data, size);
-        if (c->current && size)
-                return add_text(c->current, data, size);
-        return 0;
+        if (!c->in_db)
+                return c->current && size ? add_text(c, data, size) : 0;
+        add_database(&c->db, data, size);
+        return snapshot_pages_feed(c->db.pages, data, size);
+}
+
+static int end_database(struct database *d) {
+        const int r = snapshot_pages_end(d->pages, &d->report);
+
+        if (d->sha256)
+                EVP_DigestFinal_ex(d->sha256, d->hash, NULL);
+        else
+                memcpy(d->hash, d->tail, sizeof d->tail);
+        snapshot_pages_free(TAKE_PTR(d->pages));
+        d->intact = r == 0;
+        return r == -ENOMEM ? r : 0;
 }
 
 int snapshot_check_end(struct snapshot_check *c) {
-        if (c->in_db)
-                EVP_DigestFinal_ex(c->db.sha256, c->db.hash, NULL);
-        c->in_db = false;
+        if (c->in_db) {
+                c->in_db = false;
+                return end_database(&c->db);
+        }
         if (c->begun)
                 return 0;
         c->begun = true;
-        return snapshot_metadata_read(c->first.data ? c->first.data : "", c->first.size, &c->about);
+        return snapshot_metadata_read(c->texts->data ? c->texts->data : "", c->texts->size, &c->about);
 }
 
 /* ---- the verdict ---- */
-
-static void PRINTF_LIKE(2, 3) remark(struct snapshot_remarks *r, const char *fmt, ...) {
-        va_list ap;
-
-        if (r->n == SNAPSHOT_REMARKS)
-                return;
-        va_start(ap, fmt);
-        vsnprintf(r->v[r->n++], sizeof r->v[0], fmt, ap);
-        va_end(ap);
-}
-
-static struct pki_bytes bytes_of(const struct text *t) {
-        return (struct pki_bytes){ t->data ? t->data : "", t->size };
-}
-
-static void check_pair(const struct snapshot_check *c, size_t i, struct snapshot_verdict *ret) {
-        const struct text *public = &c->pairs[i][0], *private = &c->pairs[i][1];
-        const struct pair *p = &pairs[i];
-
-        if (p->own_etcd && c->about.external_etcd)
-                return;
-        if (!private->present && p->ca && public->present)
-                remark(&ret->notes,
-                       "%s: %s is not in the snapshot. New certificates must be signed by the external CA "
-                       "that has this key",
-                       p->what, p->file[1]);
-        else if (!public->present || !private->present)
-                remark(&ret->missing, "%s: %s is missing", p->what, p->file[public->present]);
-        else if (pki_fits(bytes_of(public), bytes_of(private)) < 0)
-                remark(&ret->missing, "%s: %s does not match %s", p->what, p->file[1], p->file[0]);
-}
-
-/* Checks for bbolt's magic number, which is at offset 16 of the first page, in the writer's byte order. */
-static bool is_bolt(const struct database *d) {
-        static const uint8_t little[] = { 0xed, 0xda, 0x0c, 0xed }, big[] = { 0xed, 0x0c, 0xda, 0xed };
-
-        return !memcmp(d->head + 16, little, sizeof little) || !memcmp(d->head + 16, big, sizeof big);
-}
 
 static void check_database(const struct snapshot_check *c, struct snapshot_verdict *ret) {
         const struct database *d = &c->db;
 
         if (!c->has_db)
-                remark(&ret->missing, "the etcd database is missing");
+                snapshot_remark(&ret->missing, "the etcd database is missing");
         else if (d->size <= sizeof d->tail || CRYPTO_memcmp(d->hash, d->tail, sizeof d->tail) != 0)
-                remark(&ret->missing,
-                       "the etcd database is truncated or modified: its SHA-256 does not match");
-        else if (!is_bolt(d))
-                remark(&ret->missing, SNAPSHOT_ETCD " is not an etcd database");
+                snapshot_remark(&ret->missing,
+                                "the etcd database is truncated or modified: its SHA-256 does not match");
+        else if (!d->intact)
+                snapshot_remark(&ret->missing, SNAPSHOT_ETCD " is damaged, or is not an etcd database");
         else
                 ret->database_complete = true;
 }
 
+static char *copy_file(const void *check, const char *path) {
+        const char *text = find_file(check, path);
+
+        return text ? strdup(text) : NULL;
+}
+
 void snapshot_check_verdict(const struct snapshot_check *c, struct snapshot_verdict *ret) {
-        *ret = (struct snapshot_verdict){ .about = c->about, .database = c->db.size, .files = c->files };
+        char text[DECRYPT_TEXT];
+
+        *ret = (struct snapshot_verdict){
+                .about = c->about, .database = c->db.size, .files = c->files, .keys = c->db.report
+        };
         hex_encode(c->db.tail, sizeof c->db.tail, ret->sha256);
         check_database(c, ret);
-        for (size_t i = 0; i < ARRAY_SIZE(pairs); i++)
-                check_pair(c, i, ret);
-        if (*c->about.encryption && !c->has_encryption)
-                remark(&ret->missing, "encryption configuration: %s is missing", c->about.encryption);
-        ret->grade = ret->missing.n ? SNAPSHOT_UNUSABLE : SNAPSHOT_GOOD;
+        snapshot_start_check(&(struct snapshot_start){ &c->about, copy_file, c }, &ret->missing, &ret->notes,
+                             &ret->master);
+        for (const struct decrypt_finding *f = ret->keys.v; f < ret->keys.v + ret->keys.n; f++)
+                snapshot_remark(decrypt_failed(f->result) ? &ret->missing : &ret->notes, "%s",
+                                decrypt_finding_text(f, "the snapshot", text));
+        if (*c->about.doubt)
+                snapshot_remark(&ret->doubts, "%s", c->about.doubt);
+        ret->grade = ret->missing.n ? SNAPSHOT_UNUSABLE : ret->doubts.n ? SNAPSHOT_DOUBTFUL : SNAPSHOT_GOOD;
+}
+
+const char *snapshot_verdict_reason(const struct snapshot_verdict *v) {
+        return v->missing.n ? v->missing.v[0] : v->doubts.n ? v->doubts.v[0] : "";
 }
 
 /* ---- checking a whole file ---- */
 
 static int on_begin(void *userdata, const struct snapshot_member *m, struct error *e) {
-        (void)e;
-        return snapshot_check_begin(userdata, m->name);
+        return snapshot_check_begin(userdata, m->name) < 0 ? error_memory(e) : 0;
 }
 
 static int on_data(void *userdata, const void *data, size_t size, struct error *e) {
-        int r = snapshot_check_data(userdata, data, size);
+        const int r = snapshot_check_data(userdata, data, size);
 
-        return r < 0 ? error_set(e, EXIT_FAILED,
-                                 r == -ENOMEM ? "out of memory"
-                                              : "a key or certificate in the snapshot is too large"),
-               r     : 0;
+        if (r == -ENOMEM)
+                return error_memory(e);
+        return r < 0 ? error_file(e, r, NULL, "the files in the snapshot are too large") : 0;
 }
 
 static int on_end(void *userdata, struct error *e) {
-        int r = snapshot_check_end(userdata);
+        const int r = snapshot_check_end(userdata);
 
-        return r < 0 ? error_set(e, EXIT_FAILED, SNAPSHOT_METADATA " in the snapshot is invalid"), r : 0;
+        if (r == -ENOMEM)
+                return error_memory(e);
+        return r < 0 ? error_file(e, r, NULL, SNAPSHOT_METADATA " in the snapshot is invalid") : 0;
 }
 
 static int check(const char *name, const void *data, size_t size, const uint8_t *key,

@@ -65,7 +65,19 @@ static int check_share(struct snapshot_run *x, char ret_mount[PATH_MAX], struct 
         return 0;
 }
 
-static int copy_if_missing(const struct snapshot_run *x, const struct snapshot_entry *one, const uint8_t *key,
+/* Other users may fill the share, so the operator must learn that the history shrinks. */
+static int make_room(struct snapshot_run *x, uint64_t size, struct error *e) {
+        const int r = snapshot_store_make_room(&x->copies, x->time_s, size, e);
+
+        if (r <= 0)
+                return r;
+        if (x->outcome.displaced == 0)
+                x->warn(x->copies.dir, SNAPSHOT_SHARE_FULL);
+        x->outcome.displaced += r;
+        return 0;
+}
+
+static int copy_if_missing(struct snapshot_run *x, const struct snapshot_entry *one, const uint8_t *key,
                            struct error *e) {
         char from[PATH_MAX], path[PATH_MAX];
         const struct snapshot_to to = { .path = path, .seal_to = key, .reserve = x->copies.reserve };
@@ -77,16 +89,19 @@ static int copy_if_missing(const struct snapshot_run *x, const struct snapshot_e
                 return error_errno(e, -ENAMETOOLONG, x->copies.dir, "failed to copy the snapshot");
         if (access(path, F_OK) == 0)
                 return 0;
-        if ((r = snapshot_store_make_room(&x->copies, x->time_s, one->size, e)) < 0)
+        if ((r = make_room(x, one->size, e)) < 0)
                 return r;
         return copy_bytes(from, &to, e);
 }
 
 /* The share may have been down, or not yet configured, during the upgrade. */
-static int copy_upgrade_snapshots(const struct snapshot_run *x, const uint8_t *key, struct error *e) {
+static int copy_upgrade_snapshots(struct snapshot_run *x, const uint8_t *key, struct error *e) {
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
-        int r = snapshot_store_rank(&x->own, x->time_s, &l, e);
+        struct snapshot_store own = x->own;
+        int r;
 
+        own.grade = SNAPSHOT_GOOD; /* a failed snapshot pins all others */
+        r = snapshot_store_rank(&own, x->time_s, &l, e);
         for (size_t i = 0; i < l.n && r >= 0; i++)
                 if (l.v[i].series == SNAPSHOT_UPGRADE && l.v[i].worth == SNAPSHOT_PINNED)
                         r = copy_if_missing(x, &l.v[i], key, e);
@@ -107,13 +122,13 @@ static int copy_new_snapshot(struct snapshot_run *x, const uint8_t *key, struct 
         if ((r = snapshot_store_name(s, x->time_s, path)) < 0)
                 return error_errno(e, r, s->dir, "failed to copy the snapshot");
         snapshot_store_sweep(s);
-        if ((r = snapshot_store_make_room(s, x->time_s, has_file ? (uint64_t)st.st_size : x->size, e)) < 0)
+        if ((r = make_room(x, has_file ? (uint64_t)st.st_size : x->size, e)) < 0)
                 return r;
-        if (has_file)
-                r = copy_bytes(day->file, &job.to, e);
-        else
-                r = snapshot_save(&job, &day->verdict, e);
-        if (r < 0)
+        if (!has_file && (r = snapshot_save_marked(&job, &day->verdict, e)) < 0)
+                return r;
+        x->copies.grade = day->verdict.grade;
+        snapshot_store_mark(path, day->verdict.grade);
+        if (has_file && (r = copy_bytes(day->file, &job.to, e)) < 0)
                 return r;
         snprintf(day->copy, sizeof day->copy, "%s", path);
         return 0;
@@ -129,6 +144,7 @@ static int copy(struct snapshot_run *x, struct error *e) {
         if ((r = check_share(x, mount, e)) < 0 || (r = copy_new_snapshot(x, key, e)) < 0)
                 return r;
         memcpy(x->outcome.mount, mount, sizeof mount);
+        x->outcome.mount_is_listed = *mount && snapshot_outcome_is_mounted(mount);
         if (x->own.series != SNAPSHOT_DAILY)
                 return 0;
         return copy_upgrade_snapshots(x, key, e);
@@ -136,12 +152,16 @@ static int copy(struct snapshot_run *x, struct error *e) {
 
 /* Records the start too, because a share can hang until systemd kills this process. */
 int snapshot_copy(struct snapshot_run *x, struct error *e) {
+        struct snapshot_outcome now;
         int r;
 
+        x->outcome.displaced = 0;
         if (!x->outcome.copying_s)
                 x->outcome.copying_s = time(NULL);
         snapshot_outcome_store(x->root, &x->outcome);
         r = copy(x, e);
+        snapshot_outcome_load(x->root, NULL, &now); /* another snapshot may have been saved meanwhile */
+        memcpy(x->outcome.disk_error, now.disk_error, sizeof now.disk_error);
         x->outcome.copying_s = 0;
         snapshot_outcome_note(x->outcome.copy_error, r < 0 ? e : NULL);
         snapshot_outcome_store(x->root, &x->outcome);
@@ -165,6 +185,7 @@ void snapshot_copy_within(struct snapshot_run *x, uint64_t limit_us) {
         *o->copy_error = '\0';
         if (child_run(copy_in_child, x, limit_us) == CHILD_SUCCEEDED) {
                 (void)snapshot_store_name(&x->copies, x->time_s, x->day->copy);
+                snapshot_store_mark(x->day->copy, x->copies.grade);
                 return;
         }
         snapshot_outcome_load(x->root, x->config->snapshot_copies, o);

@@ -3,9 +3,11 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/root_file.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/wait.h"
 #include "agent/failover/health/identity.h"
 #include "agent/lifecycle/snapshot/run.h"
 #include "agent/lifecycle/snapshot/space.h"
+#include "agent/lifecycle/snapshot/verdicts.h"
 #include "agent/state/keys/cluster_id.h"
 #include "agent/state/render/hidden_manifest.h"
 #include "templates/render.h"
@@ -17,13 +19,13 @@
 #include <sys/statvfs.h>
 
 enum { UPGRADE_COPY_US = 120000000 }; /* the next daily run has more time */
+enum { HUNG_COPY_US = 10000000, EXTRA_WAIT_US = 60000000 };
 enum {
         ETCD_WAL_BYTES = 128 << 20, /* etcd preallocates its log in files of 64 MB */
         FILES_BYTES = 64 << 20,     /* a generous estimate of a snapshot's other files */
 };
 
-/* Returns the reason why this machine takes no daily snapshot, or NULL if it takes one. */
-static const char *skip_reason(const char *root, const struct config *c) {
+const char *snapshot_skip_reason(const char *root, const struct config *c) {
         char hidden[PATH_MAX];
 
         if (!c->cluster)
@@ -39,15 +41,18 @@ static const char *skip_reason(const char *root, const struct config *c) {
 
 /* Creates and locks the directory. Only one snapshot is written at a time, because a second one would use
  * the space that was freed for the first. */
-static int open_dir(const char *dir, struct error *e) {
+static int open_dir(const char *dir, uint64_t wait_us, struct error *e) {
+        const struct waiting w = wait_begin(wait_us, 200);
         int fd, r = file_mkdir_p(dir, 0700);
 
         if (r < 0)
                 return error_errno(e, r, dir, "failed to create the directory");
         fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
-                return fd;
-        r = -errno;
+        do {
+                if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+                        return fd;
+                r = -errno;
+        } while (r == -EWOULDBLOCK && wait_more(&w));
         if (fd >= 0)
                 close(fd);
         return r == -EWOULDBLOCK ? error_file(e, r, dir, "another snapshot is in progress")
@@ -97,14 +102,13 @@ static int measure_snapshot(struct snapshot_run *x, struct error *e) {
         const int r = snapshot_save(&job, &x->day->verdict, e);
 
         x->size += x->size / 50; /* the data changes meanwhile */
+        x->own.grade = x->copies.grade = x->day->verdict.grade;
         return r;
 }
 
-/* Deletes old snapshots, except during a CORRUPT alarm: a week of corrupt snapshots must not replace the
- * last good one. */
 static int prune(const struct snapshot_run *x, const struct snapshot_store *s, int64_t excess,
                  uint64_t allowance, struct error *e) {
-        if (x->day->verdict.corrupt_alarm || x->date_in_doubt)
+        if (x->date_in_doubt && s->grade == SNAPSHOT_GOOD)
                 return 0;
         return snapshot_store_prune(s, x->time_s, excess, allowance, e);
 }
@@ -121,27 +125,45 @@ static int prune_own(const struct snapshot_run *x, const struct local_disk *disk
         return prune(x, &x->own, -room, allowance, e);
 }
 
-static int save(struct snapshot_run *x, struct error *e) {
-        struct snapshot_store *s = &x->own;
+/* Writes the local file, and records its verdict. The caller holds the directory's lock. */
+static int save_file(struct snapshot_run *x, struct error *e) {
         char path[PATH_MAX];
-        struct snapshot_job job = { x->root, x->config, { .path = path }, x->warn };
-        struct local_disk disk;
-        int r = snapshot_store_name(s, x->time_s, path);
+        const struct snapshot_job job = {
+                x->root, x->config, { .path = path, .reserve = x->own.reserve }, x->warn
+        };
+        int r = snapshot_store_name(&x->own, x->time_s, path);
 
         if (r < 0)
-                return error_errno(e, r, s->dir, "failed to take a snapshot");
+                return error_errno(e, r, x->own.dir, "failed to take a snapshot");
+        if ((r = snapshot_save_marked(&job, &x->day->verdict, e)) < 0)
+                return r;
+        x->own.grade = x->copies.grade = x->day->verdict.grade;
+        snapshot_store_mark(path, x->own.grade);
+        snprintf(x->day->file, sizeof x->day->file, "%s", path);
+        snapshot_verdicts_add(x->root, path, &x->day->verdict);
+        return 0;
+}
+
+/* Returns without the directory's lock, because the copy that follows may hang. */
+static int save(struct snapshot_run *x, struct error *e) {
+        struct snapshot_store *s = &x->own;
+        CLEANUP(closep) int lock = open_dir(s->dir, 0, e);
+        struct local_disk disk;
+        int r;
+
+        if (lock < 0)
+                return lock;
         snapshot_store_sweep(s);
         if ((r = measure_disk(x->root, x->config, s->dir, &disk, e)) < 0)
                 return r;
-        job.to.reserve = s->reserve = disk.limits.reserve;
+        s->reserve = disk.limits.reserve;
         if (disk.available < s->reserve + disk.database + FILES_BYTES) {
                 if ((r = measure_snapshot(x, e)) < 0 ||
                     (r = snapshot_store_make_room(s, x->time_s, x->size, e)) < 0)
                         return r;
         }
-        if ((r = snapshot_save(&job, &x->day->verdict, e)) < 0)
+        if ((r = save_file(x, e)) < 0)
                 return r;
-        snprintf(x->day->file, sizeof x->day->file, "%s", path);
         return prune_own(x, &disk, e);
 }
 
@@ -155,8 +177,7 @@ static int copy_and_prune(struct snapshot_run *x, struct error *e) {
 }
 
 static int save_and_copy(struct snapshot_run *x, struct error *e) {
-        CLEANUP(closep) int lock = open_dir(x->own.dir, e);
-        int r = lock < 0 ? lock : save(x, e);
+        int r = save(x, e);
         const bool disk_failed = r == -ENOSPC || r == -EDQUOT || r == -EROFS;
         struct error second = { 0 };
 
@@ -164,8 +185,11 @@ static int save_and_copy(struct snapshot_run *x, struct error *e) {
                 return r;
         snapshot_outcome_load(x->root, x->config->snapshot_copies, &x->outcome);
         snapshot_outcome_note(x->outcome.disk_error, *x->day->file ? NULL : e);
+        snapshot_outcome_store(x->root, &x->outcome);
         if (!x->config->snapshot_copies)
-                snapshot_outcome_store(x->root, &x->outcome);
+                return r;
+        if (x->own.series == SNAPSHOT_SHUTDOWN && x->outcome.copying_s) /* the power may not last */
+                snapshot_copy_within(x, HUNG_COPY_US);
         else if (r == 0)
                 r = copy_and_prune(x, e);
         else if (copy_and_prune(x, &second) < 0)
@@ -219,18 +243,23 @@ static void check_date(struct snapshot_run *x) {
         x->warn(TRIARCH_SNAPSHOT_DIR, text);
 }
 
+static int fail_verdict(const struct snapshot_day *day, struct error *e) {
+        return error_file(e, -ENODATA, day->file, "the snapshot is %s: %s. No good snapshot was deleted",
+                          snapshot_grade_name(day->verdict.grade), snapshot_verdict_reason(&day->verdict));
+}
+
 static int add_to_series(struct snapshot_run *x, enum snapshot_series series, const char **ret_why,
                          struct error *e) {
         int r;
 
         *x->day = (struct snapshot_day){ 0 };
-        if ((*ret_why = skip_reason(x->root, x->config)))
+        if ((*ret_why = snapshot_skip_reason(x->root, x->config)))
                 return 0;
         check_date(x);
         if ((r = check_identity(x->root, e)) < 0 || (r = begin_run(x, series, NULL, e)) < 0 ||
             (r = save_and_copy(x, e)) < 0)
                 return r;
-        return 1;
+        return x->day->verdict.grade == SNAPSHOT_GOOD ? 1 : fail_verdict(x->day, e);
 }
 
 int snapshot_daily(const char *root, const struct config *c, snapshot_warn_fn warn, struct snapshot_day *ret,
@@ -249,24 +278,48 @@ int snapshot_for_shutdown(const struct config *c, snapshot_warn_fn warn, struct 
 
 /* ---- the snapshots of other operations ---- */
 
-static int add_without_pruning(struct snapshot_run *x, enum snapshot_series series, const char *version,
-                               struct error *e) {
-        struct snapshot_job job = { x->root, x->config, { .path = x->day->file }, x->warn };
+/* Deletes only failed snapshots, of which an operation that retries would save ever more. */
+static int save_extra(struct snapshot_run *x, struct error *e) {
+        CLEANUP(closep) int lock = open_dir(x->own.dir, EXTRA_WAIT_US, e);
         struct local_disk disk;
-        CLEANUP(closep) int lock = -1;
-        int r = begin_run(x, series, version, e);
+        int r;
 
-        if (r < 0)
-                return r;
-        if ((r = snapshot_store_name(&x->own, x->time_s, x->day->file)) < 0)
-                return error_errno(e, r, TRIARCH_SNAPSHOT_DIR, "failed to take a snapshot");
-        if ((lock = open_dir(x->own.dir, e)) < 0)
+        if (lock < 0)
                 return lock;
         if ((r = measure_disk(x->root, x->config, x->own.dir, &disk, e)) < 0)
                 return r;
-        job.to.reserve = disk.limits.reserve;
-        if ((r = snapshot_save(&job, &x->day->verdict, e)) < 0)
+        x->own.reserve = disk.limits.reserve;
+        x->time_s = time(NULL);
+        if ((r = save_file(x, e)) < 0)
                 return r;
+        return x->own.grade == SNAPSHOT_GOOD ? 0 : prune(x, &x->own, 0, 0, e);
+}
+
+static int add_extra(struct snapshot_run *x, enum snapshot_series series, const char *version,
+                     struct error *e) {
+        const struct snapshot_verdict *v = &x->day->verdict;
+        char text[sizeof v->missing.v[0] + 32];
+        int r;
+
+        if ((r = begin_run(x, series, version, e)) < 0 || (r = save_extra(x, e)) < 0)
+                return r;
+        if (v->grade == SNAPSHOT_GOOD)
+                return 0;
+        snprintf(text, sizeof text, "is %s: %s", snapshot_grade_name(v->grade), snapshot_verdict_reason(v));
+        x->warn(x->day->file, text);
+        return 0;
+}
+
+/* A rollback has this master's files, so it needs only current data that the keys decrypt. */
+static int add_for_rollback(struct snapshot_run *x, enum snapshot_series series, const char *version,
+                            struct error *e) {
+        const struct snapshot_verdict *v = &x->day->verdict;
+        const int r = add_extra(x, series, version, e);
+
+        if (r < 0)
+                return r;
+        if (v->doubts.n || !v->database_complete || decrypt_report_failure(&v->keys))
+                return fail_verdict(x->day, e);
         if (series == SNAPSHOT_UPGRADE && x->config->snapshot_copies)
                 snapshot_copy_within(x, UPGRADE_COPY_US);
         return 0;
@@ -276,7 +329,7 @@ int snapshot_daily_extra(const char *root, const struct config *c, snapshot_warn
                          struct snapshot_day *ret, struct error *e) {
         struct snapshot_run x = { .root = root, .config = c, .warn = warn, .day = ret };
 
-        return add_without_pruning(&x, SNAPSHOT_EXTRA, NULL, e);
+        return add_extra(&x, SNAPSHOT_EXTRA, NULL, e);
 }
 
 int snapshot_for_rollout(const char *root, const struct config *c, const struct record *rec,
@@ -288,12 +341,12 @@ int snapshot_for_rollout(const char *root, const struct config *c, const struct 
         int r;
 
         if (rec->kind != RECORD_UPGRADE || rec->stage != RECORD_SNAPSHOT)
-                return snapshot_daily_extra(root, c, warn, ret, e);
+                return add_for_rollback(&x, SNAPSHOT_EXTRA, NULL, e);
         if ((r = generation_config(rec->current_gen, c, &from, e)) < 0 ||
             (r = generation_config(target, c, &to, e)) < 0)
                 return r;
         /* For example, a bundle with another runc. It must not displace the snapshot of the old version. */
         if (!strcmp(from->kubernetes_version, to->kubernetes_version))
-                return snapshot_daily_extra(root, c, warn, ret, e);
-        return add_without_pruning(&x, SNAPSHOT_UPGRADE, from->kubernetes_version, e);
+                return add_for_rollback(&x, SNAPSHOT_EXTRA, NULL, e);
+        return add_for_rollback(&x, SNAPSHOT_UPGRADE, from->kubernetes_version, e);
 }

@@ -192,10 +192,15 @@ static enum decrypt_result try_encrypted(const struct decrypt_keys *k, bool is_s
 
 enum decrypt_result decrypt_try(const struct decrypt_keys *k, struct span name, struct span value,
                                 char ret_key[DECRYPT_KEY_NAME]) {
+        const struct span prefix = { (const uint8_t *)k->secrets, strlen(k->secrets) - strlen("secrets/") };
         const bool is_secret = span_begins(name, k->secrets);
-        const enum decrypt_result result =
-                span_begins(value, MARK) ? try_encrypted(k, is_secret, name, value) : try_plain(k, is_secret);
+        enum decrypt_result result;
 
+        /* Other API servers may share the etcd. */
+        if (name.size < prefix.size || memcmp(name.data, prefix.data, prefix.size) != 0)
+                return DECRYPT_READABLE;
+        result =
+                span_begins(value, MARK) ? try_encrypted(k, is_secret, name, value) : try_plain(k, is_secret);
         if (result != DECRYPT_READABLE)
                 secrets_provider(value.data, value.size, ret_key);
         return result;

@@ -30,7 +30,8 @@ void decrypt_keys_free(struct decrypt_keys *k);
 DEFINE_CLEANUP(struct decrypt_keys *, decrypt_keys_free)
 
 /* Tries the keys on the value of the etcd key `name`. Unless it is readable, `ret_key` names the key that it
- * needs: "aescbc:v1:key1", the ID of a key of the ring, or "identity". */
+ * needs: "aescbc:v1:key1", the ID of a key of the ring, or "identity". Keys outside the prefix count as
+ * readable. */
 enum decrypt_result decrypt_try(const struct decrypt_keys *k, struct span name, struct span value,
                                 char ret_key[DECRYPT_KEY_NAME]);
 

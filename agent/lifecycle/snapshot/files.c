@@ -213,22 +213,14 @@ bool snapshot_files_on_host(const struct static_pod *p, const char *path, char o
         return static_pod_host_path(p, path, out) >= POD_MOUNT_FILE;
 }
 
-static int missing_keys(const char *path, struct error *e) {
-        return error_file(e, -ENOENT, path,
-                          "failed to read the keys that encrypt etcd's data; a snapshot cannot be "
-                          "restored without them. Restore the file from another master");
-}
-
-static int add_named(struct file_search *search, const struct named_file *f, struct error *e) {
+static int add_named(struct file_search *search, const struct named_file *f) {
         int r;
 
         if (!f->host || f->volume)
                 return 0;
         r = add_file(search, f->host);
-        if (r > 0 && named_file_is_encryption(f))
+        if (named_file_is_encryption(f))
                 snprintf(search->to->encryption, sizeof search->to->encryption, "%s", f->host);
-        if (r == 0 && named_file_is_encryption(f))
-                return missing_keys(f->host, e);
         if (r == 0 && f->state != NAMED_PRESENT && !f->optional)
                 search->warn(f->host,
                              "is required, but is missing on this master and therefore in the snapshot");
@@ -274,27 +266,16 @@ static int add_control_plane(struct file_search *search, const struct config *c,
         }
         named_files_add_host(&list);
         for (size_t i = 0; i < list.n && r >= 0; i++)
-                r = add_named(search, &list.v[i], e);
+                r = add_named(search, &list.v[i]);
         return r >= 0 && list.failed ? -ENOMEM : r;
 }
 
 /* The key ring is in the certificates directory, and so already in the list. */
-static int add_key_ring(struct file_search *search, const struct config *c, struct error *e) {
-        char path[PATH_MAX];
+static void note_key_ring(struct file_search *search, const struct config *c) {
         struct key_state keys;
-        int r;
 
-        if (!encryption_running(search->root, c, &keys) || key_state_is_off(&keys) ||
-            !key_state_path(&keys, c->cert_dir, path))
-                return 0;
-        snprintf(search->to->encryption, sizeof search->to->encryption, "%s", path);
-        r = add_file(search, path);
-        for (size_t i = 0; i < keys.n && r > 0; i++)
-                if (!key_id_is_identity(keys.v[i]) && keyring_key_path(c->cert_dir, keys.v[i], path))
-                        r = add_file(search, path);
-        if (r != 0)
-                return r;
-        return missing_keys(path, e);
+        if (encryption_running(search->root, c, &keys) && !key_state_is_off(&keys))
+                (void)key_state_path(&keys, c->cert_dir, search->to->encryption);
 }
 
 static int add_configured(struct file_search *search, const struct config *c) {
@@ -426,8 +407,8 @@ static int add_all(struct file_search *search, const struct config *c, struct er
         for (size_t i = 0; i < ARRAY_SIZE(singles); i++)
                 if ((r = add_file(search, singles[i])) < 0)
                         return r;
-        if ((r = add_control_plane(search, c, e)) < 0 || (r = add_key_ring(search, c, e)) < 0 ||
-            (r = add_configured(search, c)) < 0)
+        note_key_ring(search, c);
+        if ((r = add_control_plane(search, c, e)) < 0 || (r = add_configured(search, c)) < 0)
                 return r;
         /* Last, so that the limits on volumes never leave out a required file. */
         return add_volumes(search);

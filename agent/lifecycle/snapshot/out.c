@@ -139,6 +139,10 @@ int snapshot_out_write(struct snapshot_out *o, const void *data, size_t size) {
         return o->failed;
 }
 
+void snapshot_out_rename(struct snapshot_out *o, const char *name) {
+        o->part.name = name;
+}
+
 int snapshot_out_end(struct snapshot_out *o, struct error *e) {
         if (o->failed == 0 && o->sealer)
                 o->failed = pki_sealer_end(o->sealer);

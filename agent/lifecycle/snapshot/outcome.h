@@ -9,6 +9,7 @@
 
 #define SNAPSHOT_OUTCOME_FILE    "snapshot.json"
 #define SNAPSHOT_COPY_UNFINISHED "the copy did not finish. Check the network share"
+#define SNAPSHOT_SHARE_FULL      "is nearly full, so copies of earlier days were deleted before their time"
 
 enum { SNAPSHOT_OUTCOME_TEXT = 400 };
 
@@ -17,6 +18,8 @@ struct snapshot_outcome {
         char directory[PATH_MAX];               /* of the copies. The remaining fields are about it */
         char copy_error[SNAPSHOT_OUTCOME_TEXT];
         char mount[PATH_MAX]; /* its mount point at the last successful copy; "": none, or the root */
+        bool mount_is_listed; /* in the mount table, unlike a subvolume */
+        int64_t displaced;    /* copies that the last run deleted early, for lack of space */
         int64_t copying_s;    /* when a copy began that has not ended, in seconds since 1970; or 0 */
 };
 
@@ -25,6 +28,8 @@ struct snapshot_outcome {
 void snapshot_outcome_load(const char *root, const char *copies, struct snapshot_outcome *ret);
 /* Sets one of its error texts, or clears it if `e` is NULL. */
 void snapshot_outcome_note(char out[SNAPSHOT_OUTCOME_TEXT], const struct error *e);
+/* Tells whether the mount table has this mount point, or an automount above it. Does not touch the share. */
+bool snapshot_outcome_is_mounted(const char *mount);
 /* Stores it. Failures are ignored: on such a disk, the snapshots become overdue. */
 void snapshot_outcome_store(const char *root, const struct snapshot_outcome *o);
 

@@ -145,12 +145,13 @@ json_t *snapshot_metadata_write(const struct snapshot_metadata *a) {
         struct tm tm;
 
         strftime(when, sizeof when, when_format, gmtime_r(&(time_t){ a->time_s }, &tm));
-        return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:s, s:s, s:b}", "format",
-                         1, "time", when, "node", a->node, "cluster", a->cluster, "triarch", a->triarch,
-                         "kubernetes", a->kubernetes, "etcd", a->etcd, "etcdCluster", a->etcd_cluster,
-                         "etcdMember", a->etcd_member, "revision", (json_int_t)a->revision, "keys",
-                         (json_int_t)a->keys, "certificatesDir", a->cert_dir, "encryptionConfig",
-                         a->encryption, "externalEtcd", a->external_etcd);
+        return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:s, s:s, s:b, s:s*}",
+                         "format", 1, "time", when, "node", a->node, "cluster", a->cluster, "triarch",
+                         a->triarch, "kubernetes", a->kubernetes, "etcd", a->etcd, "etcdCluster",
+                         a->etcd_cluster, "etcdMember", a->etcd_member, "revision", (json_int_t)a->revision,
+                         "keys", (json_int_t)a->keys, "certificatesDir", a->cert_dir, "encryptionConfig",
+                         a->encryption, "externalEtcd", a->external_etcd, "doubt",
+                         a->has_doubt_field ? a->doubt : NULL);
 }
 
 static int read_time(const char *text, int64_t *ret) {
@@ -188,6 +189,8 @@ int snapshot_metadata_read(const char *text, size_t size, struct snapshot_metada
 
         if (r < 0)
                 return r;
+        ret->has_doubt_field = json_is_string(json_object_get(o, "doubt"));
+        snprintf(ret->doubt, sizeof ret->doubt, "%s", json_text(o, "doubt"));
         return read_time(when, &ret->time_s);
 }
 

@@ -7,7 +7,8 @@
  * - snapshot.json (first member): struct snapshot_metadata.
  * - files/PATH: regular files of the machine under their absolute paths, with mode and modification time.
  *   These are the configuration, keys and certificates of Kubernetes and triarch (files.h).
- * - etcd.db: the same as the output of `etcdctl snapshot save`, the database followed by its SHA-256.
+ * - etcd.db (after the files): the same as the output of `etcdctl snapshot save`, the database followed by
+ * its SHA-256.
  * - index.sha256: the SHA-256 of the modes and names of all preceding members, one "%o %s\n" for each.
  *   zstd stores a name only once for its tar header and for SHA256SUMS, so one damaged byte can change both.
  *   The snapshots of older releases lack this member.
@@ -43,6 +44,8 @@ struct snapshot_metadata {
         int64_t revision, keys;                        /* in etcd, just before the snapshot */
         char cert_dir[PATH_MAX], encryption[PATH_MAX]; /* encryption configuration; "" if unused */
         bool external_etcd;
+        bool has_doubt_field; /* false for the releases that did not ask whether the member was current */
+        char doubt[256];      /* why the member's data may be outdated or damaged; "" if it was current */
 };
 json_t *snapshot_metadata_write(const struct snapshot_metadata *a);
 /* Parses snapshot.json. Returns -EBADMSG if it is invalid, or -EPROTO if it has a newer format. */

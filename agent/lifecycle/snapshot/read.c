@@ -100,6 +100,8 @@ static int source_open(struct snapshot_source *s, const char *name, const void *
                         break;
                 s->n_head += (size_t)n;
         }
+        if (s->n_head == 0)
+                return error_file(e, -EBADMSG, name, "the file is empty. Use another copy");
         s->sealed = s->n_head == sizeof s->head && pki_seal_to(s->head, s->to);
         return 0;
 }
@@ -390,7 +392,8 @@ static int next(struct reader *reader, struct snapshot_member *ret, struct error
         }
         snprintf(reader->name, sizeof reader->name, "%s", name);
         *ret = (struct snapshot_member){ .name = reader->name,
-                                         .mode = reader->lib.archive_entry_perm(entry) & 0777 };
+                                         .mode = reader->lib.archive_entry_perm(entry) & 0777,
+                                         .size = (uint64_t)reader->lib.archive_entry_size(entry) };
         return 1;
 }
 

@@ -7,6 +7,7 @@
 struct snapshot_member {
         const char *name; /* satisfies snapshot_name_valid() */
         unsigned mode;    /* permissions */
+        uint64_t size;    /* as its header claims */
 };
 /* Callbacks for the archive members, called in file order. A callback stops the reader by returning a
  * negative errno with *e. The data is valid only once snapshot_read() has returned 0, because the

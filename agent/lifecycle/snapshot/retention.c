@@ -8,6 +8,10 @@ static int64_t day_of(int64_t time_s) {
         return time_s / DAY_S;
 }
 
+static bool is_good(const struct snapshot_entry *one, enum snapshot_series series) {
+        return one->grade == SNAPSHOT_GOOD && one->series == series;
+}
+
 /* The daily snapshots that stay, without those from the future. */
 struct history {
         size_t days; /* including today */
@@ -27,7 +31,7 @@ static struct history rank_daily(struct snapshot_list *l, int64_t today) {
                 const int64_t day = day_of(one->time_s);
                 const bool last_of_day = day != previous_day;
 
-                if (one->series != SNAPSHOT_DAILY)
+                if (!is_good(one, SNAPSHOT_DAILY))
                         continue;
                 previous_day = day;
                 one->worth = SNAPSHOT_EXPIRED;
@@ -80,7 +84,7 @@ static void rank_latest_upgrade(struct snapshot_list *l, struct history h, int64
         for (size_t i = 0; i < l->n; i++) {
                 struct snapshot_entry *one = &l->v[i];
 
-                if (one->series != SNAPSHOT_UPGRADE)
+                if (!is_good(one, SNAPSHOT_UPGRADE))
                         continue;
                 if (!newest)
                         newest = one;
@@ -113,7 +117,7 @@ static void pin_best(struct snapshot_list *l) {
         for (size_t i = 0; i < l->n; i++) {
                 struct snapshot_entry *one = &l->v[i];
 
-                if (one->worth == SNAPSHOT_EXPIRED || one->worth > SNAPSHOT_HISTORY)
+                if (one->worth <= SNAPSHOT_FAILED || one->worth > SNAPSHOT_HISTORY)
                         continue;
                 if (!best || least_worth_first(one, best) > 0)
                         best = one;
@@ -129,7 +133,7 @@ static void rank_shutdown(struct snapshot_list *l, int64_t today) {
         for (size_t i = 0; i < l->n; i++) {
                 struct snapshot_entry *one = &l->v[i];
 
-                if (one->series != SNAPSHOT_SHUTDOWN)
+                if (!is_good(one, SNAPSHOT_SHUTDOWN))
                         continue;
                 if (day_of(one->time_s) > today)
                         one->worth = SNAPSHOT_FUTURE;
@@ -142,20 +146,33 @@ static void rank_others(struct snapshot_list *l, int64_t today) {
         const struct history history = rank_daily(l, today);
 
         for (size_t i = 0; i < l->n; i++)
-                if (l->v[i].series == SNAPSHOT_EXTRA || l->v[i].series == SNAPSHOT_UPGRADE)
+                if (l->v[i].series == SNAPSHOT_EXTRA || l->v[i].series == SNAPSHOT_UPGRADE ||
+                    l->v[i].grade != SNAPSHOT_GOOD)
                         l->v[i].worth = worth_of_extra(&l->v[i], history, today);
         rank_latest_upgrade(l, history, today);
 }
 
-void snapshot_retention_rank(struct snapshot_list *l, enum snapshot_series adding, int64_t now_s) {
+/* Keeps the newest failed snapshots, unless they are older than the whole history. */
+static void rank_failed(struct snapshot_list *l, size_t kept) {
+        for (size_t i = 0; i < l->n; i++) {
+                struct snapshot_entry *one = &l->v[i];
+
+                if (one->grade != SNAPSHOT_GOOD && one->worth != SNAPSHOT_EXPIRED)
+                        one->worth = kept++ < SNAPSHOT_KEPT_FAILED ? SNAPSHOT_FAILED : SNAPSHOT_EXPIRED;
+        }
+}
+
+void snapshot_retention_rank(struct snapshot_list *l, enum snapshot_series adding, enum snapshot_grade grade,
+                             int64_t now_s) {
         if (l->n == 0)
                 return;
         for (size_t i = 0; i < l->n; i++)
                 l->v[i].worth = SNAPSHOT_PINNED;
-        if (adding == SNAPSHOT_SHUTDOWN)
+        if (grade == SNAPSHOT_GOOD && adding == SNAPSHOT_SHUTDOWN)
                 rank_shutdown(l, day_of(now_s));
-        else
+        else if (grade == SNAPSHOT_GOOD)
                 rank_others(l, day_of(now_s));
+        rank_failed(l, grade != SNAPSHOT_GOOD);
         pin_best(l);
         qsort(l->v, l->n, sizeof *l->v, least_worth_first);
 }
@@ -164,7 +181,8 @@ void snapshot_retention_pin_newest(struct snapshot_list *l, int64_t now_s) {
         struct snapshot_entry *newest = NULL;
 
         for (size_t i = 0; i < l->n; i++)
-                if (l->v[i].time_s <= now_s && (!newest || l->v[i].time_s > newest->time_s))
+                if (l->v[i].grade == SNAPSHOT_GOOD && l->v[i].time_s <= now_s &&
+                    (!newest || l->v[i].time_s > newest->time_s))
                         newest = &l->v[i];
         if (!newest)
                 return;

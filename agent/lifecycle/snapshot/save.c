@@ -1,11 +1,14 @@
 #include "agent/lifecycle/snapshot/save.h"
+#include "agent/base/clients/etcd_kv.h"
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/clients/etcd_snapshot.h"
 #include "agent/base/clients/etcd_status.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/common/wait.h"
 #include "agent/base/config/key_state.h"
 #include "agent/lifecycle/snapshot/data_lock.h"
+#include "agent/lifecycle/snapshot/store.h"
 #include "agent/state/keys/cluster_id.h"
 #include "agent/state/render/static_pod.h"
 #include "version.h"
@@ -13,10 +16,11 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
-enum { TIMEOUT_MS = 20000 };
+enum { TIMEOUT_MS = 20000, READ_MS = 5000, ELECTION_US = 8000000 };
 
 struct save {
         const struct snapshot_job *job;
+        bool marks_failure;
         struct etcd_files files;
         struct etcd_client client;
         struct snapshot_metadata metadata;
@@ -30,7 +34,8 @@ struct save {
 
 static int member(struct save *s, const char *name, uint64_t size, unsigned mode, time_t mtime,
                   struct error *e) {
-        snapshot_check_begin(s->check, name);
+        if (snapshot_check_begin(s->check, name) < 0)
+                return error_memory(e);
         return snapshot_pack_member(s->pack, name, size, mode, mtime, e);
 }
 
@@ -101,8 +106,8 @@ static int add_database(struct save *s, struct error *e) {
         s->e = NULL;
         if (r < 0 && *own.message)
                 *e = own;
-        if (r == 0)
-                snapshot_check_end(s->check);
+        if (r == 0 && snapshot_check_end(s->check) < 0)
+                return error_memory(e);
         return r;
 }
 
@@ -139,6 +144,35 @@ static int query_etcd(struct save *s, struct error *e) {
         return 0;
 }
 
+/* A linearizable read returns only once the member has applied every committed write, and the stream follows
+ * it. An election may be in progress, so it is tried for some seconds. */
+static bool is_current(const struct save *s) {
+        const struct waiting w = wait_begin(ELECTION_US, 500);
+        struct etcd_client client = s->client;
+        struct error unused;
+
+        client.timeout_ms = READ_MS;
+        do {
+                CLEANUP(etcd_value_done) struct etcd_value value = { 0 };
+
+                if (etcd_get(&client, "health", &value, &unused) == 0)
+                        return true;
+        } while (wait_more(&w));
+        return false;
+}
+
+static const char *find_doubt(const struct save *s) {
+        struct etcd_status status;
+        struct error unused;
+
+        if (etcd_status(&s->client, &status, &unused) == 0 && strstr(status.problem, "CORRUPT"))
+                return "etcd had a CORRUPT alarm, so keys in this snapshot may be missing or wrong";
+        if (!is_current(s))
+                return "the etcd member had no quorum, so the data may be much older than the snapshot. All "
+                       "writes since the member was cut off are missing";
+        return "";
+}
+
 static int describe(struct save *s, struct error *e) {
         const struct config *c = s->job->config;
         struct snapshot_metadata *a = &s->metadata;
@@ -152,7 +186,11 @@ static int describe(struct save *s, struct error *e) {
         read_version(s, a->kubernetes, sizeof a->kubernetes);
         if ((r = cluster_id_of(s->job->root, c, a->cluster, e)) < 0)
                 return r;
-        return query_etcd(s, e);
+        if ((r = query_etcd(s, e)) < 0)
+                return r;
+        a->has_doubt_field = true;
+        snprintf(a->doubt, sizeof a->doubt, "%s", find_doubt(s));
+        return 0;
 }
 
 /* Returns when the key ring last changed, or zeros if there is none. */
@@ -194,7 +232,9 @@ static int write_all(struct save *s, const struct snapshot_files *files, struct 
 }
 
 /* Writes the snapshot. The archive writer must be freed before its output is released. */
-static int save(struct save *s, const struct snapshot_files *files, struct error *e) {
+static int save(struct save *s, const struct snapshot_files *files, struct snapshot_verdict *ret,
+                struct error *e) {
+        char marked[PATH_MAX];
         CLEANUP(snapshot_out_done) struct snapshot_out out = { 0 };
         int r = snapshot_out_open(&out, &s->job->to, e);
 
@@ -205,25 +245,21 @@ static int save(struct save *s, const struct snapshot_files *files, struct error
         snapshot_pack_free(s->pack);
         if (r < 0) /* etcd's stream hides the errno of a failed write */
                 return out.failed < 0 ? out.failed : r;
+        snapshot_check_verdict(s->check, ret);
+        if (s->marks_failure) {
+                snprintf(marked, sizeof marked, "%s", s->job->to.path);
+                snapshot_store_mark(marked, ret->grade);
+                snapshot_out_rename(&out, strrchr(marked, '/') + 1);
+        }
         return snapshot_out_end(&out, e);
 }
 
-static void note_alarm(const struct save *s, struct snapshot_verdict *v) {
-        struct etcd_status status;
-        struct error unused;
-
-        v->corrupt_alarm =
-                etcd_status(&s->client, &status, &unused) == 0 && strstr(status.problem, "CORRUPT");
-        if (v->corrupt_alarm)
-                s->job->warn("etcd", "has a CORRUPT alarm, so this snapshot may contain damaged data. Keep "
-                                     "the earlier snapshots");
-}
-
-int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e) {
+static int run(const struct snapshot_job *job, bool marks_failure, struct snapshot_verdict *ret,
+               struct error *e) {
         CLEANUP(snapshot_files_done) struct snapshot_files files = { 0 };
         CLEANUP(snapshot_check_freep) struct snapshot_check *check = NULL;
         CLEANUP(closep) int lock = -1;
-        struct save s = { .job = job };
+        struct save s = { .job = job, .marks_failure = marks_failure };
         int r;
 
         if (!job->config->cluster)
@@ -237,10 +273,17 @@ int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, 
         if (snapshot_check_new(&check) < 0)
                 return error_memory(e);
         s.check = check;
+        snapshot_check_trust_hash(check); /* etcd_snapshot() verifies it */
         lock = snapshot_data_lock(job->root, job->config, LOCK_SH);
-        if ((r = describe(&s, e)) < 0 || (r = save(&s, &files, e)) < 0)
+        if ((r = describe(&s, e)) < 0)
                 return r;
-        snapshot_check_verdict(check, ret);
-        note_alarm(&s, ret);
-        return 0;
+        return save(&s, &files, ret, e);
+}
+
+int snapshot_save(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e) {
+        return run(job, false, ret, e);
+}
+
+int snapshot_save_marked(const struct snapshot_job *job, struct snapshot_verdict *ret, struct error *e) {
+        return run(job, true, ret, e);
 }

@@ -1,6 +1,7 @@
 #include "agent/lifecycle/snapshot/store.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/snapshot/out.h"
 #include "agent/lifecycle/snapshot/retention.h"
 #include <dirent.h>
@@ -15,7 +16,7 @@
 
 static const char time_format[] = "%Y%m%dT%H%M%SZ", plain[] = ".tar.zst",
                   sealed[] = ".tar.zst" SNAPSHOT_SEALED_SUFFIX;
-enum { TIME_LEN = 16, MAX_ENTRIES = 4096 };
+enum { TIME_LEN = 16, MARK_MAX = sizeof ".unusable" };
 
 static const char *const series_names[] = {
         [SNAPSHOT_DAILY] = "",
@@ -27,6 +28,21 @@ static const char *const series_names[] = {
 void snapshot_list_done(struct snapshot_list *l) {
         free(l->v);
         *l = (struct snapshot_list){ 0 };
+}
+
+const struct snapshot_entry *snapshot_list_newest(const struct snapshot_list *l, enum snapshot_grade grade) {
+        for (size_t i = 0; i < l->n; i++)
+                if (l->v[i].grade == grade)
+                        return &l->v[i];
+        return NULL;
+}
+
+void snapshot_store_mark(char path[PATH_MAX], enum snapshot_grade grade) {
+        const char *suffix = text_has_suffix(path, sealed) ? sealed : plain;
+        const size_t n = strlen(path) - strlen(suffix);
+
+        if (grade != SNAPSHOT_GOOD)
+                snprintf(path + n, PATH_MAX - n, ".%s%s", snapshot_grade_name(grade), suffix);
 }
 
 int snapshot_store_name(const struct snapshot_store *s, int64_t time_s, char out[PATH_MAX]) {
@@ -41,7 +57,7 @@ int snapshot_store_name(const struct snapshot_store *s, int64_t time_s, char out
         else
                 n = snprintf(out, PATH_MAX, "%s/%s-%s%s%s-%s%s", s->dir, s->prefix, when,
                              series_names[s->series], s->version ? s->version : "", when, suffix);
-        return n < PATH_MAX ? 0 : -ENAMETOOLONG;
+        return n < PATH_MAX - MARK_MAX ? 0 : -ENAMETOOLONG;
 }
 
 static bool ends_with(const char *name, size_t n, const char *end) {
@@ -68,6 +84,19 @@ static bool parse_series(const char *text, size_t n, const char *when, struct sn
         return false;
 }
 
+/* Parses the mark that ends the first `n` characters of a name, and returns its length. */
+static size_t parse_mark(const char *name, size_t n, enum snapshot_grade *ret) {
+        for (*ret = SNAPSHOT_UNUSABLE; *ret > SNAPSHOT_GOOD; --*ret) {
+                const char *word = snapshot_grade_name(*ret);
+                const size_t length = strlen(word) + 1;
+
+                if (n > length && name[n - length] == '.' &&
+                    !strncmp(name + n - length + 1, word, length - 1))
+                        return length;
+        }
+        return 0;
+}
+
 /* Tells whether a file name belongs to this store, and parses its time and series. */
 static bool parse_name(const struct snapshot_store *s, const char *name, struct snapshot_entry *ret) {
         size_t n = strlen(name), end = 0, prefix = s->prefix ? strlen(s->prefix) : 0;
@@ -79,6 +108,8 @@ static bool parse_name(const struct snapshot_store *s, const char *name, struct 
                 end = strlen(sealed);
         else if (ends_with(name, n, plain) && (!s->prefix || !s->sealed))
                 end = strlen(plain);
+        if (end)
+                end += parse_mark(name, n - end, &ret->grade);
         if (!end || n < end + TIME_LEN + 2 || name[n - end - TIME_LEN - 1] != '-' ||
             (s->prefix && (n < prefix + 1 + TIME_LEN + end || strncmp(name, s->prefix, prefix) != 0)))
                 return false;
@@ -98,17 +129,17 @@ static int newest_first(const void *a, const void *b) {
 }
 
 static int add_entry(const struct snapshot_store *s, int dir, const char *name, struct snapshot_list *l) {
-        struct snapshot_entry *v, one = { 0 };
+        struct snapshot_entry one = { 0 };
         struct stat st;
 
-        if (l->n == MAX_ENTRIES || !parse_name(s, name, &one) ||
-            fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
+        if (!parse_name(s, name, &one) || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+            !S_ISREG(st.st_mode))
                 return 0;
-        if (!(v = reallocarray(l->v, l->n + 1, sizeof *v)))
+        if (l->n % 256 == 0 && !ARRAY_RESIZE(l->v, l->n + 256))
                 return -ENOMEM;
         snprintf(one.name, sizeof one.name, "%s", name);
         one.size = (uint64_t)st.st_size;
-        l->v = v;
+        one.modified_s = st.st_mtime;
         l->v[l->n++] = one;
         return 0;
 }
@@ -157,7 +188,7 @@ int snapshot_store_rank(const struct snapshot_store *s, int64_t now_s, struct sn
                 if (ret->v[i].series != s->series || ret->v[i].time_s != now_s)
                         ret->v[n++] = ret->v[i];
         ret->n = n;
-        snapshot_retention_rank(ret, s->series, now_s);
+        snapshot_retention_rank(ret, s->series, s->grade, now_s);
         return 0;
 }
 
@@ -165,15 +196,17 @@ int snapshot_store_make_room(const struct snapshot_store *s, int64_t now_s, uint
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
         int64_t room, could;
         size_t n = 0;
-        int r = snapshot_out_room(s->dir, s->reserve, &room);
+        int early = 0, r = snapshot_out_room(s->dir, s->reserve, &room);
 
         if (r < 0)
                 return error_errno(e, r, s->dir, "failed to determine the free space for a snapshot");
         if ((r = snapshot_store_rank(s, now_s, &l, e)) < 0)
                 return r;
         snapshot_retention_pin_newest(&l, now_s);
-        for (could = room; could < (int64_t)need && n < l.n && l.v[n].worth != SNAPSHOT_PINNED; n++)
+        for (could = room; could < (int64_t)need && n < l.n && l.v[n].worth != SNAPSHOT_PINNED; n++) {
                 could += (int64_t)l.v[n].size;
+                early += l.v[n].worth > SNAPSHOT_SAME_DAY;
+        }
         if (could < (int64_t)need)
                 return error_file(e, -ENOSPC, s->dir,
                                   "not enough space for another snapshot: it needs %llu MiB, but only "
@@ -182,7 +215,8 @@ int snapshot_store_make_room(const struct snapshot_store *s, int64_t now_s, uint
                                   (unsigned long long)(need >> 20) + 1,
                                   (unsigned long long)(room > 0 ? room : 0) >> 20,
                                   (unsigned long long)s->reserve >> 20);
-        return remove_first(s, &l, n, e);
+        r = remove_first(s, &l, n, e);
+        return r < 0 ? r : early;
 }
 
 int snapshot_store_prune(const struct snapshot_store *s, int64_t now_s, int64_t excess, uint64_t allowance,

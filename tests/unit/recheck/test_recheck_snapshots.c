@@ -2,7 +2,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/lifecycle/recheck/checks.h"
 #include "agent/lifecycle/snapshot/outcome.h"
-#include "agent/lifecycle/snapshot/store.h"
+#include "agent/lifecycle/snapshot/verdicts.h"
 #include "tests/unit/tree_file.h"
 #include <utime.h>
 
@@ -77,10 +77,37 @@ static void test_masked_units(void **state) {
         }
 }
 
+static void test_failed_snapshot(void **state) {
+        static const struct snapshot_verdict good,
+                unusable = { SNAPSHOT_UNUSABLE, .missing = { { "no key" }, 1 } };
+        char path[PATH_MAX];
+
+        tree_put(*state, "/snapshot", "data");
+        snapshot_verdicts_add(*state, tmp_path(*state, "snapshot", path), &unusable);
+        expect_finding(*state, "is unusable: no key", RESTART);
+        snapshot_verdicts_add(*state, path, &good);
+        expect_finding(*state, NULL, NULL);
+}
+
+static void test_share(void **state) {
+        struct snapshot_outcome o = { .directory = "/share", .mount = "/proc", .mount_is_listed = true };
+
+        snapshot_outcome_store(*state, &o);
+        expect_finding(*state, NULL, NULL);
+        o.displaced = 2;
+        snapshot_outcome_store(*state, &o);
+        expect_finding(*state, "/share is nearly full", RESTART);
+        snprintf(o.mount, sizeof o.mount, "/share");
+        snapshot_outcome_store(*state, &o);
+        expect_finding(*state, "/share is no longer mounted", RESTART);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_only_a_recent_snapshot_counts),
                 tmp_test(test_masked_units),
+                tmp_test(test_failed_snapshot),
+                tmp_test(test_share),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,9 +78,9 @@ static void test_encryption_keys(void **state) {
         struct error e;
 
         put(*state, "/etc/kubernetes/manifests/kube-apiserver.yaml", POD("/enc/deep/conf.yaml"));
-        assert_int_equal(find(*state, &c, &f, &e), -ENOENT);
-        assert_string_equal(e.file, "/srv/conf.yaml"); /* the mount that is nearest */
-        assert_non_null(strstr(e.message, "a snapshot cannot be restored without"));
+        assert_int_equal(find(*state, &c, &f, &e), 0);
+        assert_string_equal(f.encryption, "/srv/conf.yaml"); /* the mount that is nearest */
+        assert_false(has(&f, f.encryption));
         snapshot_files_done(&f);
         put(*state, "/srv/conf.yaml", "secret");
         assert_int_equal(find(*state, &c, &f, &e), 0);

@@ -61,6 +61,31 @@ static const char *kept(const char *dir) {
         return text;
 }
 
+static void failed_night(const char *dir, int day, int64_t excess) {
+        struct snapshot_store s = add(dir, SNAPSHOT_DAILY, NULL, at(day, 0));
+        char good[PATH_MAX], marked[PATH_MAX];
+        struct error e;
+
+        s.grade = day % 2 ? SNAPSHOT_DOUBTFUL : SNAPSHOT_UNUSABLE;
+        assert_int_equal(snapshot_store_name(&s, at(day, 0), good), 0);
+        snapshot_store_mark(memcpy(marked, good, sizeof marked), s.grade);
+        assert_int_equal(rename(good, marked), 0);
+        assert_int_equal(snapshot_store_prune(&s, at(day, 0), excess, 0, &e), 0);
+}
+
+static void test_failed_snapshots_displace_no_good_one(void **state) {
+        nights(*state, 1, 7, ROOMY);
+        for (int day = 8; day <= 20; day++)
+                failed_night(*state, day, ROOMY);
+        assert_string_equal(kept(*state), "1 2 3 4 5 6 7 18 19 20");
+        failed_night(*state, 21, CROWDED);
+        assert_string_equal(kept(*state), "1 2 3 4 5 6 7 21");
+        nights(*state, 22, 23, ROOMY);
+        assert_string_equal(kept(*state), "3 4 5 6 7 21 22 23");
+        nights(*state, 24, 28, ROOMY);
+        assert_string_equal(kept(*state), "22 23 24 25 26 27 28");
+}
+
 static void test_repeated_runs_keep_the_week(void **state) {
         nights(*state, 1, 9, ROOMY);
         assert_string_equal(kept(*state), "3 4 5 6 7 8 9");
@@ -158,6 +183,7 @@ static void test_attempts_and_the_next_upgrade(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
+                tmp_test(test_failed_snapshots_displace_no_good_one),
                 tmp_test(test_repeated_runs_keep_the_week),
                 tmp_test(test_a_month_without_power),
                 tmp_test(test_the_clock_goes_back),

@@ -128,7 +128,7 @@ static void test_room(void **state) {
         assert_int_equal(snapshot_store_make_room(&crowded, NOW, (uint64_t)(2 * gib + slack), &e), -ENOSPC);
         assert_int_equal(tmp_count(*state), 3); /* nothing goes for nothing */
         assert_non_null(strstr(e.message, "No old snapshot was deleted"));
-        assert_int_equal(snapshot_store_make_room(&s, NOW, (uint64_t)(room + slack), &e), 0);
+        assert_int_equal(snapshot_store_make_room(&s, NOW, (uint64_t)(room + slack), &e), 1);
         assert_int_equal(tmp_count(*state), 2); /* one is enough */
         assert_int_equal(snapshot_store_make_room(&s, NOW, (uint64_t)(room + gib + slack), &e), -ENOSPC);
         assert_int_equal(tmp_count(*state), 2); /* the newest stays */

@@ -233,6 +233,21 @@ static int rewrite(const struct feature_context *c, struct error *e) {
         return r == PURGE_WORKING ? FEATURE_WORK_LEFT : r;
 }
 
+/* Waits for the last stage, because before it the data has Secrets under the old key, or in plain text. */
+static int publish(const struct feature_context *c, const char **snapshot, struct error *e) {
+        struct key_state from, to;
+        int r;
+
+        if (c->record->back)
+                return 0;
+        if ((r = generation_keys(c->record->current_gen, c->own, &from, e)) < 0 ||
+            (r = generation_keys(record_desired(c->record), c->own, &to, e)) < 0)
+                return r;
+        if (to.n == 1 && !key_state_same(&from, &to))
+                *snapshot = "with the new keys";
+        return 0;
+}
+
 static bool needs_mark(const struct preview *p) {
         return route_changes(NULL, p->request.route, ENCRYPTION_FIELD);
 }
@@ -253,4 +268,5 @@ const struct feature encryption_feature = {
         .prepare = prepare,
         .rewrite = rewrite,
         .needs_defragment = purge_needs_defragment,
+        .publish = publish,
 };

@@ -53,11 +53,14 @@ static void publish_certificates(const struct config *c) {
 static void read_snapshots(const struct config *c, struct summary *ret) {
         const struct snapshot_store store = { .dir = TRIARCH_SNAPSHOT_DIR };
         CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
+        const struct snapshot_entry *good;
         struct error unused;
 
         ret->takes_snapshots = !c->witness && !c->etcd_external.endpoints.n;
-        if (ret->takes_snapshots && snapshot_store_list(&store, &l, &unused) == 0)
-                ret->snapshot_s = l.n ? MAX(l.v[0].time_s, 0) : 0;
+        if (!ret->takes_snapshots || snapshot_store_list(&store, &l, &unused) < 0)
+                return;
+        good = snapshot_list_newest(&l, SNAPSHOT_GOOD);
+        ret->snapshot_s = good ? MAX(good->time_s, 0) : 0;
 }
 
 static bool read_lock(const struct etcd_client *client, struct summary *ret) {

@@ -260,7 +260,7 @@ mv "$root" "$dir/old"
 mkdir "$root"
 refused 2 'lacks the configuration or keys of a master.*--from FILE'
 refused 2 'does not contain the configuration and keys' --from "$dir/gzipped"
-refused 1 'sa.key is missing. Use another snapshot' --from "$dir/incomplete"
+refused 1 'is unusable: .*sa.key is missing. No better snapshot' --from "$dir/incomplete"
 refused 1 'the snapshot is incomplete' --check --from "$dir/incomplete"
 mkdir -p "$root/etc/triarch"
 sed s/host1/host2/ "$dir/config.yaml" >"$root/etc/triarch/config.yaml"

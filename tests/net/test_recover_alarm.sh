@@ -61,7 +61,7 @@ second_knows() { port=2579 ctl endpoint status && [[ $out = *CORRUPT* ]]; }
 wait_for 60 second_knows || bad "the alarm reaches the second member" "$out"
 
 in_tree snapshot save --daily
-expect "snapshot save reports the alarm" 'etcd has a CORRUPT alarm'
+expect "snapshot save reports the alarm" 'is doubtful: etcd had a CORRUPT alarm'
 daily=$(echo "$root"/var/lib/triarch/snapshots/*.tar.zst)
 for day in {1..8}; do touch "${daily%-*}-2020010${day}T000000Z.tar.zst"; done
 mv "$daily" "$dir/daily"

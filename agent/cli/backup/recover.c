@@ -10,6 +10,7 @@
 #include "agent/lifecycle/readdress/job.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/job.h"
+#include "agent/lifecycle/recover/source_verdict.h"
 #include <errno.h>
 #include <inttypes.h>
 
@@ -255,6 +256,8 @@ int cmd_recover(int argc, char **argv) {
         if (r == 0 && (r = refuse_options(&x, &common, only_check, &e)) == 0 &&
             (!key_file || (r = snapshot_key_read(key_file, key, &e)) == 0))
                 r = only_check ? check(&x, common.json, &e) : recover(&x, &e);
+        if (r < 0)
+                source_name_better(x.source, x.root, x.key, &e);
         secret_wipe(key, sizeof key);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

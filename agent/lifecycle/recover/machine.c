@@ -111,8 +111,6 @@ static int check_bare(const struct recover *x, struct error *e) {
         const struct snapshot_verdict *v = &x->source->verdict;
         const struct config *c = x->config;
 
-        if (v->missing.n)
-                return error_file(e, -ENODATA, x->from, "%s. Use another snapshot", v->missing.v[0]);
         if (strcmp(v->about.node, c->node_name) != 0)
                 return error_file(e, -EINVAL, x->from,
                                   "the snapshot was taken on %s, but this machine has lost its keys and "

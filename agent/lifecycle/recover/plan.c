@@ -2,6 +2,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/recover/source_verdict.h"
 #include "agent/lifecycle/snapshot/files.h"
 #include "agent/state/keys/cluster_id.h"
 #include "agent/state/members/lost.h"
@@ -339,6 +340,8 @@ int recover_plan(struct recover *x, struct error *e) {
          * configuration. */
         if (x->from) {
                 if ((r = source_from_file(x->from, x->key, &x->source, e)) < 0)
+                        return r;
+                if ((r = source_check_verdict(x->source, x->root, &x->warnings, e)) < 0)
                         return r;
         }
         if ((r = read_journal(x, e)) < 0)

@@ -9,6 +9,7 @@
 #include "agent/base/config/settings.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/print_json.h"
+#include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/needs.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/status/text.h"
@@ -46,6 +47,7 @@ static int in_cluster(const char *root, struct config *c, struct error *e) {
                 return r;
         puts("former masters cannot read the new VIP key. Their etcd credentials and CA keys remain valid "
              "until you replace the CAs");
+        snapshot_save_or_warn(root, c);
         return r;
 }
 

@@ -8,6 +8,7 @@
 #include "agent/base/util/text.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/bundle_keys.h"
+#include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/setup/init_input.h"
 #include "agent/lifecycle/node/phases.h"
@@ -235,6 +236,8 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
                 return output_finish_dry(ctx, "init", e);
         if (p || r < 0)
                 return r;
+        if (ctx->made || ctx->unit_changes)
+                snapshot_save_or_warn(ctx->root, ctx->config);
         if (!ctx->made && !ctx->unit_changes)
                 printf("This machine is already initialized: nothing was changed, and %u files are up to "
                        "date.\n",

@@ -145,9 +145,14 @@ const struct command tree_backup[] = {
           .usage = "FILE [OPTIONS]\n--daily [OPTIONS]",
           .description =
                   "Writes a snapshot of this master's etcd member to FILE, or to standard output if FILE is "
-                  "`-`. The member does not need a quorum. The file is a tar archive compressed with zstd, "
-                  "has mode 0600, and is written atomically. It contains etcd.db for `etcdctl snapshot "
-                  "restore`, and SHA256SUMS. A link, device or pipe is never replaced.\n"
+                  "`-`. The member does not need a quorum, but the snapshot is then doubtful. The file is a "
+                  "tar "
+                  "archive compressed with zstd, has mode 0600, and is written atomically. It contains "
+                  "etcd.db for "
+                  "`etcdctl snapshot restore`, and SHA256SUMS. A link, device or pipe is never replaced. An "
+                  "unusable "
+                  "snapshot is saved too, but the exit status is 1; with `--daily`, also for a doubtful "
+                  "one.\n"
                   "triarch-snapshot.timer runs the command with `--daily`, which keeps the snapshots of "
                   "seven days, or fewer on a nearly full disk. If `snapshotCopies` is configured, the "
                   "command writes an encrypted copy to that directory, which must exist. It does nothing on "
@@ -166,17 +171,21 @@ const struct command tree_backup[] = {
           .needs = NEEDS_ROOT,
           .summary = "list this master's daily snapshots",
           .usage = "[OPTIONS]",
-          .description = "Verifies and lists this master's daily snapshots. It also lists the copies of "
-                         "etcd's data that kubeadm left during upgrades.",
+          .description = "Lists this master's snapshots, with the verdict that each got when it was saved. "
+                         "It also lists "
+                         "the copies of etcd's data that kubeadm left during upgrades.",
           .examples = "# List the daily snapshots\ntriarch snapshot list",
           .options = OPTIONS(OUTPUT, ROOT) },
         { .path = "snapshot check",
           .needs = NEEDS_NOTHING,
-          .summary = "verify that a snapshot is complete and undamaged",
+          .summary = "verify that a snapshot can restore the cluster",
           .usage = "FILE [OPTIONS]",
-          .description = "Verifies every checksum in a snapshot, that the snapshot contains everything "
-                         "needed to restore a cluster, and that the CA keys match their certificates. It "
-                         "writes nothing, and exits with status 1 if a check fails.",
+          .description =
+                  "Verifies every checksum in a snapshot, that its keys decrypt its data, and that it has "
+                  "every file "
+                  "that a master needs to start. It prints the verdict (good, doubtful or unusable), and "
+                  "what a "
+                  "restore needs. It writes nothing, and exits with status 1 if the snapshot is unusable.",
           .examples = "# Verify an encrypted snapshot\ntriarch snapshot check backup.sealed --key backup.key",
           .options = OPTIONS(KEY, OUTPUT),
           .args = ARGS_FILE },

@@ -322,7 +322,9 @@ snapshot save "$dir/q" --root "$root"
 check "saved without a quorum, with a warning" exited 0 'is doubtful: the etcd member had no quorum'
 snapshot check "$dir/q"
 check "the check repeats it" exited 0 'verdict +doubtful'
-run "$triarch" recover --root "$dir/empty" --from "$dir/q" --lost https://127.0.0.1:2580
+run "$triarch" recover --root "$dir/empty" --from "$dir/q" --lost 127.0.0.1
 expect "a recovery says what may be missing" 'writes since the member was cut off are missing'
+must mount -t tmpfs share "$root/share"
 snapshot save --daily --root "$root"
 check "the day has failed" exited 1 '\.doubtful\.tar\.zst: the snapshot is doubtful'
+is "the name of its copy warns too" "$(count "$root/share" .doubtful.)" 1

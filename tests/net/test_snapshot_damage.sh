@@ -9,7 +9,7 @@
 needs zstd
 isolate "$@"
 rounds=8
-[ -z "${TEST_CASE:-}" ] || rounds=${ROUNDS:-60}
+[ -z "${TEST_CASE:-}" ] || rounds=60
 keys=$pki/keys.yaml
 
 write_keys() { # ROOT
@@ -49,7 +49,7 @@ save_damaged() { # NAME [FILE KIND]...
 	rm -rf "$dir/copy" && mkdir -p "$dir/copy/var/lib"
 	cp -a "$tree/etc" "$dir/copy" && cp -a "$tree/var/lib/kubelet" "$dir/copy/var/lib"
 	story[$name]="${*:2}"
-	for ((; $# > 1; )); do damage "$dir/copy" "$2" "$3" && shift 2; done
+	while [ $# -gt 1 ]; do damage "$dir/copy" "$2" "$3"; shift 2; done
 	run "$triarch" snapshot save "$dir/$name" --root "$dir/copy"
 	saved[$name]=$status
 }
@@ -85,7 +85,8 @@ if ! is_case ring; then
 		expect "a regenerated $provider key is noticed at the save" "key $provider:v1:one .*different key with that name"
 	done
 fi
-save_damaged harmless /etc/kubernetes/kubelet.conf garbage /etc/kubernetes/super-admin.conf delete
+save_damaged harmless /etc/kubernetes/kubelet.conf garbage /etc/kubernetes/super-admin.conf delete "$pki/front-proxy-ca.key" delete
+expect "a CA without its key is only noted" 'note: .*front-proxy-ca.key is not in the snapshot'
 is "damage that a recovery repairs leaves a snapshot good" "$(verdict harmless)" good
 
 mapfile -t files < <(cd "$tree" && find etc/{kubernetes,triarch} var/lib/kubelet -type f -printf '/%p\n' | sort)

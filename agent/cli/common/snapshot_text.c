@@ -85,7 +85,6 @@ void snapshot_print_verdict(const char *file, const struct snapshot_verdict *v) 
         clean_line(stdout, "%s: %s, %s old", file,
                    v->grade == SNAPSHOT_GOOD ? "complete" : snapshot_grade_name(v->grade),
                    snapshot_age_text(a->time_s, age));
-        clean_line(stdout, "  verdict   %s: %s", snapshot_grade_name(v->grade), explain(v));
         clean_line(stdout, "  taken     %s on %s, cluster %s", when(a->time_s, at), a->node, a->cluster);
         clean_line(stdout, "  versions  Kubernetes %s, etcd %s, triarch %s", a->kubernetes, a->etcd,
                    a->triarch);
@@ -94,6 +93,7 @@ void snapshot_print_verdict(const char *file, const struct snapshot_verdict *v) 
         clean_line(stdout, "  files     %zu%s%s", v->files,
                    *a->encryption && !v->missing.n ? ", including the keys for encryption at rest: " : "",
                    v->missing.n ? "" : a->encryption);
+        clean_line(stdout, "  verdict   %s: %s", snapshot_grade_name(v->grade), explain(v));
 }
 
 /* Appends an option for a shell. The operator pastes it as root, and a snapshot is untrusted input. */

@@ -220,6 +220,15 @@ static int begin_run(struct snapshot_run *x, enum snapshot_series series, const 
         return 0;
 }
 
+bool snapshot_exists(const char *root, const struct config *c) {
+        CLEANUP(snapshot_list_done) struct snapshot_list l = { 0 };
+        struct snapshot_run x = { .root = root, .config = c };
+        struct error unused;
+
+        return begin_run(&x, SNAPSHOT_DAILY, NULL, &unused) == 0 &&
+               snapshot_store_list(&x.own, &l, &unused) == 0 && snapshot_list_newest(&l, SNAPSHOT_GOOD);
+}
+
 /* A week of snapshots of an empty cluster would replace all those that can restore the real one. */
 static int check_identity(const char *root, struct error *e) {
         struct identity id;

@@ -13,6 +13,8 @@ struct snapshot_day {
 };
 /* Returns the reason why this machine takes no snapshots by itself, or NULL if it does. */
 const char *snapshot_skip_reason(const char *root, const struct config *c);
+/* Tells whether this master has a good snapshot of its present cluster. */
+bool snapshot_exists(const char *root, const struct config *c);
 /* Takes the daily snapshot and copies it. Returns 1 on success, 0 with the reason in *ret_why if this
  * machine takes no snapshots, or a negative errno with *e. A snapshot that is not good is saved and copied,
  * but is an error. After an error, ret->file is set if the snapshot itself was saved, and ret->copy if the

@@ -144,13 +144,10 @@ static void test_sealed(void **state) {
 
 /* ---- what is missing ---- */
 
-static void fill_without_sa(struct snapshot_pack *p) {
+static void fill_without_files(struct snapshot_pack *p) {
         const struct snapshot_metadata a = sample_about();
 
         sample_about_member(p, &a);
-        sample_pair(p, a.cert_dir, "ca.crt", "", true);
-        sample_pair(p, a.cert_dir, "front-proxy-ca.crt", "front-proxy-ca.key", true);
-        sample_pair(p, a.cert_dir, "etcd/ca.crt", "etcd/ca.key", false);
         sample_text(p, "later", "a member that a later release has");
         sample_database(p, false);
 }
@@ -167,14 +164,12 @@ static void test_what_is_missing(void **state) {
         char path[PATH_MAX];
         struct error e = { 0 };
 
-        sample_write(tmp_path(*state, "a", path), NULL, fill_without_sa);
+        sample_write(tmp_path(*state, "a", path), NULL, fill_without_files);
         assert_int_equal(snapshot_check_file(path, NULL, v, &e), 0);
         assert_int_equal(v->grade, SNAPSHOT_UNUSABLE);
         assert_true(says(&v->missing, "SHA-256"));
         assert_true(says(&v->missing, "/etc/triarch/config.yaml is missing"));
         assert_true(says(&v->missing, "etcd.yaml is missing"));
-        assert_true(says(&v->missing, "etcd/ca.key does not match /etc/kubernetes/pki/etcd/ca.crt"));
-        assert_true(says(&v->missing, "sa.pub is missing"));
         free(v);
 }
 

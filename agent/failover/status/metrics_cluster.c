@@ -30,10 +30,10 @@ static void snapshot_metrics(FILE *f, const struct report *r) {
 
         report_metric_gauge(
                 f, "snapshot_timestamp_seconds",
-                "Time of this master's newest daily snapshot, in seconds since 1970; 0 if there is none.",
+                "Time of this master's newest good snapshot, in seconds since 1970; 0 if there is none.",
                 s->snapshot_s);
         if (s->snapshot_s)
-                report_metric_gauge(f, "snapshot_age_seconds", "Age of this master's newest daily snapshot.",
+                report_metric_gauge(f, "snapshot_age_seconds", "Age of this master's newest good snapshot.",
                                     r->wall.tv_sec - s->snapshot_s);
 }
 

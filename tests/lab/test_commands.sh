@@ -51,7 +51,7 @@ snapshots() {
         expect "and writes a complete snapshot" on host1 triarch snapshot check /root/plain
 
         on host1 systemctl start triarch-snapshot.service
-        succeeds ' old, complete$' host1 snapshot list
+        succeeds ' old, good$' host1 snapshot list
 }
 
 cluster_ensure

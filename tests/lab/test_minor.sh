@@ -100,7 +100,7 @@ expect "the point is said before it begins, and the worker's command" said 'is u
 expect "a budget is waited for, by name" poll 300 declared 'c["master"] == "host1" and "cannot evict pod default/web" in c["why"] and "web-budget" in c["why"]'
 expect "all members have the bridge by then" eval 'all_run etcd 3.5.32-0 && [[ $(etcd_cluster) == 3.5.* ]]'
 expect "host1 is cordoned, and has its API server still" eval 'cordoned host1 && all_run kube-apiserver $old'
-expect "there is a snapshot" on host1 sh -c 'triarch snapshot check /var/lib/triarch/snapshots/*.zst'
+expect "there is a snapshot" on host1 sh -c 'triarch snapshot check /var/lib/triarch/snapshots/*-upgrade-from-*.zst'
 api DELETE $budgets/web-budget >/dev/null
 timed follow host1 upgrade apply $next --hold
 sed 's/^/    /' "$log" | cut -c1-200

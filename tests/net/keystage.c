@@ -1,7 +1,8 @@
 /* The parts of a pending change of encryption keys, for tests with a real API server and no kubelet.
  *
  * keystage fetch DIR    fetches the desired generation's keys for a master whose certificates are in DIR
- * keystage enter N      does what a rollout does on this master's disk for generation N of the route, from 0
+ * keystage enter N      does what a rollout does on this master's disk for generation N of the route, from 0,
+ *                       and prints whether it requests a snapshot
  * keystage purge        rewrites the Secrets and compacts etcd for the last generation; prints the numbers of
  *                       Secrets and seconds, and the peak memory in KiB
  * keystage publish      does what `recover` does to kubeadm-config, which it skips with --root */
@@ -26,6 +27,18 @@ static int fetch(struct session *s, const char *dir, struct error *e) {
         return generation_keys_fetch(&s->etcd.client, s->own, &keys, e);
 }
 
+static int print_snapshot(const struct session *s, const struct transition *t, struct error *e) {
+        CLEANUP(jread_decref)
+        json_t *route = json_pack("[o, o]", json_deep_copy(t->to), json_deep_copy(t->from));
+        struct record hop = { .route = route, .current_gen = json_array_get(route, 1) };
+        const char *snapshot = NULL;
+        const int r = encryption_feature.publish(&(struct feature_context){ .own = s->own, .record = &hop },
+                                                 &snapshot, e);
+
+        puts(snapshot ? "a snapshot" : "no snapshot");
+        return r;
+}
+
 static int enter(struct session *s, size_t n, struct error *e) {
         const struct record *d = &s->record;
         CLEANUP(jread_decref) json_t *findings = json_array();
@@ -44,6 +57,8 @@ static int enter(struct session *s, size_t n, struct error *e) {
         if ((r = encryption_feature.prepare(
                      &(struct feature_context){ s->own, &s->etcd.client, &s->record, plan }, e)) < 0 ||
             (r = plan_put_files(plan, PLAN_APISERVER, PLAN_NEW, e)) < 0)
+                return r;
+        if ((r = print_snapshot(s, &t, e)) < 0)
                 return r;
         return plan_put_files(plan, PLAN_AGENT, PLAN_NEW, e);
 }

@@ -60,12 +60,12 @@ curl -s -o /dev/null -d "{\"action\": \"ACTIVATE\", \"alarm\": \"CORRUPT\", \"me
 second_knows() { port=2579 ctl endpoint status && [[ $out = *CORRUPT* ]]; }
 wait_for 60 second_knows || bad "the alarm reaches the second member" "$out"
 
-in_tree snapshot save --daily
+run "$triarch" snapshot save --daily --root "$root"
 expect "snapshot save reports the alarm" 'is doubtful: etcd had a CORRUPT alarm'
 daily=$(echo "$root"/var/lib/triarch/snapshots/*.tar.zst)
 for day in {1..8}; do touch "${daily%-*}-2020010${day}T000000Z.tar.zst"; done
 mv "$daily" "$dir/daily"
-in_tree snapshot save --daily
+run "$triarch" snapshot save --daily --root "$root"
 out=$(find "${daily%/*}" -name '*.tar.zst' | wc -l)
 expect "... and removes no earlier snapshot" '^9$'
 signal=TERM stop host1 host2

@@ -107,6 +107,7 @@ is "and leaves nothing behind" "$(etcd_ctl get --prefix --keys-only /triarch/dec
 run keystage enter 1
 expect "a master that has missed a stage refuses the next" 'other encryption keys than the cluster'
 enter 0 1
+expect "no snapshot is taken of the plain text" '^no snapshot'
 first=$(active_key)
 is "the write stage accepts plain text too" "$(flag)" "$first-identity"
 start_api_server
@@ -125,6 +126,7 @@ expect "status shows the key of each" "^$first +default/immutable-0$"
 etcd_ctl defrag >/dev/null
 is "the database has no plain text" "$(grep -ac plain-text /var/lib/etcd/member/snap/db)" 0
 enter 2
+expect "the last stage requests a snapshot" '^a snapshot'
 is "the close stage accepts only the key" "$(flag)" "$first"
 
 # As after a restore with etcdutl, the current generation is older than the master's manifest.

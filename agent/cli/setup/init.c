@@ -12,6 +12,7 @@
 #include "agent/cli/parse.h"
 #include "agent/cli/setup/init_input.h"
 #include "agent/lifecycle/node/phases.h"
+#include "agent/lifecycle/snapshot/daily.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/bundle/source.h"
 #include "agent/setup/init/phase.h"
@@ -236,7 +237,7 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
                 return output_finish_dry(ctx, "init", e);
         if (p || r < 0)
                 return r;
-        if (ctx->made || ctx->unit_changes)
+        if (!snapshot_exists(ctx->root, ctx->config))
                 snapshot_save_or_warn(ctx->root, ctx->config);
         if (!ctx->made && !ctx->unit_changes)
                 printf("This machine is already initialized: nothing was changed, and %u files are up to "

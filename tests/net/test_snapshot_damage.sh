@@ -109,7 +109,7 @@ for name in $(printf '%s\n' "${!story[@]}" | sort -V); do
 	mkdir "$empty"
 	invoke recover --root "$empty" --from "$dir/$name"
 	if [ "$(verdict "$name")" != good ]; then
-		out+=$'\n'"save ${saved[$name]}, files: $(find "$empty" -type f ! -name '*lock' | xargs)"
+		out+=$'\n'"save ${saved[$name]}, files: $(find "$empty" -type f ! -name '*lock' -printf '%p ')"
 		expect "$name (${story[$name]}) is unusable, and refused" '^status [12]' 'No better snapshot' '^save 1, files: $'
 	elif expect "$name is restored" '^status 0'; then
 		serves_data "$empty"

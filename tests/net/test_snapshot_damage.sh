@@ -88,6 +88,8 @@ fi
 save_damaged harmless /etc/kubernetes/kubelet.conf garbage /etc/kubernetes/super-admin.conf delete "$pki/front-proxy-ca.key" delete
 expect "a CA without its key is only noted" 'note: .*front-proxy-ca.key is not in the snapshot'
 is "damage that a recovery repairs leaves a snapshot good" "$(verdict harmless)" good
+save_damaged manifest /etc/kubernetes/manifests/kube-apiserver.yaml empty
+is "a damaged manifest does not prevent the snapshot" "$(verdict manifest)" unusable
 
 mapfile -t files < <(cd "$tree" && find etc/{kubernetes,triarch} var/lib/kubelet -type f -printf '/%p\n' | sort)
 kinds=(delete empty cut garbage foreign)

@@ -246,8 +246,7 @@ int snapshot_files_check_restarts(const char *root, struct error *e) {
         return r;
 }
 
-/* Adds the files that the control plane refers to. An unreadable manifest is an error, because it may
- * refer to the encryption keys. */
+/* Adds the files that the control plane refers to. The verdict reports a damaged manifest. */
 static int add_control_plane(struct file_search *search, const struct config *c, struct error *e) {
         CLEANUP(named_files_done) struct named_files list = { .root = search->root, .config = c };
         const char *name;
@@ -260,9 +259,8 @@ static int add_control_plane(struct file_search *search, const struct config *c,
                         break;
                 if ((r = static_pod_load(search->root, name, &pod, e)) == 0)
                         named_files_add_pod(&list, name, &pod);
-                else if (r == -ENOENT)
-                        r = check_not_restarting(search->root, name,
-                                                 e); /* it may have been hidden just now */
+                else if (r != -ENOMEM) /* it may have been hidden just now */
+                        r = check_not_restarting(search->root, name, e);
         }
         named_files_add_host(&list);
         for (size_t i = 0; i < list.n && r >= 0; i++)

@@ -31,8 +31,8 @@ must etcd_ctl put /registry/pods/a b
 must "$triarch" snapshot save snapshot --root "$dir/old"
 stop n1
 
-run sh -c "$(sed -n '/^host1# tar /{s/^host1# //; s|/root/cluster\.||p}' "$here/../../docs/reference/recovery.md")"
-expect "the manual's command shows the node IP and the interface" "advertiseAddress: \"?$self" 'interface: "?eth0'
+run "$triarch" snapshot check snapshot
+expect "the check shows the node IP and the interface" "node IP $self, interface eth0"
 
 section=bundle.id
 install_bundle same same.tar

@@ -8,9 +8,11 @@
 #include "agent/base/util/text.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/bundle_keys.h"
+#include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/parse.h"
 #include "agent/cli/setup/init_input.h"
 #include "agent/lifecycle/node/phases.h"
+#include "agent/lifecycle/snapshot/daily.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/machine/bundle/source.h"
 #include "agent/setup/init/phase.h"
@@ -235,6 +237,8 @@ static int run_phases(struct phase_ctx *ctx, const struct phase *p, const char *
                 return output_finish_dry(ctx, "init", e);
         if (p || r < 0)
                 return r;
+        if (!snapshot_exists(ctx->root, ctx->config))
+                snapshot_save_or_warn(ctx->root, ctx->config);
         if (!ctx->made && !ctx->unit_changes)
                 printf("This machine is already initialized: nothing was changed, and %u files are up to "
                        "date.\n",

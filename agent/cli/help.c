@@ -203,8 +203,6 @@ int cmd_help(int argc, char **argv) {
         struct tree_position at = tree_walk(&tree_root, argv + 1, argc - 1);
         struct error e;
 
-        if (at.command->run == cmd_maintenance_units) /* the former name */
-                at = tree_walk(tree_find("maintenance"), argv + 2, argc - 2);
         print_help(stdout, at.command, wants_all(argc, argv));
         if (!at.command->usage && at.first_arg) {
                 fflush(stdout);

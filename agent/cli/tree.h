@@ -27,8 +27,10 @@ enum command_needs {
 };
 
 struct command {
-        const char *path;                  /* "config images load"; "" for triarch itself */
-        const char *alias;                 /* another name for the last word, or NULL */
+        const char *path;  /* "config images load"; "" for triarch itself */
+        const char *alias; /* another name for the last word, or NULL */
+        const char
+                *suggest_for; /* a path that is not a command, but for which this one is suggested; or NULL */
         int (*run)(int argc, char **argv); /* top-level commands only; argv[0] is the command's name */
         enum command_needs needs;
         const char *summary;

@@ -72,7 +72,7 @@ say "  and again, while $off has no power: longest gap $gap_ms ms (with nothing 
 [ "$gap_ms" != none ] && [ "${gap_ms%.*}" -lt 300 ] || fail "no new connection is refused for longer than a planned move takes"
 kill "$probe_pid" && wait "$probe_pid"
 say "  the client: $(cat "$lab_out/$test_name.probe.sum")"
-on "${living%%$'\n'*}" triarch upkeep status | sed 's/^/    /' || true
+on "${living%%$'\n'*}" triarch maintenance status | sed 's/^/    /' || true
 
 second=$(tail -n 1 <<<"$living")
 machine_kill "$second"

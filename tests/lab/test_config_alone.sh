@@ -33,12 +33,12 @@ say "  adopt"
 on host1 sed -i 's/^\( *\)- name: v$/\1- {name: event-ttl, value: 2h}\n&/' /etc/triarch/config.yaml
 on host1 sed -i 's/^\( *\)- --v=1$/\1- --event-ttl=2h\n&/' $manifests/kube-apiserver.yaml
 wait_until 60 eval 'has_flag kube-apiserver --event-ttl=2h host1 && livez' || die "the flag was not put in by hand"
-run host1 config adopt --overwrite "${quickly[@]}"
+run host1 config accept --overwrite "${quickly[@]}"
 expect "before the first change it keeps a flag of file and manifest" eval '[ $status = 0 ] && has_flag kube-apiserver --event-ttl=2h host1 &&
         api_has $maps/kubeadm-config event-ttl'
 files=$(files_of host1)
 replace_in kubeadm-config /var/lib/etcd /srv/etcd
-shown=3 run host1 config adopt "${quickly[@]}"
+shown=3 run host1 config accept "${quickly[@]}"
 expect "it moves no etcd away from its data" eval '[ $status = 2 ] && said "etcd.local.dataDir cannot be changed"'
 replace_in kubeadm-config /srv/etcd /var/lib/etcd
 
@@ -86,6 +86,6 @@ on host1 systemctl kill -s KILL pod-etcd
 wait_until 60 in_step host1 etcd taking-back || fail "it is not refuted"
 on host1 mv /usr/lib/triarch-lab/bin/etcd{.away,}
 expect "it keeps its version, and serves again" wait_until 180 eval 'declared "c[\"result\"] == \"refuted\"" 2>/dev/null && [ "$(image host1 etcd)" = 3.5.32-0 ] && livez'
-run host1 config adopt "${quickly[@]}"
+run host1 config accept "${quickly[@]}"
 expect "adopt takes that in" eval '[ $status = 0 ] && on host1 grep -q 3.5.32-0 /etc/triarch/config.yaml'
 finish

@@ -80,7 +80,7 @@ edited=$(files_of host2)
 edit host1 "argument('controllerManager', 'v', '1')"
 run host1 config apply -f /root/F "${quickly[@]}"
 expect "a manifest that was edited is named, and stays" eval '[ $status = 2 ] && said "error: host2: .*kube-controller-manager.yaml matches no generation" "--v=4" && [ "$(files_of host2)" = "$edited" ]'
-run host2 config adopt "${quickly[@]}"
+run host2 config accept "${quickly[@]}"
 expect "adopt gives it to all" eval '[ $status = 0 ] && said "^host2: no restarts" && has_flag kube-controller-manager --v=4'
 on host3 mv $manifests/kube-scheduler.yaml /root/
 run host1 config diff
@@ -103,7 +103,7 @@ edit host1 "argument('apiServer', 'v', '1')"
 run host1 config apply -f /root/F "${quickly[@]}" --overwrite
 expect "no version falls, whatever is said" eval '[ $status = 2 ] && said "would be downgraded to v1.36.4"'
 processes=$(processes_of "${machines[@]}")
-run host1 config adopt "${quickly[@]}"
+run host1 config accept "${quickly[@]}"
 expect "adopt takes the version in, and restarts nothing" eval '[ $status = 0 ] && [ "$(processes_of "${machines[@]}")" = "$processes" ]'
 expect "all have it" all_have /etc/triarch/config.yaml 'kubernetesVersion: v1.36.5'
 

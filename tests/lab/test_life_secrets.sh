@@ -161,7 +161,7 @@ cluster_settle 120 host1
 expect "kubeadm-config has the master's flag" api_has /api/v1/namespaces/kube-system/configmaps/kubeadm-config "encryption-$second-$first.yaml"
 expect "the Secrets are those of the snapshot" [ "$(k get secrets -o name | xargs)" = "secret/client secret/resting" ]
 expect "and can be read" [ "$(k get secret resting -o 'jsonpath={.data.value}' | base64 -d)" = plain-text ]
-on host1 triarch upkeep resume
+on host1 triarch maintenance resume
 run host1 secrets-encrypt enable "${quickly[@]}"
 expect_only_key "$second" "secretbox:v1:$first" host1
 ! in_database host1 plain-text || fail "the database has plain text"

@@ -95,7 +95,7 @@ expect "a watcher with a newer revision lists anew" wait_until 60 grep -qx befor
 expect "... after: $(head -n 1 "$lab_out/watcher")" grep -q 'has been compacted' "$lab_out/watcher"
 expect "the token $token is gone" [ -z "$(on host3 triarch token list | grep "$token" || true)" ]
 expect "... and those in files" on host3 test ! -e /var/lib/triarch/tokens/old
-expect "upkeep is paused" grep -q paused <<<"$(on host3 triarch upkeep status)"
+expect "upkeep is paused" grep -q paused <<<"$(on host3 triarch maintenance status)"
 expect "the old data is there" on host3 sh -c 'test -s /var/lib/etcd/member.before-*/snap/db'
 expect "the lost Nodes are gone" [ -z "$(etcd host3 get /registry/ --prefix --keys-only | grep '/host[12]$' || true)" ]
 expect "kube-proxy restarts" grep -q triarch.dev/recovered \

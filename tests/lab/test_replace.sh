@@ -149,7 +149,7 @@ destroy host2
 another host2
 offer host2 --old-machine-destroyed
 interrupt 'is no longer a member' triarch_kill host2 join "${words[@]}" || fail "the join: $reached"
-timed on host3 triarch upkeep status
+timed on host3 triarch maintenance status
 expect "the replacement has the turn" grep -q 'host2.*remove' "$log"
 replaces host2 host2 host2 host3 host4
 expect "the old machine's request is deleted" absent "$requests/host2"

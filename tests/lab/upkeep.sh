@@ -28,16 +28,16 @@ restarted() { # MACHINE POD ID
         on "$1" pgrep -f "^([^ ]*/)?$2 " && [ "$(container "$1" "$2")" != "$3" ]
 }
 
-# told EXPRESSION: of Python, about `triarch upkeep status` on host3. s is all of it, host1 and so on are the masters.
+# told EXPRESSION: of Python, about `triarch maintenance status` on host3. s is all of it, host1 and so on are the masters.
 told() {
-        on host3 triarch upkeep status -o json | python3 -c '
+        on host3 triarch maintenance status -o json | python3 -c '
 import json, sys
 s = json.load(sys.stdin)
 sys.exit(not eval(sys.argv[1], {"s": s} | {m["name"]: m for m in s["masters"]}))' "$1"
 }
 
 upkeep_show() {
-        on host3 triarch upkeep status | sed 's/^/    /'
+        on host3 triarch maintenance status | sed 's/^/    /'
 }
 
 has_ended() { # MACHINE UNIT

@@ -84,10 +84,7 @@ for command in enroll check-probe log-server reconcile "bundle serve" "node "{co
 done
 holds "$checked options were checked" test "$checked" -gt 200
 
-# The former names of commands are not in the help.
-for command in "upkeep "{status,defragment} "config adopt"; do
-	check_command "$command" former
-done
+check_command "upkeep status" former # COMPAT(0.7.0)
 while IFS=: read -r command options; do
 	for option in $options; do
 		[ -n "${listed[$command $option]:-}" ] || holds "$command still has $option" false
@@ -104,7 +101,7 @@ holds "vip" refuses "vip status" --force
 holds "token" refuses "token list" --worker
 holds "master" refuses "master list" --dry-run
 holds "maintenance" refuses "maintenance end" --drain
-holds "upkeep" refuses "upkeep pause" --force
+holds "upkeep" refuses "upkeep status" --force
 holds "upgrade" refuses "upgrade plan" --hold
 holds "snapshot" refuses "snapshot list" --force
 holds "config show" refuses "config show" --file absent

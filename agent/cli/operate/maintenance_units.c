@@ -1,5 +1,4 @@
-/* The internal command `maintenance`: the entry points of systemd units, and the former name of some
- * `maintenance` subcommands. */
+/* The internal command `upkeep`: the entry points of systemd units. */
 #include "agent/cli/change/workflow.h"
 #include "agent/cli/command.h"
 #include "agent/cli/common/maintenance.h"
@@ -73,16 +72,13 @@ int cmd_maintenance_units(int argc, char **argv) {
         const struct command *self = tree_find("upkeep");
         struct error e = { .status = EXIT_FAILED };
         struct common common;
-        bool force = false;
-        const struct binding table[] = { { "force", &force }, { 0 } };
         int r;
 
-        if (tree_walk(self, argv + 1, argc - 1).command == self)
+        if (tree_walk(self, argv + 1, argc - 1).command ==
+            tree_find("upkeep status")) /* COMPAT(0.7.0): see the tree */
                 return cmd_maintenance(argc, argv);
-        if ((r = command_parse_verb(argc, argv, self->path, table, &common, &e)) != 0)
+        if ((r = command_parse_verb(argc, argv, self->path, NULL, &common, &e)) != 0)
                 return r < 0 ? error_print(&e) : EXIT_DONE;
-        if (force)
-                command_warn_unused(self->path, common.args[0], "force");
         r = run_unit(common.args[0], &e);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

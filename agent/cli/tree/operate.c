@@ -331,6 +331,7 @@ const struct command tree_operate[] = {
           .options = OPTIONS(FLAG("watch", "follow the rollout or maintenance in progress until it is over"),
                              OUTPUT) },
         { .path = "maintenance pause",
+          .suggest_for = "upkeep pause",
           .summary = "pause automatic maintenance on all masters",
           .usage = "",
           .description =
@@ -338,12 +339,14 @@ const struct command tree_operate[] = {
                   "Certificates are still renewed, and manual commands still run.",
           .examples = "# Prevent automatic restarts during a change freeze\ntriarch maintenance pause" },
         { .path = "maintenance resume",
+          .suggest_for = "upkeep resume",
           .summary = "resume automatic maintenance",
           .usage = "",
           .description = "Resumes automatic maintenance on all masters, after `triarch maintenance pause` or "
                          "a recovery.",
           .examples = "# Allow automatic restarts again\ntriarch maintenance resume" },
         { .path = "maintenance defragment",
+          .suggest_for = "upkeep defragment",
           .summary = "defragment the local etcd member now",
           .usage = "[OPTIONS]",
           .description = "Shrinks the local etcd member's database file now, under the maintenance lock. An "
@@ -358,20 +361,23 @@ const struct command tree_operate[] = {
           .internal = true,
           .run = cmd_maintenance_units,
           .description = "Only systemd units run this command. See `triarch maintenance --help`." },
+        /* COMPAT(0.7.0): its Ansible role runs this command on masters that it has already upgraded. */
+        { .path = "upkeep status",
+          .internal = true,
+          .usage = "[OPTIONS]",
+          .description = "Runs `triarch maintenance status`." },
         { .path = "upkeep run",
           .internal = true,
           .usage = "",
           .description = "Performs the unfinished and due maintenance steps on this machine, and exits. "
                          "triarch-upkeep.service runs it after each boot, after each certificate renewal, "
-                         "and every hour.",
-          .options = OPTIONS(FLAG("force", "has no effect")) },
+                         "and every hour." },
         { .path = "upkeep watch",
           .internal = true,
           .usage = "",
           .description = "Starts triarch-upkeep.service when a configuration change or an upgrade needs this "
                          "master. It also sends the kubelet's probes to the API server; the master is "
-                         "degraded while they are rejected. triarch-watch.service runs it.",
-          .options = OPTIONS(FLAG("force", "has no effect")) },
+                         "degraded while they are rejected. triarch-watch.service runs it." },
         { .path = "upkeep dns",
           .internal = true,
           .usage = "",

@@ -142,14 +142,23 @@ const struct command_option *tree_option_at(const struct command *c, size_t i) {
         return NULL;
 }
 
-/* Returns the subcommand that `word` most likely means: a misspelling, or else an abbreviation. */
+static bool is_suggested_for(const struct command *c, const struct command *parent, const char *word) {
+        char path[64];
+
+        snprintf(path, sizeof path, "%s %s", parent->path, word);
+        return c->suggest_for && !strcmp(c->suggest_for, path);
+}
+
+/* Returns the command that `word` most likely means: a synonym, a misspelling, or else an abbreviation. */
 static const struct command *suggest(const struct command *parent, const char *word) {
         const struct command *best = NULL;
         unsigned least = SUGGEST_FAR;
 
-        for (const struct command *c = parent; c; c = tree_next(c)) {
+        for (const struct command *c = &tree_root; c; c = tree_next(c)) {
                 unsigned distance = suggest_distance(word, tree_name(c));
 
+                if (is_suggested_for(c, parent, word))
+                        return c;
                 if (distance > 1 && strlen(word) > 1 && !strncmp(tree_name(c), word, strlen(word)))
                         distance = 1;
                 if (tree_lists(parent, c) && distance < least) {
@@ -183,7 +192,9 @@ int tree_unknown(const struct command *parent, const char *word, struct error *e
                                  parent->path, word, similar->path);
         if (word && parent->usage)
                 return error_set(e, EXIT_INPUT, "unexpected argument \"%s\"", word);
-        list_children(parent, list, sizeof list);
+        if (!*list_children(parent, list, sizeof list)) /* all of them are internal */
+                return error_set(e, EXIT_INPUT, "%s: %s subcommand. %s", parent->path,
+                                 word ? "unknown" : "missing", parent->description);
         if (word)
                 return error_set(e, EXIT_INPUT,
                                  "%s: unknown subcommand \"%s\": expected one of %s. See `triarch %s --help`",

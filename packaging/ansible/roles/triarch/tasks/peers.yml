@@ -26,7 +26,7 @@
   no_log: true  # hundreds of lines
 
 - name: Wait until no master holds the maintenance lock
-  ansible.builtin.command: triarch upkeep status -o json
+  ansible.builtin.command: triarch maintenance status -o json
   register: triarch_lock
   until: triarch_lock.rc == 0 and (triarch_lock.stdout | from_json).turn is none
   retries: "{{ triarch_health_retries }}"

@@ -1,6 +1,7 @@
 /* Reads any input as the workers' ConfigMap, as a kubelet's files, as a Node, and as a worker's report. What
  * a worker writes must never reach a terminal raw, or make the coordinator's record unreadable. */
 #include "agent/base/common/clean.h"
+#include "agent/base/common/release.h"
 #include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/node/workers/batch.h"
 #include "tests/fuzz/exact.h"
@@ -48,6 +49,7 @@ static void read_as_master(const json_t *node) {
         check_clean(n.name);
         check_clean(n.kubelet);
         check_clean(n.report.release);
+        (void)release_support_of(n.report.release);
         check_clean(n.report.why);
         for (size_t i = 0; i < n.report.tokens.n; i++)
                 check_clean(n.report.tokens.v[i].path);

@@ -17,7 +17,7 @@ enum { US_MEMBERS = 5, US_NONE = US_MEMBERS, US_MESSAGES = 512, US_FLIGHTS = 8 }
 struct us_member {
         struct us_world *world;
         size_t index;          /* its ID is index + 1 */
-        bool without_reads;    /* its release is 0.6.0 or older */
+        bool without_reads;    /* it does not read the Lease */
         bool old;              /* its release neither probes nor applies the rule */
         uint32_t own_check_us; /* the duration of its apiServer check */
         uint64_t next_round_us;

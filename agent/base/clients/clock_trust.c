@@ -33,10 +33,9 @@ static bool has_reading(const struct clock_readings *all, const char *node) {
         return false;
 }
 
-/* A member is listed once for each interface. Agents up to 0.6.0 report only the corrected time. */
+/* A member is listed once for each interface. */
 static void add_member(struct clock_readings *all, const json_t *member) {
-        const json_t *offset = json_object_get(member, "systemClockOffsetSeconds")
-                                       ?: json_object_get(member, "clockOffsetSeconds");
+        const json_t *offset = json_object_get(member, "systemClockOffsetSeconds");
         const json_t *error = json_object_get(member, "clockOffsetErrorSeconds");
 
         if (json_is_number(offset) && !has_reading(all, json_text(member, "name")))

@@ -85,11 +85,6 @@ int kube_node_patch(const json_t *node, const struct kube_node_marks *marks, jso
                         return r;
                 changes += r;
         }
-        if (marks->annotation) {
-                if ((r = want_meta(node, patch, "annotations", marks->annotation, "true")) < 0)
-                        return r;
-                changes += r;
-        }
         if (marks->cri_socket) {
                 if ((r = want_meta(node, patch, "annotations", KUBE_NODE_SOCKET, marks->cri_socket)) < 0)
                         return r;

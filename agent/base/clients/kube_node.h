@@ -11,7 +11,6 @@ struct kube_node_marks {             /* borrowed */
         const char *const *labels;   /* NULL-terminated label names; the values are empty */
         const struct taints *taints; /* NULL: none */
         const char *cri_socket;      /* annotation KUBE_NODE_SOCKET; NULL: none */
-        const char *annotation;      /* another annotation, with the value "true"; NULL: none */
 };
 
 /* Adds the missing labels, taints and annotation, and keeps all others. Waits for the Node, because its

@@ -1,6 +1,7 @@
 #include "agent/base/common/node_findings.h"
 #include "agent/base/common/clean.h"
 #include "agent/base/common/monotonic.h"
+#include "agent/base/common/release.h"
 #include "agent/base/common/time_text.h"
 #include "agent/base/util/file.h"
 #include "agent/base/util/text.h"
@@ -206,4 +207,13 @@ void node_findings_add_unchecked(struct node_findings *all, const char *node, bo
                           time_text((struct timespec){ .tv_sec = since_s }, since), unit);
         node_findings_remedy(all, "systemctl restart %s", unit);
         all->node = all->check = NULL;
+}
+
+void node_findings_check_release(struct node_findings *all, const char *node, const char *version) {
+        if (release_support_of(version) != RELEASE_TOO_OLD)
+                return;
+        all->node = node;
+        all->check = "Release";
+        node_findings_add(all, "triarch %s is too old. " RELEASE_ADVICE, version);
+        all->node = NULL; /* it is borrowed only for this call */
 }

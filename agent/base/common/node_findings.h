@@ -4,7 +4,7 @@
  *
  *      [{"node": "host2", "check": "Swap", "message": TEXT, "command": TEXT}]
  *
- * A last entry without a message, which older releases skip, is the writer's stamp:
+ * A last entry without a message is the writer's stamp:
  *
  *      {"node": "host2", "worker": false, "checked": UNIX TIME, "uptime": SECONDS, "validSeconds": 180}
  *
@@ -79,5 +79,7 @@ json_t *node_stamp_json(const struct node_stamp *stamp);
 bool node_stamp_parse(const char *text, struct node_stamp *ret);
 /* Adds the finding that a node's checks no longer run. */
 void node_findings_add_unchecked(struct node_findings *all, const char *node, bool worker, int64_t since_s);
+/* Adds a finding if the node's triarch release is too old (release.h). */
+void node_findings_check_release(struct node_findings *all, const char *node, const char *version);
 
 #endif

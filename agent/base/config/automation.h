@@ -1,8 +1,8 @@
 /* The defaults of nodeFailover and etcdAutoRepair, which are on only in new clusters.
  *
  * A stored configuration without them means `report` and `false`, and those values are never written. So a
- * package upgrade or an adoption changes nothing, and older releases can read the result. In a file from the
- * operator, an omitted field keeps the cluster's value. */
+ * package upgrade or an adoption changes nothing. In a file from the operator, an omitted field keeps
+ * the cluster's value. */
 #ifndef AGENT_CONFIG_AUTOMATION_H
 #define AGENT_CONFIG_AUTOMATION_H
 

@@ -304,7 +304,7 @@ void config_write_endpoint(struct config_writer *w, const struct field *f, const
 }
 
 void config_write_local_port(struct config_writer *w, const struct field *f, const void *target) {
-        const int family = w->worker ? 0 : w->c->metrics_family; /* an older release accepts only loopback */
+        const int family = w->worker ? 0 : w->c->metrics_family; /* a worker serves no metrics */
         char value[32];
 
         snprintf(value, sizeof value, "%s:%u",

@@ -30,7 +30,7 @@ enum field_agent {
         FIELD_AGENT_RESTART,    /* it reads the configuration only when it starts */
         FIELD_AGENT_NO_RESTART, /* it does not use the field, learns it otherwise, or no rollout changes it */
 };
-/* The nodes that get the field when they join. A worker of an older release rejects a new field. */
+/* The nodes that get the field when they join. The previous release rejects a new field. */
 enum field_nodes { FIELD_NODES_UNSTATED, FIELD_NODES_ALL, FIELD_NODES_MASTERS };
 
 struct field {
@@ -47,8 +47,8 @@ struct field {
         bool own;                                /* node-specific: omitted from the shared configuration */
         bool cluster;                            /* accepted, defaulted and written only in a cluster */
         bool once;                               /* for one run, or a secret: never written */
-        bool if_true;        /* older releases reject it: false, or the choice 0, is not written */
-        const char *refused; /* without ops: the reason and the alternative */
+        bool if_true;                            /* false, or the choice 0, is not written */
+        const char *refused;                     /* without ops: the reason and the alternative */
         enum field_agent agent;
         enum field_nodes nodes;
 };

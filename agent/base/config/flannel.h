@@ -2,7 +2,7 @@
  *
  * Every release writes all defaults into the configurations that it stores or prints. There,
  * ghcr.io/flannel-io is therefore not a choice, and air-gapped clusters depend on that. The choice is stored
- * as ghcr.io:443/flannel-io, which older releases also resolve to the upstream registry. */
+ * as ghcr.io:443/flannel-io, which resolves to the upstream registry. */
 #ifndef AGENT_CONFIG_FLANNEL_H
 #define AGENT_CONFIG_FLANNEL_H
 

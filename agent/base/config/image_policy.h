@@ -4,8 +4,8 @@
  * present if it has a record of an earlier pull: an interrupted one, one with a Secret, or one under another
  * name. An offline node then never starts the pod. Only the policy NeverVerify covers all these cases.
  *
- * The policy is stored in the KubeletConfiguration like a setting of the operator. So previews show it, a
- * rollback removes it, and older releases render the same files. Pure. */
+ * The policy is stored in the KubeletConfiguration like a setting of the operator. So previews show it,
+ * and a rollback removes it. Pure. */
 #ifndef AGENT_CONFIG_IMAGE_POLICY_H
 #define AGENT_CONFIG_IMAGE_POLICY_H
 

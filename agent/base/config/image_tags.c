@@ -31,12 +31,6 @@ const char *config_tag_in_use(const struct config *c, enum tmpl_tag i, char out[
         return out;
 }
 
-bool config_tag_needs_record(const struct config *c, enum tmpl_tag i) {
-        const struct tmpl_tags with = config_tags(c), without = tmpl_tags_unrecorded(c->kubernetes_version);
-
-        return !configured_tag(c, i) && strcmp(with.of[i], without.of[i]) != 0;
-}
-
 /* Copies what follows the last mark in its line. Returns the number of that line, or 0. */
 static unsigned find_record(const char *text, size_t size, char ret[RECORD_MAX]) {
         const size_t n_mark = strlen(CONFIG_TAGS_MARK);

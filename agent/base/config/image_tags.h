@@ -1,5 +1,5 @@
 /* The record of a cluster's default image tags (templates/tags.h). It is the last line of each stored
- * configuration, and a comment, because older releases reject a field that they do not know.
+ * configuration, and has the form of a comment.
  *
  * A stored configuration without that line is from triarch 0.4.0 or earlier, and stays without it until its
  * tags change. In a file for a new cluster, the line counts only for the Kubernetes version that it names;
@@ -16,8 +16,6 @@ struct tmpl_tags config_tags(const struct config *c);
 /* Returns the tag that the cluster uses for the image, or "" if it does not have the image. */
 enum { CONFIG_TAG_SIZE = 129 };
 const char *config_tag_in_use(const struct config *c, enum tmpl_tag i, char out[CONFIG_TAG_SIZE]);
-/* Tests whether a release that ignores the record would use another tag for the image. */
-bool config_tag_needs_record(const struct config *c, enum tmpl_tag i);
 
 /* Returns the record in a stored text, or zeros. */
 struct tmpl_tags config_tags_recorded(const char *text);

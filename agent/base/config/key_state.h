@@ -5,8 +5,8 @@
  *      keys:
  *        encryption: {active: ID, next: ID, previous: [ID, ...]}
  *
- * Other kinds of keys can be added beside `encryption`. A cluster without encryption has no field `keys`. An
- * older release rejects the field, so it cannot ignore a change or join without the keys. Pure. */
+ * Other kinds of keys can be added beside `encryption`. A cluster without encryption has no field `keys`.
+ * Pure. */
 #ifndef AGENT_CONFIG_KEY_STATE_H
 #define AGENT_CONFIG_KEY_STATE_H
 

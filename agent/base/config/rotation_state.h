@@ -7,7 +7,7 @@
  *      RECORD: STAGE:OLD-ID:NEW-ID:EPOCH
  *
  * A kind that was never rotated has no record. agent/state/keys/rotation_rules.h has the rules by which a
- * record changes. An older release rejects the field, so it cannot ignore a stage or join without the keys.
+ * record changes.
  * Pure. */
 #ifndef AGENT_CONFIG_ROTATION_STATE_H
 #define AGENT_CONFIG_ROTATION_STATE_H

@@ -151,12 +151,6 @@ static int continue_work(struct runner *r, const struct lock_action *a, struct e
                           (int)other);
                 return LOOP_RETRY;
         }
-        if (work_session_is_unknown(&r->lock_state.journal)) {
-                error_set(e, EXIT_FAILED,
-                          "an older release has begun maintenance on this master. Waiting for `triarch "
-                          "maintenance end`. Run it yourself if that work has stopped");
-                return LOOP_RETRY;
-        }
         if (!w->repeated)
                 reporter_say(&w->reporter, "note", "this master is already in maintenance");
         if (!w->repeated || r->facts.read == LOCK_RECORD_READ)

@@ -74,6 +74,13 @@ static void collect(struct status *s, struct config *c, const struct error *why)
                 recheck_invalid_config(s->report->node, why, &s->found.nodes);
 }
 
+/* The watcher finds the workers' releases. This node is not a member if it uses plain VRRP. */
+static void check_releases(const struct status_report *r, struct node_findings *out) {
+        node_findings_check_release(out, r->node, r->version);
+        for (size_t i = 0; i < r->members.n; i++)
+                node_findings_check_release(out, r->members.v[i].name, r->members.v[i].version);
+}
+
 static void print_text(const struct status *s) {
         status_text(stdout, s);
         fflush(stdout);
@@ -128,6 +135,7 @@ static int show(const char *socket_path, const char *config_file, const struct c
         if (status_report_read(response, common->json ? STATUS_VERBATIM : STATUS_SANITIZED, &report, &e) < 0)
                 return error_print(&e);
         s.report = &report;
+        check_releases(&report, &s.found.nodes);
         if (report.kubernetes)
                 collect(&s, c, &other);
         if (print(&s, response, common->json, &e) < 0)

@@ -34,7 +34,7 @@ static bool missing_check(const struct status_node_health *h, const char *name) 
         for (size_t i = 0; i < h->checks.n; i++)
                 if (!strcmp(h->checks.v[i].name, name))
                         return false;
-        return h->checks.n > 0; /* older agents do not list the checks of a member */
+        return h->checks.n > 0; /* without any, the member has not reported yet */
 }
 
 static void read_health(const struct status_node_health *h, struct status_master *m) {
@@ -317,8 +317,6 @@ static void add(char cell[CELL_SIZE], const char *separator, const char *text) {
 }
 
 static void add_addresses(char cell[CELL_SIZE], const struct status_router *vip) {
-        if (vip->addresses.n == 0) /* older agents report only the first */
-                add(cell, ",", vip->address);
         for (size_t i = 0; i < vip->addresses.n; i++)
                 add(cell, ",", vip->addresses.v[i]);
 }

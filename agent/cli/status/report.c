@@ -148,6 +148,7 @@ static struct status_member read_member(struct status_report *r, const json_t *o
                 .name = json_text(o, "name"),
                 .address = json_text(o, "address"),
                 .role = json_text(o, "role"),
+                .version = json_text(o, "version"),
                 .priority = json_int(o, "priority"),
                 .key_id = json_int(o, "keyID"),
                 .generation = json_int(o, "generation"),
@@ -200,8 +201,7 @@ static void read_takeover(const json_t *list, struct takeover_problems *ret) {
                 snprintf(p->node, sizeof p->node, "%s", json_text(o, "node"));
                 snprintf(p->seen_by, sizeof p->seen_by, "%s", json_text(o, "seenBy"));
                 snprintf(p->message, sizeof p->message, "%s", json_text(o, "message"));
-                p->untrusted = json_object_get(o, "untrusted") ? json_flag(o, "untrusted")
-                                                               : takeover_released_is_untrusted(p->message);
+                p->untrusted = json_flag(o, "untrusted");
         }
 }
 
@@ -212,12 +212,6 @@ static void read_vip(struct status_report *r, const json_t *o) {
         r->vip_self = json_text(first, "self");
         r->vip_standby = json_flag(first, "standby");
         READ_LIST(r, r->routers, json_object_get(o, "vips"), read_router(r, item));
-        if (r->routers.n == 0 && json_is_object(first)) { /* older agents report only "vip" */
-                r->routers.n = 1;
-                r->routers.v = allocate(r, &r->routers.n, sizeof *r->routers.v);
-                if (r->routers.v)
-                        *r->routers.v = read_router(r, first);
-        }
         READ_LIST(r, r->members, json_object_get(o, "members"), read_member(r, item));
         READ_LIST(r, r->peers, json_object_get(o, "peers"), read_peer(item));
         READ_LIST(r, r->transports, json_object_get(o, "transports"), read_transport(item));

@@ -26,7 +26,7 @@ struct status_health_check {
 struct status_node_health {
         const char *class, *reason;
         enum health_fault fault;
-        STATUS_LIST(struct status_health_check) checks; /* older agents list none for a member */
+        STATUS_LIST(struct status_health_check) checks;
 };
 
 struct status_router {
@@ -43,7 +43,7 @@ struct status_decision { /* the texts are "" if the agent does not report them *
         bool has_penalty;
 };
 struct status_member {
-        const char *name, *address, *role;
+        const char *name, *address, *role, *version;
         struct status_node_health health;
         long long priority, key_id, generation, age_ms;
         struct status_decision decision;
@@ -124,7 +124,7 @@ struct status_report {
                 STATUS_LIST(const char *) targets;
         } balance;
         struct status_services services;
-        bool has_nodes, nodes_unknown; /* neither with an older agent */
+        bool has_nodes, nodes_unknown;
         struct loss_state nodes;
         STATUS_LIST(struct status_event) history;
 

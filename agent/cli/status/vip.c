@@ -191,7 +191,7 @@ static void print_decision(FILE *f, const struct status_report *r) {
                         print_penalty(f, &r->members.v[i]);
 }
 
-/* The counters run since the agent started. Older agents do not report when they last grew. */
+/* The counters run since the agent started. */
 static bool is_recent(const struct status_rejections *x) {
         enum { RECENT_MS = 30000 };
 

@@ -43,7 +43,6 @@ const struct log_component log_components[] = {
 };
 static_assert(ARRAY_SIZE(log_components) <= 64, "a set of components has 64 bits");
 
-/* The client resolves an alias, so a master with an older release receives a name that it knows. */
 static const struct {
         const char *word, *name;
 } aliases[] = {

@@ -56,8 +56,7 @@ static int connect_to(struct log_remote *r) {
         if (fd < 0)
                 error_set(&r->failure, EXIT_FAILED, "failed to connect to %s on TCP port %d: %s. %s",
                           address.v, PORT_LOGS, strerror(-fd),
-                          fd == -ECONNREFUSED ? "That master runs an older release of triarch, or "
-                                                "triarch-logs.socket is stopped there"
+                          fd == -ECONNREFUSED ? "triarch-logs.socket is stopped there"
                                               : "That master is down, or a firewall blocks the port");
         return fd;
 }

@@ -210,19 +210,11 @@ static int on_reads_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         return 0;
 }
 
-/* Release 0.3.0 has no check of its own for the KMS, and hands the VIP over only if the members confirm that
- * it is not ready. Later releases never report this reason. */
-static bool needs_kms_confirmed(const struct takeover *t, size_t member) {
-        return member < t->list.n && strstr(t->members[member].report.not_ready, "/readyz: kms-provider");
-}
-
 static void on_answer(struct ready_probe *p, enum takeover_answer answer) {
         struct agent *a = p->userdata;
         struct agent_takeover *t = a->takeover;
         const size_t target = (size_t)(p - t->ready);
 
-        if (answer == TAKEOVER_ANSWER_READY && needs_kms_confirmed(&t->state, member_of(t, target)))
-                answer = TAKEOVER_ANSWER_NOT_READY;
         usability_probes_result(&t->probes, target, answer, agent_health_now().us);
         update(a);
 }

@@ -1,5 +1,5 @@
 /* The DECISION message, a health message (health/exchange_wire.h) that a member with a fault sends to all
- * others once a second. It is only displayed. Older releases ignore it. Pure.
+ * others once a second. It is only displayed. Pure.
  *
  *   1  version: 1
  *   1  type: EXCHANGE_DECISION

@@ -11,8 +11,8 @@ static void send_message(struct exchange *x, uint64_t dst, const struct exchange
                 x->ops.send(x->userdata, dst, body, n);
 }
 
-/* The rank and the code are separate messages, because the oldest release drops a report with further bytes.
- */
+/* COMPAT(0.7.0): it reads the rank and the code only from separate messages. So it does with UPKEEP, IDLE and
+ * SPACE. */
 static void send_report(struct exchange *x, uint64_t dst, const struct exchange_message *m) {
         const struct exchange_message fault = { .type = EXCHANGE_FAULT,
                                                 .fault = { m->report.clock_ns, m->report.fault } };
@@ -109,7 +109,7 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
         x->sent_correction_ns = now.correction_ns;
         x->sent_us = now.us;
         send_report(x, 0, &m);
-        if (own->maintenance) /* a separate message: older releases drop reports with unknown flags */
+        if (own->maintenance)
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_MAINTENANCE });
         else if (x->sent_maintenance)
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_IDLE });
@@ -118,21 +118,26 @@ void exchange_send_report(struct exchange *x, const struct exchange_report *own,
                 send_message(x, 0, &(struct exchange_message){ .type = EXCHANGE_SPACE, .space = own->space });
 }
 
+/* If the report's FAULT message was lost, the last code still holds while the reason names the same check. */
 static enum health_fault fault_of(const struct exchange_peer *p, const struct exchange_report *r) {
+        const enum health_fault last = p->report.fault, general = health_fault_read("", r->reason);
+
         if (p->next_fault.code && p->next_fault.clock_ns == r->clock_ns)
                 return p->next_fault.code;
-        return health_fault_read("", r->reason);
+        return health_fault_check(last) == health_fault_check(general) ? last : general;
 }
 
 static void on_report(struct exchange *x, struct exchange_peer *p, const struct exchange_message *m,
                       struct exchange_now now) {
+        const enum health_fault fault = fault_of(p, &m->report);
+
         x->owes |= !p->told;
         p->told = p->seen = true;
         p->last_us = now.us;
         p->report = m->report;
         p->report.rank = p->next_rank != RANK_GOOD ? p->next_rank : exchange_implied_rank(&m->report);
         p->next_rank = RANK_GOOD;
-        p->report.fault = fault_of(p, &m->report);
+        p->report.fault = fault;
         p->next_fault.code = HEALTH_FAULT_NONE;
         for (size_t i = 0; i < sizeof m->report.owns; i++)
                 if (m->report.owns[i] != 0)

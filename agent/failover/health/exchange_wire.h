@@ -167,7 +167,7 @@ struct exchange_message {
         };
 };
 
-/* Returns the rank of a sender that states none, such as an older release. */
+/* Returns the rank of a report that no RANK message precedes. */
 enum rank exchange_implied_rank(const struct exchange_report *r);
 
 /* Returns the length of the message, or 0 if `buf` is too small or a value cannot be encoded. */

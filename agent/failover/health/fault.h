@@ -41,8 +41,8 @@ const char *health_fault_name(enum health_fault f);
  * such a fault, so maintenance must not wait for its end. */
 bool health_fault_is_lasting(enum health_fault f);
 
-/* Returns the code with this name. Releases up to 0.4.0 send no name, and a newer one may send an unknown
- * name. Only then does the code come from the reason, "CHECK: DETAIL". */
+/* Returns the code with this name. A newer release may send an unknown name. The code is then the general one
+ * of the check that begins the reason, "CHECK: DETAIL". */
 enum health_fault health_fault_read(const char *name, const char *reason);
 
 #endif

@@ -3,7 +3,6 @@
 #include "agent/base/common/jread.h"
 
 enum { FIELDS = 25 };
-#define LOCK_NOTE  "lockNote"
 #define NUMBER_MAX (INT64_C(1) << 40) /* a time in milliseconds still fits */
 
 struct table {
@@ -38,7 +37,7 @@ static struct table table_of(struct summary *s) {
                 JFIELD_STRING("lockStep", s->lock_step),
                 NUMBER("lockSince", lock_since_s),
                 JFIELD_BOOL("lockHalted", &s->lock_halted),
-                JFIELD_STRING(LOCK_NOTE, s->lock_note),
+                JFIELD_STRING("lockNote", s->lock_note),
         } };
 }
 
@@ -74,7 +73,5 @@ int summary_parse(const char *text, size_t size, struct summary *ret) {
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
 
         *ret = (struct summary){ 0 };
-        if (!json_object_get(o, LOCK_NOTE)) /* the watcher may still run an older release */
-                (void)json_object_set_new(o, LOCK_NOTE, json_string(""));
         return jread_object(o, table_of(ret).v, NULL);
 }

@@ -39,8 +39,7 @@ struct summary {
         char lock_holder[NODE_NAME_SIZE], lock_step[SUMMARY_WORD];
         int64_t lock_since_s;
         bool lock_halted;             /* the holder failed to roll back, and waits for the operator */
-        char lock_note[SUMMARY_TEXT]; /* about the holder's scheduled shutdown, or "". Up to 0.6.0, the file
-                                         lacks it */
+        char lock_note[SUMMARY_TEXT]; /* about the holder's scheduled shutdown, or "" */
 };
 
 enum summary_rollout {

@@ -107,7 +107,7 @@ enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, 
 
         if (!can_observe(t, observer, node))
                 return TAKEOVER_ANSWER_NONE;
-        if (!a->present) /* an older release only tries the TCP handshake */
+        if (!a->present) /* an observer that does not probe only tries the TCP handshake */
                 return is_blocked(report, id, TAKEOVER_API) ? TAKEOVER_ANSWER_BROKEN : TAKEOVER_ANSWER_NONE;
         if (route == TAKEOVER_BY_VIP && observer != node)
                 return a->holder == id ? a->vip : TAKEOVER_ANSWER_NONE;
@@ -233,17 +233,9 @@ static bool sees_fault(const struct takeover *t, size_t observer, size_t node, e
         return is_blocked(&from->report, t->list.v[node].id, kind);
 }
 
-bool takeover_released_is_untrusted(const char *message) {
-        return strstr(message, "certificate") != NULL;
-}
-
 static bool is_untrusted(const struct takeover *t, size_t observer, size_t node, enum takeover_kind kind) {
-        const struct takeover_report *report = &t->members[node].report;
-
         if (kind == TAKEOVER_VIP_UNUSABLE)
                 return takeover_answer(t, observer, node, TAKEOVER_BY_VIP) == TAKEOVER_ANSWER_UNTRUSTED;
-        if (kind == TAKEOVER_NOT_READY && !report->answers.present)
-                return takeover_released_is_untrusted(report->not_ready);
         return (kind == TAKEOVER_NOT_READY || kind == TAKEOVER_UNUSABLE) &&
                takeover_answer(t, observer, node, TAKEOVER_BY_NODE_IP) == TAKEOVER_ANSWER_UNTRUSTED;
 }

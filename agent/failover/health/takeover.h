@@ -113,8 +113,6 @@ struct takeover_votes takeover_view_of(const struct takeover_view *view, uint64_
 bool takeover_cannot_forward(const struct takeover *t, size_t self, size_t node);
 const char *takeover_failure_text(enum takeover_answer failure); /* "the connection is refused" */
 
-/* Derives `untrusted` from the message of a release that does not state it. */
-bool takeover_released_is_untrusted(const char *message);
 const char *takeover_kind_name(enum takeover_kind kind);  /* as in the JSON report */
 enum takeover_kind takeover_kind_parse(const char *name); /* TAKEOVER_KINDS: unknown */
 

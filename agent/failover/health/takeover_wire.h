@@ -1,6 +1,6 @@
 /* The TAKEOVER message, a health message (exchange_wire.h) that each agent sends to all members once a
- * second, and when an answer changes. It has the sender's observations for takeover.h. Older releases ignore
- * it. Pure.
+ * second, and when an answer changes. It has the sender's observations for takeover.h.
+ * Pure.
  *
  *   1  version: 1
  *   1  type: EXCHANGE_TAKEOVER

@@ -36,7 +36,7 @@ static bool is_alert(const struct takeover *t) {
         return false;
 }
 
-/* Tells whether the other members are reachable, but none of them probes, as with an older release. */
+/* Tells whether the other members are reachable, but none of them probes. */
 static bool probes_alone(const struct takeover *t, size_t self) {
         bool has_peer = false;
 

@@ -49,7 +49,7 @@ static const char *const objects[] = {
                 GRANT("Role", IN("kube-system"),
                       "apiGroups: [''], resources: [configmaps], resourceNames: [" LOSS_OBJECT "], verbs: [get, patch]")
                 OBJECT("coordination.k8s.io/v1", "Lease", FALLBACK, IN("kube-system"))
-                RBAC("Role", FALLBACK, IN("kube-system")) /* older releases overwrite the Role above */
+                RBAC("Role", FALLBACK, IN("kube-system")) /* COMPAT(0.7.0): it overwrites the Role above */
                 "rules: [{" ON_LEASE(FALLBACK, "patch") "}]\n"
                 BINDING("RoleBinding", "Role", FALLBACK, IN("kube-system"))
                 GRANT("Role", IN("kube-node-lease"), "apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get]")

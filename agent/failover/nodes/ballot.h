@@ -6,7 +6,9 @@
  *
  * While an admission webhook for the ConfigMap is down, the members use a fallback: the annotations
  * NODE/ballot of a Lease. Webhooks rarely match Leases, because the control plane's leader election needs
- * them. Older releases know only the ConfigMap. */
+ * them.
+ *
+ * COMPAT(0.7.0): it votes in the ConfigMap. Otherwise, the Lease alone would do. */
 #ifndef AGENT_NODES_BALLOT_H
 #define AGENT_NODES_BALLOT_H
 

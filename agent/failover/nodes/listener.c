@@ -4,7 +4,6 @@
 #include "agent/base/config/settings.h"
 #include "agent/failover/nodes/account.h"
 #include "agent/failover/nodes/release.h"
-#include "agent/machine/host/syn_timeout.h"
 #include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -82,10 +81,7 @@ static void release_connections(struct loss_listener *l) {
 
 static void *run(void *userdata) {
         struct loss_listener *l = userdata;
-        struct error e;
 
-        if (syn_timeout_remove(&e) < 0)
-                clean_line(stdout, "%s", e.message);
         while (!atomic_load(&l->stop)) {
                 receive(l);
                 if (has_work(l))

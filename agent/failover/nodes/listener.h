@@ -7,9 +7,8 @@
 #include "agent/base/util/macros.h"
 
 struct loss_listener;
-/* Starts the thread, which first removes the nftables tables of older releases. `local_server` is the URL of
- * this node's own API server, or NULL. Call curl_global_init() first. Returns 0, or a negative errno with *e.
- */
+/* Starts the thread. `local_server` is the URL of this node's own API server, or NULL. Call
+ * curl_global_init() first. Returns 0, or a negative errno with *e. */
 int loss_listener_start(const char *kubeconfig, const char *local_server, struct loss_listener **ret,
                         struct error *e);
 /* Waits about a second for the thread to end. */

@@ -152,17 +152,6 @@ static void release_ports(const struct keeping *k, const struct cached_slice *s,
                 add_dead_port(k->notice, ip, s->ports[i]);
 }
 
-/* Uses the Nodes, because a withdrawn API server is no longer in its slice. Only the nodes with a release up
- * to 0.6.0 need these ports. */
-static void release_api_servers(const struct keeping *k, const struct cached_slice *s) {
-        for (size_t i = 0; s->owner == SLICE_OF_API_SERVERS && i < k->cache->nodes.n; i++) {
-                const struct cached_node *n = k->cache->nodes.v[i];
-
-                if (n->member)
-                        release_ports(k, s, &n->ip);
-        }
-}
-
 static int spare_kept_endpoints(const struct cache *c, struct loss_notice *notice) {
         CLEANUP(selection_done) struct selection s = { 0 };
         CLEANUP(ip_set_done) struct ip_set kept = { 0 };
@@ -176,9 +165,6 @@ static int spare_kept_endpoints(const struct cache *c, struct loss_notice *notic
         for (size_t i = 0; i < s.n; i++)
                 if (s.v[i].kept)
                         keep(&k, s.v[i].slice, &s.v[i].endpoint->ip);
-        /* The API servers come first, so that tenants cannot use up their room. */
-        for (size_t i = 0; i < c->slices.n; i++)
-                release_api_servers(&k, c->slices.v[i]);
         for (size_t i = 0; i < s.n; i++)
                 if (!s.v[i].kept)
                         release_ports(&k, s.v[i].slice, &s.v[i].endpoint->ip);

@@ -7,12 +7,10 @@
  *      triarch.dev/serial    any text that differs in each write
  *
  * An address that stays in a Service is only ever silent, because its clients have nowhere else to go. Pods
- * with hostNetwork share an address, so `dead` then has the withdrawn ones as ADDRESS,PORT. Older releases
- * skip those words.
+ * with hostNetwork share an address, so `dead` then has the withdrawn ones as ADDRESS,PORT.
  *
  * A connection to an API server holds no transaction, and its client may exit after 10 s without it. So
- * `dead` has the API server of each withdrawn master at once, as ADDRESS,PORT,api. Releases up to 0.6.0 skip
- * it.
+ * `dead` has the API server of each withdrawn master at once, as ADDRESS,PORT,api.
  *
  * A notice is a message, not a state. Each master with a verdict repeats its own, and a node uses the latest
  * one for LOSS_NOTICE_LIFE_MS. So a notice that no master has cleared expires, and no clocks are compared. */

@@ -23,7 +23,7 @@ struct orders_result {             /* the request; zeroed, it only asks */
         bool all_withdrawn;
 };
 
-/* Makes one exchange, and blocks. *ret is empty if the agent does not run, or is of an older release. */
+/* Makes one exchange, and blocks. *ret is empty if the agent does not run. */
 void orders_exchange(const char *socket_path, const struct orders_result *result, struct orders *ret);
 
 /* The agent's side. Pure. Missing and invalid fields are unset. */

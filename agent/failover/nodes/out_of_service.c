@@ -139,7 +139,7 @@ static void write_event(struct kube *k, const json_t *node, const char *own_node
 int out_of_service_set(struct kube *k, const char *name, const char *own_node, struct error *e) {
         char key[] = OUT_OF_SERVICE_TAINT, value[] = OUT_OF_SERVICE_VALUE, effect[] = "NoExecute";
         const struct taints taints = { &(struct taint){ key, value, effect }, 1 };
-        const struct kube_node_marks marks = { .taints = &taints, .annotation = OUT_OF_SERVICE_MARK };
+        const struct kube_node_marks marks = { .taints = &taints };
         CLEANUP(jread_decref) json_t *node = NULL;
         enum kube_outcome unused;
         int r;

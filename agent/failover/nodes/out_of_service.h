@@ -9,7 +9,7 @@
 /* The value of the taint if triarch has set it. The mark has to be in the taint, because a kubelet can write
  * its Node's annotations, labels and managed fields. */
 #define OUT_OF_SERVICE_VALUE "triarch"
-/* The annotation by which older releases recognize the taint. It is written for them, but never trusted. */
+/* The annotation that releases up to 0.7.0 set with the taint. It is removed with it, but never trusted. */
 #define OUT_OF_SERVICE_MARK "triarch.dev/out-of-service"
 
 /* Check whether triarch has set this taint, or one of this Node. Pure. */

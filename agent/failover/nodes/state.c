@@ -87,7 +87,6 @@ static int read_entry(const json_t *o, struct loss_entry *ret) {
         return 0;
 }
 
-/* Older releases have no such lists. */
 static void read_names(const json_t *list, struct loss_names *ret) {
         for (size_t i = 0; i < json_array_size(list); i++)
                 if (json_is_string(json_array_get(list, i)))

@@ -127,9 +127,8 @@ struct verdict {
 };
 /* Decides what this member does in this round, and notes a verdict in *e.
  *
- * CoreDNS fails over without a vote if the member may only report, because older releases do not vote. The
- * same holds for two members with an external etcd, where the survivor is not a majority. CoreDNS has no
- * hold-down. */
+ * CoreDNS fails over without a vote if the member may only report. The same holds for two members with an
+ * external etcd, where the survivor is not a majority. CoreDNS has no hold-down. */
 struct verdict loss_decide(struct evidence *e, const struct loss_view *v);
 
 #endif

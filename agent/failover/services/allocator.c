@@ -4,7 +4,6 @@
 #include "agent/base/common/clean.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/common/monotonic.h"
-#include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
 #include "agent/failover/services/writes.h"
 #include <errno.h>
@@ -28,7 +27,6 @@ struct allocator {
         struct pool pool;
         struct kube *kube;
         struct services services;
-        json_t *members; /* the last known member list, or NULL */
         bool cordoned, has_proxy;
         bool dirty;                /* something has changed since the last round began */
         int64_t round_us, pods_us; /* the earliest time for the next round; the next check for pods */
@@ -41,7 +39,6 @@ static void allocator_done(struct allocator *a) {
         kube_free(a->kube);
         services_done(&a->services);
         free(a->published);
-        json_decref(a->members);
 }
 
 static int64_t in_ms(unsigned ms) {
@@ -113,33 +110,13 @@ static void report_refusals(struct allocator *a) {
                 a->retry_us = in_ms(RETRY_MS);
 }
 
-/* Asks the agent for the member list, which only sharing needs. Its file has the same fields. */
-static const json_t *current_members(struct allocator *a) {
-        CLEANUP(jread_decref) json_t *report = NULL;
-        bool needed = false;
-        struct error e;
-
-        for (size_t i = 0; i < a->services.n; i++)
-                needed |= a->services.v[i].sharing.has_key;
-        if (needed && agent_status(a->socket, &report, &e) < 0)
-                report = json_load_file(TRIARCH_MEMBERS_FILE, 0, NULL);
-        if (report) {
-                json_decref(a->members);
-                a->members = json_incref(json_object_get(report, "members"));
-        }
-        return a->members;
-}
-
 static int run_round(struct allocator *a, struct error *e) {
-        int r = write_claims(a->kube, a->node, current_members(a), &a->pool, &a->services, e);
+        int r = write_claims(a->kube, a->node, &a->pool, &a->services, e);
 
         a->dirty = r == -EBUSY;
         a->retry_us = 0;
         if (r < 0 || (r = publish(a, e)) < 0)
                 return r == -EBUSY ? 0 : r;
-        for (size_t i = 0; i < a->services.n; i++) /* no watch reports a change of the claims */
-                if (a->services.v[i].refusal.kind == REFUSAL_SHARING_RELEASE)
-                        a->retry_us = in_ms(RETRY_MS);
         for (size_t i = 0; i < a->services.n; i++)
                 if (a->services.v[i].needs_status)
                         note_result(a, write_status(a->kube, a->node, &a->services.v[i], e), e);

@@ -28,7 +28,6 @@ void claims_parse(const json_t *config_map, struct claims *ret) {
         json_t *value;
 
         ret->n = 0;
-        ret->sharing_blocked = false;
         json_object_foreach(json_object_get(config_map, "data"), key, value) {
                 struct claim claim;
 
@@ -67,21 +66,6 @@ bool claims_announce_sharing(const json_t *config_map, const char *node, json_t 
                         return false;
         }
         return json_object_set_new(data, sharing_key(node, own), json_string("true")) == 0;
-}
-
-bool claims_block_sharing(const json_t *config_map, const char *node, const json_t *members) {
-        const json_t *data = json_object_get(config_map, "data"), *member;
-        char key[KEY_SIZE];
-        size_t i;
-
-        json_array_foreach(members, i, member) {
-                const char *name = json_text(member, "name");
-
-                if (*name && strcmp(name, node) != 0 && !json_flag(member, "witness") &&
-                    !json_object_get(data, sharing_key(name, key)))
-                        return true;
-        }
-        return json_array_size(members) == 0;
 }
 
 const struct claim *claims_find(const struct claims *c, const struct vrrp_ip *ip) {

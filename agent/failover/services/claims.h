@@ -1,12 +1,7 @@
 /* The claims: which Service has which address. They are stored in one ConfigMap that the allocators of all
  * masters update by compare-and-swap, so no two of them can assign the same address. A key is an address,
  * with "-" in place of ":", and its value is "NAMESPACE/NAME UID". A shared address has one claim, and the
- * other Services have it only in their status.
- *
- * An allocator of a release without sharing would take the address from those Services again and again. So
- * each allocator that supports sharing adds the key "sharing.NODE", and Services begin to share only if all
- * masters have that key. An older allocator deletes these keys, so they are also correct after a downgrade.
- * Pure. */
+ * other Services have it only in their status. Pure. */
 #ifndef AGENT_SERVICES_CLAIMS_H
 #define AGENT_SERVICES_CLAIMS_H
 
@@ -24,7 +19,6 @@ struct claim {
 struct claims {
         struct claim v[CLAIMS_MAX];
         size_t n;
-        bool sharing_blocked; /* no Service may begin to share an address */
 };
 
 /* Reads the ConfigMap, and skips the entries that are not claims. */
@@ -32,11 +26,8 @@ void claims_parse(const json_t *config_map, struct claims *ret);
 /* Returns the ConfigMap's "data", or NULL if out of memory. */
 json_t *claims_data(const struct claims *c);
 /* Copies the ConfigMap's "sharing." keys to `data`, and adds that of `node`. Returns false if out of memory.
- */
+ * COMPAT(0.7.0): its allocator lets Services share an address only if each master has such a key. */
 bool claims_announce_sharing(const json_t *config_map, const char *node, json_t *data);
-/* Tells whether a master other than `node` lacks its key. `members` is the VIP's member list. If that is NULL
- * or empty, the masters are unknown, which also blocks. */
-bool claims_block_sharing(const json_t *config_map, const char *node, const json_t *members);
 
 const struct claim *claims_find(const struct claims *c, const struct vrrp_ip *ip);
 /* Claims an address. Returns false if it is already claimed, or if there is no room. */

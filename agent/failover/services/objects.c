@@ -33,7 +33,7 @@ static const char account[] =
         "rules:\n"
         "- {apiGroups: [''], resources: [configmaps], resourceNames: [" SERVICES_OBJECT "], verbs: [get, patch]}\n"
         RBAC "kind: RoleBinding\n" NAMESPACED(SERVICES_OBJECT) BINDS("Role", SERVICES_OBJECT)
-        /* A separate Role, because a master of release 0.3.0 restores its own rules in the first one. */
+        /* COMPAT(0.7.0): a separate Role, because that release restores its own rules in the first one. */
         RBAC "kind: Role\n" NAMESPACED(PROXY_ROLE)
         "rules:\n"
         "- {apiGroups: [apps], resources: [daemonsets], resourceNames: [kube-proxy], verbs: [list, watch]}\n"

@@ -96,8 +96,6 @@ static enum refusal_kind share(struct planner *p, struct service *s, const struc
                 return REFUSAL_TAKEN;
         if ((kind = conflict(u, s)))
                 return kind;
-        if (p->claims->sharing_blocked)
-                return REFUSAL_SHARING_RELEASE;
         u->v[u->n++] = s;
         s->assigned[family_index(ip)] = *ip;
         return REFUSAL_NONE;
@@ -173,17 +171,11 @@ static void assign_requested(struct planner *p, struct service *s) {
         }
 }
 
-/* Returns true if the Service shares an address, or waits until it may. It would never leave a free address
- * again. */
+/* Returns true if the Service now shares an address. */
 static bool assign_shared(struct planner *p, struct service *s, size_t f) {
-        for (const struct vrrp_ip *ip = p->pool->v; ip < p->pool->v + p->pool->n; ip++) {
-                enum refusal_kind kind = family_index(ip) == f ? share(p, s, ip) : REFUSAL_FAMILY;
-
-                if (kind == REFUSAL_SHARING_RELEASE)
-                        refuse(s, kind, ip);
-                if (kind == REFUSAL_SHARING_RELEASE || kind == REFUSAL_NONE)
+        for (const struct vrrp_ip *ip = p->pool->v; ip < p->pool->v + p->pool->n; ip++)
+                if (family_index(ip) == f && share(p, s, ip) == REFUSAL_NONE)
                         return true;
-        }
         return false;
 }
 

@@ -56,9 +56,6 @@ static const struct {
                                      "address" },
         [REFUSAL_SHARING_LIMIT] = { "sharing-limit", "cannot share ",
                                     ": the limit is 32 Services with 128 ports each. Use another address" },
-        [REFUSAL_SHARING_RELEASE] = { "sharing-release", "cannot share ",
-                                      " until all masters support sharing. Upgrade the triarch package on "
-                                      "every master, and check that triarch-services.service runs there" },
         [REFUSAL_SHARING_LATE] = { "sharing-late",
                                    "the Service keeps the address that it already has. To share ",
                                    " with the Service that has the same sharing key, request that address" },

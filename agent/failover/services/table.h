@@ -24,7 +24,7 @@ struct table_refusal {
         char service[SERVICE_NAME_SIZE];
         struct refusal refusal;
 };
-/* Whether the cluster has a DaemonSet kube-proxy that selects any node. Older releases do not report it. */
+/* Whether the cluster has a DaemonSet kube-proxy that selects any node. */
 enum table_proxy { TABLE_PROXY_UNKNOWN, TABLE_PROXY_ABSENT, TABLE_PROXY_INSTALLED };
 
 struct service_table {

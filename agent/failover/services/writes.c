@@ -43,8 +43,8 @@ static int store(struct kube *k, const char *node, const json_t *config_map, con
         return patch ? kube_patch(k, &claims_ref, KUBE_PATCH_JSON, patch, NULL, e) : error_memory(e);
 }
 
-int write_claims(struct kube *k, const char *node, const json_t *members, const struct pool *pool,
-                 struct services *all, struct error *e) {
+int write_claims(struct kube *k, const char *node, const struct pool *pool, struct services *all,
+                 struct error *e) {
         CLEANUP(jread_decref) json_t *config_map = NULL;
         struct claims claims, draft;
         int r = kube_get(k, &claims_ref, &config_map, e);
@@ -52,7 +52,6 @@ int write_claims(struct kube *k, const char *node, const json_t *members, const 
         if (r < 0)
                 return r;
         claims_parse(config_map, &claims);
-        claims.sharing_blocked = claims_block_sharing(config_map, node, members);
         /* Release first, so that a Service that replaces another one is not refused the same address. */
         draft = claims;
         plan_addresses(pool, all, &draft);

@@ -6,10 +6,9 @@
 #include "agent/failover/services/plan.h"
 
 /* Reads the claims, releases the unused ones, plans the addresses and stores the claims. Returns -EBUSY if
- * another master was first. Only after a success may the plan be written to the Services. `members` is as for
- * claims_block_sharing(). */
-int write_claims(struct kube *k, const char *node, const json_t *members, const struct pool *pool,
-                 struct services *all, struct error *e);
+ * another master was first. Only after a success may the plan be written to the Services. */
+int write_claims(struct kube *k, const char *node, const struct pool *pool, struct services *all,
+                 struct error *e);
 /* Writes the assigned addresses to the Service's status, and reports them in an event. Returns -EBUSY or
  * -ENOENT if the Service has changed since it was read. */
 int write_status(struct kube *k, const char *node, struct service *s, struct error *e);

@@ -1,6 +1,6 @@
 /* The INFO message, a health message (agent/failover/health/exchange_wire.h) that each agent sends to all
- * masters every few seconds, and when it acquires or releases a VIP. It never moves a VIP, and older
- * releases ignore it. Pure. A text is one byte of length, followed by printable ASCII. Times are seconds
+ * masters every few seconds, and when it acquires or releases a VIP. It never moves a VIP. Pure.
+ * A text is one byte of length, followed by printable ASCII. Times are seconds
  * since 1970.
  *
  *   1     version: 1
@@ -17,10 +17,10 @@
  *   1     - flags: 1 the sender holds the VIP; otherwise it has just released it
  *   5     - milliseconds since then
  *   text  - the reason
- *   1     enum node_registration. The messages of older releases end before this field
+ *   1     enum node_registration. The message may end before this field
  *   2     kube-controller-manager: enum component_state, enum leader_state
  *   2     kube-scheduler: the same
- *   1     number of address conflicts, at most INFO_CONFLICTS. Older releases end before it; then for each:
+ *   1     number of address conflicts, at most INFO_CONFLICTS. The message may end before it; then for each:
  *   1     - flags: 1 IPv6, 2 a Service address
  *   4, 16 - the address
  *   6     - the other host's MAC address

@@ -64,7 +64,7 @@ struct report_member { /* an entry in the member list of an interface's sealed g
         bool loses_packets;
         struct etcd_space space;                     /* from a peer's recent report */
         struct exchange_check checks[HEALTH_CHECKS]; /* none is enabled until it has reported them */
-        const struct member_info *info;              /* NULL: unknown, or an older release */
+        const struct member_info *info;              /* NULL: unknown */
 };
 struct report_transport { /* the sealed transport of one interface */
         const char *interface, *key_file, *keys_problem;

@@ -112,7 +112,7 @@ bool status_clock_is_cause(const struct status_cluster *c);
 const char *status_master_reason(const struct status_cluster *c, const struct status_master *m,
                                  struct clock_text *buffer);
 
-/* Precedes the cause in what a master publishes about a drain, as in older releases. */
+/* Precedes the cause in what a master publishes about a drain. */
 #define STATUS_DRAINING "draining: "
 /* Sets c->drain if `why`, the reason for a rollout's wait or failure, is about a drain. Borrows the texts. */
 void status_note_drain(struct status_cluster *c, const char *node, const char *why, bool failed);

@@ -1,5 +1,5 @@
 /* The part of the verdict (verdict.h) that judges kube-controller-manager, kube-scheduler and the masters'
- * Nodes (components.h). An unknown state is no problem, because older releases report none. Pure. */
+ * Nodes (components.h). An unknown state is no problem, because a member reports none at first. Pure. */
 #ifndef AGENT_HEALTH_VERDICT_COMPONENTS_H
 #define AGENT_HEALTH_VERDICT_COMPONENTS_H
 

@@ -21,8 +21,7 @@ void absences_drop(struct absences *all, size_t slot) {
                 ((struct absent_application *)all->applications.v[i])->slots &= ~(INT64_C(1) << slot);
 }
 
-/* Orders the absences by how much depends on them. 0.6.0 would end a batch that another master coordinates.
- */
+/* Orders the absences by how much depends on them. */
 static bool matters_more(const struct absence *a, const struct absence *b) {
         const int rank_a = a->out ? 2 + !a->batch : absence_is_back(a);
         const int rank_b = b->out ? 2 + !b->batch : absence_is_back(b);
@@ -67,7 +66,7 @@ static int parse_absence(const json_t *o, struct absence *ret) {
         return jread_object(o, fields, NULL);
 }
 
-static int parse_application(const json_t *o, struct absences *all) {
+static int parse_application(const json_t *o, bool single, struct absences *all) {
         struct absent_application parsed = { .family = json_int(o, "family"),
                                              .standbys = json_flag(o, "standbys") },
                                   *app;
@@ -84,7 +83,7 @@ static int parse_application(const json_t *o, struct absences *all) {
 
         if (r < 0)
                 return r;
-        parsed.slots = all->legacy ? 1 : json_int(o, "slots");
+        parsed.slots = single ? 1 : json_int(o, "slots");
         app = survey_table_ensure(&all->applications, survey_application_text(&parsed.id, key), sizeof *app);
         if (!app)
                 return -ENOMEM;
@@ -102,13 +101,12 @@ int absences_parse(const char *text, size_t size, struct absences *ret) {
         };
         int r = jread_object(o, fields, NULL);
 
-        ret->legacy = !list;
-        if (r == 0 && ret->legacy)
+        if (r == 0 && !list) /* 0.6.0 has stored a single absence, at the top level */
                 r = parse_absence(o, &ret->v[0]);
         for (size_t i = 0; r == 0 && i < json_array_size(list) && i < ABSENCE_SLOTS; i++)
                 r = parse_absence(json_array_get(list, i), &ret->v[i]);
         for (size_t i = 0; r == 0 && i < json_array_size(applications); i++)
-                r = parse_application(json_array_get(applications, i), ret);
+                r = parse_application(json_array_get(applications, i), !list, ret);
         return r;
 }
 
@@ -141,22 +139,17 @@ static int append_applications(const struct absences *all, int64_t slots, int64_
 
 char *absences_render(const struct absences *all) {
         CLEANUP(jread_decref) json_t *list = json_array(), *applications = json_array(), *o = NULL;
-        const struct absence *top = &(struct absence){ 0 };
         int64_t used = 0, out = 0;
         int r = 0;
 
         for (size_t i = 0; i < ABSENCE_SLOTS; i++) {
                 used |= (int64_t)(*all->v[i].node != '\0') << i;
                 out |= (int64_t)all->v[i].out << i;
-                if (*all->v[i].node && !all->v[i].ticket && matters_more(&all->v[i], top))
-                        top = &all->v[i];
         }
         for (size_t i = 0; used >> i; i++)
                 r |= json_array_append_new(list, render_absence(&all->v[i]));
         r |= append_applications(all, used & out, 0, applications);
         r |= append_applications(all, used, used & out, applications);
-        o = render_absence(top);
-        r |= json_object_update_new(
-                o, json_pack("{s:i, s:O, s:O}", "format", 1, "applications", applications, "absences", list));
-        return r == 0 ? json_dumps(o, JSON_COMPACT) : NULL;
+        o = json_pack("{s:i, s:O, s:O}", "format", 1, "applications", applications, "absences", list);
+        return r == 0 && o ? json_dumps(o, JSON_COMPACT) : NULL;
 }

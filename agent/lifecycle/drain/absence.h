@@ -1,8 +1,7 @@
 /* The record of the nodes that triarch takes out, each with its applications. The cluster's state cannot show
  * that a node is about to stop, or who has waited longest. The record is one key in etcd, written by
  * compare-and-set. It is apart from the maintenance lock, so that no repair waits for an application. Pure.
- *
- * Release 0.6.0 knows only one absence, at the top level, and drops the list of all when it writes. */
+ */
 #ifndef AGENT_DRAIN_ABSENCE_H
 #define AGENT_DRAIN_ABSENCE_H
 
@@ -43,7 +42,6 @@ struct absent_application {
 struct absences { /* initially zero */
         struct absence v[ABSENCE_SLOTS];
         struct survey_table applications; /* of struct absent_application */
-        bool legacy;                      /* 0.6.0 has written it, so only v[0] is used */
         uint64_t revision;
 };
 void absences_done(struct absences *all);

@@ -32,11 +32,6 @@ void rule_expire(struct rule_facts *f, struct rule_memory *m) {
         }
 }
 
-/* 0.6.0 would erase a second absence when it renews its own, so every application waits for it. */
-static bool awaits_legacy(const struct rule_facts *f) {
-        return f->record.legacy && f->record.v[0].out && !f->self.out;
-}
-
 static const struct absent_application *recorded(const struct rule_facts *f,
                                                  const struct rule_application *app) {
         char key[SURVEY_APPLICATION_TEXT_SIZE];
@@ -187,7 +182,7 @@ static void judge_application(struct judgment *j, const struct rule_application 
         const struct absent_application *known = recorded(f, app);
         struct rule_verdict v = { .application = app };
 
-        v.absence = judge_absences(j, app, (known ? known->slots : 0) | app->slots | awaits_legacy(f));
+        v.absence = judge_absences(j, app, (known ? known->slots : 0) | app->slots);
         if (v.absence)
                 judge_return(j, v, known ? known->ready_before : 0);
         judge_replicas(j, v);
@@ -325,8 +320,7 @@ struct rule_verdict rule_decide(const struct rule_facts *f, struct rule_memory *
                 judge_failure(&j, m);
         apply_limit(&j, m);
         v->waits = v->deadline_s > f->now_s;
-        v->queues = v->absence && v->deadline_s != RULE_NO_DEADLINE && !f->self.out && !f->api_fails &&
-                    !awaits_legacy(f);
+        v->queues = v->absence && v->deadline_s != RULE_NO_DEADLINE && !f->self.out && !f->api_fails;
         if (v->waits && v->deadline_s != RULE_NO_DEADLINE)
                 m->deadline_s = f->uptime_s + v->deadline_s - f->now_s;
         else if (v->waits ||
@@ -367,19 +361,15 @@ static void enter_application(struct rule_facts *f, const struct rule_applicatio
 }
 
 bool rule_enter(struct rule_facts *f) {
-        bool needed = false, only_daemons = true;
+        bool needed = false;
         int64_t bit;
 
         for (size_t i = 0; i < ABSENCE_SLOTS; i++)
                 needed |= absence_is_same(&f->record.v[i], &f->self);
-        for (size_t i = 0; i < f->applications.n; i++) {
+        for (size_t i = 0; i < f->applications.n; i++)
                 needed |= is_here(f->applications.v[i]);
-                only_daemons &= ((const struct rule_application *)f->applications.v[i])->daemon;
-        }
-        if (!needed || (awaits_legacy(f) && only_daemons))
+        if (!needed)
                 return false;
-        if (awaits_legacy(f)) /* the limit has passed, and that node could not record its return any more */
-                f->record.v[0].out = false;
         bit = absences_enter(&f->record, &f->self);
         for (size_t i = 0; bit && i < f->applications.n; i++)
                 if (is_here(f->applications.v[i]))

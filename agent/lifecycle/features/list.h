@@ -5,7 +5,6 @@
 #include "agent/lifecycle/rollout/core/feature.h"
 
 extern const struct feature pool_feature, profile_feature, workers_feature, encryption_feature,
-        rotation_feature, new_fields_feature, api_service_feature, content_feature, image_tags_feature,
-        reserve_feature;
+        rotation_feature, api_service_feature, content_feature, image_tags_feature, reserve_feature;
 
 #endif

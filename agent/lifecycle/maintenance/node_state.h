@@ -23,10 +23,9 @@ struct node_state {
         int64_t at_s;          /* time of the last update */
         char phase[LOCK_WORD]; /* the journal's phase */
         char change[LOCK_CHANGE];
-        char why[512];   /* what the master is waiting for, or "" */
-        int64_t began_s; /* start of the current step; 0: there is none */
-        int64_t gap_us;  /* the longest gap so far, as above */
-        /* Older releases do not publish these two. */
+        char why[512];             /* what the master is waiting for, or "" */
+        int64_t began_s;           /* start of the current step; 0: there is none */
+        int64_t gap_us;            /* the longest gap so far, as above */
         enum request_step request; /* the step of an operator's maintenance */
         int64_t verified_s;        /* as request_step_verified_at() */
         struct {

@@ -79,7 +79,6 @@ enum health_fault standby_member_fault(const json_t *member) {
 void standby_set_busy(const struct config *c, const struct standby_state *now, bool busy,
                       bool stops_machine) {
         const json_t *self = standby_member(now, NULL);
-        /* An agent of an older release rejects the field, but never has a pool. */
         const char *on = stops_machine && c->pool.n ? "{\"on\": true, \"services\": true}" : "{\"on\": true}";
 
         if (self && json_flag(self, "upkeep") != busy)

@@ -92,7 +92,6 @@ int state_note_load(struct state_note *ret, struct error *e) {
         }
         ret->pid = (pid_t)pid;
         ret->started = (uint64_t)started;
-        ret->older = !json_flag(o, "recordsSession");
         ret->command = command_result_read(json_object_get(o, "command"));
         return 0;
 }
@@ -101,9 +100,10 @@ int state_note_store(const struct state_note *n, struct error *e) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
 
+        /* COMPAT(0.7.0): without "recordsSession", it does not continue this maintenance. */
         o = json_pack("{s:o, s:s, s:i, s:I, s:b, s:b, s:o}", "id", json_id(n->id), "boot", n->boot, "pid",
                       (int)n->pid, "started", (json_int_t)n->started, "ended", n->ended, "recordsSession",
-                      !n->older, "command", command_result_json(&n->command));
+                      true, "command", command_result_json(&n->command));
         text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
         return text ? store(STATE_NOTE, text, e) : error_memory(e);
 }

@@ -28,7 +28,6 @@ struct state_note {
         pid_t pid;            /* the command's process, or the leader of the session that ran `begin`; or 0 */
         uint64_t started;     /* its start time from /proc, which guards against PID reuse */
         bool ended;           /* the operator has run `maintenance end` */
-        bool older;           /* written by a release that may not record the session */
         struct command_result command;
 };
 int state_note_load(struct state_note *ret, struct error *e);

@@ -63,12 +63,6 @@ pid_t work_other_session(const struct lock_journal *j) {
         return note.pid == getsid(0) || state_note_is_ancestor(&note) ? 0 : note.pid;
 }
 
-bool work_session_is_unknown(const struct lock_journal *j) {
-        struct state_note note;
-
-        return load_current(j, LOCK_STEP_MAINTENANCE, &note) && note.older && note.pid == 0;
-}
-
 void work_record_session(void) {
         char boot[LOCK_BOOT] = "";
         struct state_note note;

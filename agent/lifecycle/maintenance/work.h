@@ -34,9 +34,6 @@ bool work_runs_caller(const struct lock_journal *j);
  * part of it; otherwise 0. A cron job, a unit and a login each have a session, which a playbook's task does
  * not outlive. So this tells a second tool from one that is run again. */
 pid_t work_other_session(const struct lock_journal *j);
-/* Returns true if an older release has run `maintenance begin` in this boot and recorded no session, as is
- * always the case before 0.7.0. Its tool may still be at work. */
-bool work_session_is_unknown(const struct lock_journal *j);
 /* Records the caller's session for the open maintenance, unless the recorded one still runs. A failure only
  * lets another tool share the maintenance. Needs the file lock. */
 void work_record_session(void);

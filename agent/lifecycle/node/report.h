@@ -1,6 +1,6 @@
 /* The messages on a worker's Node: the worker's report, and the masters' signal to apply a spec.
  *
- *      NODE_REPORT   {"release": "0.2.0", "applied": ID, "generation": 3, "spec": ID, "state": "prepared",
+ *      NODE_REPORT   {"release": "0.7.0", "applied": ID, "generation": 3, "spec": ID, "state": "prepared",
  *                     "attempt": 0, "packaging": "apt", "why": TEXT, "ca": RECORD, "cgroups": "v2",
  *                     "tokens": {"complete": true, "files": [{"path": PATH, "signer": KEY ID}]}}
  *      NODE_SIGNAL   ID/ATTEMPT

@@ -6,6 +6,7 @@
 #include "agent/base/common/time_text.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
+#include "agent/lifecycle/node/report.h"
 #include "agent/setup/journal/installed.h"
 #include <sys/stat.h>
 
@@ -27,6 +28,7 @@ enum {
 void findings_exchange_done(struct findings_exchange *x) {
         node_findings_done(&x->own);
         node_findings_done(&x->others);
+        node_findings_done(&x->releases);
         silence_done(&x->silence);
         free(x->published);
         free(x->stored);
@@ -168,8 +170,17 @@ static int on_node(void *userdata, const json_t *node, bool deleted) {
 struct listing {
         const struct findings_exchange *exchange;
         struct silence now;
+        struct node_findings releases;
         int64_t nodes;
 };
+
+static void read_release(const json_t *node, struct node_findings *releases) {
+        struct node_info worker;
+
+        node_info_read(node, &worker);
+        if (releases->n < WORKERS_MAX)
+                node_findings_check_release(releases, worker.name, worker.report.release);
+}
 
 static int on_stamp(void *userdata, const json_t *node, bool deleted) {
         const json_t *ready = json_find(json_at(node, "status", "conditions"), "type", "Ready");
@@ -178,6 +189,8 @@ static int on_stamp(void *userdata, const json_t *node, bool deleted) {
         struct listing *l = userdata;
 
         l->nodes++;
+        if (!deleted)
+                read_release(node, &l->releases);
         if (!deleted && !is_down && name && strcmp(name, l->exchange->node) != 0)
                 silence_observe(&l->now, &l->exchange->silence, name, annotation(node));
         return 0;
@@ -188,7 +201,8 @@ static void read_stamps(struct findings_exchange *x, struct kube *k) {
         static const struct kube_query query = {
                 .ref = { "v1", "Node", NULL, NULL },
                 .cached = true,
-                .fields = "metadata{name annotations{" NODE_FINDINGS_KEY "}} status{conditions{type status}}",
+                .fields = "metadata{name annotations{" NODE_FINDINGS_KEY " " NODE_REPORT
+                          "}} status{conditions{type status}}",
         };
         struct listing l = { .exchange = x, .now.at_us = monotonic_us() };
         struct error e;
@@ -201,6 +215,8 @@ static void read_stamps(struct findings_exchange *x, struct kube *k) {
                 silence_done(&l.now);
         silence_done(&x->silence);
         x->silence = l.now;
+        node_findings_done(&x->releases);
+        x->releases = l.releases;
         x->listing_us = monotonic_us() + l.nodes * LISTING_US_PER_NODE;
 }
 
@@ -297,6 +313,8 @@ void findings_exchange_collect(struct findings_exchange *x, const struct config 
                 for (size_t i = 0; i < c.workers.n; i++)
                         node_findings_copy(&x->others, &c.workers.v[i]);
                 silence_report(&x->silence, true, &x->others);
+                for (size_t i = 0; i < x->releases.n; i++)
+                        node_findings_copy(&x->others, &x->releases.v[i]);
                 x->collected_us = monotonic_us();
                 read_scheduling(x, master, k);
         } else {

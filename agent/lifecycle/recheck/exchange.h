@@ -22,6 +22,7 @@ struct findings_exchange { /* starts as zeros, except `worker`; all pointers are
         bool publish_failed;
         int64_t checked_s, checked_us; /* the end of the last round, by both clocks */
         struct silence silence;
+        struct node_findings releases; /* the workers whose triarch is too old, from the same listing */
         struct lease_clocks clocks;
         int64_t clocks_us;  /* when the Leases are listed again */
         int64_t listing_us; /* when all Nodes are listed again */

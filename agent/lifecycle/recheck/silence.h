@@ -16,7 +16,7 @@ struct silence { /* one listing of the Nodes; starts as zeros, except the time *
 };
 void silence_done(struct silence *s);
 
-/* Adds a ready node with its annotation, which may be NULL. A node without a stamp runs an older release. */
+/* Adds a ready node with its annotation, which may be NULL. A node without a stamp is not observed. */
 void silence_observe(struct silence *now, const struct silence *before, const char *node, const char *text);
 /* Adds a finding for each master, or for each worker, whose stamp has expired. */
 void silence_report(const struct silence *s, bool workers, struct node_findings *out);

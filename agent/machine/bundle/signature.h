@@ -1,5 +1,5 @@
 /* The operator's signatures of a bundle. They are a field of the manifest, so they reach every store and
- * node, and older releases ignore them:
+ * node:
  *
  *      "signatures": {PUBLIC-KEY: SIGNATURE, ...}              both as in pki/ed25519.h
  *

@@ -3,9 +3,9 @@
  *
  *      {"schemaVersion": 2, "manifests": [...], "blobs": [{"digest": DIGEST, "size": N}]}
  *
- * The archive is the tar file that has those blobs in that order, and then the TOC as index.json. Only nodes
- * of older releases read that file, so the bundle service generates it on request. The list of images has its
- * digest, so the bytes that these functions write must never change. */
+ * The archive is the tar file that has those blobs in that order, and then the TOC as index.json. The bundle
+ * service generates that file on request, because a stored list of images may lack the TOC's digest. The list
+ * has the file's digest, so the bytes that these functions write must never change. */
 #ifndef AGENT_BUNDLE_TOC_H
 #define AGENT_BUNDLE_TOC_H
 

@@ -3,7 +3,6 @@
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/managed.h"
 #include "agent/machine/host/parts.h"
-#include "agent/machine/host/syn_timeout.h"
 
 enum { TIMEOUT_S = 90 };
 
@@ -54,8 +53,6 @@ int host_undo(const char *root, struct unit_bus *b, void (*on_warning)(void *use
         };
         struct undoing u = { b, on_warning, userdata };
 
-        if (!is_offline_root(root) && syn_timeout_remove(e) < 0)
-                on_warning(userdata, e->message);
         checkpoint_discard_all(root);
         return managed_undo(root, undoers, &u, warn, ret, e);
 }

@@ -6,7 +6,7 @@
  *
  * "digest" is that of the image's manifest. "toc" is that of the archive's table of contents, with which a
  * node fetches single blobs. "bundled" is that of the bundle's file from which the archive was made. Both are
- * optional, and an older release drops them when it changes the list. Each master keeps the archives
+ * optional: the lists that older releases stored lack them. Each master keeps the archives
  * (archives.h), and serves them to the other nodes. Each node reports in the annotation IMAGE_REPORT:
  *
  *      {"list": ID, "state": "ready", "why": TEXT}

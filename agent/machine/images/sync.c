@@ -138,7 +138,7 @@ static int fetch_whole(struct pass *p, const struct listed_image *of, struct err
                           of->name);
 }
 
-/* A master of an older release lists and serves only whole files. */
+/* A list that an older release has stored names only whole files. */
 static int sync_whole(struct pass *p, struct job *j, struct error *e) {
         uint64_t bytes = store_lacks(&image_archives, j->of->archive, (uint64_t)j->of->archive_size);
         char path[PATH_MAX];

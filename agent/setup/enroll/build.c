@@ -5,6 +5,7 @@
 #include "agent/state/members/vip_key.h"
 #include "agent/state/render/named_files.h"
 #include "pki/node.h"
+#include "version.h"
 #include <assert.h>
 #include <errno.h>
 
@@ -153,6 +154,7 @@ int enroll_build_payload(struct session *session, char **ret, size_t *ret_size, 
         if ((r = read_entries(session->server, &payload, e)) < 0)
                 return r;
         host_identity(session->server->root, payload.machine);
+        snprintf(payload.release, sizeof payload.release, "%.47s", TRIARCH_VERSION);
         if (payload.role == ENROLL_WORKER)
                 r = sign_worker(session, &payload, e);
         else

@@ -1,5 +1,5 @@
 /* The rule that a node joins over the cluster's address family, because the source of its connection becomes
- * its node IP. Both sides apply it, since either may run an older release. Pure. */
+ * its node IP. Both sides apply it. Pure. */
 #ifndef AGENT_ENROLL_FAMILY_H
 #define AGENT_ENROLL_FAMILY_H
 

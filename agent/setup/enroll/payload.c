@@ -113,6 +113,10 @@ int enroll_payload_encode(const struct enroll_payload *payload, char **ret, size
                 if (json_object_set_new(o, "machine", json_string(payload->machine)) < 0)
                         return -ENOMEM;
         }
+        if (*payload->release) {
+                if (json_object_set_new(o, "release", json_string(payload->release)) < 0)
+                        return -ENOMEM;
+        }
         if (!(text = json_dumps(o, JSON_COMPACT)))
                 return -ENOMEM;
         if (strlen(text) > ENROLL_SEALED_MAX - 128) {
@@ -233,6 +237,8 @@ static int payload_from_json(const json_t *o, struct enroll_payload *payload) {
         if ((r = entries_from_json(entries, payload)) < 0)
                 return r;
         (void)sscanf(json_string_value(json_object_get(o, "machine")) ?: "", "%64[0-9a-f]", payload->machine);
+        if (release_support_of(json_text(o, "release")) != RELEASE_UNKNOWN)
+                snprintf(payload->release, sizeof payload->release, "%s", json_text(o, "release"));
         if (!(payload->config = strdup(config)))
                 return -ENOMEM;
         return 0;

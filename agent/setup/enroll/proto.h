@@ -31,7 +31,8 @@
  *
  *   { "version": 2, "role": "worker", "entries": { "ca.crt": PEM }, "config": YAML, "certificate": PEM }
  *
- * Both may have "machine", a digest of the server's machine ID (agent/machine/host/identity.h).
+ * Both may have "machine", a digest of the server's machine ID (agent/machine/host/identity.h), and
+ * "release", the server's version of triarch.
  *
  * With an external etcd, `members` lists the masters, each with an empty client_url. A worker's certificate
  * is issued for the name that the proof covers (pki/node.h). A worker's token therefore never yields a CA key
@@ -40,6 +41,7 @@
 #define AGENT_ENROLL_PROTO_H
 
 #include "agent/base/clients/etcd.h"
+#include "agent/base/common/release.h"
 #include "agent/machine/host/identity.h"
 #include "agent/setup/enroll/role.h"
 #include "agent/state/keys/ring.h"
@@ -168,6 +170,7 @@ struct enroll_payload {
         struct keyring keys;              /* master: the keys that the configuration names */
         struct file_set files;            /* master: the shared files; owned */
         char machine[HOST_IDENTITY_SIZE]; /* host_identity() of the server; may be "" */
+        char release[RELEASE_SIZE];       /* of the server; "" if it does not say */
         json_t *digests;                  /* master: named_files_digests(); owned, may be NULL */
 };
 /* Returns true if a payload for this role has the entry. The entries for an external etcd are present only

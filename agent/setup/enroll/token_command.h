@@ -17,7 +17,7 @@ int token_access_open(struct token_access *a, const char *root, const struct con
  *
  * With `whole`, prints the join command: "triarch join [--worker] 172.18.0.154:7644 --token ...
  * --discovery-token-ca-cert-hash sha256:...". The command names this master instead of the VIP, because
- * the VIP owner may run an older release that does not read tokens from etcd. If standard output is a
+ * a token that could not be stored in etcd works only here. If standard output is a
  * terminal, the command is meant for an interactive shell and passes the token on standard input (<<<), so
  * that it does not appear in the process list. */
 int token_print_new(const char *root, const struct config *c, const struct token_terms *terms,

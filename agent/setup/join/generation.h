@@ -1,5 +1,5 @@
 /* Access to the current generation for a joining master. The generation is read from etcd, because the
- * bundle has a fixed list of entries that masters of older releases share. */
+ * bundle has a fixed list of entries. */
 #ifndef AGENT_JOIN_GENERATION_H
 #define AGENT_JOIN_GENERATION_H
 

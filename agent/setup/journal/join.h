@@ -35,8 +35,8 @@ int join_state_save(const char *root, const struct join_state *s, struct error *
 bool join_state_has(const struct join_state *s, const char *word);
 void join_state_add(struct join_state *s, const char *word);
 void join_state_drop(struct join_state *s, const char *word);
-/* Returns true if the step also has a number. Older releases count steps instead of naming them, so the
- * number is read and written alongside the words. */
+/* Returns true if the step also has a number. The first releases stored only that number.
+ * COMPAT(0.7.0): it rejects a journal without the number, so that is still written alongside the words. */
 bool join_word_has_number(enum enroll_role role, const char *word);
 
 #define JOIN_PAYLOAD "bundle.json"

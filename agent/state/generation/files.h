@@ -6,8 +6,8 @@
  * as associated data and a key derived from sa.key. Every master has sa.key, even with an external CA, and
  * etcd never does.
  *
- * The format of the record does not change. A release without shared files refuses the field `files` in the
- * generation's configuration, so it blocks the change instead of ignoring the files. */
+ * The format of the record does not change. The generation's configuration names the files in the field
+ * `files`. */
 #ifndef AGENT_GENERATION_FILES_H
 #define AGENT_GENERATION_FILES_H
 

@@ -39,7 +39,7 @@ enum record_result { RECORD_OPEN, RECORD_VERIFIED, RECORD_UNDONE, RECORD_FAILED,
 /* The operator's options for the change. */
 struct record_options {
         int64_t settle_us;              /* how long each step must stay healthy; 0: the default of rule 3 */
-        int64_t application_timeout_us; /* 0: the default. Older releases drop it */
+        int64_t application_timeout_us; /* 0: the default */
         bool overwrite;                 /* overwrite drift */
         bool no_eviction;               /* delete pods regardless of their disruption budgets */
         bool undoes;                    /* started by `config undo` */
@@ -60,7 +60,7 @@ struct record {
         enum record_stage stage;
         json_t *done;    /* masters that have completed this stage */
         json_t *touched; /* masters that may have parts of the desired generation */
-        /* Older releases drop these two lists. The next master is then a canary again. */
+        /* If a stored record lacks these two lists, the next master is a canary again. */
         json_t *settled;   /* the components that have stayed healthy on a canary for the whole settle time */
         json_t *observed;  /* masters that have completed their steps, and still watch for a late failure */
         int64_t round;     /* incremented by each retry or rollback */

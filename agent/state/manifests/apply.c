@@ -347,10 +347,7 @@ static int load_sets(struct run *x, struct error *e) {
 
         if (r < 0)
                 return r;
-        if ((r = manifests_load(x->api.kube, all->sets, NULL, &x->set, e)) < 0)
-                return r;
-        all->large = r == MANIFESTS_LARGE;
-        return 0;
+        return manifests_load(x->api.kube, all->sets, NULL, &x->set, e);
 }
 
 int manifests_apply(struct kube *k, struct inventory *x, const struct config *c, enum manifests_mode mode,

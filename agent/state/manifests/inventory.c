@@ -9,7 +9,7 @@
 #define KEY "inventory.json"
 
 enum { REASONS_MAX = 50 }; /* keeps the record below the size limit of a ConfigMap */
-enum { FORMAT_LARGE = 2 };
+enum { FORMAT_MAX = 2 };
 
 static const struct kube_ref where = { "v1", "ConfigMap", "kube-system", "triarch-manifests" };
 static const char *const words[INVENTORY_STATES] = { "pending", "applied", "failed", "kept" };
@@ -121,7 +121,7 @@ int inventory_load(struct kube *k, struct inventory *ret, struct error *e) {
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
         o = jread_parse(text, strlen(text));
-        if (json_int(o, "format") > FORMAT_LARGE)
+        if (json_int(o, "format") > FORMAT_MAX)
                 return error_file(
                         e, -EPROTO, NULL,
                         "a newer release wrote the record of the manifests. Upgrade triarch on this master");
@@ -132,7 +132,6 @@ int inventory_load(struct kube *k, struct inventory *ret, struct error *e) {
         ret->sets = strdup(json_text(o, "sets"));
         ret->basis =
                 strdup(json_text(o, *ret->problem ? "basis" : "sets")); /* older releases write no basis */
-        ret->large = json_int(o, "format") == FORMAT_LARGE;
         for (size_t i = 0; r == 0 && i < json_array_size(json_object_get(o, "objects")); i++)
                 r = read_item(ret, json_array_get(json_object_get(o, "objects"), i));
         return r < 0 || !ret->sets || !ret->basis ? error_memory(e) : 0;
@@ -160,9 +159,9 @@ int inventory_store(struct kube *k, struct inventory *x, struct error *e) {
         int r;
 
         clean_blank(x->problem);
-        o = json_pack("{s:i, s:s*, s:s, s:s, s:I, s:s, s:o}", "format", x->large ? FORMAT_LARGE : 1, "basis",
-                      x->basis, "sets", x->sets ? x->sets : "", "holder", x->holder, "heldAt",
-                      (json_int_t)x->held_s, "problem", x->problem, "objects", inventory_json(x));
+        o = json_pack("{s:i, s:s*, s:s, s:s, s:I, s:s, s:o}", "format", 1, "basis", x->basis, "sets",
+                      x->sets ? x->sets : "", "holder", x->holder, "heldAt", (json_int_t)x->held_s, "problem",
+                      x->problem, "objects", inventory_json(x));
         if (!(text = json_dumps(o, JSON_COMPACT)))
                 return error_memory(e);
         map = json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s}}", "apiVersion", where.api_version, "kind",

@@ -4,7 +4,7 @@
  *       "objects": [{"apiVersion": V, "kind": K, "namespace": NS, "name": N, "state": "applied",
  *                    "why": TEXT, "note": TEXT}]}
  *
- * It has "format": 2 while a set is too large for older releases, so that they leave the work to others.
+ * Releases up to 0.7.0 stored "format": 2 for large sets, with the same meaning as 1. The next format is 3.
  *
  * An object is listed before it is applied, so that an interrupted run leaves none that a later one cannot
  * find. The record is also the lock of a run: each write is a compare-and-set. Errors are as in
@@ -40,7 +40,6 @@ struct inventory {
         char *sets;  /* as inventory_sets() gave them for the last run that began; may be NULL */
         char *basis; /* the sets that the states refer to: older ones if that run had a problem; may be NULL
                       */
-        bool large;  /* see manifests_are_large() */
         char problem[1024];          /* why that run could not apply anything, or "" */
         char holder[NODE_NAME_SIZE]; /* "" if no run is in progress */
         int64_t held_s;

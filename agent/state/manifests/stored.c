@@ -15,11 +15,7 @@
 #define PARTS     "triarch.dev/parts"
 
 enum { NAME = sizeof PREFIX + MANIFESTS_REF, RECENT_S = 3600 };
-enum { PART = 1000 * 1024, SMALL_TEXT = 16 << 20 };
-
-bool manifests_are_large(const struct manifest_set *s) {
-        return s && (s->packed_size > PART || s->text_size > SMALL_TEXT);
-}
+enum { PART = 1000 * 1024 };
 
 /* Every release's manifests_collect() reads 32 digits of a name, so it keeps or deletes the parts together.
  */
@@ -143,7 +139,6 @@ static const struct manifest_set *given_set(const struct manifests_given *given,
 
 int manifests_load(struct kube *k, const char *refs, const struct manifests_given *given,
                    struct manifest_set *ret, struct error *e) {
-        bool large = false;
         int r;
 
         *ret = (struct manifest_set){ 0 };
@@ -161,9 +156,8 @@ int manifests_load(struct kube *k, const char *refs, const struct manifests_give
                 }
                 if ((r = manifest_set_merge(ret, set, e)) < 0)
                         return r;
-                large |= manifests_are_large(set);
         }
-        return large ? MANIFESTS_LARGE : 0;
+        return 0;
 }
 
 static bool is_recent(const json_t *secret) {

@@ -18,13 +18,8 @@ struct manifests_given {
 int manifests_store(struct kube *k, const struct manifests_given *given, struct error *e);
 /* Appends the references of a configuration's sets: the bundle's, and then the operator's. */
 int manifests_refs(const struct config *c, struct str_list *list, struct error *e);
-/* Tests whether a packed set exceeds the limits of the releases that store it in one Secret. `s` may be NULL.
- */
-bool manifests_are_large(const struct manifest_set *s);
-
-enum { MANIFESTS_LARGE = 1 };
 /* Merges the sets whose references are in `refs`, separated by spaces. `refs` and `given` may be NULL.
- * Returns MANIFESTS_LARGE instead of 0 if one of them is. *ret needs manifest_set_done() in every case. */
+ * *ret needs manifest_set_done() in every case. */
 int manifests_load(struct kube *k, const char *refs, const struct manifests_given *given,
                    struct manifest_set *ret, struct error *e);
 /* Deletes the sets that are not in `used`, except recent ones, whose rollout may be about to start. */

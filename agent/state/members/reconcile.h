@@ -62,7 +62,7 @@ int reconcile_expel(struct reconcile *x, uint64_t master, struct error *e);
 int reconcile_return(struct reconcile *x, struct error *e);
 
 /* Keeps this machine's entry in the list while a repair replaces its etcd member. The reservation expires
- * after 15 minutes, and older releases ignore it; reconcile_return() then restores the entry. */
+ * after 15 minutes; reconcile_return() then restores the entry. */
 int reconcile_reserve(struct reconcile *x, struct error *e);
 int reconcile_unreserve(struct reconcile *x, struct error *e);
 /* Assigns this machine's entry, if it has one, to a new etcd member. The generation does not change. */

@@ -117,7 +117,7 @@ int reconcile_envelope_write(struct reconcile *x, const struct reconcile_envelop
         size_t n;
         int r;
 
-        if (b->to.n == 0) /* a listed member runs an older release, which only reads plain text */
+        if (b->to.n == 0) /* a listed member has published no key for the envelope */
                 return etcd_put_if(&x->client, VIP_ETCD_KEYS, b->revision, text, size, e);
         if ((r = vip_envelope_seal(&b->to, text, size, &sealed, &n)) < 0)
                 return error_errno(e, r, NULL, "failed to encrypt the VIP keys");

@@ -76,10 +76,10 @@ static char *text_of_lone_master(const char *etcd, const struct status_options *
 
         assert_true(
                 asprintf(&input,
-                         "{\"cluster\": {}, \"etcd\": %s, \"vip\": {\"state\": \"backup\", \"election\": "
+                         "{\"cluster\": {}, \"etcd\": %s, \"vips\": [{\"state\": \"backup\", \"election\": "
                          "\"majority\", "
                          "\"majority\": 2, "
-                         "\"members\": 3, \"generation\": 5}, \"members\": [{\"name\": \"n1\", \"self\": "
+                         "\"members\": 3, \"generation\": 5}], \"members\": [{\"name\": \"n1\", \"self\": "
                          "true}, "
                          "{\"name\": \"n2\", \"session\": false}, {\"name\": \"n3\", \"session\": false}]}",
                          etcd) > 0);
@@ -152,9 +152,10 @@ static char *summary_with(const char *changes, struct status_findings found) {
                 json_array_append_new(members, json_pack("{s:s, s:o, s:b, s:b, s:s}", "name", names[i],
                                                          "address", json_sprintf("10.0.0.%d", i + 1), "self",
                                                          i == 0, "session", true, "class", "healthy"));
-        o = json_pack("{s:s, s:s, s:{}, s:o, s:{s:s, s:s, s:s}, s:[{s:s, s:s}]}", "node", "n1", "class",
-                      "healthy", "cluster", "members", members, "vip", "address", "10.0.0.9", "election",
-                      "majority", "owner", "10.0.0.2", "checks", "name", "etcd", "class", "healthy");
+        o = json_pack("{s:s, s:s, s:{}, s:o, s:[{s:s, s:[s], s:s, s:s}], s:[{s:s, s:s}]}", "node", "n1",
+                      "class", "healthy", "cluster", "members", members, "vips", "address", "10.0.0.9",
+                      "addresses", "10.0.0.9", "election", "majority", "owner", "10.0.0.2", "checks", "name",
+                      "etcd", "class", "healthy");
         for (char *p = quoted; (p = strchr(p, '\''));)
                 *p = '"';
         assert_int_equal(json_object_update_new(o, json_loads(quoted, 0, NULL)), 0);
@@ -218,8 +219,8 @@ static void test_table_has_all_vips_and_the_leader(void **state) {
         struct status_findings found = healthy_findings();
 
         (void)state;
-        expect_summary("{'vip': {'address': '10.0.0.9', 'addresses': ['10.0.0.9', 'fd00::9'], "
-                       "'owner': '10.0.0.2'}}",
+        expect_summary("{'vips': [{'address': '10.0.0.9', 'addresses': ['10.0.0.9', 'fd00::9'], "
+                       "'owner': '10.0.0.2'}]}",
                        found, "is healthy", "healthy  10.0.0.9,fd00::9  voter");
         found.etcd.leader = found.etcd.members.v[1].id = 7;
         /* The agent's last probe may be older than an election. */
@@ -259,7 +260,7 @@ static void test_problems_reach_the_summary(void **state) {
                 { "{'etcdSpace': [{'name': 'n2', 'warning': 'data'}]}", "close to its quota", "\nspace " },
                 { "{'checks': [{'name': 'etcd', 'class': 'degraded'}]}", "check is failing",
                   "  etcd  degraded" },
-                { "{'vip': {'address': '10.0.0.9', 'owner': ''}}", "is unavailable",
+                { "{'vips': [{'address': '10.0.0.9', 'owner': ''}]}", "is unavailable",
                   "hold the VIP 10.0.0.9" },
                 { "{'nodes': null}", "1 master. The state of the nodes is unknown. See below.\n",
                   "journalctl -u triarch-dns" },

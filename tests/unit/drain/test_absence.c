@@ -23,48 +23,23 @@ static json_t *rendered(const struct absences *all) {
         return jread_parse(text, strlen(text));
 }
 
-/* Masters with different releases read each other's records. */
 static void test_record_of_0_6_0(void **state) {
         static const char stored[] =
                 "{\"format\":1,\"node\":\"n1\",\"batch\":7,\"out\":true,\"sinceS\":100,\"staleBeforeS\":90,"
                 "\"applications\":[{\"namespace\":\"a\",\"kind\":\"Database\",\"name\":\"db\",\"ready\":3,"
                 "\"byPods\":true}]}";
         CLEANUP(absences_done) struct absences all = { 0 };
-        CLEANUP(jread_decref) json_t *before = jread_parse(stored, strlen(stored)), *after = NULL;
-        json_t *app;
+        CLEANUP(jread_decref) json_t *after = NULL;
+        OBJECT(expected,
+               "{'format': 1, 'absences': [{'node': 'n1', 'batch': 7, 'out': true, 'sinceS': 100,"
+               " 'staleBeforeS': 90, 'removal': false, 'ticket': 0}], 'applications': [{'namespace': 'a',"
+               " 'kind': 'Database', 'name': 'db', 'ready': 3, 'byPods': true, 'family': 0, 'slots': 1,"
+               " 'standbys': false}]}");
 
         (void)state;
         assert_int_equal(absences_parse(stored, strlen(stored), &all), 0);
-        assert_true(all.legacy);
         after = rendered(&all);
-        app = json_array_get(json_object_get(after, "applications"), 0);
-        assert_int_equal(json_int(app, "slots"), 1);
-        assert_int_equal(json_object_del(app, "slots") | json_object_del(app, "family") |
-                                 json_object_del(app, "standbys"),
-                         0);
-        assert_int_equal(json_object_del(after, "absences") | json_object_del(after, "removal") |
-                                 json_object_del(after, "ticket"),
-                         0);
-        assert_true(json_equal(before, after));
-}
-
-static void assert_top(struct absences *all, struct absence entered, const char *expected) {
-        CLEANUP(jread_decref) json_t *o = NULL;
-
-        assert_int_not_equal(absences_enter(all, &entered), 0);
-        o = rendered(all);
-        assert_string_equal(json_text(o, "node"), expected);
-}
-
-static void test_0_6_0_sees_what_matters_most(void **state) {
-        CLEANUP(absences_done) struct absences all = { 0 };
-
-        (void)state;
-        assert_top(&all, (struct absence){ .node = "waits", .ticket = 1, .since_s = 9 }, "");
-        assert_top(&all, (struct absence){ .node = "early", .since_s = 5 }, "early");
-        assert_top(&all, (struct absence){ .node = "late", .since_s = 6 }, "late");
-        assert_top(&all, (struct absence){ .node = "w1", .batch = 1, .out = true, .since_s = 4 }, "w1");
-        assert_top(&all, (struct absence){ .node = "n1", .out = true, .since_s = 3 }, "n1");
+        assert_true(json_equal(after, expected));
 }
 
 static void test_full_record(void **state) {
@@ -128,7 +103,6 @@ static void test_invalid_records(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_record_of_0_6_0),
-                cmocka_unit_test(test_0_6_0_sees_what_matters_most),
                 cmocka_unit_test(test_full_record),
                 cmocka_unit_test(test_invalid_records),
         };

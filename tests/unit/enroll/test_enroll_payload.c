@@ -92,8 +92,10 @@ static void test_bundle_of_a_worker_round_trips(void **state) {
         char *text;
 
         (void)state;
+        strcpy(b.release, "0.8.0");
         assert_int_equal(enroll_payload_encode(&b, &text, &size), 0);
         assert_int_equal(enroll_payload_decode(text, size, &got), 0);
+        assert_string_equal(got.release, "0.8.0");
         assert_int_equal(got.role, ENROLL_WORKER);
         assert_string_equal(got.certificate, "the certificate");
         for (size_t i = 0; i < ENROLL_ENTRIES; i++)

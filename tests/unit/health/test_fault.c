@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-static void test_released_reasons(void **state) {
+static void test_unknown_code(void **state) {
         static const struct {
                 const char *reason;
                 enum health_fault fault;
@@ -16,10 +16,7 @@ static void test_released_reasons(void **state) {
                 { "all checks pass", HEALTH_FAULT_NONE },
                 { "clock: not synchronized", HEALTH_FAULT_CLOCK },
                 { "kubelet: returned HTTP 500: etcd: slow disk", HEALTH_FAULT_KUBELET },
-                { "etcd: slow disk: fsync takes 301 ms, but 2 ms on most members", HEALTH_FAULT_SLOW_DISK },
-                { "etcd: no response, and a slow disk: fsync takes 1501 ms", HEALTH_FAULT_DISK_TIMEOUT },
-                { "link: no IPv6 default route, unlike most members", HEALTH_FAULT_DEFAULT_ROUTE },
-                { "apiServer: clients cannot use this API server (/readyz fails)", HEALTH_FAULT_UNUSABLE },
+                { "etcd: slow disk: fsync takes 301 ms, but 2 ms on most members", HEALTH_FAULT_ETCD },
         };
 
         (void)state;
@@ -91,7 +88,11 @@ static void test_wire(void **state) {
         for (enum health_fault f = 0; f < HEALTH_FAULTS; f++)
                 assert_int_equal(transmit(&w, f, "any text", 0), f);
         assert_int_equal(transmit(&w, HEALTH_FAULTS, "clock: of a newer release", 0), HEALTH_FAULT_CLOCK);
-        assert_int_equal(transmit(&w, HEALTH_FAULT_NONE, "etcd: slow disk", 0), HEALTH_FAULT_SLOW_DISK);
+        transmit(&w, HEALTH_FAULT_SLOW_DISK, "etcd: slow", 0);
+        assert_int_equal(transmit(&w, HEALTH_FAULT_SLOW_DISK, "etcd: slow", EXCHANGE_FAULT),
+                         HEALTH_FAULT_SLOW_DISK);
+        assert_int_equal(transmit(&w, HEALTH_FAULT_KUBELET, "kubelet: down", EXCHANGE_FAULT),
+                         HEALTH_FAULT_KUBELET);
         transmit(&w, HEALTH_FAULT_LINK, "any text", EXCHANGE_REPORT);
         assert_int_equal(transmit(&w, HEALTH_FAULT_NONE, "all checks pass", 0), HEALTH_FAULT_NONE);
 }
@@ -130,7 +131,7 @@ static void test_verdict_ignores_the_wording(void **state) {
 
 int main(void) {
         const struct CMUnitTest tests[] = {
-                cmocka_unit_test(test_released_reasons),
+                cmocka_unit_test(test_unknown_code),
                 cmocka_unit_test(test_code_changes_with_the_reason),
                 cmocka_unit_test(test_wire),
                 cmocka_unit_test(test_verdict_ignores_the_wording),

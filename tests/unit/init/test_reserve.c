@@ -3,7 +3,6 @@
 #include "agent/base/config/reserve.h"
 #include "agent/lifecycle/node/kubelet.h"
 #include "agent/lifecycle/recheck/reserve.h"
-#include "agent/lifecycle/rollout/propose/preview_check.h"
 #include "agent/lifecycle/rollout/propose/proposal.h"
 #include "agent/state/render/values.h"
 #include "tests/unit/program.h"
@@ -170,29 +169,6 @@ static void test_repeated_init_keeps_the_order_of_settings(void **state) {
         assert_true(init_reserves(*state));
 }
 
-/* Tells whether a master whose answer has only this mark blocks the change. */
-static bool blocks_change(const char *mark, const char *before, const char *after) {
-        CLEANUP(jread_decref) json_t *from = json_pack("{s:s}", "config", before);
-        CLEANUP(jread_decref) json_t *route = json_pack("[{s:s}]", "config", after);
-        CLEANUP(jread_decref) json_t *answers = json_pack("[{s:b, s:b}]", "done", true, mark, true);
-        CLEANUP(jread_decref) json_t *found = json_array();
-
-        preview_check_releases(&(struct preview){
-                .request = { .from = from, .route = route }, .answers = answers, .findings = found });
-        return finding_first_error(found) != NULL;
-}
-
-static void test_older_release_blocks_only_a_new_default_reserve(void **state) {
-        CLEANUP(config_freep) struct config *c = parse(INIT, NULL);
-
-        (void)state;
-        assert_int_equal(reserve_add(c), 0);
-        assert_true(blocks_change("other", KUBELET, c->kubelet_config_text));
-        assert_false(blocks_change("memoryReserve", KUBELET, c->kubelet_config_text));
-        assert_false(blocks_change("other", c->kubelet_config_text, c->kubelet_config_text));
-        assert_false(blocks_change("other", KUBELET, KUBELET "kubeReserved: {memory: 1Gi}\n"));
-}
-
 static bool renders_default(const struct phase_ctx *ctx, const char *name) {
         CLEANUP(render_values_freep) struct render_values *v = NULL;
         CLEANUP(freep) char *text = NULL;
@@ -326,7 +302,6 @@ int main(void) {
                 tmp_test(test_new_cluster_gets_the_reserve),
                 tmp_test(test_existing_cluster_does_not_change),
                 tmp_test(test_repeated_init_keeps_the_order_of_settings),
-                cmocka_unit_test(test_older_release_blocks_only_a_new_default_reserve),
                 tmp_test(test_nodes_that_omit_the_reserve),
                 tmp_test(test_flag_exempts_only_its_node),
                 cmocka_unit_test(test_existing_workers_that_omit_the_reserve),

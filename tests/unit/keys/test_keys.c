@@ -249,26 +249,6 @@ static void test_providers_of_stored_values(void **state) {
         assert_string_equal(prefix, "/a/b/secrets/");
 }
 
-static void test_an_older_master_is_named(void **state) {
-        CLEANUP(jread_decref)
-        json_t *findings = json_array(), *plain = json_pack("[{s:s}]", "config", CONFIG("", ""));
-        CLEANUP(jread_decref) json_t *route = json_pack("[{s:s}]", "config", CONFIG(KEYS("next: " A), ""));
-        CLEANUP(jread_decref)
-        json_t *answers =
-                json_pack("[{s:s, s:b}, {s:s, s:b}]", "node", "new", "done", 1, "node", "old", "done", 1);
-
-        (void)state;
-        json_object_set_new(json_array_get(answers, 0), "keyRing", json_true());
-        preview_check_releases(
-                &(struct preview){ .request.route = plain, .answers = answers, .findings = findings });
-        assert_null(finding_first_error(findings));
-        preview_check_releases(
-                &(struct preview){ .request.route = route, .answers = answers, .findings = findings });
-        assert_int_equal(json_array_size(findings), 1);
-        assert_contains(finding_first_error(findings),
-                        "old runs a triarch release that cannot encrypt Secrets");
-}
-
 /* Returns the state of the manifest. `option` may be NULL. */
 static struct key_state init(void *dir, const char *text, const char *option) {
         CLEANUP(config_freep) struct config *c = parse(CONFIG("", ""));
@@ -383,7 +363,6 @@ int main(void) {
                 IN_DIRECTORY(test_a_damaged_key_counts_as_missing),
                 cmocka_unit_test(test_only_the_asking_master_gets_the_keys),
                 cmocka_unit_test(test_providers_of_stored_values),
-                cmocka_unit_test(test_an_older_master_is_named),
                 IN_DIRECTORY(test_init_encrypts_from_the_first_write),
                 IN_DIRECTORY(test_reset_keeps_the_keys_of_an_external_etcd),
                 IN_DIRECTORY(test_init_leaves_own_configuration),

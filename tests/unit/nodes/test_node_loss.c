@@ -270,7 +270,7 @@ static void test_a_pod_that_stays_in_a_service_is_not_dead(void **state) {
                           "web", "80",
                           ON_HOST("web") "," SURVIVOR) "," MANAGED("", "kubernetes", "6443",
                                                                    "{'addresses': ['192.0.2.2']}") "]",
-                  "192.0.2.1", "192.0.2.1,6443 192.0.2.1,80 192.0.2.1,6443,api" },
+                  "192.0.2.1", "192.0.2.1,80 192.0.2.1,6443,api" },
         };
 
         (void)state;

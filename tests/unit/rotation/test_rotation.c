@@ -410,20 +410,6 @@ static void test_workers_spec(void **state) {
         assert_true(rotation_same(&view.report.ca, &after.ca));
 }
 
-static void test_older_release_is_named(void **state) {
-        CLEANUP(jread_decref)
-        json_t *findings = json_array(), *route = NULL,
-               *answers = json_pack("[{s:s, s:b}]", "node", "host2", "done", true);
-        CLEANUP(session_done) struct session s = { 0 };
-
-        open_session(*state, AT("accept", "0"), &s);
-        route = json_pack("[O]", s.record.current_gen);
-        preview_check_releases(
-                &(struct preview){ .request.route = route, .answers = answers, .findings = findings });
-        assert_non_null(
-                strstr(finding_first_error(findings), "host2 runs a triarch release that cannot rotate"));
-}
-
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_state_in_configuration),
@@ -441,7 +427,6 @@ int main(void) {
                 tmp_test(test_etcd_restarts_before_its_old_ca_expires),
                 tmp_test(test_transfer),
                 cmocka_unit_test(test_workers_spec),
-                tmp_test(test_older_release_is_named),
         };
 
         return cmocka_run_group_tests_name("rotation", tests, NULL, NULL);

@@ -127,25 +127,6 @@ static void test_an_address_does_not_move_between_vip_and_pool(void **state) {
         assert_true(json_equal(there, back));
 }
 
-static void test_an_older_master_is_named(void **state) {
-        CLEANUP(jread_decref) json_t *with = json_pack("[{s:s}]", "config", WITH_POOL("[10.0.0.20]"));
-        CLEANUP(jread_decref)
-        json_t *without = json_pack("[{s:s}]", "config", HAS_VIP), *findings = json_array();
-        CLEANUP(jread_decref)
-        json_t *answers =
-                json_of("[{'node': 'new', 'done': true}, {'node': 'old', 'done': true}, {'node': 'off'}]");
-
-        (void)state;
-        json_object_set_new(json_array_get(answers, 0), "serviceAddresses", json_true());
-        preview_check_releases(
-                &(struct preview){ .request.route = without, .answers = answers, .findings = findings });
-        assert_int_equal(json_array_size(findings), 0);
-        preview_check_releases(
-                &(struct preview){ .request.route = with, .answers = answers, .findings = findings });
-        assert_int_equal(json_array_size(findings), 1);
-        assert_non_null(strstr(finding_first_error(findings), "old runs a triarch release"));
-}
-
 static bool pattern_matches(const char *address, const char *spelling) {
         const struct vrrp_ip ip = ip_of(address);
         char pattern[256] = "";
@@ -377,28 +358,15 @@ static void test_the_first_service_leaves_a_shared_address(void **state) {
         assert_int_equal(services_find(&c.all, "b")->not_shared.kind, REFUSAL_SHARING_LATE);
 }
 
-static void test_sharing_waits_for_older_masters(void **state) {
-        CLEANUP(jread_decref)
-        json_t *members = json_of("[{'name': 'n1'}, {'name': 'n2'}, {'name': 'n3', 'witness': true}]");
-        CLEANUP(jread_decref)
-        json_t *before = json_of("{'data': {'sharing.n1': 'true'}}"), *after = json_of("{'data': {}}");
-        CLEANUP(cluster_done) struct cluster c = { 0 };
+/* COMPAT(0.7.0) */
+static void test_each_allocator_announces_sharing(void **state) {
+        CLEANUP(jread_decref) json_t *before = json_of("{'data': {'sharing.n1': 'true', 'other': ''}}");
+        CLEANUP(jread_decref) json_t *expected = json_of("{'sharing.n1': 'true', 'sharing.n2': 'true'}");
+        CLEANUP(jread_decref) json_t *data = json_object();
 
         (void)state;
-        assert_true(claims_block_sharing(before, "n1", members));
-        assert_true(claims_announce_sharing(before, "n2", json_object_get(after, "data")));
-        assert_false(claims_block_sharing(after, "n1", members));
-        assert_false(claims_block_sharing(after, "n2", members));
-        assert_true(claims_block_sharing(after, "n2", NULL));
-
-        assert_null(pool_add(&c.pool, "10.0.0.1-10.0.0.2"));
-        put(&c, "a", IPV4 PORT(53, TCP), KEY, FIRST);
-        put(&c, "b", IPV4 PORT(53, UDP), KEY, FIRST);
-        put(&c, "c", IPV4 PORT(80, TCP), KEY, "");
-        c.claims.sharing_blocked = true;
-        expect_plan(&c, "a=10.0.0.1 b=10.0.0.1 c=!sharing-release");
-        c.claims.sharing_blocked = false;
-        expect_plan(&c, "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1*");
+        assert_true(claims_announce_sharing(before, "n2", data));
+        assert_true(json_equal(data, expected));
 }
 
 static void test_forecast_of_a_takeover(void **state) {
@@ -672,7 +640,6 @@ int main(void) {
                 cmocka_unit_test(test_pool_spellings),
                 cmocka_unit_test(test_pool_errors),
                 cmocka_unit_test(test_an_address_does_not_move_between_vip_and_pool),
-                cmocka_unit_test(test_an_older_master_is_named),
                 cmocka_unit_test(test_the_policy_knows_every_spelling),
                 cmocka_unit_test(test_requests_come_first),
                 cmocka_unit_test(test_an_address_stays),
@@ -681,7 +648,7 @@ int main(void) {
                 cmocka_unit_test(test_conditions_of_sharing),
                 cmocka_unit_test(test_a_shared_address_stays),
                 cmocka_unit_test(test_the_first_service_leaves_a_shared_address),
-                cmocka_unit_test(test_sharing_waits_for_older_masters),
+                cmocka_unit_test(test_each_allocator_announces_sharing),
                 cmocka_unit_test(test_forecast_of_a_takeover),
                 cmocka_unit_test(test_table),
                 cmocka_unit_test(test_health),

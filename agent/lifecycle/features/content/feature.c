@@ -73,11 +73,6 @@ static int before_publish(const struct feature_context *c, struct error *e) {
         return 0;
 }
 
-static bool needs_mark(const struct preview *p) {
-        return p->proposal && (manifests_are_large(p->proposal->manifests.own) ||
-                               manifests_are_large(p->proposal->manifests.bundle));
-}
-
 static void watch(const struct session *s) {
         const struct config *own = s->own;
         struct error unused;
@@ -92,10 +87,6 @@ const struct feature content_feature = {
         .keep = keep,
         .check_config = check_config,
         .check_last = content_preview,
-        .mark = "largeManifests",
-        .too_old = "runs a triarch release that cannot read manifests of more than 16 MiB, or 1000 KiB after "
-                   "compression. Upgrade the triarch package on it first",
-        .needs_mark = needs_mark,
         .put = put,
         .before_publish = before_publish,
         .watch = watch,

@@ -233,10 +233,6 @@ static int rewrite(const struct feature_context *c, struct error *e) {
         return r == PURGE_WORKING ? FEATURE_WORK_LEFT : r;
 }
 
-static bool needs_mark(const struct preview *p) {
-        return route_changes(NULL, p->request.route, ENCRYPTION_FIELD);
-}
-
 const struct feature encryption_feature = {
         .field = ENCRYPTION_FIELD,
         .rollback = "run `triarch rollout undo` during the rollout to return to the previous stage. "
@@ -245,10 +241,6 @@ const struct feature encryption_feature = {
         .route_after = route_after,
         .check_last = encryption_dry_run,
         .describe = describe,
-        .mark = "keyRing",
-        .too_old =
-                "runs a triarch release that cannot encrypt Secrets. Upgrade the triarch package on it first",
-        .needs_mark = needs_mark,
         .check_plan = check_plan,
         .prepare = prepare,
         .rewrite = rewrite,

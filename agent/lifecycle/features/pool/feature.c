@@ -57,17 +57,7 @@ static void check_machine(const struct transition *t) {
                 pool_check_machine(&(struct pool_findings){ add_finding, t->findings });
 }
 
-static bool needs_mark(const struct preview *p) {
-        const json_t *goal = route_goal(p->request.route);
-
-        return has(goal, "serviceAddresses") || has(goal, "serviceClassOnly");
-}
-
 const struct feature pool_feature = {
         .check_config = check_config,
-        .mark = "serviceAddresses",
-        .too_old = "runs a triarch release that does not support serviceAddresses. Upgrade the triarch "
-                   "package on it first",
-        .needs_mark = needs_mark,
         .check_machine = check_machine,
 };

@@ -1,5 +1,5 @@
 /* A master's own rules (allocatable.h) in its answer to a preview. Only that master knows its patches, flags
- * and drop-ins. The field is "allocatable": {"old": RULES, "new": RULES}. Releases up to 0.5.0 omit it. */
+ * and drop-ins. The field is "allocatable": {"old": RULES, "new": RULES}. */
 #ifndef AGENT_RESERVE_ANSWER_H
 #define AGENT_RESERVE_ANSWER_H
 

@@ -51,10 +51,4 @@ const struct feature reserve_feature = {
         .check_nodes = check_nodes,
         .check_rollback = reserve_preview_rollback,
         .answer = add_answer,
-        /* An older release would also give the default to a witness, whose kubelet might then not start. */
-        .mark = "memoryReserve",
-        .too_old =
-                "runs a triarch release that does not know the default memory reserve. Upgrade the triarch "
-                "package on it first",
-        .needs_mark = adds_default_reserve,
 };

@@ -300,19 +300,12 @@ static int keep(struct config *c, const json_t *generation, const struct config 
         return rotations_put(&kept, c) < 0 ? error_memory(e) : 0;
 }
 
-static bool needs_mark(const struct preview *p) {
-        return generation_names_rotation(generation_text(route_goal(p->request.route)));
-}
-
 const struct feature rotation_feature = {
         .field = ROTATION_FIELD,
         .rollback = "run `triarch certs rotate-ca undo`, during or after the rollout. After --same-key, only "
                     "during it",
         .keep = keep,
         .describe = rotation_describe,
-        .mark = "rotatesKeys",
-        .too_old = "runs a triarch release that cannot rotate CAs. Upgrade the triarch package on it first",
-        .needs_mark = needs_mark,
         .plan = add_restarts,
         .check_plan = check_plan,
         .prepare = prepare,

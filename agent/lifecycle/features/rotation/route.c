@@ -165,6 +165,7 @@ int rotation_route(const char *root, const struct session *s, const struct rotat
         if (r < 0)
                 return r;
         x.state = rotations_of(x.config);
+        p->undoes_rotation = q->verb == ROTATION_DO_UNDO;
         if (q->verb == ROTATION_DO_START)
                 return start(&x, e);
         return q->verb == ROTATION_DO_FINISH ? add_stage(&x, rotation_finish, e) : undo(&x, e);

@@ -213,7 +213,7 @@ static bool leave(struct workers_api *a, struct workers_record *r, const struct 
                         nodes[s.n_nodes++] = (struct sequence_node){ .name = m->name, .drains = m->drains };
         if (s.n_nodes == 0 || a->left == r->attempt || is_changing(r))
                 return true;
-        /* An older release may have completed the previous batch. */
+        /* The return of the previous batch may not be recorded yet. */
         has_left = sequence_return(how->etcd, NULL, 0, &why) == 0 && sequence_leave(&s, &why);
         take_warning(r, a->memory.warning);
         for (size_t i = 0; i < s.n_nodes; i++) {

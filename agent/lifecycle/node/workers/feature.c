@@ -280,18 +280,9 @@ static void status(const struct session *s, json_t *o) {
         json_object_set_new(o, "workerRollout", r < 0 ? json_null() : workers_status_json(&record));
 }
 
-/* An older release would downgrade its API server before the workers' kubelets. */
-static bool needs_mark(const struct preview *p) {
-        return p->request.kind == RECORD_DOWNGRADE && p->workers.changed > 0;
-}
-
 const struct feature workers_feature = {
         .check_nodes = workers_preview_nodes,
         .check_last = workers_preview_finish,
-        .mark = "waitsForWorkers",
-        .too_old = "runs a triarch release that does not downgrade the workers first. Upgrade the triarch "
-                   "package on it, then run the command again",
-        .needs_mark = needs_mark,
         .before_publish = before_publish,
         .watch = wake_if_due,
         .status = status,

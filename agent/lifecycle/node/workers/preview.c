@@ -1,6 +1,7 @@
 #include "agent/lifecycle/node/workers/preview.h"
 #include "agent/base/clients/kube_raw.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/release.h"
 #include "agent/base/common/wait.h"
 #include "agent/base/config/profile.h"
 #include "agent/lifecycle/node/report.h"
@@ -111,7 +112,7 @@ static bool write_changes(FILE *f, const struct node_info *n, const struct synce
 enum { CALL_MS = 2000, TOTAL_S = 10, NAMES_SHOWN = 10 };
 
 struct worker_names {
-        char text[NAMES_SHOWN * (NODE_NAME_SIZE + 2) + 32];
+        char text[NAMES_SHOWN * (NODE_NAME_SIZE + RELEASE_SIZE + 8) + 32];
         size_t length, n;
 };
 
@@ -191,6 +192,28 @@ void workers_preview_runtimes(const json_t *nodes, const char *version, json_t *
         }
         if (old.n)
                 finding_add(findings, FINDING_WARNING, "%s on these workers: %s", why, old.text);
+}
+
+/* ---- triarch's release ---- */
+
+void workers_preview_releases(const json_t *nodes, json_t *findings) {
+        struct worker_names old = { 0 };
+        const json_t *node;
+        size_t i;
+
+        json_array_foreach(nodes, i, node) {
+                struct node_info n;
+                char entry[NODE_NAME_SIZE + RELEASE_SIZE + 4];
+
+                node_info_read(node, &n);
+                if (!n.syncs || release_support_of(n.report.release) != RELEASE_TOO_OLD)
+                        continue;
+                snprintf(entry, sizeof entry, "%s (%s)", n.name, n.report.release);
+                add_name(&old, entry);
+        }
+        if (old.n)
+                finding_add(findings, FINDING_WARNING,
+                            "triarch is too old on these workers: %s. " RELEASE_ADVICE, old.text);
 }
 
 /* ---- all nodes ---- */
@@ -324,6 +347,7 @@ static void warn(const struct preview_check *c) {
 
         if (p->workers.n == 0)
                 return;
+        workers_preview_releases(c->nodes, p->findings);
         if (q->kind == RECORD_UPGRADE) {
                 workers_preview_cgroups(c->kube, c->nodes, c->to.config, p->findings);
                 workers_preview_runtimes(c->nodes, c->to.config->kubernetes_version, p->findings);

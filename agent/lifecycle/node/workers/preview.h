@@ -18,5 +18,7 @@ bool workers_preview_due(const struct session *s, struct preview_workers *ret);
 void workers_preview_cgroups(struct kube *k, const json_t *nodes, const struct config *to, json_t *findings);
 /* Warns about workers whose container runtime is too old for the version. */
 void workers_preview_runtimes(const json_t *nodes, const char *version, json_t *findings);
+/* Warns about workers whose triarch release is too old. Pure. */
+void workers_preview_releases(const json_t *nodes, json_t *findings);
 
 #endif

@@ -1,5 +1,5 @@
 /* The state of the rollout over the workers, in two keys of etcd. They are apart from the record of the
- * masters' rollout, which older releases rewrite, and because workers catch up after it has ended.
+ * masters' rollout, because workers catch up after it has ended.
  *
  *      WORKERS_OPTIONS_KEY   written by commands; it wakes triarch-watch.service on every master
  *      WORKERS_RECORD_KEY    written by compare-and-set by the coordinator (run.h)

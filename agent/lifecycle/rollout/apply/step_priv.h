@@ -12,7 +12,7 @@ static inline enum plan_direction step_rollback_direction(const struct step *s) 
         return s->all_upgraded ? PLAN_NEW : plan_other_direction(s->way);
 }
 
-/* Returns the position of a pod's bits in `baseline`. Older releases know only those of the leading pod. */
+/* Returns the position of a pod's bits in `baseline`. The leading pod has the first ones. */
 static inline unsigned step_baseline_shift(enum plan_part lead, enum plan_part p) {
         return 4 * (unsigned)(p - lead);
 }

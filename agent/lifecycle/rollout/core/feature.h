@@ -50,9 +50,6 @@ struct feature {
         void (*check_rollback)(const struct session *s, json_t *findings);
         /* Explains a generation that the feature has added. */
         void (*describe)(const struct transition *t, struct preview_generation *ret);
-        const char *mark;    /* the field of a master's answer which shows that its release has the feature */
-        const char *too_old; /* the error for a master without the mark, after its name */
-        bool (*needs_mark)(const struct preview *p);
 
         /* ---- each master, before anything changes ---- */
         /* Checks the machine for a preview, before the plan is made. */

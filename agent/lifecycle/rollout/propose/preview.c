@@ -86,19 +86,6 @@ static void warn_of_downtime(const struct preview *p) {
                         n, n == 1 ? "" : "s");
 }
 
-void preview_check_releases(const struct preview *p) {
-        const json_t *a;
-        size_t i;
-
-        FEATURE_FOREACH(f, needs_mark) {
-                json_array_foreach(p->answers, i, a) {
-                        if (json_flag(a, "done") && !json_object_get(a, f->mark) && f->needs_mark(p))
-                                finding_add(p->findings, FINDING_ERROR, "%s %s", json_text(a, "node"),
-                                            f->too_old);
-                }
-        }
-}
-
 /* ---- the route ---- */
 
 static void add_generations(struct preview *p, const struct config *own) {
@@ -221,8 +208,13 @@ void preview_done(struct preview *p) {
 int preview_make(const struct session *s, const struct proposal *proposal,
                  const struct record_options *options, const struct preview_options *how, struct preview *ret,
                  struct error *e) {
-        const struct preview_request q = { proposal->kind,   options->overwrite,    how->fetch,
-                                           options->archive, s->record.current_gen, proposal->route };
+        const struct preview_request q = { .kind = proposal->kind,
+                                           .overwrite = options->overwrite,
+                                           .fetch = how->fetch,
+                                           .archive = options->archive,
+                                           .from = s->record.current_gen,
+                                           .route = proposal->route };
+        CLEANUP(jread_decref) json_t *members = NULL;
         int r;
 
         *ret = (struct preview){ .options = *how,
@@ -242,7 +234,8 @@ int preview_make(const struct session *s, const struct proposal *proposal,
         preview_check_cluster(s, ret);
         warn_of_downtime(ret);
         change_files_compare(ret->answers, ret->findings);
-        preview_check_releases(ret);
+        members = preview_members(s->own);
+        preview_check_releases(ret, members);
         add_generations(ret, s->own);
         add_rollback(ret);
         return (ret->steps = steps_of(s, ret, options)) ? 0 : error_memory(e);

@@ -60,11 +60,10 @@ struct preview {
         char *addons;  /* their diff, or NULL */
         char *objects; /* the diff of other objects, which a feature changes after the rollout; or NULL */
         const struct proposal *proposal;
-        char images[512];   /* the tags that change: "etcd OLD -> NEW, flannel OLD -> NEW" */
-        bool needs_tags;    /* a master that ignores the recorded tags would get the change wrong */
-        char rollback[512]; /* how to roll the change back, or "" */
-        json_t *findings;   /* about the cluster (finding.h); borrowed from the proposal */
-        json_t *steps;      /* a list of step_list_add() */
+        char images[512];                /* the tags that change: "etcd OLD -> NEW, flannel OLD -> NEW" */
+        char rollback[512];              /* how to roll the change back, or "" */
+        json_t *findings;                /* about the cluster (finding.h); borrowed from the proposal */
+        json_t *steps;                   /* a list of step_list_add() */
         json_t *disruptions, *overflows; /* the details of some findings, for the JSON output; may be NULL */
         json_t *answers;                 /* backs `masters` */
 };

@@ -84,11 +84,12 @@ json_t *preview_answer(const struct config *own, const struct preview_request *q
                                    !credentials_kubelet_is_local(own), "differences", "", "restarts",
                                    "findings", "runs", preview_check_versions(own));
         const struct transition t = preview_transition(q, own, json_object_get(answer, "findings"));
+        CLEANUP(jread_decref) json_t *members = q->lacks_release ? preview_members(own) : NULL;
 
-        FEATURE_FOREACH(f, mark) {
-                json_object_set_new(answer, f->mark, json_true());
-        }
-        if (answer)
-                run_checks(&t, q, answer);
+        if (!answer)
+                return NULL;
+        preview_add_release(answer);
+        run_checks(&t, q, answer);
+        preview_check_for_asker(q, own->node_name, members, t.findings);
         return answer;
 }

@@ -24,11 +24,19 @@ void preview_check_vip_users(const struct preview_check *c);
 void preview_check_drains(const struct preview_check *c);
 /* Checks a list of Validating- or MutatingWebhookConfigurations. Pure. */
 void preview_check_webhooks(const json_t *list, const char *kind, json_t *findings);
-/* Names the masters whose release lacks a feature that the change needs. Pure. */
-void preview_check_releases(const struct preview *p);
+/* Names the masters whose release is too old or unknown. `members` is from preview_members(). Pure. */
+void preview_check_releases(const struct preview *p, const json_t *members);
+/* Returns the "members" of the local agent's report, which have their releases, or NULL. */
+json_t *preview_members(const struct config *own);
 
 /* ---- each master ---- */
 
+/* Adds this master's release to its answer. */
+void preview_add_release(json_t *answer);
+/* Names the masters whose release is too old, on behalf of a command that does not check that. Pure.
+ * COMPAT(0.7.0): afterwards, a question without "release" comes from a master that is too old itself. */
+void preview_check_for_asker(const struct preview_request *q, const char *own, const json_t *members,
+                             json_t *findings);
 /* Returns the "runs" object of preview_wire.h. */
 json_t *preview_check_versions(const struct config *own);
 /* Checks for arguments and feature gates that the new version has removed, wherever they are set. Also

@@ -2,6 +2,7 @@
 #include "agent/base/clients/etcd_kv.h"
 #include "agent/base/common/wait.h"
 #include "agent/lifecycle/rollout/propose/route.h"
+#include "version.h"
 #include <errno.h>
 #include <sys/random.h>
 
@@ -97,9 +98,9 @@ int preview_ask(const struct etcd_client *c, const struct preview_request *q, co
                 return error_errno(e, -errno, NULL, "failed to get random bytes");
         hex_encode(bytes, sizeof bytes, id);
         snprintf(key, sizeof key, QUESTIONS "%s", id);
-        o = json_pack("{s:i, s:s, s:s, s:b, s:b, s:s, s:O, s:O}", "format", 1, "id", id, "kind",
+        o = json_pack("{s:i, s:s, s:s, s:b, s:b, s:s, s:O, s:O, s:s}", "format", 1, "id", id, "kind",
                       record_kind_word(q->kind), "overwrite", q->overwrite, "fetch", q->fetch, "archive",
-                      q->archive, "from", q->from, "route", q->route);
+                      q->archive, "from", q->from, "route", q->route, "release", TRIARCH_VERSION);
         if ((r = etcd_lease_grant(c, limit_s, &lease, e)) < 0 || (r = put_json(c, key, lease, o, e)) < 0)
                 return r;
         ack = wait_begin(ACK_S * UINT64_C(1000000), PAUSE_MS);
@@ -135,6 +136,7 @@ int preview_request_read(const json_t *o, struct preview_request *ret) {
         for (size_t i = 0; i < json_array_size(ret->route); i++)
                 if (!generation_is_valid(json_array_get(ret->route, i)))
                         return -EBADMSG;
+        ret->lacks_release = !json_object_get(o, "release");
         for (ret->kind = 0; ret->kind < RECORD_KINDS; ret->kind++)
                 if (!strcmp(kind, record_kind_word(ret->kind)))
                         return 0;

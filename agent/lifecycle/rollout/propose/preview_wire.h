@@ -2,17 +2,18 @@
  * the answers are keys in etcd that expire with a lease. A master that does not answer is powered off, or
  * runs a triarch release that could not follow the change (rules 11 and 12).
  *
- *      question/ID      {"format": 1, "id", "kind", "overwrite", "fetch", "archive", "from", "route"}
+ *      question/ID      {"format": 1, "id", "kind", "overwrite", "fetch", "archive", "from", "route",
+ *                        "release"}
  *      answer/ID/NODE   {"format": 1, "node", "done": false} immediately, and later the full answer:
  *
- *      {"format": 1, "node", "done": true, "witness": false, "late": false, "differences": TEXT,
+ *      {"format": 1, "node", "release", "done": true, "witness": false, "late": false, "differences": TEXT,
  *       "restarts": ["kube-apiserver"], "findings": [...], "files": {...} (change_files.h),
  *       "work": [["kube-apiserver"]] (for each generation of the route, as in forecast.h),
  *       "runs": {"apiServer": "v1.33.4", "etcd": "3.5.21-0", "kubelet": "v1.33.4",
  *                "runtime": "containerd 2.1.4"}}
  *
  * "late" means that the kubelet connects to the control plane endpoint, not to the local API server.
- * Each feature adds its `mark`, and the fields of its hook `answer`. */
+ * Each feature adds the fields of its hook `answer`. */
 #ifndef AGENT_ROLLOUT_PREVIEW_WIRE_H
 #define AGENT_ROLLOUT_PREVIEW_WIRE_H
 
@@ -24,6 +25,7 @@ struct preview_request { /* all fields are borrowed */
         bool fetch; /* pull missing images now */
         const char *archive;
         json_t *from, *route; /* with an empty route, the drift from `from` is reported */
+        bool lacks_release;   /* the question does not have that field */
 };
 
 /* Asks all masters. *ret is an array with the answer of each master in `listed`, in that order. A master

@@ -41,6 +41,7 @@ struct proposal {
         enum record_kind kind;
         json_t *route, *findings; /* owned */
         bool undoes;
+        bool undoes_rotation; /* by further stages, so it restores no earlier generation */
         /* A bundle changes images without a generation. */
         bool adds_images, replaces_images;
         const struct file_set *files;     /* new shared files; borrowed, may be NULL */

@@ -18,7 +18,7 @@ int route_add(const struct record *rec, json_t *route, const struct config *c, j
                 return error_set(e, EXIT_INPUT,
                                  "this change needs more than %d generations. Split it into smaller changes",
                                  RECORD_ROUTE);
-        /* The masters would mistake a rollback without a record for the work of an older release. */
+        /* COMPAT(0.7.0): its masters refuse a rollback without a record of the tags. */
         if (tmpl_tags_are_set(&current))
                 next.image_tags = config_tags(c);
         r = generation_new(rec->last + 1 + (int64_t)json_array_size(route), &next, patches, &g, e);

@@ -2,7 +2,7 @@
 # shellcheck source=packaging/download.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../packaging/download.sh"
 
-# Debian's GCC and CMake build only the old releases; see tests/lab/released and packaging/toolchain.
+# Debian's GCC and CMake build only the releases up to 0.7.0; see tests/lab/released and packaging/toolchain.
 build_packages=(build-essential cmake ninja-build pkg-config dpkg-dev file libssl-dev zlib1g-dev libcurl4-openssl-dev libyaml-dev
 	libsystemd-dev libjansson-dev libmicrohttpd-dev libmnl-dev libkmod-dev libnghttp2-dev libarchive-dev libnftables-dev libcmocka-dev
 	openssl curl ca-certificates)

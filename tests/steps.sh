@@ -79,9 +79,7 @@ download() {
 
 # Prepares what later scenarios would otherwise wait for. If this fails, they try again and report it.
 prefetch() {
-	! wants '^lab/lifecycle ' || tests/lab/released latest
-	! wants '^lab/lifecycle-oldest ' || tests/lab/released oldest
-	! wants '^net/drain ' || tests/lab/released 7e4660d3
+	! wants '^(lab/lifecycle|net/drain|net/releases) ' || tests/lab/released latest
 	! wants '^lab/(vm_|any_bundle)' || tests/lab/tree-vm
 } >"$TRIARCH_LOG/prefetch.log" 2>&1
 

@@ -300,11 +300,6 @@ run_variants() {
         holder_rounds triarch balanced "${some[@]}" vip-port
         set_load_balancing false
 
-        install_triarch host3 "$("$lab_dir/released" f2553429)" dpkg -i
-        holder_rounds triarch mixed "${some[@]}"
-        install_triarch host3 "$("$lab_dir/released" 6182e61e)" dpkg -i
-        holder_rounds triarch mixed-0.3 api-without-etcd vip-port
-
         use_profile hardened
         cluster_make host1 host2
         join_options=(--witness)

@@ -1,6 +1,5 @@
 #!/bin/bash
-# `images add` with two masters and a worker that has its real timer: beside the last release that stored whole archives, in each role,
-# and then with a second version and damaged blobs.
+# `images add` with two masters and a worker that has its real timer: from each master, and then with a second version and damaged blobs.
 # Level: long, timed
 # Frugal
 # shellcheck disable=SC2016 # code for shells in the machines
@@ -10,7 +9,6 @@ source "$(dirname "$0")/changes.sh"
 source "$lab_dir/ballast.sh"
 lab_enter "$@"
 
-released=$("$lab_dir/released" 18fa07724c85) || exit $?
 store=/var/lib/triarch/bundles/images
 
 add() { # TEXT MASTER TAG SEED:MIB...
@@ -42,14 +40,11 @@ master_gets() { # MASTER TAG...
 
 stored_mib() { on "$1" du -sm "$store" | cut -f1; } # MASTER
 
-beside_an_old_master() {
-        add "an old master gets the archive of a new one" host2 new new:5
-        expect "a new worker gets it from the old master" restores_without host2 new
-        add "new nodes get the archive of an old master" host1 old old:5
-        expect "a new master serves both after the old one has rewritten the list" restores_without host1 old new
-        install_triarch host1 "$TRIARCH_DEB" dpkg -i
+from_each_master() {
+        add "all nodes get the archive of the second master" host2 first first:5
+        expect "the worker gets it from the other master" restores_without host2 first
         ballast_forget host1
-        expect "an upgraded master loads its stored archives" master_gets host1 old new
+        expect "a master loads its stored archives" master_gets host1 first
 }
 
 second_version() {
@@ -71,25 +66,18 @@ second_version() {
         expect "and has replaced the blob" on host2 sh -c 'find "$0" -type f -printf "%f  %p\n" | sha256sum --check --quiet' "$store/blobs"
 }
 
-with_an_old_worker() {
-        run "$worker" node disable
-        expect "node disable stops the watch" on "$worker" sh -c '! systemctl -q is-active triarch-node-images'
-        install_triarch "$worker" "$released" dpkg -i
-        ballast_forget "$worker"
-        expect "an old worker gets all archives from new masters" poll 60 worker_gets old new app
-}
-
 machines_fresh host1 host2 "$worker"
 machines=(host1 host2)
-install_triarch host1 "$released" dpkg -i
 run host1 init "${init_options[@]}"
-exited 0 || give_up "the old release creates a cluster"
+exited 0 || give_up "init succeeds"
 worker_join
 cluster_join host2 host1
 poll 120 nodes_ready host1 host2 "$worker" || give_up "the nodes are ready"
 poll 240 watches_images "$worker" || give_up "the worker watches the list"
-for part in beside_an_old_master second_version with_an_old_worker; do
+for part in from_each_master second_version; do
         say "$part, at $SECONDS s:"
         $part
 done
+run "$worker" node disable
+expect "node disable stops the watch" on "$worker" sh -c '! systemctl -q is-active triarch-node-images'
 finish

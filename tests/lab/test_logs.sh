@@ -66,7 +66,7 @@ expect "the master has logged the refusal" poll 30 has_refused "$worker"
 
 on "$last" systemctl stop triarch-logs.socket
 shown=1 run "$first" logs triarch-agent
-expect "a master without the service is named" exited 1 "the logs of $last are missing: .*older release"
+expect "a master without the service is named" exited 1 "the logs of $last are missing: .*triarch-logs.socket is stopped"
 on "$last" systemctl try-restart triarch-agent.service # as a package upgrade does
 expect "restarting the agent starts the service" wait_until 30 on "$last" systemctl --quiet is-active triarch-logs.socket
 

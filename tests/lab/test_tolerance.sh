@@ -2,7 +2,7 @@
 # Compares the verdict of `triarch status` with reality. Each round breaks one backup (quiet_faults.sh), and checks the verdict of each
 # master. If any master said "can tolerate", the VIP's holder loses power, and a client must write through the VIP again.
 # The case "holder" breaks the holder instead (holder_faults.sh), and checks what a client gets.
-# The case "variants" repeats some of those faults with load balancing, with an older release, and with a witness in the hardened profile.
+# The case "variants" repeats some of those faults with load balancing, and with a witness in the hardened profile.
 #   FAULTS="NAME..."  only these faults
 #   CUT=always        also cut the power after a warning, to see in the table whether the warning was necessary
 # Level: long, timed

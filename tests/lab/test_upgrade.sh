@@ -1,5 +1,5 @@
 #!/bin/bash
-# Three masters of the previous release (in the case "oldest", of the oldest) get this version's package, one after the other. The VIP
+# Three masters of the previous release get this version's package, one after the other. The VIP
 # always has one holder, and is never down for longer than a planned move takes. Masters of both versions report their health to each
 # other, and this version reads what the release has stored.
 # Step of lab/lifecycle
@@ -24,7 +24,7 @@ keys_sealed() {
         etcd host1 get --print-value-only /triarch/vip/keys | grep -q '"sealed"'
 }
 
-released=$("$lab_dir/released" "${TEST_CASE:-latest}") || exit $?
+released=$("$lab_dir/released" latest) || exit $?
 machines_fresh
 for name in "${machines[@]}"; do
         install_triarch "$name" "$released" dpkg -i

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A release is interrupted in a rollout, a repair, a move and a recovery, each time while static pod manifests are parked
+# The previous release is interrupted in a rollout, a repair, a move and a recovery, each time while static pod manifests are parked
 # where the kubelet does not see them. This version is installed, and completes the operation without losing data.
 # Level: long, timed
 # Frugal
@@ -151,7 +151,7 @@ interrupted_recovery() {
         expect "the lost Nodes are deleted" poll 90 nodes_ready host3
 }
 
-released=$("$lab_dir/released" 18fa07724c85) || exit $?
+released=$("$lab_dir/released" latest) || exit $?
 machines_fresh "${machines[@]}"
 install_release "${machines[@]}"
 run host1 init "${init_options[@]}"

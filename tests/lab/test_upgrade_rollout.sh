@@ -1,8 +1,7 @@
 #!/bin/bash
-# A release begins a configuration change. Each master gets this version's package in the middle of its step, and this version
-# continues the step and finishes the rollout, while clients keep working. The cluster of the latest release is hardened, was
+# The previous release begins a configuration change. Each master gets this version's package in the middle of its step, and this version
+# continues the step and finishes the rollout, while clients keep working. The cluster is hardened, was
 # installed from a bundle, and has a pool of Service addresses and a worker.
-# TEST_RELEASES selects the releases. The default is all but the oldest, which has no rollouts: see test_upgrade.sh.
 # Level: long, timed
 # Frugal
 # shellcheck source=tests/lab/hardened.sh
@@ -73,13 +72,6 @@ upgrade_during_rollout() {
         no_gap 1000
 }
 
-plain_cluster() {
-        machines_with_release "${machines[@]}"
-        create_masters
-        upgrade_during_rollout
-        watch_end
-}
-
 exposes() { # SERVICE ADDRESS
         k expose deployment web --type LoadBalancer --name "$1" --port 80 --target-port 8080 >/dev/null &&
                 poll 120 on_client curl -sf --noproxy '*' --max-time 1 "http://$2/"
@@ -140,15 +132,6 @@ full_cluster() {
         expect_hardened "${machines[@]}"
 }
 
-releases=${TEST_RELEASES:-$("$lab_dir/released" --list | tail -n +2)}
-latest=$("$lab_dir/released" latest)
-for release in $releases; do
-        released=$("$lab_dir/released" "$release")
-        say "from $(dpkg-deb -f "$released" Version), at $SECONDS s:"
-        if [ "$released" = "$latest" ]; then
-                full_cluster
-        else
-                plain_cluster
-        fi
-done
+released=$("$lab_dir/released" latest) || exit $?
+full_cluster
 finish

@@ -3,7 +3,7 @@
  *      imageblobs add FILE           stores an archive, and prints ARCHIVE TOC
  *      imageblobs space FILE         prints the MiB that containerd needs for its images
  *      imageblobs load ARCHIVE TOC   fetches the blobs that containerd lacks, and loads the images
- *      imageblobs whole ARCHIVE TOC  fetches the whole archive, as an older release does
+ *      imageblobs whole ARCHIVE TOC  fetches the whole archive, as for a list without a TOC
  *      imageblobs keep ARCHIVE TOC   deletes all other archives */
 #include "agent/machine/bundle/node_fetch.h"
 #include "agent/machine/images/ingest.h"

@@ -24,12 +24,6 @@ add_proxy() { # I
 		chain across { type filter hook forward priority 0; ct state invalid drop; }
 	}'
 }
-add_old_table() { # I FAMILY
-	must in_ns "$1" nft "table $2 triarch_failover {
-		ct timeout short { protocol tcp; policy = { syn_sent: 2 }; }
-		chain postrouting { type filter hook postrouting priority 0; tcp flags syn ct status dnat ct timeout set \"short\"; }
-	}"
-}
 route_services() { # I GATEWAY
 	must ip -n "h$1" route add "${cluster_ips[0]}" via "10.77.0.$2"
 	must ip -n "h$1" route add "${cluster_ips[1]}" via "fd77::$2"
@@ -94,7 +88,6 @@ add_endpoints 110 6 true queue 5672 # two pods with one address, as with hostNet
 for i in 1 2; do
 	add_proxy $i
 	route_services $i 4
-	for family in ip ip6; do add_old_table $i $family; done
 done
 route_services 3 2
 for i in 4 5 6; do on_host=$i await_port :8080; done
@@ -110,7 +103,7 @@ must api POST apis/coordination.k8s.io/v1/namespaces/kube-system/leases \
 start_member 1 enabled
 start_worker 2
 eventually "the master and the worker watch the notice" prints 2 watches
-check "they have removed the tables of older releases, and added none" prints $'table inet proxy\ntable inet proxy' tables
+check "they have added no table" prints $'table inet proxy\ntable inet proxy' tables
 check "a worker cannot write the notice" says Forbidden k --kubeconfig "$dir/worker/kubelet.conf" delete lease triarch-node-loss-addresses
 must wait_for 60 logged 'watching the nodes'
 pause 2 # together with the next verdict, longer than the probe before a release

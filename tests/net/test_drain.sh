@@ -4,7 +4,7 @@
 # Level: ci, untimed
 . "$(dirname "$0")/workers.sh"
 needs containerd ctr dpkg-deb
-released=$("$here/../lab/released" 7e4660d3) || exit # 0.6.0
+released=$("$here/../lab/released" latest) || exit
 isolate "$@"
 cd "$dir" || exit 1
 
@@ -231,24 +231,6 @@ at_once() {
 }
 
 absence() { etcd_ctl get /triarch/upkeep/absence --print-value-only | json "$1"; } # EXPRESSION
-older_release() {
-	section="with 0.6.0"
-	must dpkg-deb -x "$released" previous
-	node old
-	node new
-	pod mixed-1 old Mixed
-	pod mixed-2 new Mixed
-	pod blocker old
-	spawn old previous/usr/bin/triarch node remove old --application-timeout 1s
-	must wait_for 60 is_deleted pod mixed-1
-	pod mixed-3 elsewhere Mixed
-	spawn new "$triarch" node remove new
-	eventually "a node waits for its removal" logs new 'old is not back in service yet'
-	check "and leaves its record alone" prints False absence '"absences" in s'
-	must kubectl delete pod blocker
-	eventually "until that has ended" is_deleted node new
-}
-
 maintenance() {
 	local name
 	section=maintenance
@@ -276,7 +258,8 @@ maintenance() {
 	check "after the eviction" is_deleted pod db-1
 	set_status node/n1 'volumesInUse: null'
 	eventually "the work begins" logs begin '"result".*"ok":true'
-	check "the record has the master and its database" prints 'n1 True [3]' absence 's["node"], s["out"], [a["ready"] for a in s["applications"] if a["name"] == "db"]'
+	check "the record has the master and its database" prints "['n1'] [3]" absence \
+		'[a["node"] for a in s["absences"] if a["out"]], [a["ready"] for a in s["applications"] if a["name"] == "db"]'
 }
 
 limit() {
@@ -288,8 +271,9 @@ limit() {
 	pod exporter-2 w1 DaemonSet
 	run timeout 120 "$triarch" node remove w1
 	expect "a node that shares only a DaemonSet with that master does not wait" 'was removed' '!waiting for applications|warning'
+	must dpkg-deb -x "$released" previous
 	run timeout 120 previous/usr/bin/triarch node remove w2 --application-timeout 2s
-	expect "0.6.0 still waits for that master" 'waiting for applications: n1 is not back' 'was removed'
+	expect "the previous release also waits for that master" 'waiting for applications: n1 is not back' 'was removed'
 }
 
 start_master --disable-admission-plugins ServiceAccount --storage-media-type application/json
@@ -305,6 +289,5 @@ recovery
 recreation
 interruptions
 at_once
-older_release
 maintenance
 limit

@@ -3,15 +3,12 @@
 # default route; and how `vip status` explains the decision.
 # Small servers stand in for the API servers. sim/decision checks the decision itself.
 #
-# usage: test_endpoint.sh [PART...]    (default: all but mixed, in parallel)
+# usage: test_endpoint.sh [PART...]    (default: all, in parallel)
 # Level: ci, timed
-# Case mixed: long, timed
 . "$(dirname "$0")/agents.sh"
 . "$here/sealed.sh"
 . "$here/services.sh"
 needs nft openssl python3 haproxy
-[ "${TEST_CASE:-}" != mixed ] || set -- mixed
-[[ $* != *mixed* ]] || released=$("$here/../lab/released" 6182e61e) || exit
 isolate "$@"
 [ $# != 0 ] || set -- name balancer kms route stuck
 [ $# = 1 ] || { side_by_side "$@"; exit; }
@@ -111,19 +108,6 @@ part_stuck() {
 	check_within 5 "the holder logs its reason" grep -q 'keeps the VIP: no other master is healthier. Fault: apiServer' "$dir/a$old/log"
 	rm "$dir/a$old/slow"
 	check_within 15 "and its change" says 'is healthier. Fault: apiServer: no resp.*keeps the VIP: it has no fault' cat "$dir/a$old/log"
-}
-
-part_mixed() {
-	must dpkg-deb -x "$released" "$dir/released"
-	for i in $hosts; do mkdir -p "$dir/a$i" && echo + >"$dir/a$i/kms"; done
-	triarch=$dir/released/usr/bin/triarch start_masters 6443
-	settle_masters
-	stop_agent "$last"
-	start_agent "$last"
-	check_within 30 "one backup of release 0.3.0 is upgraded" all_healthy
-	check "the VIP stays" stays "$old" 5
-	echo - >"$dir/a$old/kms"
-	check_within 20 "it leaves the release's holder when the KMS fails there" taken
 }
 
 part_route() {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Claim S5 with real agents, root services and etcds: two of three masters are given up, and come back together. Then a master
-# is removed. This test stands in for systemd and the kubelet. OLD_TRIARCH: the program of the lost machines' agents.
+# is removed. This test stands in for systemd and the kubelet.
 # In the last part, one of three masters starts with an empty etcd.
 # Level: ci, timed
 . "$(dirname "$0")/masters.sh"
@@ -38,7 +38,7 @@ eventually "its agent follows, and owns" eval 'lists 1 n1 && owner_is 1'
 boot_together() {
 	local i
 	for i in 2 3; do ! runs $i || stop_agent $i; rm -r "$dir/a$i/state"; : >"$dir/a$i/log"; done
-	for i in 2 3; do start_agent $i "${OLD_TRIARCH:-}"; done
+	for i in 2 3; do start_agent $i; done
 }
 never_owned() { boot_together; wait_for 60 eval 'lists 2 n1 && lists 3 n1' && ! grep -e '-> active' "$dir"/a[23]/log; }
 never_owned && ok "two lost machines boot together: neither ever owns" || bad "two lost machines boot together" "$(owners)"
@@ -75,7 +75,7 @@ eventually "it is listed, not retired" eval 'lists 2 "n1 n2" && ! retired 2'
 eventually "both masters know that n3 alone is lost" eval 'lost_are 1 3 && lost_are 2 3'
 stop_agent 1
 rm -r "$dir/a3/state"
-start_agent 3 "${OLD_TRIARCH:-}"
+start_agent 3
 eventually "the new n2 tells n3, which knows the old one" lists 3 "n1 n2"
 start_agent 1
 

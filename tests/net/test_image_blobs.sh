@@ -78,7 +78,7 @@ for program in "$newest/usr/bin/containerd" containerd; do
 	check "and the image gets no name" [ -z "$(ctr -n k8s.io images ls -q)" ]
 done
 
-# --- a node of an older release
+# --- a list without the digest of the TOC
 whole=$worker/bundles/images/${one[0]#*:}
 check "the generated archive has the listed digest" as "$worker" whole "${one[@]}"
 out=$("$triarch" config images load "$whole" 2>&1)

@@ -192,7 +192,7 @@ check "no secret is in it" [ -z "$(grep -rlF -e planted -e secret00 -e "$(sed -n
 stop n3
 logs n1 --since yesterday api
 check "the other masters still answer" [ "$(wc -l <"$dir/out")" = 2 ]
-noted "a master without the service is named" 1 'the logs of n3 are missing: .*Connection refused.*older release'
+noted "a master without the service is named" 1 'the logs of n3 are missing: .*Connection refused.*triarch-logs.socket is stopped'
 report partial
 noted "also by report --all" 1 'the report of n3 is missing'
 check "which still writes the archive" grep -q 'n3 is missing' "$dir/partial/errors.txt"

@@ -1,38 +1,28 @@
 #!/bin/bash
-# Manifests beside the first release that had them, sets of several Secrets, and objects that block their successors.
+# Sets of manifests that need several Secrets, and objects that block their successors.
 # Level: long, untimed
 . "$(dirname "$0")/manifests.sh"
 needs containerd
-released=$("$here/../lab/released" 18fa0772) || exit
 isolate "$@"
 
-must dpkg-deb -x "$released" "$dir/released"
-old=$dir/released/usr/bin/triarch
-create_master() { triarch=$old must init_tree; }
 start_site
 
-# ---- the older release
+# ---- a large set
 
 { job once 1; object v1 Secret login 'stringData: {user: a, old: b}'; } >"$site/a.yaml"
-triarch=$old deliver
-expect "the older release delivers" '^status 0' || exit 1
+# The first releases applied stringData as it is, which leaves the keys of the data without an owner.
+must kubectl apply --server-side --field-manager triarch-manifests -f - < <(object v1 Secret login 'stringData: {user: a, old: b}')
+deliver
+expect "a small set is applied" '^status 0' || exit 1
 must kubectl delete job once
 sed -i 's/, old: b//' "$site/a.yaml"
 deliver
-expect "its records show what is unchanged" '^status 0' '!Job once'
-field_is "a key that it applied is removed" secret/login '{.data}' '{"user":"YQ=="}'
-triarch=$old invoke manifests apply
-expect "it reads the new records" 'objects applied: 2' '^status 0'
+expect "the records show what is unchanged" '^status 0' '!Job once'
+field_is "a key is removed" secret/login '{.data}' '{"user":"YQ=="}'
 
 for i in {1..8}; do object v1 ConfigMap "large-$i" "data: {a: '$(head -c 600000 /dev/urandom | base64 -w0)'}"; done >"$site/large.yaml"
-start_watch "$old"
-preview
-expect "a large set waits for its upgrade" 'cannot read manifests of more than' '^status 2'
-start_watch
 deliver
 expect "4.6 MiB that do not compress are applied" 'objects applied: 10' '^status 0'
-triarch=$old invoke manifests apply --prune --yes
-expect "the older release leaves them alone" 'a newer release wrote' '^status 1'
 must kubectl delete job once
 must kubectl -n kube-system delete "$(kubectl -n kube-system get secrets -o name | grep -- '-3$')"
 invoke manifests apply
@@ -40,8 +30,8 @@ expect "a lost part is named" '-3 with the manifests is missing' '!pruned'
 deliver
 expect "the same files restore it, and nothing else" 'objects applied: 10' '!Job once'
 change undo
-triarch=$old invoke manifests status
-expect "after an undo, the older release works again" 'login +applied' '!large' '^status 0'
+invoke manifests status
+expect "an undo returns to the small set" 'login +applied' '!large' '^status 0'
 rm "$site/large.yaml"
 must kubectl -n kube-system annotate secrets -l triarch.dev/manifests --overwrite triarch.dev/stored-at=1
 

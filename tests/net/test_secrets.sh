@@ -1,12 +1,11 @@
 #!/bin/bash
 # The encryption of Secrets with a real API server and etcd: the preview, the transfer of a key, the rewrite, the status,
 # and `recover` from snapshots with other keys. tests/lab/test_life_secrets.sh has the rollouts.
-# The full case adds Secrets of 1 MB, and a master that runs the oldest release.
+# The full case adds Secrets of 1 MB.
 # Level: ci, untimed
 # Case full: long, untimed
 . "$(dirname "$0")/secrets.sh"
 needs containerd
-! is_case full || released=$("$here/../lab/released" oldest) || exit
 isolate "$@"
 
 manifest=/etc/kubernetes/manifests/kube-apiserver.yaml
@@ -19,7 +18,7 @@ route_length() { etcd_ctl get --print-value-only /triarch/declared/state | json 
 overwrites() { run "$triarch" config apply -f "$dir/plain.yaml" --overwrite --yes --no-wait; ! grep -Eq 'did not respond|failed to check' <<<"$out"; }
 enter() { for stage; do must keystage enter "$stage"; done; }
 
-create_master() { # without the fields that the older release below rejects
+create_master() { # as if an early release had created it
 	agent_config 'nodeFailover: report' 'etcdAutoRepair: false' >>"$dir/config.yaml"
 	must init_tree
 }
@@ -59,14 +58,6 @@ status
 expect "status says so" '^Encryption of Secrets: custom'
 is "and nothing was changed" "$(diff "$dir/manifest" "$manifest" | grep -c '^[<>]') $(etcd_ctl get --keys-only /triarch/declared/state)" '1 '
 restore_manifest
-if is_case full; then
-	dpkg-deb -x "$released" "$dir/released"
-	start_watch "$dir/released/usr/bin/triarch"
-	run "$triarch" secrets-encrypt enable --yes
-	expect "a master with an older release is named" "^error: $(hostname).* (cannot encrypt Secrets|update triarch on it)"
-	expect "and stops the command" 'nothing was changed'
-	start_watch
-fi
 
 # ---- the commands for any rollout ----
 run "$triarch" config accept </dev/null

@@ -58,7 +58,7 @@ answers_on_owner() { answers "$1" pod2 80 "$(owner_of "$1")"; }
 eventually "also on the master that holds the address" answers_on_owner $a
 eventually "spec.loadBalancerIP is honored, and a pod may use port 22" answers $c pod1
 eventually "a pod on the host network answers" answers $d master1
-check "the Role that release 0.3.0 also applies has only that release's rule" \
+check "the Role that release 0.7.0 also applies has only that release's rule" \
 	prints_line '^configmaps$' k -n kube-system get role triarch-services -o 'jsonpath={.rules[*].resources[*]}'
 apply <<-END
 	$(service_yaml full)

@@ -1,19 +1,25 @@
 #!/bin/bash
 # The previews of a later release with other image tags, and of bundles with an older runtime, with a real API server.
-# In the case "released", 0.4.0 has created the cluster and its bundle.
 # Level: long, untimed
-# Case released: long, untimed
 . "$(dirname "$0")/master.sh"
 . "$here/tables.sh"
 needs containerd
-unrecording=$("$here/../lab/released" ed456746) || exit # the last release that records neither tags nor versions
 isolate "$@"
 cd "$dir" || exit 1
-must dpkg-deb -x "$unrecording" released
-version=v1.33.4 next=v1.33.5 later=$dir/later released=$dir/released/usr/bin/triarch first=$triarch
-! is_case released || first=$released
+version=v1.33.4 next=v1.33.5 later=$dir/later first=$triarch
 must "$here/../later_tables" "$triarch" "$later" $version
 
+drop_versions() { # BUNDLE: those of 0.4.0 and earlier record none
+	python3 - "$1" <<-'END'
+		import json, sys, tarfile
+		with tarfile.open(sys.argv[1]) as tar, open(sys.argv[1], "r+b") as file:
+		    member = tar.getmember("bundle.json")
+		    manifest = json.load(tar.extractfile(member))
+		    del manifest["versions"]
+		    file.seek(member.offset_data)
+		    file.write(json.dumps(manifest, separators=(",", ":")).encode().ljust(member.size))
+	END
+}
 create_master() {
 	make_bundle "$first" first.tar $version
 	triarch=$first must init_tree --bundle first.tar
@@ -75,7 +81,8 @@ printf "$(printf %064d 0)  %s\n" "containerd-static-7.0.11-linux-$arch.tar.gz" "
 	"https://github.com/opencontainers/runc/releases/download/v7.1.10/runc.$arch" >digests
 ask_master upgrade plan $next --download --digests digests
 expect "with newer releases, it replaces the stored bundle" ': containerd 7.0.10 -> 7.0.11\. ' 'status 0'
-runc=7.1.9 make_bundle "$released" older.tar $next
+runc=7.1.9 make_bundle "$first" older.tar $next
+must drop_versions older.tar
 ask_master upgrade plan --bundle older.tar
 expect "a bundle without versions is not taken to be newer" '^error: .*runc 7.1.10 -> unknown \(probably older\)'
 runc=7.1.9 make_bundle "$later" older.tar $version --config now.yaml
@@ -83,16 +90,3 @@ ask_master config diff --bundle older.tar
 expect "an application's bundle leaves the runtime alone" 'nodes keep .*7.1.9 \(older\)' 'nothing to change' 'status 0'
 ask_master config diff --bundle older.tar --allow-older-runtime
 expect "unless the operator asks" 'generation 1 -> 2' 'replaces .*7.1.9 \(older\)'
-
-section="mixed releases"
-check "the older release reads the new bundle" "$released" bundle check next.tar
-start_watch "$released"
-ask_master upgrade plan --bundle next.tar
-expect "its master blocks other tags" '^error: n1 runs a triarch release that would use other versions'
-sed '/^kind: AgentConfiguration/a allowNetworkOverlap: true' now.yaml >changed.yaml
-ask_master config diff -f changed.yaml
-expect "but no other change" 'generation 1 -> 2' 'status 0'
-sed -n '$s/ flannel=[^ ]*/ flannel=v9.9.9/p' now.yaml >>/etc/triarch/config.yaml
-start_watch
-triarch=$released ask_master config diff -f changed.yaml
-expect "its command cannot drop the record" "^error: .*does not know the cluster's version of flannel"

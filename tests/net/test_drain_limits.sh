@@ -1,17 +1,11 @@
 #!/bin/bash
-# Drains as users of 0.6.0 know them, with that release and with the current one, each on its own real etcd and API server: a pod that does not exit,
-# a broken CoreDNS, and an operator that does not replace its pod. The test plays the kubelets and the scheduler, and backdates the drains of rollouts.
+# The limits of drains, with a real etcd and API server: a pod that does not exit, a broken CoreDNS, and an operator that does not replace its pod.
+# The test plays the kubelets and the scheduler, and backdates the drains of rollouts.
 # Level: long, timed
 . "$(dirname "$0")/workers.sh"
-needs containerd ctr dpkg-deb
-released=$("$here/../lab/released" 7e4660d3) || exit # 0.6.0
+needs containerd ctr
 isolate "$@"
-[ $# = 1 ] || { side_by_side 0.6.0 current; exit; }
 cd "$dir" || exit 1
-release=$1
-must dpkg-deb -x "$released" previous
-is_old() { [ "$release" = 0.6.0 ]; }
-! is_old || triarch=$dir/previous/usr/bin/triarch
 
 create_master() { # with an etcd that needs no intermediate version
 	sed -i '/^kind: ClusterConfiguration/a etcd: {local: {imageTag: 3.5.32-0}}' config.yaml
@@ -48,7 +42,7 @@ has_listed_pods() { [ "$(pod_lists)" -ge "$1" ]; } # TIMES
 await_passes() { must wait_for 180 has_listed_pods $(($(pod_lists) + 8)); }
 
 removal() {
-	section="$release, removal"
+	section="removal"
 	node slow
 	slow_pod slow
 	wanted=1 takes "--timeout ends the drain within the grace period" 10 25 node remove slow --timeout 10s
@@ -59,7 +53,7 @@ removal() {
 
 upgrade() {
 	local names
-	section="$release, upgrade"
+	section="upgrade"
 	mapfile -t names < <(for version in v1.33.4 v1.34.3; do "$triarch" config images list --config config.yaml --kubernetes-version $version; done | sort -u)
 	must python3 "$here/../lab/images.py" images.tar 1.33 "${names[@]}"
 	must ctr -n k8s.io images import --no-unpack images.tar
@@ -70,13 +64,11 @@ upgrade() {
 	while [ -e upgrading ]; do "$triarch" upkeep run; sleep 0.5; done >upkeep.log 2>&1 & # stands in for the timer
 	eventually "it waits for the pod" prints_line 'default/n1-1 has not terminated' "$triarch" status
 	backdate_drain n1 16
-	if ! is_old; then
-		await_passes
-		check "it still waits after 16 minutes" prints_line 'drain of n1 is waiting: .*n1-1 .*grace period ends at' "$triarch" status
-		backdate_drain n1 $((24 * 60 + 1))
-	fi
+	await_passes
+	check "it still waits after 16 minutes" prints_line 'drain of n1 is waiting: .*n1-1 .*grace period ends at' "$triarch" status
+	backdate_drain n1 $((24 * 60 + 1))
 	run timeout 120 "$triarch" rollout status --watch
-	check "it fails after $(is_old && echo 15 minutes || echo 24 hours)" exited 1 'rollout failed on n1: gave up after .*default/n1-1'
+	check "it fails after 24 hours" exited 1 'rollout failed on n1: gave up after .*default/n1-1'
 	eventually "the master is uncordoned" is_schedulable n1
 	eventually "the lock is released" prints_line '"node": ?""' etcd_ctl get /triarch/upkeep/turn
 	rm upgrading
@@ -90,7 +82,7 @@ publish() { # GENERATION
 	sync_workers
 }
 workers() {
-	section="$release, workers"
+	section="workers"
 	must kubectl -n kube-system delete configmap kubeadm-config kubelet-config # they would differ from the generation below
 	must "$BUILD/tests/simworkers" create "$dir" 2
 	sync_workers
@@ -106,15 +98,11 @@ workers() {
 	etcd_ctl get /triarch/workers/state --print-value-only | sed -E "s/(\"sinceS\": ?)[0-9]+/\1$(date -d '-16 minutes' +%s)/" >state.json
 	must etcd_put /triarch/workers/state <state.json
 	spawn coordinator "$triarch" node coordinate
-	if is_old; then
-		eventually "it is deferred after 15 minutes" prints_line '^w1 .*deferred' "$triarch" node list
-	else
-		await_passes
-		check "it is not deferred after 16 minutes" prints_line '^w1 .*draining' "$triarch" node list
-		check "and the second still waits" is_schedulable w2
-		must kubectl delete pod w1-1 --force
-		eventually "until the pod is deleted by force" prints_line 'updating w1' "$triarch" node list
-	fi
+	await_passes
+	check "it is not deferred after 16 minutes" prints_line '^w1 .*draining' "$triarch" node list
+	check "and the second still waits" is_schedulable w2
+	must kubectl delete pod w1-1 --force
+	eventually "until the pod is deleted by force" prints_line 'updating w1' "$triarch" node list
 	stop coordinator
 }
 
@@ -138,9 +126,9 @@ add_master() { # ADDRESS READY: a learner that has never started. Only a master 
 }
 
 master_removal() { # WHAT ADDRESS READY
-	section="$release, $1"
+	section=$1
 	add_master "$2" "$3"
-	if is_old || [ "$3" = False ]; then
+	if [ "$3" = False ]; then
 		takes "a master's removal does not wait" 0 30 master remove "$2" --timeout 1m
 		check "and does not evict CoreDNS" omits . dns_deletion
 		must kubectl -n kube-system delete pod "$dns" --force
@@ -152,7 +140,7 @@ master_removal() { # WHAT ADDRESS READY
 }
 
 maintenance() {
-	section="$release, broken CoreDNS with a budget"
+	section="broken CoreDNS with a budget"
 	broken_dns n1
 	must kubectl -n kube-system create poddisruptionbudget coredns --selector k8s-app=kube-dns --min-available 1
 	must wait_for 60 prints 1 kubectl -n kube-system get poddisruptionbudget coredns -o 'jsonpath={.status.desiredHealthy}'
@@ -162,7 +150,7 @@ maintenance() {
 }
 
 operator() {
-	section="$release, a pod that its operator never replaces"
+	section="a pod that its operator never replaces"
 	for name in 1 2 3; do
 		node o$name
 		pod runner-$name o$name Runner 0

@@ -1,18 +1,14 @@
 #!/bin/bash
-# Uses of 0.6.0 that the clock checks of 0.7.0 could break, with both releases. n1 has a real control plane. n2 and n3 are only agents,
+# What a wrong clock may delay or fail: `status --check`, renewals, restarts and rollouts. n1 has a real control plane. n2 and n3 are only agents,
 # and their clocks are shifted, so that all files and programs of n1 have one time. The test plays the kubelets, the runtime and the timers.
 # Level: long, untimed
 # shellcheck disable=SC2016 # for the inner shell
 . "$(dirname "$0")/master.sh"
-needs chronyd dpkg-deb setpriv
-released=$("$here/../lab/released" 7e4660d3) || exit # 0.6.0
+needs chronyd setpriv
 isolate "$@"
-[ $# -gt 0 ] || { side_by_side {0.6.0,current}\ {monitoring,renewal,restart,rollout,agent_rollout}; exit; }
+[ $# -gt 0 ] || { side_by_side monitoring renewal restart rollout agent_rollout; exit; }
 cd "$dir" || exit 1
-must dpkg-deb -x "$released" previous
-release=$1 old=$dir/previous/usr/bin/triarch new=$triarch container=/run/systemd/units/invocation:pod-kube-scheduler.service
-either() { if [ "$release" = 0.6.0 ]; then echo "$1"; else echo "$2"; fi; } # FOR_0.6.0 FOR_CURRENT
-triarch=$(either "$old" "$new")
+container=/run/systemd/units/invocation:pod-kube-scheduler.service
 show_state() { "$triarch" status; }
 
 only_clock='apiServer: {enabled: false}, etcd: {enabled: false}' checks='apiServer: {timeout: 20s, interval: 2s}, etcd: {timeout: 20s, interval: 2s}'
@@ -94,35 +90,32 @@ monitoring() {
 			must wait_for 60 says 'Not synchronised' ip netns exec w1 chronyc -h 127.0.0.1 tracking; }
 		set_clock w1 0 && check "a correct worker passes, with $chronyd" gate 0 'It is Ready' as_worker
 		set_clock w1 -45 && check "and so does one that is 45 s behind" gate 0 'It is Ready' as_worker
-		set_clock w1 90 && check "90 s ahead: status $(either 0 1)" gate "$(either 0 1)" "$(either 'It is Ready' 'Its clock is 1.5 minutes ahead')" as_worker
+		set_clock w1 90 && check "90 s ahead: status 1" gate 1 'Its clock is 1.5 minutes ahead' as_worker
 		check "without --check, the status is 0" as_worker "$triarch" status
 	done
 	eventually "the master passes" gate 0 healthy
 	pause 70 # for the next listing of the Leases
 	check "also beside a worker that is 45 s ahead, and an old Lease" gate 0 healthy
 	echo 120 >w1.error
-	[ "$release" = current ] || pause 70
-	eventually "120 s ahead: the master's status is $(either 0 1)" gate "$(either 0 1)" "$(either healthy 'the clock of w1 is wrong')"
+	eventually "120 s ahead: the master's status is 1" gate 1 'the clock of w1 is wrong'
 	echo 0 >w1.error
 	eventually "it passes after the correction" gate 0 healthy
 }
 
 stamp=/var/lib/triarch-clock/stamp
-save_time() { setpriv --bounding-set -sys_time --inh-caps -sys_time "$1" upkeep clock; } # PROGRAM: it cannot set the machine's clock
+save_time() { setpriv --bounding-set -sys_time --inh-caps -sys_time "$triarch" upkeep clock; } # it cannot set the machine's clock
 is_current() { cmp <(xargs <$stamp) /proc/sys/kernel/random/boot_id && [ -n "$(find $stamp -newer started)" ]; }
 reboot() { echo earlier >$stamp && touch -d @1700000000 $stamp; }
 last_known_time() {
-	local other
-	other=$(either "$new" "$old")
 	mkdir ${stamp%/*} && touch -d '1 second ago' started
-	must save_time "$other" && touch -d @1700000000 $stamp
-	must save_time "$triarch" && check "it continues the other release's stamp" is_current
+	must save_time && touch -d @1700000000 $stamp
+	must save_time && check "a later run of a boot saves the time" is_current
 	reboot && echo partial >$stamp.new
-	check "a leftover stamp.new is no obstacle" save_time "$triarch"
-	check "the first run of a boot $(either 'saves the time' 'keeps the saved time')" "$(either is_current says)" '^1700000000$' stat -c %Y $stamp
-	check "and $(either ignores removes) the leftover" prints "$(either $'stamp\nstamp.new' stamp)" ls -A ${stamp%/*}
-	must save_time "$other" && check "the other release continues" is_current
-	mkdir node && must env -i "$new" init --root "$dir/node" --config config.yaml --ignore-preflight-errors all
+	check "a leftover stamp.new is no obstacle" save_time
+	check "the first run of a boot keeps the saved time" says '^1700000000$' stat -c %Y $stamp
+	check "and removes the leftover" prints stamp ls -A ${stamp%/*}
+	must save_time && check "the next run saves it again" is_current
+	mkdir node && must env -i "$triarch" init --root "$dir/node" --config config.yaml --ignore-preflight-errors all
 	mkdir node${stamp%/*} && touch node$stamp{,.new}
 	check "reset succeeds beside a leftover" "$triarch" reset --root "$dir/node" --force
 	check "and deletes the stamp" test ! -e node$stamp
@@ -151,7 +144,7 @@ renewal() {
 	eventually "without that chronyd, nothing decides" prints 3600 json_of 'round(s["members"][1]["clockOffsetSeconds"])' "$triarch" status
 	age_certificate
 	check "and n1 refuses" says 'refusing to sign certificates' "$triarch" certs renew --due
-	[ "$release" = 0.6.0 ] || check "unless the operator overrides that" renews --due --ignore-clock
+	check "unless the operator overrides that" renews --due --ignore-clock
 	last_known_time
 }
 
@@ -170,8 +163,8 @@ restart() {
 	touch -d '540 seconds ago' /etc/kubernetes/scheduler.conf # by the majority's clock, it is renewed in a minute
 	spawn upkeep upkeep
 	eventually "a renewed kubeconfig restarts the scheduler" prints_line 'scheduler of .*: begun' cat upkeep.log
-	expect "after $((SECONDS - from)) s" "$(either '!clock' 'clock is wrong')"
-	[ "$release" = 0.6.0 ] || check "when the majority's clock agrees" test $((SECONDS - from)) -ge 59
+	expect "after $((SECONDS - from)) s" 'clock is wrong'
+	check "when the majority's clock agrees" test $((SECONDS - from)) -ge 59
 	check_within 400 "the step completes" prints_line 'scheduler of .*: ending, healthy' cat upkeep.log
 	check "after $((SECONDS - from)) s, with a new container" test "$(readlink $container)" != "$(</etc/triarch-lab/old)"
 }
@@ -181,8 +174,8 @@ rollout() {
 	"$triarch" config show | sed '/^kind: ClusterConfiguration/a scheduler: {extraArgs: [{name: v, value: "1"}]}' >change.yaml
 	ask_master config apply -f change.yaml --yes --no-wait --settle 1s
 	run timeout 900 "$triarch" rollout status --watch
-	expect "a rollout completes after $((SECONDS - from)) s" 'generation 2 is (verified|current)' "$(either '!clock' 'waits for at most 5 minutes')"
-	[ "$release" = 0.6.0 ] || check "which includes the whole wait" test $((SECONDS - from)) -ge 300
+	expect "a rollout completes after $((SECONDS - from)) s" 'generation 2 is (verified|current)' 'waits for at most 5 minutes'
+	check "which includes the whole wait" test $((SECONDS - from)) -ge 300
 }
 restart_agent() { # as systemd would
 	wait_for 300 grep -aq 'RestartUnit triarch-agent' units.log
@@ -202,5 +195,5 @@ agent_rollout() {
 	check "the agent was restarted" grep -aq 'RestartUnit triarch-agent' units.log
 }
 
-section="$release, $2"
-"$2"
+section=$1
+"$1"

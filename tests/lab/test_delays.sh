@@ -1,5 +1,5 @@
 #!/bin/bash
-# Uses of 0.6.0 that a later wait or limit could break, beside a real kubelet. Each runs with 0.6.0 and with this version:
+# The waits and limits beside a real kubelet:
 # a rollout with a slow kubelet, a `check` that fails, requests during a reset, and a join and a reset beside a stuck container.
 # Level: long, timed
 # shellcheck source=tests/lab/changes.sh
@@ -7,21 +7,14 @@
 source "$(dirname "$0")/changes.sh"
 lab_enter "$@"
 
-released=$("$lab_dir/released" 7e4660d3)
 manifest=/etc/kubernetes/manifests/kube-apiserver.yaml
 
 took() { # FROM TO: seconds, of the last command
         [ "${seconds%.*}" -ge "$1" ] && [ "${seconds%.*}" -lt "$2" ]
 }
 
-create_cluster() { # PACKAGE
-        local name
-
+create_cluster() {
         machines_fresh host1 host2
-        for name in host1 host2; do
-                install_triarch "$name" "$1" dpkg -i
-        done
-        say "$(on host1 triarch version)"
         run host1 init "${init_options[@]}"
         exited 0 || give_up "init succeeds"
         # A CoreDNS that has never reached the API would stay unready, which is another fault than that of failing_check.
@@ -131,13 +124,7 @@ stuck_container() { # SECONDS: the wait for each removal
         expect "host2 has left etcd" [ "$(etcd host1 member list | wc -l)" = 1 ]
 }
 
-create_cluster "$released"
-slow_kubelet 0
-failing_check 0 100
-reset_with_requests 30 100
-stuck_container 0
-
-create_cluster "$TRIARCH_DEB"
+create_cluster
 slow_kubelet 1
 failing_check 150 330
 reset_with_requests 0 40

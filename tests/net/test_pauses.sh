@@ -1,17 +1,14 @@
 #!/bin/bash
-# Uses of 0.6.0 that the agents' reads of a Lease could break, each with 0.6.0 and with the current program: pauses of API servers and
-# etcd, admission control that blocks the new objects, a downgrade, and requests while an agent restarts.
+# What must not disturb the agents' reads of a Lease: pauses of API servers and etcd, admission control that blocks their objects,
+# and requests while an agent restarts.
 # Hosts 1 to 3 run the real etcd and API server, the agent and the node monitor. Host 4 is a client. SIGSTOP stands for a pause.
 # Level: long, timed
 . "$(dirname "$0")/node_loss.sh"
 . "$here/services.sh"
-needs nft dpkg-deb
-released=$("$here/../lab/released" 7e4660d3) || exit # 0.6.0
+needs nft
 isolate "$@"
 build_hosts 4
 hosts="1 2 3"
-must dpkg-deb -x "$released" "$dir/previous"
-declare -A program=([0.6.0]=$dir/previous/usr/bin/triarch [current]=$triarch)
 
 k() { in_ns 1 kubectl --server https://10.77.0.1:6443 -n kube-system "$@"; }
 write_config() { # I
@@ -30,11 +27,10 @@ write_config() { # I
 }
 # shellcheck disable=SC2016 # for the inner shell
 as_master=(sh -c 'mount --bind "$0" /etc/triarch && mount --bind "$0/run" /run && exec "$@"') # DIRECTORY COMMAND...
-start_unit() { on_host=$2 spawn "$1$2" "${as_master[@]}" "$dir/a$2" "${program[$release]}" "${@:3}"; } # NAME I ARGUMENT...
+start_unit() { on_host=$2 spawn "$1$2" "${as_master[@]}" "$dir/a$2" "$triarch" "${@:3}"; } # NAME I ARGUMENT...
 # Restarts triarch on all masters, so that no trial inherits a penalty or a cooldown.
-start_release() { # RELEASE
+restart_triarch() {
 	local i
-	release=$1 section=$1
 	signal=TERM stop {agent,member}{1,2,3}
 	rm -f "$dir"/{agent,member}?.log
 	for i in $hosts; do start_unit agent "$i" agent && start_unit member "$i" upkeep dns; done
@@ -52,7 +48,7 @@ fate() { wait_for 10 has_news "$@" && { grep -q "$2" "$dir/$1.log" && echo works
 # to the holder's node IP as from a pod, and through the VIP but opened during the pause.
 try_pause() { # SECONDS NAME...
 	local name paused=() event=event-$SECONDS-end begun moved
-	start_release "$release"
+	restart_triarch
 	must wait_for 30 lead_etcd $((owner % 3 + 1))
 	open_watch old 10.77.0.100
 	open_watch pod "10.77.0.$owner"
@@ -103,60 +99,56 @@ after_pause() { # WHAT REGEX SECONDS NAME...
 	if [[ $out =~ $2 ]]; then ok "$1" "$out"; else bad "$1" "wanted $2, got: $out"; fi
 }
 
-# ---- admission control. 0.6.0 has created its own objects before.
-start_release 0.6.0
+# ---- admission control, on a cluster that has all other objects
+restart_triarch
+must wait_for 60 prints 4 count_objects
+signal=TERM stop {agent,member}{1,2,3}
+must k delete "${probe[@]}"
 must in_ns 4 nft 'table inet hang { chain in { type filter hook input priority 0; tcp dport 9443 drop; }; }'
 must k create -f - < <(webhook hangs CREATE 'leases, flowschemas, roles, rolebindings' | sed 's|service: {[^}]*}|url: "https://10.77.0.4:9443"|')
-for release in 0.6.0 current; do
-	after_pause "with a webhook that hangs, the VIP and the pods leave" 'VIP moves.*pod reset' 14 etcd@
-	check "the webhook has blocked all new objects" prints 0 count_objects
-done
+after_pause "with a webhook that hangs, the VIP and the pods leave" 'VIP moves.*pod reset' 14 etcd@
+check "the webhook has blocked all new objects" prints 0 count_objects
 must k create -f - <<-END
 	{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: deny}, spec: {validations: [{expression: 'false'}],
 	 matchConstraints: {resourceRules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: [flowschemas]}]}}}
 END
 must k create -f - <<<'{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: deny},
 	spec: {policyName: deny, validationActions: [Deny]}}'
-start_release 0.6.0
 must k delete validatingwebhookconfiguration hangs
-check "with a policy against FlowSchemas, the monitor logs no failure" omits failed cat "$dir"/member?.log
-start_release current
+pause 2 # until the API servers have noticed
+restart_triarch
 check_within 10 "the monitor names that policy" logged "failed to let the agents read .* ValidatingAdmissionPolicy 'deny'"
 check "and all masters stay healthy" all_healthy
 must k delete validatingadmissionpolicybinding deny
 pause 2 # until the API servers have noticed
-start_release current
+restart_triarch
 check_within 10 "without the policy, the four objects are created" prints 4 count_objects
 
-# ---- pauses and restarts. For 0.6.0, this is also a downgrade.
+# ---- pauses and restarts
 poll() { until [ -e "$dir/done" ]; do in_ns 1 timeout 20 "$@" >/dev/null; echo "status $?"; done; } # COMMAND...
-declare -A pod_after_5s=([0.6.0]=works [current]=reset)
-for release in 0.6.0 current; do
-	after_pause "the holder's etcd pauses for 1 s" 'VIP stays, old works, pod works, new works' 1 etcd@
-	check "the monitor has left the objects" prints 4 count_objects
-	check "and logs no failure" omits failed cat "$dir"/member?.log
-	after_pause "the holder's etcd pauses for 5 s" "VIP moves.*old reset, pod ${pod_after_5s[$release]}" 5 etcd@
-	after_pause "the holder's API server pauses for 2 s" 'VIP moves.*old reset, pod works, new works' 2 api@
-	# The VIP may move with either release, if another master recovers first.
-	after_pause "all etcd members pause for 3.5 s" 'pod works' 3.5 etcd{1,2,3}
-	after_pause "all API servers pause for 3.5 s" 'pod works' 3.5 api{1,2,3}
+after_pause "the holder's etcd pauses for 1 s" 'VIP stays, old works, pod works, new works' 1 etcd@
+check "the monitor has left the objects" prints 4 count_objects
+check "and logs no failure" omits failed cat "$dir"/member?.log
+after_pause "the holder's etcd pauses for 5 s" 'VIP moves.*old reset, pod reset' 5 etcd@
+after_pause "the holder's API server pauses for 2 s" 'VIP moves.*old reset, pod works, new works' 2 api@
+# The VIP may move if another master recovers first.
+after_pause "all etcd members pause for 3.5 s" 'pod works' 3.5 etcd{1,2,3}
+after_pause "all API servers pause for 3.5 s" 'pod works' 3.5 api{1,2,3}
 
-	rm -f "$dir"/{done,exits}
-	poll "${program[$release]}" status --socket "$dir/a1/agent.sock" &>"$dir/status" &
-	pollers=($!)
-	poll curl -sSf http://127.0.0.1:7645/metrics &>"$dir/scrapes" &
-	pollers+=($!)
-	for _ in {1..20}; do
-		must wait_for 20 field 1 's["class"]'
-		pause 0.3
-		kill "${pid[agent1]}" && wait "${pid[agent1]}"
-		echo $? >>"$dir/exits"
-		start_unit agent 1 agent
-	done
-	touch "$dir/done"
-	wait "${pollers[@]}"
-	[ "$release" = 0.6.0 ] || check "the agent exits with 0 in 20 restarts" prints 0 sort -u "$dir/exits" # 0.6.0 could crash
-	check "status succeeds, or fails with 1 and names the agent" prints $'status 0\nstatus 1' eval "grep -v 'cannot reach the agent' $dir/status | sort -u"
-	run cat "$dir/scrapes"
-	expect "a scrape is complete, or is refused, reset or empty" '^status 0$' '^status 7$' '!^status (18|22|124)$'
+poll "$triarch" status --socket "$dir/a1/agent.sock" &>"$dir/status" &
+pollers=($!)
+poll curl -sSf http://127.0.0.1:7645/metrics &>"$dir/scrapes" &
+pollers+=($!)
+for _ in {1..20}; do
+	must wait_for 20 field 1 's["class"]'
+	pause 0.3
+	kill "${pid[agent1]}" && wait "${pid[agent1]}"
+	echo $? >>"$dir/exits"
+	start_unit agent 1 agent
 done
+touch "$dir/done"
+wait "${pollers[@]}"
+check "the agent exits with 0 in 20 restarts" prints 0 sort -u "$dir/exits"
+check "status succeeds, or fails with 1 and names the agent" prints $'status 0\nstatus 1' eval "grep -v 'cannot reach the agent' $dir/status | sort -u"
+run cat "$dir/scrapes"
+expect "a scrape is complete, or is refused, reset or empty" '^status 0$' '^status 7$' '!^status (18|22|124)$'

@@ -20,7 +20,6 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 DOCS = TOP / "docs"
 INDEX = DOCS / "README.md"
 IMAGES = (".svg", ".png")
-POINTER = "# This page has moved\n"
 RELATIVE_LINK = re.compile(r'(?P<attribute>href|src)="(?![a-z]+:)(?P<path>[^"#]+)(?P<anchor>[^"]*)"')
 PROMPT = re.compile(r"\w+[#$] ")
 ALLOWED_HTML = re.compile(r"\s*(<!--|</?(a|br|img|details|summary)[\s/>])")
@@ -113,8 +112,7 @@ def read_menu():
                 listed.add(page)
                 entries.append({title.replace("`", ""): site_name(page)})
     for page in sorted(set(DOCS.rglob("*.md")) - listed):
-        if not page.read_text().startswith(POINTER):
-            log.warning("%s is not in the menu. Add it to a list in docs/README.md", page)
+        log.warning("%s is not in the menu. Add it to a list in docs/README.md", page)
     return [section for section in menu if any(section.values())]
 
 

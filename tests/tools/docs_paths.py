@@ -1,4 +1,4 @@
-"""Checks that the pages exist to which messages, units, alerts, the JSON Schema and the man page refer, also those of each release."""
+"""Checks that the pages exist to which messages, units, alerts, the JSON Schema and the man page refer, also those of the previous release."""
 import re
 import subprocess
 import unittest
@@ -27,15 +27,13 @@ def named_pages(*commit):
 class Paths(unittest.TestCase):
     def assert_exist(self, names):
         self.assertTrue(names, "the sources were not parsed")
-        self.assertEqual([name for name in sorted(names) if not (TOP / "docs" / name).exists()], [], "add a page like docs/operating.md")
+        self.assertEqual([name for name in sorted(names) if not (TOP / "docs" / name).exists()], [], "keep the page while that release is supported")
 
     def test_current_sources(self):
         self.assert_exist(named_pages())
 
-    def test_releases(self):
-        commits = re.findall(r"^[0-9a-f]{40}", (TOP / "packaging/releases").read_text(), re.M)
-        if git("rev-list", "--no-walk", *commits, "--").returncode != 0:
+    def test_previous_release(self):
+        commit = re.findall(r"^[0-9a-f]{40}", (TOP / "packaging/releases").read_text(), re.M)[-1]
+        if git("rev-list", "--no-walk", commit, "--").returncode != 0:
             self.skipTest("needs the full git history")
-        names = set().union(*map(named_pages, commits))
-        self.assertLessEqual({"operating.md", "upgrades.md", "operations/status-page.md"}, names)  # a message, the man page, the schema
-        self.assert_exist(names)
+        self.assert_exist(named_pages(commit))

@@ -52,13 +52,13 @@ sample() { # the name of a value in the help
 
 checked=0
 declare -A listed
-check_command() { # COMMAND [internal|former]
+check_command() { # COMMAND [internal]
 	local words help short long value option sub
 	read -ra words <<<"$1"
 	help=$(./triarch "${words[@]}" --help)
 	[ "$1" = help ] || [ "$help" = "$(./triarch help "${words[@]}")" ] || holds "$1: \`help\` and --help are the same" false
 	help=$(./triarch help "${words[@]}" --all)
-	[ "${2:-}" = former ] || { grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; }; } ||
+	{ grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; }; } ||
 		holds "$1 has its own help with examples" false
 	! grep -qx Options: <<<"$help" || ! refuses "$1" --yes || holds "$1 accepts --yes" false
 	while IFS=';' read -r short long value; do
@@ -84,7 +84,6 @@ for command in enroll check-probe log-server reconcile "bundle serve" "node "{co
 done
 holds "$checked options were checked" test "$checked" -gt 200
 
-check_command "upkeep status" former # COMPAT(0.7.0)
 while IFS=: read -r command options; do
 	for option in $options; do
 		[ -n "${listed[$command $option]:-}" ] || holds "$command still has $option" false

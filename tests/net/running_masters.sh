@@ -1,5 +1,6 @@
 # Masters n1, n2, ... with their own etcd, API server and agent, each in the tree $dir/aI and with its own program; sourced first.
 # No kubelet runs. systemd is a stand-in, so a test starts the services itself. Works in $dir.
+# A test may set `checks`, which are further health settings, and limit the number of `api_servers`.
 # shellcheck shell=bash disable=SC2016 # in commands
 . "$(dirname "${BASH_SOURCE[0]}")/api_host.sh"
 
@@ -14,7 +15,7 @@ is_healthy() { prints_line "^n$1 .* healthy " on "${2:-$1}" status; } # I [OBSER
 init_tree() { must at_host env -i "$1" init --root "$dir/a$2" --config "n$2.yaml" --ignore-preflight-errors all; } # PROGRAM I
 write_config() { # I
 	master_config "n$1" "10.77.0.$1" 'address: 10.77.0.100/24, interface: eth0' 'kubernetesVersion: v1.33.4'
-	printf '%s\n' 'stateDir: /run/triarch' 'health: {clock: {enabled: false}, kubelet: {enabled: false}}'
+	printf '%s\n' 'stateDir: /run/triarch' "health: {clock: {enabled: false}, kubelet: {enabled: false}${checks:+, $checks}}"
 } >"n$1.yaml"
 
 install_package() { # I PROGRAM: restarts the agent, but not triarch-upkeep.service
@@ -51,7 +52,7 @@ start_cluster() { # PROGRAM...: of each master. The first one creates all files,
 	done
 	"${prepare:-true}"
 	for i in $hosts; do
-		start_pod "$i" kube-apiserver
+		((i > ${api_servers:-$#})) || start_pod "$i" kube-apiserver
 		install_package "$i" "${!i}"
 	done
 	apply '{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: admins},

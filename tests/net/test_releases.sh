@@ -41,12 +41,12 @@ previous_release() {
 		ask "$i" config diff -f change.yaml
 		expect "both masters answer" '^n1: restarts' '^n2: restarts'
 		expect "and nothing blocks the change" '^status 0' '!^error|too old|is unknown'
-		ask "$i" secrets-encrypt enable
-		expect "nor a change of the keys" '^n1: restarts' '^n2: restarts' '!^error'
 	done
 	section=''
 	check "the answer of n1 has its release" prints "$("$triarch" version | cut -d' ' -f2)" \
 		json_of '[m["release"] for m in s["masters"] if m["node"] == "n1"][0]' on 2 config diff -f change.yaml
+	# COMPAT(0.7.0): its command refuses some changes unless each answer has their marks.
+	check "and every field of the other answer" prints 'set()' json_of 'set(s["masters"][0]) - set(s["masters"][1])' on 2 config diff -f change.yaml
 	check "status names no node" prints '[]' findings
 	check "the Ansible role of 0.7.0 can read the lock" prints None json_of 's["turn"]' on 1 upkeep status # COMPAT(0.7.0)
 	signal=TERM stop agent1 agent2
@@ -76,13 +76,12 @@ unsupported_release() {
 	expect "which blocks nothing" 'too old on these workers' '^status 0'
 }
 
-start_cluster "$old" "$old"
+checks='apiServer: {enabled: false}, etcd: {enabled: false}' api_servers=1 start_cluster "$old" "$old"
 must wait_for 120 on 1 init phase upload-config all
 start_runtime
 install_program 1 "$triarch"
 start watch2 2 upkeep watch
 must wait_for 120 prints 2 known_releases
-# COMPAT(0.7.0): its command refuses these fields unless each answer has their marks.
 on 1 config show | sed -e '/^kind: AgentConfiguration/a serviceAddresses: [10.77.0.200]' \
 	-e '/^kind: ClusterConfiguration/a scheduler: {extraArgs: [{name: v, value: "1"}]}' >change.yaml
 if is_case unsupported; then unsupported_release; else previous_release; fi

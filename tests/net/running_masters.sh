@@ -55,6 +55,7 @@ start_cluster() { # PROGRAM...: of each master. The first one creates all files,
 		((i > ${api_servers:-$#})) || start_pod "$i" kube-apiserver
 		install_package "$i" "${!i}"
 	done
+	for i in $hosts; do ((i <= ${api_servers:-$#})) || must wait_for 120 on "$i" vip standby on --force; done
 	apply '{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: admins},
 		roleRef: {kind: ClusterRole, name: cluster-admin}, subjects: [{kind: Group, name: "kubeadm:cluster-admins"}]}'
 	for i in $hosts; do

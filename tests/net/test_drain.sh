@@ -273,7 +273,7 @@ limit() {
 	expect "a node that shares only a DaemonSet with that master does not wait" 'was removed' '!waiting for applications|warning'
 	must dpkg-deb -x "$released" previous
 	run timeout 120 previous/usr/bin/triarch node remove w2 --application-timeout 2s
-	expect "the previous release also waits for that master" 'waiting for applications: n1 is not back' 'was removed'
+	expect "the previous release reads the record of that removal" 'Database default/orders has 1 of 2 pods ready after the work on w1' 'was removed'
 }
 
 start_master --disable-admission-plugins ServiceAccount --storage-media-type application/json

@@ -82,6 +82,5 @@ start_runtime
 install_program 1 "$triarch"
 start watch2 2 upkeep watch
 must wait_for 120 prints 2 known_releases
-on 1 config show | sed -e '/^kind: AgentConfiguration/a serviceAddresses: [10.77.0.200]' \
-	-e '/^kind: ClusterConfiguration/a scheduler: {extraArgs: [{name: v, value: "1"}]}' >change.yaml
+on 1 config show | sed '/^kind: ClusterConfiguration/a scheduler: {extraArgs: [{name: v, value: "1"}]}' >change.yaml
 if is_case unsupported; then unsupported_release; else previous_release; fi

@@ -23,7 +23,6 @@ field_is "a key is removed" secret/login '{.data}' '{"user":"YQ=="}'
 for i in {1..8}; do object v1 ConfigMap "large-$i" "data: {a: '$(head -c 600000 /dev/urandom | base64 -w0)'}"; done >"$site/large.yaml"
 deliver
 expect "4.6 MiB that do not compress are applied" 'objects applied: 10' '^status 0'
-must kubectl delete job once
 must kubectl -n kube-system delete "$(kubectl -n kube-system get secrets -o name | grep -- '-3$')"
 invoke manifests apply
 expect "a lost part is named" '-3 with the manifests is missing' '!pruned'

@@ -52,13 +52,13 @@ sample() { # the name of a value in the help
 
 checked=0
 declare -A listed
-check_command() { # COMMAND [internal|former]
+check_command() { # COMMAND [internal]
 	local words help short long value option sub
 	read -ra words <<<"$1"
 	help=$(./triarch "${words[@]}" --help)
 	[ "$1" = help ] || [ "$help" = "$(./triarch help "${words[@]}")" ] || holds "$1: \`help\` and --help are the same" false
 	help=$(./triarch help "${words[@]}" --all)
-	[ "${2:-}" = former ] || { grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; }; } ||
+	{ grep -q "^  triarch $1\b" <<<"$help" && { [ "${2:-}" = internal ] || grep -qx Examples: <<<"$help"; }; } ||
 		holds "$1 has its own help with examples" false
 	! grep -qx Options: <<<"$help" || ! refuses "$1" --yes || holds "$1 accepts --yes" false
 	while IFS=';' read -r short long value; do
@@ -84,10 +84,6 @@ for command in enroll check-probe log-server reconcile "bundle serve" "node "{co
 done
 holds "$checked options were checked" test "$checked" -gt 200
 
-# The former names of commands are not in the help.
-for command in "upkeep "{status,defragment} "config adopt"; do
-	check_command "$command" former
-done
 while IFS=: read -r command options; do
 	for option in $options; do
 		[ -n "${listed[$command $option]:-}" ] || holds "$command still has $option" false
@@ -104,7 +100,7 @@ holds "vip" refuses "vip status" --force
 holds "token" refuses "token list" --worker
 holds "master" refuses "master list" --dry-run
 holds "maintenance" refuses "maintenance end" --drain
-holds "upkeep" refuses "upkeep pause" --force
+holds "upkeep" refuses "upkeep status" --force
 holds "upgrade" refuses "upgrade plan" --hold
 holds "snapshot" refuses "snapshot list" --force
 holds "config show" refuses "config show" --file absent

@@ -248,10 +248,6 @@ static int publish(const struct feature_context *c, const char **snapshot, struc
         return 0;
 }
 
-static bool needs_mark(const struct preview *p) {
-        return route_changes(NULL, p->request.route, ENCRYPTION_FIELD);
-}
-
 const struct feature encryption_feature = {
         .field = ENCRYPTION_FIELD,
         .rollback = "run `triarch rollout undo` during the rollout to return to the previous stage. "
@@ -260,10 +256,6 @@ const struct feature encryption_feature = {
         .route_after = route_after,
         .check_last = encryption_dry_run,
         .describe = describe,
-        .mark = "keyRing",
-        .too_old =
-                "runs a triarch release that cannot encrypt Secrets. Upgrade the triarch package on it first",
-        .needs_mark = needs_mark,
         .check_plan = check_plan,
         .prepare = prepare,
         .rewrite = rewrite,

@@ -4,6 +4,7 @@
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/util/file.h"
+#include "agent/base/util/text.h"
 #include "agent/machine/host/checkpoint.h"
 #include "agent/machine/host/managed_priv.h"
 #include <errno.h>
@@ -198,6 +199,15 @@ static void report_change(const struct change *c, const struct file_state *s, bo
         fflush(stdout);
 }
 
+static const char *advice_for(const char *path) {
+        if (text_has_suffix(path, "/hosts.toml")) /* containerd reads no other name */
+                return "Move its settings to `registries` or `registryMirrors` in triarch's configuration, "
+                       "and "
+                       "move the file away. To keep the file, remove this registry from those fields";
+        return "Put your settings in a file with a different name, and move this file away so that triarch "
+               "can create it";
+}
+
 /* Checks that the existing content is what triarch wrote, or what triarch was about to overwrite. */
 static int check_ours(const struct change *c, const struct file_state *s, struct error *e) {
         CLEANUP(managed_journal_done) struct managed_journal j = { 0 };
@@ -209,12 +219,9 @@ static int check_ours(const struct change *c, const struct file_state *s, struct
         x = managed_journal_find(&j, MANAGED_FILE, c->path);
         if (x && (!strcmp(x->wrote, s->digest) || !strcmp(x->replaced, s->digest)))
                 return 0;
-        return error_file(e, -EEXIST, c->path,
-                          x ? "the file was modified after triarch wrote it, so it was not overwritten. Put "
-                              "your settings in a file with a different name, and move this file away so "
-                              "that triarch can recreate it"
-                            : "the file exists but was not written by triarch, so it was not overwritten. "
-                              "Move it away, or put your settings in a file with a different name");
+        return error_file(e, -EEXIST, c->path, "the file %s, so it was not overwritten. %s",
+                          x ? "was modified after triarch wrote it" : "exists but was not written by triarch",
+                          advice_for(c->path));
 }
 
 static int put(const struct change *c, struct error *e) {

@@ -227,6 +227,12 @@ static void test_refusals(void **state) {
         make_etc(root);
         assert_int_equal(own_str(&c, OLD, "x\n", &e), -EEXIST);
         assert_non_null(strstr(e.message, "was not written by triarch"));
+        assert_non_null(strstr(e.message, "different name"));
+        snprintf(real, sizeof real, "%s/etc/hosts.toml", root);
+        assert_int_equal(file_write_text(real, 0644, "mine\n"), 0);
+        assert_int_equal(own_str(&c, "/etc/hosts.toml", "x\n", &e), -EEXIST);
+        assert_non_null(strstr(e.message, "registryMirrors"));
+        assert_null(strstr(e.message, "different name")); /* containerd would not read it */
         snprintf(real, sizeof real, "%s/etc/link.conf", root);
         assert_int_equal(symlink("old.conf", real), 0);
         assert_int_equal(put_str(&c, "/etc/link.conf", 0644, "x\n", &e), -EINVAL);

@@ -236,17 +236,31 @@ static int remove_leftover_addresses(const struct adopt *a, struct error *e) {
 
 /* ---- the adoption ---- */
 
+/* A resumed run would stop only the recorded unit, and leave the other one with the VIP. */
+static int check_same_unit(const struct adopt *a, struct error *e) {
+        if (a->state.step == ADOPT_DONE || !a->in->unit || !strcmp(a->unit, a->state.unit))
+                return 0;
+        return error_set(
+                e, EXIT_INPUT,
+                "an interrupted adoption has begun to stop %s, not %s. Run `triarch adopt --undo` first",
+                a->state.unit, a->unit);
+}
+
 static int begin(struct handover *h, struct error *e) {
         struct adopt *a = h->a;
         struct adopt_state *s = &a->state;
         char state[32];
         int r = adopt_state_load(a->root, s, e);
 
-        if (r != -ENOENT)
+        if (r < 0 && r != -ENOENT)
                 return r;
-        *s = (struct adopt_state){ .step = ADOPT_BEGUN };
+        if (r == 0 && s->step != ADOPT_BEGUN)
+                return check_same_unit(a, e);
+        /* keepalived is still unchanged, so its present state counts, not that of an interrupted run. */
+        *s = (struct adopt_state){ .step = ADOPT_BEGUN,
+                                   .made_config =
+                                           r == 0 ? s->made_config : access(TRIARCH_CONFIG_FILE, F_OK) < 0 };
         snprintf(s->unit, sizeof s->unit, "%.255s", a->unit);
-        s->made_config = access(TRIARCH_CONFIG_FILE, F_OK) < 0;
         if ((r = adopt_supervisor_state(h->bus, s->unit, state, e)) < 0)
                 return r;
         if (!adopt_is_pod(s->unit)) {

@@ -18,6 +18,7 @@
 #include <time.h>
 
 #define KEEPALIVED "keepalived.service"
+#define OTHER      "other.service"
 #define AGENT      "triarch-agent.service"
 #define LOGS       "triarch-logs.socket"
 #define ENROLL     "triarch-enroll.socket"
@@ -34,7 +35,7 @@ struct unit {
 
 /* Shared with the children in which the programs run. */
 struct machine {
-        struct unit units[5];
+        struct unit units[6];
         bool pod; /* keepalived is one */
         char story[2048];
         unsigned done;        /* lines of the story */
@@ -250,6 +251,7 @@ static int machine_setup(void **state) {
                 { .name = ENROLL },
                 { .name = LOGS },
                 { .name = POD },
+                { .name = OTHER },
         };
         static const char group[] = "triarch:x:64001:\n";
         struct pki_params p;
@@ -306,7 +308,7 @@ static int adopt(const struct adopt_input *in, struct config *c, struct error *e
                            .config = c,
                            .ctx = { .config = c, .root = "" } };
 
-        snprintf(a.unit, sizeof a.unit, "%s", machine->pod ? POD : KEEPALIVED);
+        snprintf(a.unit, sizeof a.unit, "%s", in->unit ?: machine->pod ? POD : KEEPALIVED);
         return adopt_run(&a, e);
 }
 
@@ -445,6 +447,35 @@ static void a_failed_agent_is_taken_back_before_keepalived_is_touched(void **sta
         expect_adopted(*state);
 }
 
+static void a_resumed_run_reads_keepalived_s_state_again(void **state) {
+        find(KEEPALIVED)->active = find(KEEPALIVED)->enabled = false;
+        assert_int_equal(run_until(*state, adopt, 0), KILLED);
+        find(KEEPALIVED)->active = find(KEEPALIVED)->enabled = true;
+        assert_int_equal(run(*state, adopt), 0);
+        assert_int_equal(run(*state, undo), 0);
+        expect_as_before(*state);
+}
+
+static int adopt_other_unit(const struct adopt_input *in, struct config *c, struct error *e) {
+        struct adopt_input other = *in;
+
+        other.unit = OTHER;
+        return adopt(&other, c, e);
+}
+
+static void a_resumed_run_does_not_ignore_another_unit(void **state) {
+        assert_int_equal(run_until(*state, adopt, HAND_OVER_LINES - 3), KILLED);
+        assert_int_equal(run(*state, adopt_other_unit), EXIT_FAILED);
+        assert_string_equal(machine->story, "");
+        assert_int_equal(run(*state, undo), 0);
+
+        find(OTHER)->active = true;
+        assert_int_equal(run_until(*state, adopt, 0), KILLED);
+        assert_int_equal(run(*state, adopt_other_unit), 0);
+        assert_true(find(OTHER)->masked && !find(OTHER)->active);
+        assert_false(find(KEEPALIVED)->masked);
+}
+
 static void put(void *state, const char *file, const char *text) {
         char path[PATH_MAX];
 
@@ -535,6 +566,8 @@ int main(void) {
                 machine_test(a_killed_hand_over_is_completed_or_undone),
                 machine_test(a_killed_undo_is_completed),
                 machine_test(a_failed_agent_is_taken_back_before_keepalived_is_touched),
+                machine_test(a_resumed_run_reads_keepalived_s_state_again),
+                machine_test(a_resumed_run_does_not_ignore_another_unit),
                 machine_test(an_invalid_configuration_blocks_the_undo_only_after_the_switch),
                 machine_test(a_pod_s_manifest_is_kept_and_comes_back),
                 machine_test(a_killed_hand_over_of_a_pod_is_completed_or_undone),

@@ -7,11 +7,13 @@
 #include "agent/state/generation/keys.h"
 #include "agent/state/keys/rotation_rules.h"
 #include "agent/state/keys/rules.h"
-#include "agent/state/members/vip_record.h"
+#include "agent/state/members/lost.h"
 #include "agent/state/render/live_config.h"
 #include <errno.h>
 #include <sys/stat.h>
 #include <time.h>
+
+enum { CLOCK_MARGIN_S = 300 }; /* a join often follows a recovery at once, and the clocks may differ */
 
 typedef int read_fn(const struct etcd_client *client, void *ret, struct error *e);
 
@@ -84,17 +86,41 @@ int join_generation_note(const struct join *join, int64_t number, struct error *
         return join_file_put(join->root, JOIN_GENERATION, text, strlen(text), e);
 }
 
-/* Compares the generation's time with that of JOIN_CONFIG. Enrollment wrote that file and compared the
- * clocks. It waits for a rollout to finish, so a generation of the same second began afterwards. A timestamp
- * in the future came from a wrong clock, and is ignored. */
-static bool began_after_enrollment(const struct join *join, const json_t *generation) {
-        json_int_t at = json_int(generation, "at");
+/* Compares a master's timestamp with that of JOIN_CONFIG. Enrollment wrote that file and compared the clocks.
+ * A timestamp in the future came from a wrong clock, and is ignored. */
+static bool is_after_enrollment(const struct join *join, int64_t at_s, int64_t margin_s) {
         char path[PATH_MAX];
         struct stat st;
 
         if (root_path(path, join->root, JOIN_DIR "/" JOIN_CONFIG) < 0 || stat(path, &st) < 0)
                 return false;
-        return generation_number(generation) > 1 && at >= st.st_mtime && at <= time(NULL);
+        return at_s >= st.st_mtime + margin_s && at_s <= time(NULL);
+}
+
+/* Enrollment waits for a rollout to finish, so a generation of the same second began afterwards. */
+static bool began_after_enrollment(const struct join *join, const json_t *generation) {
+        return generation_number(generation) > 1 && is_after_enrollment(join, json_int(generation, "at"), 0);
+}
+
+bool join_predates_recovery(const struct join *join, const struct lost *lost) {
+        return is_after_enrollment(join, lost_recovered_s(lost), CLOCK_MARGIN_S);
+}
+
+static int read_lost(const struct etcd_client *client, void *ret, struct error *e) {
+        return lost_read(client, ret, NULL, e);
+}
+
+/* A recovery drops the record of the generations, which would show an upgrade or a change of keys. */
+static int check_no_recovery(struct join *join, struct error *e) {
+        struct lost lost = { 0 };
+        const int r = read_etcd(join, "for the cluster's generation", read_lost, &lost, e);
+
+        if (r < 0 || !join_predates_recovery(join, &lost))
+                return r;
+        return error_file(
+                e, -ESTALE, NULL,
+                "the cluster was recovered after this machine enrolled, so its keys and configuration "
+                "may be outdated. Run `triarch reset` here, then join again");
 }
 
 /* Older releases neither send the number nor store it. A recovery can lower it. */
@@ -154,7 +180,7 @@ int join_check_generation(struct join *join, struct error *e) {
 
         if (is_offline_root(join->root))
                 return 0;
-        if ((r = load_record(join, &rec, e)) < 0)
+        if ((r = check_no_recovery(join, e)) < 0 || (r = load_record(join, &rec, e)) < 0)
                 return r;
         if (!rec.current_gen)
                 return 0;

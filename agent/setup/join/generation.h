@@ -9,7 +9,10 @@
 int join_generation_note(const struct join *join, int64_t number, struct error *e);
 /* Returns true if `generation` is not the one that this machine enrolled with. */
 bool join_is_outdated_by(const struct join *join, const json_t *generation);
-/* Fails if the cluster's configuration has changed since this machine enrolled. */
+struct lost;
+/* Tells whether the cluster was recovered after this machine enrolled. */
+bool join_predates_recovery(const struct join *join, const struct lost *lost);
+/* Fails if the cluster was recovered, or its configuration has changed, since this machine enrolled. */
 int join_check_generation(struct join *join, struct error *e);
 /* Checks only the encryption keys, once this machine is an etcd member. From then on a rollout waits for it.
  */

@@ -99,6 +99,10 @@ static uint64_t next_generation(const struct lost *l, const struct vrrp_list *la
         return second * PER_SECOND + (last->gen % LISTS * VRRP_LIST_MEMBERS + position) * SLOT;
 }
 
+int64_t lost_recovered_s(const struct lost *l) {
+        return (int64_t)(l->since / PER_SECOND);
+}
+
 int lost_plan(struct lost *l, const struct vrrp_list *last, const struct vrrp_list_member *self,
               uint64_t now_s, struct vrrp_list *ret) {
         *ret = (struct vrrp_list){ .n = 1, .v = { *self } };

@@ -65,6 +65,9 @@ char *lost_render(const struct lost *l); /* NULL: out of memory */
 /* Returns the index of the machine with this name or address, or -1. */
 int lost_find(const struct lost *l, const char *machine);
 void lost_drop(struct lost *l, size_t i);
+/* Returns the wall clock time of the last recovery, or 0 if there was none. Releases whose generations did
+ * not follow the time give a date in 1970. */
+int64_t lost_recovered_s(const struct lost *l);
 /* Plans a recovery on `self`, starting from the list `last`. Adds the lost machines to *l and creates the
  * new member list. Its generation follows the time, so that the later of two independent recoveries wins.
  * Within a second, the newer `last` or the later master in it wins. Returns -E2BIG if there are too many lost

@@ -6,7 +6,9 @@
 #include "agent/cli/command.h"
 #include "agent/setup/join/config.h"
 #include "agent/setup/join/generation.h"
+#include "agent/state/members/lost.h"
 #include <fcntl.h>
+#include <utime.h>
 
 static void test_missing_words_are_asked_for(void **state) {
         struct fixture *f = fixture_begin(state);
@@ -319,12 +321,39 @@ static void test_time_decides_if_the_master_sends_no_generation(void **state) {
         fixture_end(f);
 }
 
+static bool predates_recovery_at(const struct fixture *f, time_t at) {
+        struct vrrp_list_member self = { .id = 1, .name = "host1" };
+        struct lost lost = { 0 };
+        struct vrrp_list list;
+
+        assert_int_equal(vrrp_ip_parse("192.0.2.1", &self.address), 0);
+        assert_int_equal(lost_plan(&lost, &(struct vrrp_list){ 0 }, &self, (uint64_t)at, &list), 0);
+        return join_predates_recovery(&f->join, &lost);
+}
+
+static void test_a_later_recovery_outdates_a_join(void **state) {
+        struct fixture *f = fixture_begin(state);
+        const time_t now = time(NULL), enrolled = now - 86400;
+        char path[PATH_MAX];
+
+        run_until(f, STEP_ETCD);
+        file_under(f, JOIN_DIR "/" JOIN_CONFIG, path);
+        assert_int_equal(utime(path, &(struct utimbuf){ enrolled, enrolled }), 0);
+        assert_false(join_predates_recovery(&f->join, &(struct lost){ 0 }));
+        assert_false(predates_recovery_at(f, enrolled - 1));
+        assert_false(predates_recovery_at(f, enrolled + 60)); /* this machine's clock may be behind */
+        assert_true(predates_recovery_at(f, enrolled + 3600));
+        assert_false(predates_recovery_at(f, now + 3600));
+        fixture_end(f);
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 tmp_test(test_refused_join_leaves_nothing),
                 tmp_test(test_resumed_join_takes_new_run_options),
                 tmp_test(test_any_other_generation_outdates_a_join),
                 tmp_test(test_time_decides_if_the_master_sends_no_generation),
+                tmp_test(test_a_later_recovery_outdates_a_join),
                 tmp_test(test_missing_words_are_asked_for),
                 tmp_test(test_is_cut_and_calls_again),
                 tmp_test(test_discovery_has_its_time),

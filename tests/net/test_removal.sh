@@ -176,6 +176,19 @@ dead_master() {
 	expect "a dead master is not drained, even while it is Ready" default/data-d '!drain' '!Continue' 'was removed'
 }
 
+# The member is gone, and the command was interrupted before it deleted the Node.
+old_removal() {
+	local record='{"id": "0000000000000007", "name": "again", "address": "10.9.0.7", "witness": false, "destroyed": false}'
+	add_node again 10.9.0.7 z
+	must etcd_ctl put /triarch/leaving/0000000000000007 "$record"
+	invoke master remove again --yes
+	expect "an old removal keeps a machine that is a worker now" '^status 0' 'kept the Node again'
+	must kubectl label node again node-role.kubernetes.io/control-plane=
+	must etcd_ctl put /triarch/leaving/0000000000000007 "$record"
+	invoke master remove again --yes
+	check "but deletes the master's own Node" is_deleted node again
+}
+
 serving_master() {
 	must ip address add $serving/24 dev eth0
 	add_master $serving i
@@ -216,6 +229,7 @@ job
 slow_pods
 running_master
 dead_master
+old_removal
 own_reset
 reset_worker
 serving_master

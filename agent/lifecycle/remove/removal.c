@@ -8,6 +8,7 @@
 #include "agent/base/common/wait.h"
 #include "agent/failover/dns/move.h"
 #include "agent/lifecycle/maintenance/standby.h"
+#include "agent/lifecycle/node/report.h"
 #include "agent/lifecycle/remove/peer_lock.h"
 #include "agent/state/members/lost.h"
 #include "agent/state/members/masters.h"
@@ -200,7 +201,23 @@ static bool is_taken_over(const struct removal *r, const struct master_ref *old,
         return m && m->who.id != old->id;
 }
 
-static int remove_node(const char *name, struct error *e) {
+enum { NODE_REMOVED, NODE_KEPT };
+
+/* An interrupted removal may be completed after the machine has joined again as a worker. */
+static int try_remove_node(struct kube *api, const char *name, bool resumed, struct error *e) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        const int k = resumed ? kube_get(api, &(struct kube_ref){ "v1", "Node", NULL, name }, &node, e) : 0;
+        struct node_info now;
+
+        if (k < 0 && k != -ENOENT)
+                return k;
+        node_info_read(node, &now);
+        if (now.role == NODE_WORKER && (now.ready || now.syncs))
+                return NODE_KEPT;
+        return traces_remove_node(api, name, e);
+}
+
+static int remove_node(const char *name, bool resumed, struct error *e) {
         const struct waiting w = wait_begin(LIMIT_S * UINT64_C(1000000), PAUSE_MS);
         CLEANUP(kube_freep) struct kube *api = NULL;
         int k = kube_open(KUBE_ADMIN_CONF, NULL, &api, e);
@@ -209,7 +226,7 @@ static int remove_node(const char *name, struct error *e) {
                 return k;
         kube_limits(api, ADMISSION_TIMEOUT_MS, 0);
         do
-                k = traces_remove_node(api, name, e);
+                k = try_remove_node(api, name, resumed, e);
         while (k == -EAGAIN && !admission_has_blocked(e) && wait_more(&w));
         return k;
 }
@@ -227,9 +244,12 @@ int removal_clean(struct removal *r, const struct master_ref *old, struct error 
                 return k;
         if (is_taken_over(r, old, old->name))
                 return 0;
-        if ((k = remove_node(old->name, e)) < 0)
+        if ((k = remove_node(old->name, !membership_by_id(&r->members, old->id), e)) < 0)
                 return k;
-        say("no Node, Lease, endpoint or pending request of %s remains in Kubernetes", old->name);
+        if (k == NODE_KEPT)
+                say("kept the Node %s, which is a worker now", old->name);
+        else
+                say("no Node, Lease, endpoint or pending request of %s remains in Kubernetes", old->name);
         return 0;
 }
 

@@ -51,6 +51,10 @@ target_link_libraries(objectmove PRIVATE triarch-agent-cli)
 add_executable(catchup net/catchup.c)
 target_link_libraries(catchup PRIVATE triarch-agent-cli)
 
+# What a recovery does with the old cluster's keys and Nodes, through agent/lifecycle/recover/aftermath.h.
+add_executable(aftermath net/aftermath.c)
+target_link_libraries(aftermath PRIVATE triarch-agent-cli)
+
 # A full etcd, through agent/base/clients/etcd_maintenance.h.
 add_executable(etcdcare net/etcdcare.c)
 target_link_libraries(etcdcare PRIVATE triarch-agent-remove)

@@ -198,8 +198,9 @@ change 'Snapshot.*two days' 'touch -d "-3 days" /etc/triarch/members.json' daily
 change 'Snapshot.*not saved' 'mount -o remount,ro /var/lib/triarch/snapshots; ! daily' 'mount -o remount,rw /var/lib/triarch/snapshots; daily'
 cp -p /etc/triarch/config.yaml "$dir/without-copies.yaml"
 key=$("$triarch" snapshot new-key | grep -Eom 1 "seal-[0-9a-f]{8,}")
+mkdir /run/share
 sed -i "/^kind: AgentConfiguration/a snapshotCopies: {directory: /run/share, sealTo: $key}" /etc/triarch/config.yaml
-change 'SnapshotCopy.*/run/share' '! daily' 'mkdir /run/share; daily'
+change 'SnapshotCopy.*no copy in /run/share' 'rmdir /run/share; ! daily' 'mkdir /run/share; daily'
 cp -p "$dir/without-copies.yaml" /etc/triarch/config.yaml
 start_proxy() {
 	stop proxy

@@ -8,6 +8,7 @@
 #include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/readdress/job.h"
+#include "agent/lifecycle/recover/aftermath.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/job.h"
 #include <errno.h>
@@ -210,6 +211,7 @@ static int recover(struct recover *x, struct error *e) {
         if ((r = recover_run(x, e)) < 0)
                 return r;
         print_next_steps(x->config);
+        recover_print_missing(x);
         recover_warn_missing_pods(x);
         if (recover_in_standby(x))
                 clean_line(stderr, "triarch: warning: this master is in standby, so no node holds the VIP. "

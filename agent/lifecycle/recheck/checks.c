@@ -31,6 +31,7 @@ static const struct check {
         { "AgentFiles", ON_MASTER | ON_WITNESS, recheck_agent_files, NULL },
         { "Snapshot", ON_MASTER, recheck_snapshot, NULL },
         { "SnapshotCopy", ON_MASTER, recheck_snapshot_copy, NULL },
+        { "SnapshotCopy", ON_MASTER, recheck_share, NULL },
         { "ServiceRules", ON_MASTER | SETTLED, recheck_service_rules, NULL },
         { "KernelModule", ON_ALL | SETTLED, host_modules_verify, "host/modules" },
         { "Sysctl", ON_ALL, host_sysctls_verify, "host/sysctls" },

@@ -26,12 +26,13 @@ void recheck_host_name(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_kubelet_files(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_master_files(const struct phase_ctx *ctx, struct node_findings *out);
 
-/* Those of files.c, snapshots.c and traffic.c. */
+/* Those of files.c, snapshots.c, share.c and traffic.c. */
 void recheck_manifests(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_manifest_copies(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_agent_files(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_snapshot(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_snapshot_copy(const struct phase_ctx *ctx, struct node_findings *out);
+void recheck_share(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_interface_forwarding(const struct phase_ctx *ctx, struct node_findings *out);
 void recheck_service_rules(const struct phase_ctx *ctx, struct node_findings *out);
 

@@ -6,7 +6,9 @@
 #include "agent/base/common/time_text.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/file.h"
+#include "agent/lifecycle/recheck/recovery.h"
 #include "agent/setup/journal/installed.h"
+#include "agent/setup/preflight/again.h"
 #include <sys/stat.h>
 
 #define MASTER_LABEL "node-role.kubernetes.io/control-plane"
@@ -27,6 +29,7 @@ enum {
 void findings_exchange_done(struct findings_exchange *x) {
         node_findings_done(&x->own);
         node_findings_done(&x->others);
+        node_findings_done(&x->from_api);
         silence_done(&x->silence);
         free(x->published);
         free(x->stored);
@@ -53,16 +56,19 @@ void findings_exchange_stamp(struct findings_exchange *x) {
         x->checked_us = monotonic_us();
 }
 
-/* Renders `own`, `more` unless it is NULL, and the stamp unless valid_s is 0. The result is malloc'ed. */
+/* Renders this node's findings, `more` unless it is NULL, and the stamp unless valid_s is 0. The result is
+ * malloc'ed. */
 static char *render(const struct findings_exchange *x, const struct node_findings *more, int64_t valid_s) {
         CLEANUP(jread_decref)
         json_t *list = node_findings_json(&x->own), *rest = more ? node_findings_json(more) : NULL;
+        CLEANUP(jread_decref) json_t *from_api = node_findings_json(&x->from_api);
         struct node_stamp stamp = { .worker = x->worker,
                                     .checked_s = x->checked_s,
                                     .uptime_s = x->checked_us / 1000000,
                                     .valid_s = valid_s };
 
         memcpy(stamp.node, x->node, sizeof stamp.node);
+        json_array_extend(list, from_api);
         json_array_extend(list, rest);
         if (valid_s && *x->node)
                 json_array_append_new(list, node_stamp_json(&stamp));
@@ -103,6 +109,20 @@ static struct kube *local_client(struct findings_exchange *x, const struct confi
 }
 
 /* ---- this node's findings ---- */
+
+void findings_exchange_check_api(struct findings_exchange *x, const struct config *master) {
+        CLEANUP(node_findings_done) struct node_findings now = { .node = x->node };
+        struct kube *k = x->genuine && master && !master->witness ? local_client(x, master) : NULL;
+        struct error e;
+
+        if (!k || recheck_recovery(k, &x->from_api, &now, &e) < 0)
+                return;
+        node_findings_done(&x->from_api);
+        for (size_t i = 0; i < now.n; i++)
+                if (!preflight_is_silenced(&(struct phase_ctx){ .config = master, .root = "" },
+                                           now.v[i].check))
+                        node_findings_copy(&x->from_api, &now.v[i]);
+}
 
 static const char *annotation(const json_t *node) {
         return kube_string(node, "metadata", "annotations", NODE_FINDINGS_KEY, NULL);

@@ -81,7 +81,7 @@ static int check_master(struct recheck *r, struct error *e) {
         return check_node(&(struct phase_ctx){ .config = c, .root = "" }, r, e);
 }
 
-static void check(struct recheck *r) {
+static void check(struct recheck *r, bool last_round) {
         const int64_t began_us = monotonic_us();
         struct error e = { 0 };
         int k;
@@ -93,6 +93,11 @@ static void check(struct recheck *r) {
         k = r->exchange.worker ? node_with_context("", check_node, r, &e) : check_master(r, &e);
         if (k == 0)
                 r->check_us = began_us + CHECK_US;
+        findings_exchange_store(&r->exchange);
+        /* Only now, so that a slow API server does not hold back the other findings. */
+        if (k < 0 || last_round)
+                return;
+        findings_exchange_check_api(&r->exchange, r->config);
         findings_exchange_store(&r->exchange);
 }
 
@@ -107,7 +112,7 @@ static void *run(void *arg) {
                 stops = fds[0].revents;
                 client = fds[1].revents ? accept4(r->listener, NULL, NULL, SOCK_CLOEXEC) : -1;
                 if (client >= 0 || stops || left_ms(r->check_us) == 0)
-                        check(r);
+                        check(r, stops);
                 closep(&client);
                 findings_exchange_publish(&r->exchange, r->config);
                 if (left_ms(r->exchange_us) > 0)

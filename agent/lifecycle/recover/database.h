@@ -37,11 +37,11 @@ void database_done(struct database *d);
 
 /* Splits an entry of the bucket "key". Returns 0 or -EBADMSG. */
 int database_key_parse(struct span revision, struct span record, struct database_key *ret);
-/* Visits the newest revision of each key that is not deleted and not under /triarch/, in revision order.
+/* Visits the newest revision of each key that is neither deleted nor omitted, in revision order.
  * The key is valid only during the call. A result other than 0 stops the walk and is returned. */
 typedef int (*database_key_fn)(void *userdata, const struct database_key *key);
 int database_each(const struct database *d, database_key_fn fn, void *userdata);
-/* Reads the newest value of a key under /triarch/. *ret is malloc'ed, or NULL if there is no such key. The
+/* Reads the newest value of an omitted key. *ret is malloc'ed, or NULL if there is no such key. The
  * caller frees it even after a failure. Returns 0 or a negative errno. */
 int database_own_text(const struct database *d, const char *name, char **ret);
 

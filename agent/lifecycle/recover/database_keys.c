@@ -2,6 +2,7 @@
  *
  * A hash table of bounded size maps each key name to its newest record. Names that do not fit are left for
  * another scan of the file, so a larger database takes more time but no more memory. */
+#include "agent/lifecycle/features/content/service.h"
 #include "agent/lifecycle/recover/database_priv.h"
 #include <errno.h>
 #include <openssl/evp.h>
@@ -123,13 +124,19 @@ static struct slot *find_slot(const struct pass *p, struct span name) {
         return &p->slots[i];
 }
 
+/* triarch's keys describe the old masters and their work. The exception only says that the cluster has a list
+ * of images, without which no master would look for them. */
+static bool is_omitted(struct span name) {
+        return span_begins(name, "/triarch/") && !span_is(name, CONTENT_KEY);
+}
+
 /* The table never shrinks during a pass, so a pass sees either all records of a name or none. */
 static int note_record(void *userdata, const struct database_key *key) {
         struct pass *p = userdata;
         struct slot *slot;
 
         /* etcdutl raises the revision with a record that has no name. */
-        if (!key->name.size || span_begins(key->name, "/triarch/"))
+        if (!key->name.size || is_omitted(key->name))
                 return 0;
         if (!(slot = find_slot(p, key->name)))
                 return -ENOMEM;

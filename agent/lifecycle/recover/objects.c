@@ -2,6 +2,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/lifecycle/drain/evict.h"
 #include "agent/lifecycle/features/rotation/publish.h"
+#include "agent/lifecycle/recover/aftermath.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/remove/claims.h"
 #include "agent/setup/init/phase_kube.h"
@@ -71,6 +72,8 @@ static int forget_lost(const struct recover *x, struct kube *k, struct error *e)
         for (const struct vrrp_list_member *m = l->v; m < l->v + l->n && r == 0; m++) {
                 if (recover_is_self(x, m))
                         continue;
+                if (k)
+                        recover_keep_marks(x, k, m->name);
                 remove_node(k, m->name);
                 r = traces_remove_endpoint(x->config, &x->client, vrrp_ip_text(&m->address).v, e);
         }
@@ -84,14 +87,16 @@ int recover_objects(struct recover *x, struct error *e) {
 
         if (r < 0)
                 return r;
-        if ((r = forget_lost(x, k, e)) < 0)
+        if ((r = recover_omitted_apply(x, e)) < 0 || (r = forget_lost(x, k, e)) < 0)
                 return r;
         recover_ring_rewrite(x, k);
         /* First, because a move that swapped two addresses would swap the updated objects back. */
         if (x->map_addresses)
                 x->map_addresses();
-        if (k)
-                uncordon(x, k); /* the update waits for new CoreDNS pods, which need a node */
+        if (k) { /* the update waits for new CoreDNS pods, which need a node */
+                uncordon(x, k);
+                recover_clean_nodes(x, k);
+        }
         recover_catch_up(x, k);
         if (!k)
                 return 0;

@@ -7,6 +7,7 @@
 #include "agent/lifecycle/features/rotation/resume.h"
 #include "agent/lifecycle/maintenance/lock_journal.h"
 #include "agent/lifecycle/maintenance/standby.h"
+#include "agent/lifecycle/recover/aftermath.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/repair/journal.h"
 #include "agent/lifecycle/rollout/apply/step.h"
@@ -221,7 +222,7 @@ static int begin(struct recover *x, struct error *e) {
                 return r;
         if ((r = recover_ring_store(x, e)) < 0)
                 return r;
-        if ((r = recover_generation_store(x, e)) < 0)
+        if ((r = recover_generation_store(x, e)) < 0 || (r = recover_omitted_store(x, e)) < 0)
                 return r;
         /* Only now, because a bare machine has just received this list from the snapshot. */
         if ((r = lost_load(x->root, &lost, e)) < 0)

@@ -45,6 +45,18 @@ bool image_archives_have(const char *digest) {
                 link(store_path(&bundles, digest, from), store_path(&image_archives, digest, to)) == 0);
 }
 
+bool image_archives_lack(const struct image_list *l, size_t i) {
+        const struct listed_image *x = &l->v[i];
+        char path[PATH_MAX];
+
+        if (strcmp(l->arch, oci_arch()) != 0) /* such a master keeps no archives */
+                return false;
+        if (access(image_archives_toc_path(x->archive, path), F_OK) == 0)
+                return false;
+        return !store_has(&image_archives, x->archive) && !store_has(&bundles, x->archive) &&
+               !(*x->bundled && store_has(&bundles, x->bundled));
+}
+
 const char *image_archives_toc_path(const char *archive, char out[PATH_MAX]) {
         char name[OCI_DIGEST + sizeof TOC_SUFFIX];
 

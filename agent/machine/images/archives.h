@@ -21,6 +21,9 @@ int image_archives_lock(int *ret_fd, struct error *e);
 int image_archives_create(struct error *e);
 /* Tests whether the whole file is here. One that a stored bundle has is linked first. */
 bool image_archives_have(const char *digest);
+/* Tests whether this master has no source for the list's image number i: neither its archive, nor the bundle
+ * that it came from. Changes nothing. */
+bool image_archives_lack(const struct image_list *l, size_t i);
 /* Formats the path of an archive's TOC. Returns out. */
 const char *image_archives_toc_path(const char *archive, char out[PATH_MAX]);
 /* Stores a TOC under both names, which also syncs the names of the blobs. */

@@ -118,21 +118,27 @@ static int unknown_format(const char *key, struct error *e) {
 
 /* ---- the options ---- */
 
+int workers_options_parse(const char *text, size_t size, struct workers_options *ret) {
+        CLEANUP(jread_decref) json_t *o = jread_parse(text, size);
+        const struct table t = options_table(ret);
+
+        *ret = (struct workers_options)WORKERS_DEFAULTS;
+        if (jread_object(o, t.v, NULL) < 0)
+                return -EPROTO;
+        ret->application_timeout_us = json_int(o, "applicationTimeoutUs");
+        return 0;
+}
+
 int workers_options_load(const struct etcd_client *c, struct workers_options *ret, struct error *e) {
         CLEANUP(etcd_value_done) struct etcd_value v = { 0 };
-        CLEANUP(jread_decref) json_t *o = NULL;
-        const struct table t = options_table(ret);
         int r = etcd_get(c, WORKERS_OPTIONS_KEY, &v, e);
 
         *ret = (struct workers_options)WORKERS_DEFAULTS;
         if (r < 0 || !v.data)
                 return r;
+        r = workers_options_parse(v.data, v.size, ret);
         ret->revision = v.revision;
-        o = jread_parse(v.data, v.size);
-        if (jread_object(o, t.v, NULL) < 0)
-                return unknown_format(WORKERS_OPTIONS_KEY, e);
-        ret->application_timeout_us = json_int(o, "applicationTimeoutUs");
-        return 0;
+        return r < 0 ? unknown_format(WORKERS_OPTIONS_KEY, e) : 0;
 }
 
 int workers_options_store(const struct etcd_client *c, const struct workers_options *o, struct error *e) {

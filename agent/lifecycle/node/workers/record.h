@@ -29,6 +29,8 @@ struct workers_options {
 };
 #define WORKERS_DEFAULTS                                                                                     \
         { .max_unavailable = 10, .percent = true }
+/* Parses the value of WORKERS_OPTIONS_KEY. Returns 0 or -EPROTO. Pure. */
+int workers_options_parse(const char *text, size_t size, struct workers_options *ret);
 int workers_options_load(const struct etcd_client *c, struct workers_options *ret, struct error *e);
 int workers_options_store(const struct etcd_client *c, const struct workers_options *o, struct error *e);
 /* Parses the value of --max-unavailable, such as "3" or "25%". The error has EXIT_INPUT. Pure. */

@@ -1,0 +1,30 @@
+/* The checks for what a recovery has not brought back. They read the API, unlike those of checks.h.
+ *
+ * The images follow from present facts. The rest would leave no trace, so `recover` lists it in the ConfigMap
+ * kube-system/triarch-recovery, with one key for each item:
+ *
+ *      node.NAME     {"labels": {KEY: VALUE}, "taints": [TAINT], "untainted": true}
+ *      volume.NAME   {"claim": "NAMESPACE/NAME", "node": NAME, "path": PATH}
+ *
+ * A master deletes the key of an item that is done, and the operator that of an unwanted one. Errors are as
+ * in agent/base/clients/kube.h. */
+#ifndef AGENT_RECHECK_RECOVERY_H
+#define AGENT_RECHECK_RECOVERY_H
+
+#include "agent/base/clients/kube.h"
+#include "agent/base/common/node_findings.h"
+
+struct local_claim;
+struct taints;
+
+/* Lists the labels and taints that the operator has put on a lost master's Node, if there are any.
+ * `configured` has the taints that a new master gets anyway. */
+int recovery_list_node(struct kube *k, const json_t *node, const struct taints *configured, struct error *e);
+/* Lists a volume whose data was on the disk of the machine that `node` has replaced. */
+int recovery_list_volume(struct kube *k, const char *node, const struct local_claim *claim, struct error *e);
+
+/* Adds the findings of the master out->node. `before` has those of the previous call. */
+int recheck_recovery(struct kube *k, const struct node_findings *before, struct node_findings *out,
+                     struct error *e);
+
+#endif

@@ -2,8 +2,9 @@
 # Creates a cluster with the README's quick start. Then types the commands of dead-master.md, upgrade-kubernetes.md and
 # backup-restore.md in docs/operations, compares their output with the pages, and prints the transcript.
 # for_lab() has the differences: the lab's versions, a local mirror for --download, no confirmations, and a short settle time.
+# lab/restore_drill has the restore on a new machine.
 #
-#   PARTS   the parts to run (default: "replace upgrade new_machine quorum_loss roll_back")
+#   PARTS   the parts to run (default: "replace upgrade quorum_loss roll_back")
 # Level: long, untimed
 # Frugal
 # shellcheck source=tests/lab/changes.sh
@@ -112,17 +113,6 @@ part_upgrade() {
         expect "all nodes are Ready, and none is cordoned" nodes_ready "${machines[@]}"
 }
 
-part_new_machine() {
-        snapshot_and_change lost
-        cp "$snapshot" "$lab_state/cluster.snapshot"
-        machines_wipe
-        new_machines host1
-        cp "$lab_state/cluster.snapshot" "$snapshot"
-        follow_page backup-restore 'Restore on a new machine'
-        expect_restored lost
-        finish_recovery
-}
-
 part_quorum_loss() {
         k create configmap survivor
         k --server "https://${machine_address[host1]}:6443" get configmap survivor # the write has reached host1
@@ -146,7 +136,7 @@ use_bare_machines
 downloads_start "$kube_old_minor" "$kube_minor"
 say "=== the quick start, at $SECONDS s"
 quick_start
-for part in ${PARTS:-replace upgrade new_machine quorum_loss roll_back}; do
+for part in ${PARTS:-replace upgrade quorum_loss roll_back}; do
         "part_$part"
 done
 finish

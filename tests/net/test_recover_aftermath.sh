@@ -13,7 +13,7 @@ omitted=(
 	vip/{members,keys,gone,seen/1,box/1,reserved/10.9.0.2}  # written again for the only master
 	{removed,leaving}/1 learners/1 enroll/positions         # of members that no longer exist
 	enroll/tokens/abcdef                                    # revoked on purpose
-	upkeep/{turn,absence,node/n1,leaves/n1}                 # work and reports of the old machines
+	upkeep/{turn,absence,node/n1,leaves/n1,consent/1}       # work and reports of the old machines
 	upkeep/paused                                           # the recovery pauses, and says so
 	declared/{state,outline,question/1,answer/1}            # the master's file is generation 1; an open rollout is named
 	declared/keys/{request,answer}/1 declared/adoption      # messages between the old masters
@@ -46,7 +46,7 @@ keys() {
 	local key
 	while read -r key; do
 		[[ " ${omitted[*]} $kept" == *" $key"* ]] || bad "the table lacks /triarch/$key"
-	done < <(grep -rhoE '("/triarch/|RECORD_PREFIX "|VIP_ETCD_PREFIX ")[a-z/]+' "$here/../../agent" |
+	done < <(grep -rhoE '("/triarch/|RECORD_PREFIX "|VIP_ETCD_PREFIX ")[a-z][a-z/]*' "$here/../../agent" |
 		sed 's|"/triarch/||; s|RECORD_PREFIX "|declared/|; s|VIP_ETCD_PREFIX "|vip/|' | sort -u)
 	for key in "${omitted[@]}" $kept; do must etcd_ctl put "/triarch/$key" x; done
 	save keys.db

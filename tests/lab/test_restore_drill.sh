@@ -1,6 +1,6 @@
 #!/bin/bash
 # The drill of docs/operations/backup-restore.md, with the page's own commands: encrypted copies on a share, an added image, the loss of
-# all three masters, and a worker that survives. Prints the transcript and the time of the recovery.
+# all three masters, and a worker that survives. Then the same copy at another site. Prints the transcript and the time of the recovery.
 # Level: long, untimed
 # Frugal
 # shellcheck source=tests/lab/changes.sh
@@ -131,6 +131,26 @@ bring_back() {
         expect "no action is needed" poll 150 status_has 'No action is needed'
 }
 
+# The machine has host2's address, and the VIP changes too.
+other_site() {
+        local address=${machine_address[host2]} new_vip=${vip%.*}.193
+
+        machines_fresh host2
+        downloads_give_digests host2
+        cp "$off_site"/* "$lab_state/host2/root/root"
+        on host2 sh -c 'echo host1 >/etc/hostname && hostname host1'
+        type_line host2 "$(grep -o 'ip address add .*' "$lab_source/docs/$page")"
+        type_section $page 'Restore on a new machine' on_host2
+        printf '%s %s\n' "${machine_address[host1]}" "$address" "$vip/$prefix" "$new_vip/$prefix" >"$lab_state/host2/root/root/mapping"
+        type_line host2 'triarch cluster readdress /root/mapping'
+        on host2 ip address delete "${machine_address[host1]}/$prefix" dev eth0
+        expect "at another site, the new VIP serves the Secret" poll 60 k --server "https://$new_vip:6443" get secret drill
+}
+
+on_host2() {
+        for_lab | sed 's/^host1#/host2#/'
+}
+
 [ "$page_version" ] || die "failed to find the page's Kubernetes version"
 use_bare_machines
 downloads_start "$kube_minor"
@@ -147,4 +167,5 @@ expect "all nodes are Ready" nodes_ready "${machines[@]}" "$worker"
 expect "the Secret is back" [ "$(k get secret drill -o 'jsonpath={.data.value}' | base64 -d)" = kept ]
 expect "the worker's pod has kept running" [ "$(worker_container)" = "$container" ]
 expect "the recovered cluster has a copy on the share" on host1 sh -c 'ls /mnt/backup/triarch/host1-*'
+other_site
 finish

@@ -11,6 +11,7 @@
 #include "agent/lifecycle/recover/aftermath.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/job.h"
+#include "agent/lifecycle/recover/source_verdict.h"
 #include <errno.h>
 #include <inttypes.h>
 
@@ -145,7 +146,8 @@ static int check(struct recover *x, bool json, struct error *e) {
 }
 
 static void print_loss(const struct recover *x) {
-        char age[SNAPSHOT_TEXT], key[ENCRYPTION_TEXT];
+        char age[SNAPSHOT_TEXT];
+        struct decrypt_report needed;
 
         if (x->source->kind == SOURCE_BACKUP)
                 puts("Everything written after this backup was taken will be missing.");
@@ -164,11 +166,11 @@ static void print_loss(const struct recover *x) {
                      "keys "
                      "return, and every worker must join again.");
         if (x->config->witness && x->ring.n == 0 &&
-            encryption_find_missing(&x->source->db, NULL, NULL, key) > 0)
+            encryption_try(&x->source->db, NULL, NULL, &needed) == 0 && needed.n)
                 clean_line(stdout,
                            "The data is encrypted with the key %s, which a witness does not have. The next "
                            "master that joins needs this key.",
-                           key);
+                           needed.v[0].key);
 }
 
 static void print_next_steps(const struct config *c) {
@@ -256,6 +258,8 @@ int cmd_recover(int argc, char **argv) {
         if (r == 0 && (r = refuse_options(&x, &common, only_check, &e)) == 0 &&
             (!key_file || (r = snapshot_key_read(key_file, key, &e)) == 0))
                 r = only_check ? check(&x, common.json, &e) : recover(&x, &e);
+        if (r < 0)
+                source_name_better(x.source, x.root, x.key, &e);
         secret_wipe(key, sizeof key);
         return r < 0 ? error_print(&e) : EXIT_DONE;
 }

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 enum { DAY_S = 86400, AUTOMATIC_ATTEMPTS = 3, MIB = 1 << 20 };
-enum { SPARE_BYTES = 256 * MIB }; /* etcd preallocates two WAL files of 64 MB, and needs room to grow */
 
 #define refuse(verdict, ...) (error_set(why, EXIT_FAILED, __VA_ARGS__), (verdict))
 
@@ -41,7 +40,7 @@ static bool belongs(const struct repair_facts *f, const struct membership_master
 
 static enum repair_verdict check_rebuild(const struct repair_facts *f, const struct membership_master *own,
                                          struct error *why) {
-        const uint64_t needed = f->database_bytes + SPARE_BYTES;
+        const uint64_t needed = f->database_bytes + REPAIR_SPARE_BYTES;
 
         if (membership_may_replace(&f->members, own, false, why) < 0)
                 return REPAIR_BLOCKED;

@@ -8,6 +8,9 @@
 #include "agent/lifecycle/repair/journal.h"
 #include "agent/machine/runtime/log_tail.h"
 
+/* The free space that etcd needs beside its database: it preallocates two WAL files of 64 MB, and grows. */
+enum { REPAIR_SPARE_BYTES = 256 << 20 };
+
 enum repair_mode {
         REPAIR_BY_COMMAND,
         REPAIR_FORCED, /* needs no sign of damage */

@@ -201,11 +201,16 @@ const struct command tree_backup[] = {
         { .path = "recover",
           .needs = NEEDS_ROOT,
           .run = cmd_recover,
-          .summary = "recover the cluster on this machine alone after most masters are lost",
-          .usage = "--lost NODES [--disk DIRS]\n--lost NODES --from FILE [--key FILE] [--go-back]\n--check "
+          .summary = "restore a master's lost files, or the cluster after most masters are lost",
+          .usage = "[--from FILE]\n--lost NODES [--disk DIRS]\n--lost NODES --from FILE [--key FILE] "
+                   "[--go-back]\n--check "
                    "[OPTIONS]",
           .description =
-                  "Recovers a cluster that has permanently lost a majority of its masters. This machine "
+                  "If this master has lost files, such as /etc/kubernetes, but its etcd data is intact, "
+                  "restores "
+                  "only those files, from the newest local snapshot or from `--from`.\n"
+                  "Otherwise, recovers a cluster that has permanently lost a majority of its masters. This "
+                  "machine "
                   "becomes the only member. The command refuses to run while etcd has a quorum or one of the "
                   "lost masters responds. To complete an interrupted recovery, run the command again.\n"
                   "It uses the newest data from the local etcd member and the `--disk` directories, or else "
@@ -225,6 +230,8 @@ const struct command tree_backup[] = {
                         "a triarch or etcdctl snapshot, or a copy of member/snap/db; it may be compressed"),
                   KEY, LIST("disk", "DIRS", "etcd data directories of lost masters; the newest data is used"),
                   FLAG("go-back", "restore the snapshot even though this single-master cluster is healthy"),
+                  FLAG("drop-unreadable",
+                       "omit the Secrets whose encryption key is lost for good, and list them"),
                   FLAG("check", "only restore to a temporary file in TMPDIR or /var/tmp, and show the data's "
                                 "age and contents"),
                   { "output", 'o', OPT_STRING, "text|json", "output format of --check; default: text" },

@@ -75,8 +75,9 @@ refused 'host2 is not lost: its etcd' "${order[@]}"
 on host2 systemctl kill --signal CONT pod-etcd
 on host2 systemctl stop kubelet pod-etcd pod-kube-apiserver
 refused 'host2 is not lost: its agent' "${order[@]}"
-refused 'list them all: --lost host1,host2' --lost host1
+refused 'host2 is not lost: its agent' --lost host1
 machine_kill host2
+refused 'list them all: --lost host1,host2' --lost host1
 
 # A step may be over before the signal comes: the next run then does not tell of it.
 for moment in "${moments[@]}"; do

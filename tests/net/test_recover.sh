@@ -115,7 +115,7 @@ cp "$manifests/kube-apiserver.yaml" "$dir"
 sed -i 's/kube-apiserver:v.*/kube-apiserver:v1.30.9/' "$manifests/kube-apiserver.yaml"
 refused 3 'this machine runs v1.30.9' --from "$dir/plain"
 rm "$manifests/kube-apiserver.yaml"
-refused 1 'kube-apiserver.yaml: the manifest is missing. Put it back'
+refused 2 'encrypted with the key aescbc:v1:one.*put the manifest back first'
 cp "$dir/kube-apiserver.yaml" "$manifests"
 init "$dir/other"
 root=$dir/other refused 3 'Use a snapshot of this cluster' --from "$dir/plain"
@@ -123,7 +123,7 @@ sed -i "s/host1/host2/; s/$self/172.18.0.155/" "$dir/other/etc/kubernetes/manife
 root=$dir/other refused 3 "neither this cluster's CA nor any of its etcd members" --from "$dir/etcdctl.db"
 root=$dir/other refused 2 'is unusable.*--from FILE'
 mount -t tmpfs -o size=200k full "$data"
-refused 1 'No space left' --from "$dir/plain"
+refused 2 'has 0 MiB of free space' --from "$dir/plain"
 umount "$data"
 
 cp "$root/etc/triarch/config.yaml" "$dir"

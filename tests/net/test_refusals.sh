@@ -120,6 +120,7 @@ no_quorum() {
 	eventually "reset warns on a master that may be the last" says 'warning: etcd has no quorum.*Continue\?' decline_reset 2
 	refuses "a member is not rebuilt without a majority" 1 'no healthy majority' master repair --force
 	refuses "a master whose etcd runs is not lost" 2 'n2 is not lost: its etcd is reachable' recover --lost n2,n3
+	refuses "and is asked before any advice to wipe it" 2 'n2 is not lost: its etcd is reachable' recover
 	end "${pid[n2]}"
 	refuses "nor is one whose agent runs" 2 'n2 is not lost: its agent is reachable' recover --lost n2,n3
 	stop_agent 2
@@ -139,11 +140,13 @@ recovery() {
 	stop own_api
 	impatient refuses "a recovery fails if etcd does not start" 1 "See etcd's log" recover
 	cp "$journal" "$dir"
+	check "status names the unfinished recovery" says 'recovery on this master was interrupted. Run `triarch recover`' \
+		on 1 status --socket "$dir/a1/agent.sock"
 	start_member 1 new 1
 	sed -i 's/"cluster": [0-9]*/"cluster": 1/' "$journal"
 	refuses "or if it serves another cluster" 1 'not running with the data that was restored' recover
 	sed 's/"revision": /&9/' "$dir/journal.json" >"$journal"
-	refuses "or older data" 1 'not running with the data that was restored' recover
+	refuses "with older data, the journal is not resumed" 2 'discarding the journal' recover
 }
 
 start_masters

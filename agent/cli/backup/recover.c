@@ -40,15 +40,10 @@ static int count_objects(const struct source *s, struct counts *ret, struct erro
         return r < 0 ? source_read_failed(s, r, e) : 0;
 }
 
-/* etcd often stores no name in the database for a member that joined later. */
-static const char *member_label(const struct etcd_member *m) {
-        return *m->name ? m->name : m->peer_url;
-}
-
 static const char *member_name(const struct database *d, uint64_t id) {
         for (size_t i = 0; i < d->members.n; i++)
                 if (d->members.v[i].id == id)
-                        return member_label(&d->members.v[i]);
+                        return d->members.v[i].name;
         return "an unknown member";
 }
 
@@ -79,6 +74,22 @@ static bool warning_text(const struct recover *x, size_t i, char *out, size_t si
         return true;
 }
 
+static json_t *dropped_json(const struct recover *x) {
+        json_t *list = x->drop_unreadable ? json_array() : NULL;
+
+        for (const char *s = x->dropped; s && *s; s = strchr(s, '\n') + 1)
+                json_array_append_new(list, json_stringn(s, strcspn(s, "\n")));
+        return list;
+}
+
+static void print_dropped(const struct recover *x) {
+        if (x->n_dropped)
+                printf("  omits     %zu object%s whose encryption key is lost:\n", x->n_dropped,
+                       x->n_dropped == 1 ? "" : "s");
+        for (const char *s = x->dropped; s && *s; s = strchr(s, '\n') + 1)
+                clean_line(stdout, "            %.*s", (int)strcspn(s, "\n"), s);
+}
+
 static json_t *source_json(const struct recover *x, const struct counts *counts) {
         json_t *objects = json_object(), *members = json_array(), *warnings = json_array();
         const struct source *s = x->source;
@@ -90,10 +101,11 @@ static json_t *source_json(const struct recover *x, const struct counts *counts)
                 json_array_append_new(members, json_string(s->db.members.v[i].name));
         for (size_t i = 0; warning_text(x, i, text, sizeof text); i++)
                 json_array_append_new(warnings, json_string(text));
-        return json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o*}", "source", s->name, "ageSeconds",
-                         (json_int_t)(time(NULL) - s->time_s), "keys", (json_int_t)s->db.n_keys, "revision",
-                         (json_int_t)s->db.revision, "index", (json_int_t)s->db.index, "objects", objects,
-                         "members", members, "warnings", warnings, "snapshot",
+        return json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o*, s:o*}", "source", s->name,
+                         "ageSeconds", (json_int_t)(time(NULL) - s->time_s), "keys", (json_int_t)s->db.n_keys,
+                         "revision", (json_int_t)s->db.revision, "index", (json_int_t)s->db.index, "objects",
+                         objects, "members", members, "warnings", warnings, "dropped", dropped_json(x),
+                         "snapshot",
                          s->kind == SOURCE_SNAPSHOT ? snapshot_verdict_json(s->name, &s->verdict) : NULL);
 }
 
@@ -115,9 +127,10 @@ static void print_source(const struct recover *x, const struct counts *counts) {
         fputs("\n  members  ", stdout);
         for (size_t i = 0; i < s->db.members.n; i++) {
                 putchar(' ');
-                clean_print(stdout, member_label(&s->db.members.v[i]), false);
+                clean_print(stdout, s->db.members.v[i].name, false);
         }
         putchar('\n');
+        print_dropped(x);
         fflush(stdout);
         for (size_t i = 0; warning_text(x, i, text, sizeof text); i++)
                 clean_line(stderr, "triarch: warning: %s", text);
@@ -152,14 +165,14 @@ static void print_loss(const struct recover *x) {
         else if (x->from)
                 printf("Everything written in the %s since the snapshot was taken will be missing.\n",
                        snapshot_age_text(x->source->time_s, age));
-        else
+        else if (!x->has_quorum)
                 puts("The most recent writes may be missing: the lost masters may have committed writes that "
                      "are not in this data.");
         if (x->own_revision > x->source->db.revision)
                 printf("This machine's own etcd data is newer (revision %" PRIu64
                        "). It will be moved, not deleted.\n",
                        x->own_revision);
-        if (x->bare)
+        if (x->bare && !x->restores_files)
                 puts("This machine gets the CAs of the snapshot. If you have rotated them since, the old "
                      "keys "
                      "return, and every worker must join again.");
@@ -192,6 +205,21 @@ static void map_addresses(void) {
                            e.message);
 }
 
+static int restore_files(struct recover *x, struct error *e) {
+        int r;
+
+        puts("This master has lost files, but its etcd data is intact. The data and the members stay.");
+        for (size_t i = 0; i < x->warnings.n; i++)
+                clean_line(stderr, "triarch: warning: %s", x->warnings.v[i]);
+        if ((r = recover_run(x, e)) < 0)
+                return r;
+        clean_line(stdout, "The files of %s are restored. No data was lost.", x->config->node_name);
+        if (x->awaits_others)
+                puts("etcd has no quorum yet, because it is down on other masters too. Run `triarch status` "
+                     "on them.");
+        return 0;
+}
+
 static int recover(struct recover *x, struct error *e) {
         CLEANUP(closep) int lock = -1;
         struct counts counts = { 0 };
@@ -201,6 +229,8 @@ static int recover(struct recover *x, struct error *e) {
                 return r;
         if ((r = phase_lock(x->root, &lock, e)) < 0 || (r = recover_plan(x, e)) < 0)
                 return r;
+        if (x->files_only)
+                return restore_files(x, e);
         if (x->source) {
                 if ((r = count_objects(x->source, &counts, e)) < 0)
                         return r;
@@ -239,13 +269,10 @@ int cmd_recover(int argc, char **argv) {
         const char *key_file = NULL;
         bool only_check = false;
         const struct binding table[] = {
-                { "lost", &x.lost },
-                { "from", &x.from },
-                { "key", &key_file },
-                { "disk", &x.disks },
-                { "go-back", &x.go_back },
-                { "check", &only_check },
-                { 0 },
+                { "lost", &x.lost },       { "from", &x.from },
+                { "key", &key_file },      { "disk", &x.disks },
+                { "go-back", &x.go_back }, { "drop-unreadable", &x.drop_unreadable },
+                { "check", &only_check },  { 0 },
         };
         struct error e = { .status = EXIT_FAILED };
         uint8_t key[PKI_X25519_SIZE];

@@ -2,16 +2,90 @@
  * because it is often a mount point. */
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/repair/rules.h"
 #include <assert.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #define FRESH "member.recovered"
 
 enum { RAISE = 1000000000, RAISE_PER_S = 10000, MAX_AGE_S = 20 * 365 * 86400, WAL_MAX = 1 << 16 };
+
+/* ---- space ---- */
+
+enum { MIB = 1 << 20, ELEMENT_BYTES = 16, LOG_BYTES = 128 * MIB /* two preallocated WAL files */ };
+
+/* A fifth is for the unused ends of pages. */
+static int add_size(void *userdata, const struct database_key *key) {
+        *(uint64_t *)userdata += (ELEMENT_BYTES + key->revision.size + key->record.size) * 6 / 5;
+        return 0;
+}
+
+struct space {
+        dev_t device;
+        uint64_t free;
+};
+
+/* A bare machine lacks the directory, so its nearest parent counts. */
+static int space_at(const char *dir, struct space *ret, struct error *e) {
+        char path[PATH_MAX], *slash;
+        struct statvfs fs;
+        struct stat st;
+
+        snprintf(path, sizeof path, "%s", dir);
+        while (access(path, F_OK) < 0 && (slash = strrchr(path, '/')) && strcmp(path, "/") != 0)
+                slash[slash == path] = '\0';
+        if (stat(path, &st) < 0 || statvfs(path, &fs) < 0)
+                return error_errno(e, -errno, dir, "failed to read the free space");
+        *ret = (struct space){ st.st_dev, (uint64_t)fs.f_bavail * fs.f_frsize };
+        return 0;
+}
+
+static int refuse_space(const char *dir, uint64_t free, uint64_t needed, struct error *e) {
+        return error_set(e, EXIT_PREFLIGHT,
+                         "%s has %" PRIu64 " MiB of free space, but the recovered etcd needs %" PRIu64
+                         " MiB there, or it would soon reject writes. Free some space, for example by moving "
+                         "the directories member.before-* of earlier recoveries to another disk",
+                         dir, free / MIB, (needed + MIB - 1) / MIB);
+}
+
+/* Returns the space that a file on that device gives back when it is deleted. */
+static uint64_t size_on(const struct stat *st, dev_t device) {
+        return st->st_dev == device ? (uint64_t)st->st_blocks * 512 : 0;
+}
+
+int recover_data_check_space(const struct recover *x, struct error *e) {
+        uint64_t database = 0, spare = REPAIR_SPARE_BYTES;
+        struct space data = { 0 }, log = { 0 };
+        char path[PATH_MAX];
+        struct stat st;
+        int r;
+
+        if ((r = database_each(&x->source->db, add_size, &database)) < 0)
+                return source_read_failed(x->source, r, e);
+        if ((r = space_at(x->data_dir, &data, e)) < 0)
+                return r;
+        if (*x->wal_dir && (r = space_at(x->wal_dir, &log, e)) < 0)
+                return r;
+        if (*x->wal_dir && log.device != data.device) {
+                if (log.free < LOG_BYTES)
+                        return refuse_space(x->wal_dir, log.free, LOG_BYTES, e);
+                spare -= LOG_BYTES;
+        }
+        if (root_path_below(path, "", x->data_dir, FRESH "/snap/db") == 0 && stat(path, &st) == 0)
+                data.free += size_on(&st, data.device);
+        /* The scratch file is deleted before etcd starts. */
+        const uint64_t scratch = fstat(x->source->fd, &st) == 0 ? size_on(&st, data.device) : 0;
+        const uint64_t needed = database + (spare > scratch ? spare - scratch : 0);
+
+        return data.free < needed ? refuse_space(x->data_dir, data.free + scratch, needed + scratch, e) : 0;
+}
+
+/* ---- the new data ---- */
 
 /* Returns a revision higher than any that a client can have seen, however old the data is. It is also
  * higher than the revisions of an earlier recovery from the same snapshot on a machine that has since been
@@ -24,6 +98,23 @@ static uint64_t raised_revision(const struct recover *x) {
                RAISE_PER_S * (uint64_t)(age_s < 0           ? 0
                                         : age_s > MAX_AGE_S ? MAX_AGE_S
                                                             : age_s);
+}
+
+uint64_t recover_data_planned_for(const struct recover_journal *j) {
+        if (j->own_revision > 0)
+                return (uint64_t)j->own_revision;
+        return j->revision > RAISE ? (uint64_t)j->revision - RAISE : 0;
+}
+
+bool recover_data_is_swapped(const struct recover *x) {
+        return !root_has_below("", x->data_dir, FRESH);
+}
+
+void recover_data_discard(const struct recover *x) {
+        char dir[PATH_MAX];
+
+        if (root_path_below(dir, "", x->data_dir, FRESH) == 0)
+                member_dir_remove(dir);
 }
 
 static int write_fresh(struct recover *x, const char *dir) {
@@ -44,6 +135,7 @@ static int write_fresh(struct recover *x, const char *dir) {
         f.member = ids[1] >> 2 | UINT64_C(1) << 62;
         x->journal.cluster = (int64_t)f.cluster;
         x->journal.revision = (int64_t)f.revision;
+        x->journal.own_revision = (int64_t)x->own_revision;
         return member_dir_write(dir, &x->source->db, &f);
 }
 

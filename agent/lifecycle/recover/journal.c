@@ -18,6 +18,8 @@ int recover_journal_parse(const char *text, size_t size, struct recover_journal 
         int r = jread_object(o, fields, NULL);
 
         ret->former = (struct vrrp_list){ 0 };
+        ret->own_revision = json_int(o, "ownRevision");
+        snprintf(ret->disks, sizeof ret->disks, "%s", json_text(o, "disks"));
         if (r >= 0 && former)
                 r = members_from_json(former, &ret->former);
         return r < 0 ? r : members_from_json(masters, &ret->masters);
@@ -45,10 +47,12 @@ int recover_journal_load(const char *root, struct recover_journal *ret, struct e
 int recover_journal_store(const char *root, const struct recover_journal *j, struct error *e) {
         CLEANUP(jread_decref)
         json_t *o =
-                json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o*}", "next", j->next, "from", j->from, "cluster",
-                          (json_int_t)j->cluster, "revision", (json_int_t)j->revision, "goneBefore",
-                          (json_int_t)j->lost_before, "masters", members_to_json(&j->masters), "former",
-                          j->former.n ? members_to_json(&j->former) : NULL);
+                json_pack("{s:s, s:s, s:I, s:I, s:I, s:o, s:o*, s:o*, s:o*}", "next", j->next, "from",
+                          j->from, "cluster", (json_int_t)j->cluster, "revision", (json_int_t)j->revision,
+                          "goneBefore", (json_int_t)j->lost_before, "masters", members_to_json(&j->masters),
+                          "former", j->former.n ? members_to_json(&j->former) : NULL, "ownRevision",
+                          j->own_revision ? json_integer(j->own_revision) : NULL, "disks",
+                          *j->disks ? json_string(j->disks) : NULL);
         CLEANUP(freep) char *text = o ? json_dumps(o, JSON_INDENT(1)) : NULL;
         int r = text ? root_store(root, RECOVER_JOURNAL, 0600, text) : -ENOMEM;
 

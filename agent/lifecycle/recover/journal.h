@@ -1,9 +1,9 @@
 /* The journal that records the progress of an unfinished recovery. RECOVER_JOURNAL has this format:
  *
  *   {"next": WORD, "from": TEXT, "cluster": N, "revision": N, "goneBefore": N, "masters": LIST,
- *    "former": LIST}
+ *    "former": LIST, "ownRevision": N, "disks": TEXT}
  *
- * LIST is a member list (members/list.h). "former" is omitted if it is empty. */
+ * LIST is a member list (members/list.h). The last three are optional. */
 #ifndef AGENT_RECOVER_JOURNAL_H
 #define AGENT_RECOVER_JOURNAL_H
 
@@ -20,6 +20,8 @@ struct recover_journal {
         int64_t lost_before;       /* `since` of the list `lost`; while unchanged, no node is removed yet */
         struct vrrp_list masters;  /* before the recovery */
         struct vrrp_list former;   /* masters that were removed since the data was saved */
+        int64_t own_revision;      /* of the data that the recovery replaces; 0: unknown */
+        char disks[1024];          /* --disk */
 };
 /* Parses a journal; a pure function. Returns 0, -EBADMSG or -EPROTO. */
 int recover_journal_parse(const char *text, size_t size, struct recover_journal *ret);

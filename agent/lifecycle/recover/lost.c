@@ -2,20 +2,17 @@
  * be running on the other side of a network partition. So the operator must name each of them, and the
  * recovery is rejected if this machine can reach one. */
 #include "agent/state/members/lost.h"
-#include "agent/base/clients/agent.h"
-#include "agent/base/common/jread.h"
+#include "agent/base/common/destroy.h"
 #include "agent/base/common/ports.h"
 #include "agent/base/common/rootpath.h"
-#include "agent/base/common/wait.h"
 #include "agent/base/util/text.h"
 #include "agent/lifecycle/recover/priv.h"
+#include "agent/lifecycle/recover/survivors.h"
 #include "agent/state/members/list.h"
 #include "agent/state/members/minority.h"
 #include "agent/state/members/self.h"
-#include <poll.h>
 
-enum { PORTS = 3, UNREACHABLE_US = 1500000 }; /* a lost SYN is retransmitted after one second */
-enum { OTHER_TIMEOUT_MS = 1000 };             /* check_ports_closed() catches a slower master */
+enum { OTHER_TIMEOUT_MS = 1000 }; /* survivors_probe() catches a slower master */
 
 /* Without its node IP, this machine cannot tell whether the others are lost, and its etcd cannot start. */
 static int refuse_moved(const struct recover *x, struct error *e) {
@@ -54,29 +51,39 @@ static int refuse_other_quorum(const struct recover *x, struct error *e) {
         return 0;
 }
 
-int recover_refuse_quorum(const struct recover *x, struct error *e) {
+/* The old data is always kept. A cluster of one member keeps its quorum too, but it loses its latest writes,
+ * so the operator must ask for that. */
+static bool may_replace(const struct recover *x, const struct etcd_members *working) {
+        const bool is_wanted = working->n == 1 && (x->go_back || x->drop_unreadable);
+        const struct destroy_facts facts = { .at_risk = DESTROY_ETCD_DATA | (is_wanted ? 0 : DESTROY_QUORUM),
+                                             .keepable = DESTROY_ETCD_DATA };
+
+        return destroy_decide(facts).action == DESTROY_PROCEED;
+}
+
+int recover_refuse_quorum(struct recover *x, struct error *e) {
         struct etcd_members members;
         int r;
 
         if (is_offline_root(x->root))
                 return 0;
-        if ((r = refuse_moved(x, e)) < 0)
+        if ((r = refuse_moved(x, e)) < 0 || x->files_only)
                 return r;
         if (minority_list_checked(x->root, &x->client, &members, e) < 0)
                 return refuse_other_quorum(x, e);
-        if (x->go_back && members.n == 1)
+        x->has_quorum = true;
+        if (may_replace(x, &members))
                 return 0;
         return error_set(
                 e, EXIT_PREFLIGHT, "etcd has a quorum, so there is nothing to recover. %s",
-                members.n == 1
+                x->restores_files ? "To restore only the missing files, run `triarch recover` without options"
+                : members.n == 1
                         ? "To restore a snapshot and discard all later writes, use --from FILE --go-back"
                         : "To replace a failed master, run `triarch master replace NAME`");
 }
 
 bool recover_is_self(const struct recover *x, const struct vrrp_list_member *m) {
-        struct vrrp_ip self;
-
-        return vrrp_ip_parse(x->config->advertise_address, &self) == 0 && vrrp_ip_equal(&self, &m->address);
+        return survivors_is_self(x->config, m);
 }
 
 /* ---- identifying the masters ---- */
@@ -102,6 +109,24 @@ static void add_voters(struct vrrp_list *l, const struct etcd_members *members) 
         }
 }
 
+void recover_name_members(const struct recover *x) {
+        const struct source_file *f = source_file(x->source, TRIARCH_MEMBERS_FILE);
+        struct etcd_members *members = &x->source->db.members;
+        struct vrrp_list list = { 0 };
+        struct error unused;
+        struct vrrp_ip ip;
+
+        if (!f || members_parse(f->text, f->size, f->path, &list, &unused) < 0)
+                minority_load_list(x->root, &list);
+        for (struct etcd_member *m = members->v; m < members->v + members->n; m++) {
+                if (*m->name || vip_record_address(m, &ip) < 0)
+                        continue;
+                const int i = find(&list, vrrp_ip_text(&ip).v);
+
+                snprintf(m->name, sizeof m->name, "%s", i < 0 ? vrrp_ip_text(&ip).v : list.v[i].name);
+        }
+}
+
 /* Lists the masters that only the data knows. Their Nodes return with it, and would block their join. */
 static void list_former(struct recover *x, const struct vrrp_list *listed) {
         struct vrrp_list all = *listed, *former = &x->journal.former;
@@ -123,6 +148,7 @@ static void list_former(struct recover *x, const struct vrrp_list *listed) {
 static int list_masters(struct recover *x, struct error *e) {
         const struct source_file *f = source_file(x->source, TRIARCH_MEMBERS_FILE);
         struct vrrp_list theirs = { 0 }, *ret = &x->journal.masters;
+        const struct vrrp_list earlier = *ret; /* of an interrupted recovery, which has removed them */
         int r;
 
         if (f) {
@@ -137,6 +163,8 @@ static int list_masters(struct recover *x, struct error *e) {
         if (!x->from || (x->source->db.revision > x->own_revision && ret->gen == theirs.gen))
                 add_voters(ret, &x->source->db.members);
         ret->gen += !ret->gen;
+        if (earlier.n)
+                *ret = earlier;
         if (vrrp_list_check(ret) < 0)
                 return error_file(e, -EBADMSG, x->source->name,
                                   "cannot determine the cluster's masters from this data. Use a snapshot");
@@ -145,113 +173,114 @@ static int list_masters(struct recover *x, struct error *e) {
         return 0;
 }
 
-static int check_named(const struct recover *x, const struct vrrp_list *l, struct error *e) {
-        char words[4096], all[VRRP_LIST_MEMBERS * VRRP_LIST_NAME] = "", *rest = words;
-        unsigned others = 0, named = 0;
+/* Writes the names of the other masters, separated by commas. Returns their number. */
+static size_t name_others(const struct recover *x, const struct vrrp_list *l, char *out, size_t size) {
+        size_t n = 0;
 
+        *out = '\0';
         for (size_t i = 0; i < l->n; i++)
-                if (!recover_is_self(x, &l->v[i])) {
-                        text_append(all, sizeof all, "%s%s", others ? "," : "", l->v[i].name);
-                        others |= 1U << i;
-                }
+                if (!recover_is_self(x, &l->v[i]))
+                        text_append(out, size, "%s%s", n++ ? "," : "", l->v[i].name);
+        return n;
+}
+
+/* Returns how many other masters --lost names. */
+static int count_named(const struct recover *x, const struct vrrp_list *l, const char *others,
+                       struct error *e) {
+        char words[4096], *rest = words;
+        unsigned named = 0;
+
         snprintf(words, sizeof words, "%s", x->lost ? x->lost : "");
         for (const char *word; (word = strtok_r(rest, ", \t\n", &rest));) {
                 int i = find(l, word);
 
-                if (i < 0 || !(others & 1U << i))
+                if (i < 0 || recover_is_self(x, &l->v[i]))
                         return error_set(e, EXIT_INPUT, "--lost: %s is %s. %s%s", word,
                                          i < 0 ? "not a master of this cluster" : "this machine",
-                                         others ? "The other masters are "
-                                                : "There are no other masters, so omit --lost",
-                                         all);
+                                         *others ? "The other masters are "
+                                                 : "There are no other masters, so omit --lost",
+                                         others);
                 named |= 1U << i;
         }
-        if (named == others)
+        return __builtin_popcount(named);
+}
+
+/* ---- what the other masters show ---- */
+
+static const struct survivor *find_survivor(const struct recover *x, const struct config *c,
+                                            const struct vrrp_list *l, struct survivors *ret) {
+        *ret = (struct survivors){ 0 };
+        if (!is_offline_root(x->root))
+                survivors_probe(c, l, ret);
+        return ret->n ? ret->v : NULL;
+}
+
+void recover_name_survivor(const struct recover *x, const struct config *c, struct error *e) {
+        const struct survivor *s;
+        struct survivors found;
+        struct vrrp_list list;
+
+        minority_load_list(x->root, &list);
+        if ((s = find_survivor(x, c, &list, &found)))
+                text_append(e->message, sizeof e->message,
+                            ". %s is not lost: %s. Keep it running. If its cluster works, you can also run "
+                            "`triarch master replace %s` there",
+                            s->name, s->sign, c->node_name);
+}
+
+int recover_expect_quorum(struct recover *x, struct error *e) {
+        char others[VRRP_LIST_MEMBERS * VRRP_LIST_NAME];
+        struct survivors found;
+        struct vrrp_list list;
+
+        minority_load_list(x->root, &list);
+        add_voters(&list, &x->own_members);
+        const size_t n_others = name_others(x, &list, others, sizeof others);
+
+        if (n_others == 0)
+                return 0;
+        if (find_survivor(x, x->config, &list, &found)) {
+                x->awaits_others = 2 * (found.with_etcd + 1) <= n_others + 1;
+                return 0;
+        }
+        return error_set(
+                e, EXIT_PREFLIGHT,
+                "the files are restored, but etcd has no quorum, because no other master responds. Start "
+                "them. If they are lost for good, make sure that they are wiped or disconnected, and "
+                "list them all: --lost %s",
+                others);
+}
+
+int recover_find_lost(struct recover *x, struct error *e) {
+        char others[VRRP_LIST_MEMBERS * VRRP_LIST_NAME];
+        const struct vrrp_list *l = &x->journal.masters;
+        const bool were_named = l->n > 0; /* for an interrupted recovery */
+        const struct survivor *s;
+        struct survivors found;
+        int r;
+
+        if ((r = list_masters(x, e)) < 0)
+                return r;
+        const size_t n_others = name_others(x, l, others, sizeof others);
+
+        if ((r = count_named(x, l, others, e)) < 0 || n_others == 0)
+                return r;
+        /* Before the advice below, which must never be followed for a master that runs. */
+        if ((s = find_survivor(x, x->config, l, &found)))
+                return error_set(
+                        e, EXIT_PREFLIGHT,
+                        "%s is not lost: %s. Run `triarch status` there: it may have newer data, and "
+                        "repairing it may restore the quorum. %s",
+                        s->name, s->sign,
+                        x->restores_files
+                                ? "To restore only this master's files, run `triarch recover` without --lost"
+                                : "To discard its data, power it off and run this command again");
+        if ((size_t)r == n_others || were_named)
                 return 0;
         return error_set(
                 e, EXIT_PREFLIGHT,
                 "the recovery would leave %s as the only member of the cluster. Make sure that every other "
                 "master is wiped or disconnected, and not just unreachable. Wiping destroys its local "
                 "volumes. Then list them all: --lost %s",
-                x->config->node_name, all);
-}
-
-/* ---- checking that they are unreachable ---- */
-
-static int still_alive(const char *name, const char *sign, struct error *e) {
-        return error_set(
-                e, EXIT_PREFLIGHT,
-                "%s is not lost: %s. Run `triarch status` there: it may have newer data, and repairing it "
-                "may restore the quorum. To discard its data, power it off and run this command again",
-                name, sign);
-}
-
-static int check_agents_unreachable(const struct recover *x, struct error *e) {
-        CLEANUP(jread_decref) json_t *report = NULL;
-        const json_t *m;
-        size_t i;
-
-        if (agent_status(x->config->socket_path, &report, e) < 0)
-                return 0;
-        json_array_foreach(json_object_get(report, "members"), i, m) {
-                const json_t *age = json_object_get(m, "ageMs");
-
-                if (json_is_integer(age) && json_integer_value(age) < UNREACHABLE_US / 1000)
-                        return still_alive(json_text(m, "name"), "its agent is reachable", e);
-        }
-        return 0;
-}
-
-static int start_connect(const struct vrrp_ip *ip, unsigned port) {
-        int fd = socket(ip->family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        struct sockaddr_storage sa;
-
-        if (fd >= 0)
-                (void)connect(fd, (struct sockaddr *)&sa, vrrp_ip_sockaddr(ip, (uint16_t)port, 0, &sa));
-        return fd;
-}
-
-/* Checks that no other master accepts a TCP connection. A connection is sufficient evidence, because etcd
- * without a quorum may not answer requests. A wiped machine refuses the connection. */
-static int check_ports_closed(const struct recover *x, const struct vrrp_list *l, struct error *e) {
-        static const char *const signs[PORTS] = { "its etcd is reachable", "its etcd is reachable",
-                                                  "its API server is reachable" };
-        const unsigned ports[PORTS] = { PORT_ETCD_MEMBERS, PORT_ETCD_CLIENTS, x->config->bind_port };
-        struct pollfd v[VRRP_LIST_MEMBERS * PORTS];
-        const struct waiting w = wait_begin(UNREACHABLE_US, 20);
-        size_t n = l->n * PORTS;
-        int r = 0;
-
-        for (size_t i = 0; i < n; i++) {
-                const struct vrrp_list_member *m = &l->v[i / PORTS];
-
-                v[i] = (struct pollfd){ recover_is_self(x, m) ? -1
-                                                              : start_connect(&m->address, ports[i % PORTS]),
-                                        POLLOUT, 0 };
-        }
-        do {
-                (void)poll(v, n, 0);
-                for (size_t i = 0; i < n && r == 0; i++)
-                        if (v[i].revents == POLLOUT)
-                                r = still_alive(l->v[i / PORTS].name, signs[i % PORTS], e);
-        } while (r == 0 && wait_more(&w));
-        for (size_t i = 0; i < n; i++)
-                closep(&v[i].fd);
-        return r;
-}
-
-int recover_find_lost(struct recover *x, struct error *e) {
-        struct vrrp_list *l = &x->journal.masters;
-        int r;
-
-        if ((r = list_masters(x, e)) < 0)
-                return r;
-        if ((r = check_named(x, l, e)) < 0)
-                return r;
-        /* Without --lost, that check has shown that there is no other master. */
-        if (is_offline_root(x->root) || !x->lost)
-                return 0;
-        if ((r = check_ports_closed(x, l, e)) < 0)
-                return r;
-        return check_agents_unreachable(x, e);
+                x->config->node_name, others);
 }

@@ -1,17 +1,15 @@
-/* The machine on which the cluster is recovered. The files on its disk take precedence. Only a bare
- * machine, which has no configuration or no CA, gets files from the snapshot. It then becomes the master
- * on which the snapshot was taken. */
+/* The machine on which the cluster is recovered. The files on its disk take precedence. A bare
+ * machine, which has no configuration or no CA, becomes the master on which the snapshot was taken. */
 #include "agent/base/clients/etcd_own.h"
 #include "agent/base/common/rootpath.h"
 #include "agent/base/common/text_file.h"
-#include "agent/base/config/key_state.h"
+#include "agent/base/util/text.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/snapshot/files.h"
 #include "agent/machine/bundle/install.h"
 #include "agent/setup/init/phase.h"
 #include "agent/state/render/hidden_manifest.h"
 #include "pki/kubelet.h"
-#include <libgen.h>
 
 #define CONFIG_COPY TRIARCH_CONFIG_FILE ".before-recovery"
 
@@ -26,8 +24,16 @@ static char *on_disk(const char *root, const char *below, const char *path) {
         return text;
 }
 
+static const struct source_file *to_restore(const struct recover *x, const char *path) {
+        const struct source_file *f = x->missing;
+
+        while (f && strcmp(f->path, path) != 0)
+                f = f->next;
+        return f || x->restores_files || !x->bare || !x->source ? f : source_file(x->source, path);
+}
+
 char *recover_file(const struct recover *x, const char *path) {
-        const struct source_file *f = x->bare && x->source ? source_file(x->source, path) : NULL;
+        const struct source_file *f = to_restore(x, path);
         char *text = on_disk(x->root, "", path);
 
         if (!text)
@@ -56,8 +62,7 @@ int recover_pod(const struct recover *x, const char *name, struct static_pod *re
                 return r;
         if (!(text = recover_file(x, path)))
                 return error_file(e, -ENOENT, path,
-                                  "the manifest is missing. Put it back; `triarch recover` stops and starts "
-                                  "the static pods itself");
+                                  "the manifest is missing. Run `triarch recover` to restore it");
         return static_pod_parse(text, strlen(text), path, ret, e);
 }
 
@@ -107,14 +112,14 @@ static bool has_name(const struct recover *x) {
 
 /* Checks that the snapshot suits a bare machine. Its certificates and manifests are valid for only one
  * node name and node IP. */
-static int check_bare(const struct recover *x, struct error *e) {
-        const struct snapshot_verdict *v = &x->source->verdict;
+static int check_bare(const struct recover *x, const struct source *snapshot, struct error *e) {
+        const struct snapshot_verdict *v = &snapshot->verdict;
         const struct config *c = x->config;
 
         if (v->missing.n)
-                return error_file(e, -ENODATA, x->from, "%s. Use another snapshot", v->missing.v[0]);
+                return error_file(e, -ENODATA, snapshot->name, "%s. Use another snapshot", v->missing.v[0]);
         if (strcmp(v->about.node, c->node_name) != 0)
-                return error_file(e, -EINVAL, x->from,
+                return error_file(e, -EINVAL, snapshot->name,
                                   "the snapshot was taken on %s, but this machine has lost its keys and "
                                   "needs its own. Use a snapshot taken on %s",
                                   v->about.node, c->node_name);
@@ -132,12 +137,24 @@ static int no_master(const struct recover *x, struct error *e) {
                 return error_set(
                         e, EXIT_PREFLIGHT,
                         "%s does not contain the configuration and keys of a master, and this machine has "
-                        "none. Run this command on a surviving master, or first restore " KUBE_DIR
-                        " and " TRIARCH_CONFIG_DIR " from a backup",
+                        "none. Run this command on a surviving master, or follow " RECOVER_BACKUP_STEPS,
                         x->from);
         return error_set(e, EXIT_PREFLIGHT,
                          "this machine lacks the configuration or keys of a master. Run this command on a "
                          "surviving master, or specify a snapshot with --from FILE");
+}
+
+static int resolve(const struct recover *x, struct error *e) {
+        int r = is_offline_root(x->root) ? 0 : config_resolve(x->config, e);
+
+        if (r < 0 && !root_has(x->root, TRIARCH_CONFIG_FILE))
+                text_append(e->message, sizeof e->message,
+                            ". This setting comes from the snapshot. Give this machine the interface name "
+                            "and the "
+                            "network of %s, or extract " SNAPSHOT_FILES TRIARCH_CONFIG_FILE
+                            " from the snapshot to " TRIARCH_CONFIG_FILE " and edit it",
+                            x->config->node_name);
+        return r;
 }
 
 static int read_config(struct recover *x, struct error *e) {
@@ -147,7 +164,9 @@ static int read_config(struct recover *x, struct error *e) {
 
         if (r < 0)
                 return r;
-        x->bare = root_has(x->root, RECOVER_BARE) || !root_has(x->root, TRIARCH_CONFIG_FILE);
+        config_free(TAKE_PTR(x->config));
+        x->bare = (root_has(x->root, RECOVER_BARE) && !x->was_set_up) ||
+                  !root_has(x->root, TRIARCH_CONFIG_FILE);
         if (!(text = recover_file(x, TRIARCH_CONFIG_FILE)))
                 return no_master(x, e);
         if ((r = config_parse(text, strlen(text), TRIARCH_CONFIG_FILE, NULL, &x->config, e)) < 0)
@@ -162,15 +181,22 @@ static int read_config(struct recover *x, struct error *e) {
         snprintf(ca, sizeof ca, "%s/ca.crt", x->config->cert_dir);
         if ((r = recover_check_readable(x, ca, e)) < 0)
                 return r;
-        x->bare |= !root_has_below(x->root, x->config->cert_dir, "ca.crt");
+        x->bare |= !x->restores_files && !root_has_below(x->root, x->config->cert_dir, "ca.crt");
         /* A resumed run has already restored the files, and needs no snapshot. */
-        if (x->bare && !*x->journal.next) {
-                if (!x->source || x->source->kind != SOURCE_SNAPSHOT)
+        if (x->bare && !*x->journal.next && !(x->restores_files && root_has(x->root, TRIARCH_CONFIG_FILE))) {
+                const struct source *snapshot = x->donor ?: x->source;
+
+                if (!snapshot || snapshot->kind != SOURCE_SNAPSHOT)
                         return no_master(x, e);
-                if ((r = check_bare(x, e)) < 0)
+                if ((r = check_bare(x, snapshot, e)) < 0)
                         return r;
         }
-        return is_offline_root(x->root) ? 0 : config_resolve(x->config, e);
+        return resolve(x, e);
+}
+
+int recover_client(const struct recover *x, const struct config *c, struct etcd_files *ret_files,
+                   struct etcd_client *ret, struct error *e) {
+        return etcd_own_client(c, x->root, ETCD_TIMEOUT_MS, ret_files, ret, e);
 }
 
 /* Reads etcd's settings from its manifest, which includes patches and manual changes. */
@@ -191,7 +217,7 @@ static int read_etcd(struct recover *x, struct error *e) {
                         "the etcd command must have --name=NAME and --initial-advertise-peer-urls=URL");
         snprintf(x->self.name, sizeof x->self.name, "%s", name);
         snprintf(x->self.peer_url, sizeof x->self.peer_url, "%.*s", (int)strcspn(url, ","), url);
-        return etcd_own_client(x->config, x->root, ETCD_TIMEOUT_MS, &x->files, &x->client, e);
+        return recover_client(x, x->config, &x->files, &x->client, e);
 }
 
 int recover_machine_read(struct recover *x, struct error *e) {
@@ -200,52 +226,7 @@ int recover_machine_read(struct recover *x, struct error *e) {
         return r < 0 ? r : read_etcd(x, e);
 }
 
-/* ---- restoring a bare machine ---- */
-
-static bool is_control_plane_manifest(const char *path) {
-        if (!span_begins(span_of(path), KUBE_MANIFESTS_DIR "/"))
-                return false;
-        for (enum control_pod p = 0; p < CONTROL_PODS; p++)
-                if (!strcmp(strrchr(path, '/') + 1, control_pod_file(p)))
-                        return true;
-        return false;
-}
-
-/* Restores one file from the snapshot. Control plane manifests go to the directory of the stopped pods,
- * because etcd must not start before its data is in place. */
-static int restore_file(const struct recover *x, const struct source_file *f, gid_t agent, struct error *e) {
-        bool waits = is_control_plane_manifest(f->path);
-        bool agents = span_begins(span_of(f->path), TRIARCH_CONFIG_DIR "/") && (f->mode & 044) == 040;
-        const mode_t dir_mode = strstr(f->path, "/" KEY_RING_DIR "/") ? 0700 : 0755;
-        char path[PATH_MAX], dir[PATH_MAX];
-        int r = root_path_below(path, x->root, waits ? RECOVER_DIR : "", f->path + 1);
-
-        if (r == 0)
-                r = file_mkdir_p(dirname(memcpy(dir, path, sizeof dir)), dir_mode);
-        if (r == 0)
-                r = file_write(path, f->mode, agents ? agent : (gid_t)-1, f->text, f->size, FILE_EXCL);
-        return r < 0 && r != -EEXIST ? error_errno(e, r, path, "failed to write") : 0;
-}
-
-/* Skips kubelet.conf, which refers to a certificate that no snapshot contains. Both are created again. */
-int recover_machine_fill(struct recover *x, struct error *e) {
-        const struct phase_ctx ctx = { .config = x->config, .root = x->root };
-        char mark[PATH_MAX];
-        gid_t agent;
-        int r;
-
-        if (!x->bare)
-                return 0;
-        recover_log("restoring the keys and configuration of %s from the snapshot", x->config->node_name);
-        if ((r = root_path(mark, x->root, RECOVER_BARE)) < 0 ||
-            (r = file_write(mark, 0600, (gid_t)-1, "", 0, 0)) < 0)
-                return error_errno(e, r, RECOVER_BARE, "failed to write");
-        r = phase_agent_gid(&ctx, &agent, e);
-        for (const struct source_file *f = x->source->files; f && r >= 0; f = f->next)
-                if (strcmp(f->path, KUBE_KUBELET_CONF) != 0 && !root_has(x->root, f->path))
-                        r = restore_file(x, f, agent, e);
-        return r;
-}
+/* ---- completing a bare machine ---- */
 
 /* Sets `upgraded` so that the phases keep the files that were restored from the snapshot. */
 int recover_machine_set_up(struct recover *x, struct error *e) {

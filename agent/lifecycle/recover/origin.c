@@ -1,4 +1,4 @@
-/* The check of which cluster an etcd backup belongs to. Unlike a triarch snapshot, a backup has no
+/* The check of which cluster some data belongs to. Unlike a triarch snapshot, an etcd database has no
  * metadata, so the evidence comes from two ConfigMaps in its data and from its member list. */
 #include "agent/lifecycle/recover/priv.h"
 #include <glob.h>
@@ -11,8 +11,7 @@ DEFINE_CLEANUP(BIO *, BIO_free)
 
 struct evidence {
         const char *own_ca; /* PEM */
-        enum { CA_ABSENT, CA_ENCRYPTED, CA_OTHER, CA_OURS } ca;
-        char kubernetes[64];
+        struct recover_origin found;
 };
 
 static bool has_suffix(struct span s, const char *text) {
@@ -54,9 +53,9 @@ static void note_ca(struct evidence *v, struct span config_map) {
         const struct span pem = find_text(config_map, "-----BEGIN CERTIFICATE-----\n");
 
         if (span_begins(config_map, "k8s:enc:"))
-                v->ca = CA_ENCRYPTED;
+                v->found.ca = ORIGIN_CA_ENCRYPTED;
         else if (pem.size)
-                v->ca = shares_a_key(v->own_ca, pem) ? CA_OURS : CA_OTHER;
+                v->found.ca = shares_a_key(v->own_ca, pem) ? ORIGIN_CA_OURS : ORIGIN_CA_OTHER;
 }
 
 static void note_version(struct evidence *v, struct span config_map) {
@@ -66,7 +65,7 @@ static void note_version(struct evidence *v, struct span config_map) {
         if (!found.size)
                 return;
         memcpy(line, found.data, found.size < sizeof line ? found.size : sizeof line - 1);
-        (void)sscanf(line, " kubernetesVersion: %63[v0-9.]", v->kubernetes);
+        (void)sscanf(line, " kubernetesVersion: %63[v0-9.]", v->found.kubernetes);
 }
 
 static int on_key(void *userdata, const struct database_key *key) {
@@ -78,7 +77,7 @@ static int on_key(void *userdata, const struct database_key *key) {
 }
 
 static bool is_same_member(const struct etcd_member *a, const struct etcd_member *b) {
-        return a->id == b->id || !strcmp(a->peer_url, b->peer_url) || !strcmp(a->name, b->name);
+        return a->id == b->id || !strcmp(a->peer_url, b->peer_url) || (*a->name && !strcmp(a->name, b->name));
 }
 
 static bool has_known_member(const struct recover *x) {
@@ -94,8 +93,8 @@ static bool has_known_member(const struct recover *x) {
 }
 
 /* A backup from before a rotation has a CA that only the key ring still knows. */
-static int add_earlier_cas(const struct recover *x, char **ca) {
-        const struct pki_params p = { .root = x->root, .cert_dir = x->config->cert_dir };
+static int add_earlier_cas(const struct recover *x, const struct config *c, char **ca) {
+        const struct pki_params p = { .root = x->root, .cert_dir = c->cert_dir };
         char pattern[PATH_MAX];
         glob_t found = { 0 };
         int r = 0;
@@ -117,27 +116,50 @@ static int add_earlier_cas(const struct recover *x, char **ca) {
         return r;
 }
 
-int recover_check_origin(const struct recover *x, struct error *e) {
+int recover_read_origin(const struct recover *x, const struct config *c, const struct source *s,
+                        struct recover_origin *ret, struct error *e) {
         CLEANUP(freep) char *ca = NULL;
         struct evidence v = { 0 };
         char path[PATH_MAX];
         int r;
 
-        if ((r = root_path_below(path, x->root, x->config->cert_dir, "ca.crt")) < 0 ||
-            (r = file_read(path, SNAPSHOT_FILE_MAX, &ca, NULL)) < 0 || (r = add_earlier_cas(x, &ca)) < 0)
-                return error_errno(e, r, path, "failed to read");
+        snprintf(path, sizeof path, "%s/ca.crt", c->cert_dir);
+        ca = recover_file(x, path) ?: strdup("");
+        if (!ca || add_earlier_cas(x, c, &ca) < 0)
+                return error_memory(e), -ENOMEM;
         v.own_ca = ca;
-        if ((r = database_each(&x->source->db, on_key, &v)) < 0)
-                return source_read_failed(x->source, r, e);
-        memcpy(x->source->verdict.about.kubernetes, v.kubernetes, sizeof v.kubernetes);
-        if (v.ca == CA_OTHER)
-                return error_at(e, x->from, 0, 0,
-                                "the backup belongs to another cluster: its ConfigMap kube-root-ca.crt does "
-                                "not contain the CA in %s. Use a backup of this cluster",
-                                path);
-        if (v.ca == CA_ABSENT && !has_known_member(x))
-                return error_at(e, x->from, 0, 0,
-                                "the backup belongs to another cluster: it has neither this cluster's CA nor "
-                                "any of its etcd members. Use a backup of this cluster");
-        return 0;
+        r = database_each(&s->db, on_key, &v);
+        *ret = v.found;
+        return r < 0 ? source_read_failed(s, r, e) : 0;
+}
+
+int recover_check_cluster_id(const struct source *s, const char *id, struct error *e) {
+        if (!strcmp(id, s->verdict.about.cluster))
+                return 0;
+        return error_at(
+                e, s->name, 0, 0,
+                "the snapshot belongs to another cluster (%s) than this machine (%s). Use a snapshot of "
+                "this cluster. If you created this cluster by mistake after you had lost the other one, "
+                "reset its masters, but no old worker, and restore the snapshot again",
+                s->verdict.about.cluster, id);
+}
+
+int recover_check_origin(const struct recover *x, struct error *e) {
+        struct recover_origin found = { 0 };
+        const char *why;
+        int r = recover_read_origin(x, x->config, x->source, &found, e);
+
+        if (r < 0)
+                return r;
+        memcpy(x->source->verdict.about.kubernetes, found.kubernetes, sizeof found.kubernetes);
+        if (found.ca == ORIGIN_CA_OTHER)
+                why = "its ConfigMap kube-root-ca.crt does not contain this master's CA";
+        else if (found.ca == ORIGIN_CA_ABSENT && !has_known_member(x))
+                why = "it has neither this cluster's CA nor any of its etcd members";
+        else
+                return 0;
+        return error_at(e, x->from, 0, 0,
+                        "the backup belongs to another cluster: %s. Use a backup of this cluster. A new "
+                        "installation needs the old cluster's CAs and keys; see " RECOVER_BACKUP_STEPS,
+                        why);
 }

@@ -2,9 +2,7 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/priv.h"
-#include "agent/lifecycle/snapshot/files.h"
 #include "agent/state/keys/cluster_id.h"
-#include "agent/state/members/lost.h"
 #include "agent/state/members/minority.h"
 #include "agent/state/members/retired.h"
 #include "agent/state/render/live_config.h"
@@ -12,6 +10,9 @@
 void recover_done(struct recover *x) {
         config_free(x->config);
         source_free(x->source);
+        source_free(x->donor);
+        recover_files_forget(x);
+        free(x->dropped);
         keyring_done(&x->ring);
 }
 
@@ -175,17 +176,11 @@ static int check_cluster(const struct recover *x, struct error *e) {
 
         if (x->source->kind == SOURCE_BACKUP)
                 return recover_check_origin(x, e);
-        if (!x->from || root_path_below(crt, x->root, x->config->cert_dir, "ca.crt") < 0 ||
-            access(crt, F_OK) < 0)
+        if (root_path_below(crt, x->root, x->config->cert_dir, "ca.crt") < 0 || access(crt, F_OK) < 0)
                 return 0;
         if ((r = cluster_id_of(x->root, x->config, id, e)) < 0)
                 return r;
-        if (strcmp(id, x->source->verdict.about.cluster) != 0)
-                return error_at(e, x->from, 0, 0,
-                                "the snapshot belongs to cluster %s, but this machine belongs to cluster %s. "
-                                "Use a snapshot of this cluster",
-                                x->source->verdict.about.cluster, id);
-        return 0;
+        return recover_check_cluster_id(x->source, id, e);
 }
 
 /* Rejects data from a newer minor version, because an older API server cannot read all of it. */
@@ -205,57 +200,24 @@ static int check_version(const struct recover *x, const struct static_pod *api, 
                         theirs, image.tag);
 }
 
-static const char *keys_in(const struct source *s) {
-        const struct source_file *f = source_file(s, s->verdict.about.encryption);
-
-        return f ? f->text : NULL;
-}
-
-static int check_keys(const struct recover *x, const struct static_pod *api, struct error *e) {
-        const char *flag = static_pod_flag(api, "encryption-provider-config");
-        CLEANUP(secret_freep) char *have = NULL;
-        char path[PATH_MAX] = "the API server's --encryption-provider-config", text[DECRYPT_TEXT];
-        const struct decrypt_finding *failure;
-        struct decrypt_report report;
-        bool in_snapshot = keys_in(x->source) && !decrypt_report_failure(&x->source->verdict.keys);
-        int r;
-
-        if (!key_state_is_off(&x->keys)) {
-                have = keyring_render(&x->ring, &x->keys);
-                in_snapshot = false;
-        } else if (flag && snapshot_files_on_host(api, flag, path)) {
-                if ((r = recover_check_readable(x, path, e)) < 0)
-                        return r;
-                have = recover_file(x, path);
-        }
-        if ((r = encryption_try(&x->source->db, have, static_pod_flag(api, "etcd-prefix"), &report)) < 0)
-                return source_read_failed(x->source, r, e);
-        if (!(failure = decrypt_report_failure(&report)))
-                return 0;
-        return error_set(e, EXIT_PREFLIGHT, "%s. Add the key to %s%s%s",
-                         decrypt_finding_text(failure, "this machine's API server", text), path,
-                         in_snapshot
-                                 ? ". The snapshot is a tar archive that contains the keys in " SNAPSHOT_FILES
-                                 : "",
-                         in_snapshot ? x->source->verdict.about.encryption : "");
-}
-
 static int check_compatible(struct recover *x, struct error *e) {
         CLEANUP(static_pod_done) struct static_pod api = { 0 };
         int r;
 
-        if ((r = check_cluster(x, e)) < 0)
+        if (x->from && (r = check_cluster(x, e)) < 0)
+                return r;
+        if ((r = recover_certs_check(x, e)) < 0)
                 return r;
         if (x->config->witness)
                 return recover_ring_plan(x, NULL, e);
         if ((r = recover_pod(x, "kube-apiserver", &api, e)) < 0)
                 return r;
-        if ((r = check_version(x, &api, e)) < 0)
+        if (x->from && (r = check_version(x, &api, e)) < 0)
                 return r;
         /* Before the keys are checked, because it adds those that the data needs from the snapshot. */
         if ((r = recover_ring_plan(x, &api, e)) < 0)
                 return r;
-        return check_keys(x, &api, e);
+        return x->source ? recover_keys_check(x, &api, e) : 0;
 }
 
 /* A snapshot has its verdict already. A backup has no keys. */
@@ -275,24 +237,62 @@ static int check_snapshot(struct recover *x, struct error *e) {
         return 0;
 }
 
-static int check_members(struct recover *x, struct error *e) {
+/* Reads the machine as it will be with the files that it has lost. */
+static int read_machine(struct recover *x, struct error *e) {
+        int r = recover_files_plan(x, e);
+
+        return r < 0 ? r : recover_machine_read(x, e);
+}
+
+/* Chooses the data, and checks that this machine can serve it. */
+static int choose_data(struct recover *x, struct error *e) {
         int r;
 
-        if ((r = recover_machine_read(x, e)) < 0)
+        if (x->files_only && x->source) {
+                x->own_members = x->source->db.members;
+                if (!x->source->member && !*x->wal_dir)
+                        return error_set(
+                                e, EXIT_PREFLIGHT,
+                                "%s has etcd's database, but not its write-ahead log. If etcd had a "
+                                "--wal-dir, put its manifest back first. Otherwise restore the database "
+                                "with --from FILE --go-back",
+                                x->data_dir);
+        }
+        if (!x->files_only && (r = read_members(x, e)) < 0) {
+                if (x->restores_files) /* without certificates, the other masters were not asked yet */
+                        recover_name_survivor(x, x->config, e);
                 return r;
-        if ((r = read_members(x, e)) < 0)
-                return r;
+        }
         return check_compatible(x, e);
 }
 
-/* Not an error, because a master may also check the snapshots of another cluster. */
-static void warn_if_incompatible(struct recover *x) {
+static int check_members(struct recover *x, struct error *e) {
+        int r;
+
+        if ((r = read_machine(x, e)) < 0 || (r = choose_data(x, e)) < 0)
+                return r;
+        if (!x->source)
+                return error_set(e, EXIT_FAILED,
+                                 "etcd changes its database faster than it can be copied. Try again");
+        if (x->restores_files)
+                recover_warn(x, "this master has lost files. `triarch recover` would restore them");
+        return 0;
+}
+
+/* Only a lost key is an error, because a master may also check the snapshots of another cluster. */
+static int check_on_master(struct recover *x, struct error *e) {
         struct error why;
+        int r;
 
         if (!root_has(x->root, TRIARCH_CONFIG_FILE) || recover_machine_read(x, &why) < 0)
-                return;
-        if (check_compatible(x, &why) < 0)
+                return 0;
+        if ((r = check_compatible(x, &why)) == -ENOKEY && x->source->kind == SOURCE_BACKUP) {
+                *e = why;
+                return r;
+        }
+        if (r < 0 || recover_data_check_space(x, &why) < 0)
                 recover_warn(x, "this master would refuse to restore it: %s", why.message);
+        return 0;
 }
 
 int recover_check(struct recover *x, struct error *e) {
@@ -300,34 +300,44 @@ int recover_check(struct recover *x, struct error *e) {
 
         if (r < 0)
                 return r;
-        if (x->from)
-                warn_if_incompatible(x);
+        if (x->from && (r = check_on_master(x, e)) < 0)
+                return r;
+        recover_name_members(x);
         return source_try(x->source, e);
 }
 
-/* ---- resuming an interrupted run ---- */
+/* ---- the plan ---- */
 
-/* Loads the journal, and leaves journal.next empty if this run must start from the beginning. A run that
- * had not yet marked any master as removed is ignored, because the cluster may have continued to work
- * since then. */
-static int read_journal(struct recover *x, struct error *e) {
-        struct recover_journal *j = &x->journal;
-        struct lost lost;
+static int refuse_quorum(struct recover *x, struct error *e) {
+        struct error other;
+        int r = recover_refuse_quorum(x, e);
+
+        if (r == 0 || !x->has_quorum)
+                return r;
+        /* The cluster has outlived that recovery, so `status` must not ask for its completion. */
+        if (x->resume == RESUME_OUTDATED && recover_discard(x, &other) < 0)
+                recover_log("warning: %s", other.message);
+        /* The advice to add --go-back would only lead to this refusal. */
+        if (x->from && check_cluster(x, &other) < 0)
+                *e = other;
+        return r;
+}
+
+static int plan_new(struct recover *x, struct error *e) {
         int r;
 
-        if ((r = recover_journal_load(x->root, j, e)) < 0 || (r = lost_load(x->root, &lost, e)) < 0)
+        if ((r = read_machine(x, e)) < 0 || (r = refuse_quorum(x, e)) < 0 || (r = choose_data(x, e)) < 0)
                 return r;
-        if (*j->next && (uint64_t)j->lost_before != lost.since) {
-                if (!x->source || !strcmp(x->source->verdict.sha256, j->from))
-                        return 0;
-                if (!x->go_back)
-                        return error_set(
-                                e, EXIT_PREFLIGHT,
-                                "a recovery from different data is in progress. Run `triarch recover` to "
-                                "complete it, or add --go-back to start again with this snapshot");
+        if (x->has_quorum && !x->go_back && (x->from || !(x->n_dropped || x->keys_change)))
+                return error_set(e, EXIT_PREFLIGHT, "etcd has a quorum, so there is nothing to recover. %s",
+                                 x->from ? "To restore a snapshot and discard all later writes, add --go-back"
+                                         : "The API server has the keys for all objects");
+        if (!x->files_only) {
+                if ((r = recover_find_lost(x, e)) < 0 || (r = recover_data_check_space(x, e)) < 0)
+                        return r;
+                recover_name_members(x);
         }
-        *j = (struct recover_journal){ 0 };
-        return 0;
+        return x->bare ? recover_programs_check(x, e) : 0;
 }
 
 int recover_plan(struct recover *x, struct error *e) {
@@ -341,22 +351,11 @@ int recover_plan(struct recover *x, struct error *e) {
                 if ((r = source_from_file(x->from, x->key, &x->source, e)) < 0)
                         return r;
         }
-        if ((r = read_journal(x, e)) < 0)
+        if ((r = recover_resume_plan(x, e)) < 0)
                 return r;
-        if ((r = recover_machine_read(x, e)) < 0)
-                return r;
+        if (x->resume != RESUME_CONTINUE)
+                return plan_new(x, e);
         /* A resumed run skips the checks, because the new etcd may already have a quorum. */
-        if (*x->journal.next) {
-                source_free(TAKE_PTR(x->source));
-                return 0;
-        }
-        if ((r = recover_refuse_quorum(x, e)) < 0)
-                return r;
-        if ((r = read_members(x, e)) < 0)
-                return r;
-        if ((r = check_compatible(x, e)) < 0)
-                return r;
-        if ((r = recover_find_lost(x, e)) < 0)
-                return r;
-        return x->bare ? recover_programs_check(x, e) : 0;
+        source_free(TAKE_PTR(x->source));
+        return 0;
 }

@@ -53,8 +53,7 @@ static int verify_etcd(const struct recover *x, struct error *e) {
         return 0;
 }
 
-/* Also restarts the kubelet, which has caches too. That restart renews expired certificates
- * (triarch-certs.service). */
+/* Also restarts the kubelet, which has caches too. */
 int recover_etcd_start(struct recover *x, struct error *e) {
         CLEANUP(unit_bus_freep) struct unit_bus *b = NULL;
         int r;

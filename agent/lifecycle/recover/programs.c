@@ -100,7 +100,8 @@ static int report_missing(struct recover *x, const char *unit, const char *versi
 
 int recover_programs_check(struct recover *x, struct error *e) {
         /* The API server's tag comes first, because `kubeadm upgrade` does not update the configuration. */
-        char *tag = x->source->verdict.about.kubernetes;
+        struct source *snapshot = x->donor ?: x->source;
+        char *tag = x->render || !snapshot ? x->render_version : snapshot->verdict.about.kubernetes;
         char *version = tmpl_version_find(tag) ? tag : x->config->kubernetes_version;
         const char *unit = find_missing_unit(x);
 

@@ -9,7 +9,9 @@
 #include "agent/state/keys/rules.h"
 #include "agent/state/render/encryption.h"
 #include "agent/state/render/live_config.h"
+#include <glob.h>
 #include <inttypes.h>
+#include <openssl/evp.h>
 
 #define STATE_FILE RECOVER_DIR "/keys" /* key_state_path() of the new state; only if the state changes */
 
@@ -37,25 +39,97 @@ static int note_provider(void *userdata, const struct database_key *key) {
         return c->too_many; /* ends the walk */
 }
 
-/* Takes each key from this machine, or else from the snapshot. */
-static int find_keys(struct recover *x, struct error *e) {
-        const struct key_id *missing;
+/* Each EncryptionConfiguration of the ring has a copy of its keys. */
+static bool add_from_configuration(struct keyring *ring, struct key_id id, const char *text) {
+        static const char mark[] = "secret: \"";
+        uint8_t secret[RING_KEY_SIZE + 1]; /* base64 decodes to a multiple of three bytes */
+        char hex[2 * RING_KEY_SIZE + 1];
+        bool found = false;
+
+        for (const char *s = text; !found && (s = strstr(s, mark));) {
+                s += strlen(mark);
+                if (strcspn(s, "\"") != sizeof secret / 3 * 4 ||
+                    EVP_DecodeBlock(secret, (const uint8_t *)s, sizeof secret / 3 * 4) < 0)
+                        continue;
+                hex_encode(secret, RING_KEY_SIZE, hex);
+                found = keyring_add_text(ring, id, hex);
+        }
+        secret_wipe(secret, sizeof secret);
+        secret_wipe(hex, sizeof hex);
+        return found;
+}
+
+static bool add_from_configurations(const char *root, const char *dir, struct keyring *ring,
+                                    struct key_id id) {
+        CLEANUP(globfree) glob_t files = { 0 };
+        char pattern[PATH_MAX];
+        bool found = false;
+
+        if (snprintf(pattern, sizeof pattern, "%s%s/" KEY_RING_DIR "/*%s*.yaml", root, dir, id.v) < PATH_MAX)
+                (void)glob(pattern, 0, NULL, &files);
+        for (size_t i = 0; i < files.gl_pathc && !found; i++) {
+                CLEANUP(secret_freep) char *text = NULL;
+
+                found = file_read(files.gl_pathv[i], SNAPSHOT_FILE_MAX, &text, NULL) == 0 &&
+                        add_from_configuration(ring, id, text);
+        }
+        return found;
+}
+
+static bool add_key(const struct recover *x, const struct config *c, struct keyring *ring, struct key_id id) {
+        const struct source *snapshot = x->donor ?: x->source;
+        CLEANUP(secret_freep) char *text = NULL;
+        const struct source_file *f = NULL;
         char path[PATH_MAX];
 
-        keyring_load(x->root, x->config->cert_dir, &x->keys, &x->ring);
-        while ((missing = keyring_missing(&x->ring, &x->keys))) {
-                const struct source_file *f =
-                        keyring_key_path(x->source->verdict.about.cert_dir, *missing, path)
-                                ? source_file(x->source, path)
-                                : NULL;
+        if (keyring_key_path(c->cert_dir, id, path))
+                text = recover_file(x, path);
+        if (snapshot && keyring_key_path(snapshot->verdict.about.cert_dir, id, path))
+                f = source_file(snapshot, path);
+        return keyring_add_text(ring, id, text) || (f && keyring_add_text(ring, id, f->text)) ||
+               add_from_configurations(x->root, c->cert_dir, ring, id);
+}
 
-                if (f && keyring_add_text(&x->ring, *missing, f->text))
+const struct key_id *recover_ring_load(const struct recover *x, const struct config *c,
+                                       const struct key_state *keys, struct keyring *ret) {
+        const struct key_id *missing;
+
+        while ((missing = keyring_missing(ret, keys)) && add_key(x, c, ret, *missing))
+                ;
+        return missing;
+}
+
+/* A new key takes the place of a lost active one, so that Secrets stay encrypted. */
+static int give_up_key(struct recover *x, size_t i, struct error *e) {
+        struct key_state *s = &x->keys;
+
+        x->keys_change = true;
+        recover_warn(x, "the encryption key %s is lost%s", s->v[i].v, i ? "" : ", so a new key replaces it");
+        if (i == 0)
+                return keyring_generate(&x->ring, &s->v[0], e);
+        s->has_next &= i != s->n - 1;
+        s->n--;
+        memmove(&s->v[i], &s->v[i + 1], (s->n - i) * sizeof *s->v);
+        return 0;
+}
+
+static int find_keys(struct recover *x, struct error *e) {
+        const struct key_id *lost;
+        char path[PATH_MAX];
+        int r;
+
+        while ((lost = recover_ring_load(x, x->config, &x->keys, &x->ring))) {
+                if (x->drop_unreadable) {
+                        if ((r = give_up_key(x, (size_t)(lost - x->keys.v), e)) < 0)
+                                return r;
                         continue;
-                (void)keyring_key_path(x->config->cert_dir, *missing, path);
-                return error_set(e, EXIT_PREFLIGHT,
-                                 "the Secrets need the encryption key %s, which this machine does not have. "
-                                 "Copy %s from another master's disk or from a snapshot",
-                                 missing->v, path);
+                }
+                (void)keyring_key_path(x->config->cert_dir, *lost, path);
+                error_set(e, EXIT_PREFLIGHT,
+                          "the Secrets need the encryption key %s, which this machine does not have. Copy %s "
+                          "from another master's disk or from a snapshot",
+                          lost->v, path);
+                return recover_key_is_lost(e);
         }
         return 0;
 }
@@ -70,6 +144,10 @@ int recover_ring_plan(struct recover *x, const struct static_pod *api, struct er
         if (api ? !encryption_of_pod(api, &runs)
                 : config_argument(&x->config->api_server.extra_args, KEY_FLAG) != NULL)
                 return 0;
+        if (x->files_only) { /* the state stays */
+                x->keys = runs;
+                return find_keys(x, e);
+        }
         secrets_prefix(api ? static_pod_flag(api, "etcd-prefix")
                            : config_argument(&x->config->api_server.extra_args, "etcd-prefix"),
                        c.prefix);

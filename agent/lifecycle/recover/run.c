@@ -213,11 +213,13 @@ static int begin(struct recover *x, struct error *e) {
         if ((r = make_private_dir(x, TRIARCH_STATE_DIR, e)) < 0 ||
             (r = make_private_dir(x, RECOVER_DIR, e)) < 0)
                 return r;
-        if (!is_offline_root(x->root) && !x->bare) {
+        if (!is_offline_root(x->root) && !x->bare && !x->restores_files) {
                 if ((r = rotation_match_configuration(x->config, e)) < 0)
                         return r;
         }
-        if ((r = recover_machine_fill(x, e)) < 0)
+        if ((r = recover_files_put(x, e)) < 0)
+                return r;
+        if ((r = recover_dropped_store(x, e)) < 0)
                 return r;
         if ((r = recover_ring_store(x, e)) < 0)
                 return r;
@@ -228,7 +230,10 @@ static int begin(struct recover *x, struct error *e) {
                 return r;
         x->journal.lost_before = (int64_t)lost.since;
         memcpy(x->journal.from, x->source->verdict.sha256, sizeof x->journal.from);
-        source_free(TAKE_PTR(x->source)); /* etcd may need the disk space */
+        snprintf(x->journal.disks, sizeof x->journal.disks, "%s", x->disks ?: "");
+        /* etcd may need the disk space. */
+        source_free(TAKE_PTR(x->source));
+        source_free(TAKE_PTR(x->donor));
         return 0;
 }
 
@@ -271,9 +276,14 @@ static int clean_up(const struct recover *x, struct error *e) {
 
 int recover_run(struct recover *x, struct error *e) {
         size_t first = 0;
-        int r = x->source ? begin(x, e) : resume(x, &first, e);
+        int r;
 
-        if (r < 0)
+        if (x->files_only)
+                return recover_files_run(x, e);
+        if ((r = x->source ? begin(x, e) : resume(x, &first, e)) < 0)
+                return r;
+        /* Also in a resumed run, which may come much later. */
+        if ((r = recover_certs_renew(x, e)) < 0)
                 return r;
         for (size_t i = first; i < ARRAY_SIZE(steps); i++)
                 if ((r = run_step(x, &steps[i], e)) < 0) {

@@ -1,0 +1,27 @@
+/* The files that a master needs in order to start, and lacks. `triarch status` and `triarch recover` ask the
+ * same function, so the advice and the command agree. Changes nothing. */
+#ifndef AGENT_RECOVER_MISSING_FILES_H
+#define AGENT_RECOVER_MISSING_FILES_H
+
+#include "agent/base/config/settings.h"
+
+enum missing_kind {
+        MISSING_MANIFEST, /* can be rendered */
+        MISSING_LEAF,     /* a certificate, its key or a kubeconfig; can be issued */
+        MISSING_SHARED,   /* a CA, or a key that all masters share */
+        MISSING_NAMED,    /* another file that a flag names */
+};
+/* `path` has no root. A result other than 0 stops the search and is returned. */
+typedef int (*missing_fn)(void *userdata, enum missing_kind kind, const char *path);
+/* Calls fn for each missing file. A file that this process may not see is not missing, and neither is a
+ * manifest that a command has moved aside, or the key of a CA, which may be external. */
+int missing_each(const char *root, const struct config *c, missing_fn fn, void *userdata);
+
+struct missing_files {
+        size_t n;
+        char first[PATH_MAX];
+        bool in_cert_dir; /* one of them is in the certificates directory */
+};
+struct missing_files missing_count(const char *root, const struct config *c);
+
+#endif

@@ -8,6 +8,7 @@
 #include "agent/cli/needs.h"
 #include "agent/cli/parse.h"
 #include "agent/lifecycle/features/encryption/feature.h"
+#include "agent/lifecycle/features/encryption/lost_key.h"
 #include "agent/lifecycle/features/encryption/purge.h"
 #include "agent/lifecycle/rollout/core/session.h"
 #include "agent/state/generation/keys.h"
@@ -40,6 +41,22 @@ static int on_secret(void *userdata, const char *name, const char *provider) {
         return 0;
 }
 
+/* The roles come from the generation in etcd. After a restore with etcd's own tools, this master may run with
+ * other keys. `runs` is NULL if they may differ for a good reason. */
+static void compare_with_master(const struct config *own, const struct key_state *runs, struct census *c) {
+        for (struct census_row *x = c->v; x < c->v + c->n; x++) {
+                struct key_id id;
+
+                if (x->secrets == 0)
+                        continue;
+                if (lost_key_is(own, x->provider))
+                        x->role = CENSUS_LOST;
+                else if (runs && key_id_parse(x->provider, strlen(x->provider), &id) &&
+                         !key_state_accepts(runs, id))
+                        x->role = CENSUS_UNKNOWN;
+        }
+}
+
 static int gather(const struct session *s, struct report *ret, struct error *e) {
         const struct record *rec = &s->record;
         struct key_state keys, wanted, runs;
@@ -60,6 +77,8 @@ static int gather(const struct session *s, struct report *ret, struct error *e) 
                      : key_state_is_off(&keys) ? "disabled"
                                                : "enabled";
         r = r < 0 ? r : purge_scan(s->own, &s->etcd.client, on_secret, ret, e);
+        if (r >= 0 && !s->own->witness)
+                compare_with_master(s->own, managed && !ret->changing ? &runs : NULL, &ret->census);
         return r == -ENOMEM ? error_memory(e) : r;
 }
 
@@ -123,6 +142,20 @@ static void print_text(const struct session *s, const struct report *r) {
         table_flush(&secrets, stdout);
 }
 
+static int refuse_lost_key(const struct config *own, const struct census *c, struct error *e) {
+        char remedy[1024];
+
+        for (const struct census_row *x = c->v; x < c->v + c->n; x++)
+                if (x->role == CENSUS_LOST)
+                        return error_set(
+                                e, EXIT_FAILED,
+                                "this master does not have the key %s of %" PRIu64
+                                " Secret%s, so requests that list Secrets fail. Add -v to see the names. %s",
+                                x->provider, x->secrets, x->secrets == 1 ? "" : "s",
+                                lost_key_remedy(own, x->provider, remedy, sizeof remedy));
+        return 0;
+}
+
 /* Prints the state of encryption, and how many Secrets in etcd are under each provider. With `each`, also
  * prints every Secret. Fails if the API servers cannot read some of them. */
 static int secrets_status(const struct session *s, bool json, bool each, struct error *e) {
@@ -135,6 +168,8 @@ static int secrets_status(const struct session *s, bool json, bool each, struct 
         if (!json)
                 print_text(s, &r);
         fflush(stdout);
+        if ((k = refuse_lost_key(s->own, &r.census, e)) < 0)
+                return k;
         if ((unreadable = census_count(&r.census, CENSUS_UNKNOWN)) == 0)
                 return 0;
         return error_set(e, EXIT_FAILED,
@@ -195,6 +230,12 @@ static int conclude(const struct session *s, enum key_request request, const str
                              "all Secrets are encrypted with the key %s. Earlier values remain in etcd's "
                              "write-ahead log and in older snapshots, and each master's disk has the key",
                              keys.v[0].v);
+        if (request == KEY_ROTATE && keys.n == 1)
+                reporter_say(
+                        &reporter, "note",
+                        "an older etcdctl backup needs the previous key, which masters that join later do "
+                        "not get. Keep a copy of %s/" KEY_RING_DIR " with each such backup",
+                        s->own->cert_dir);
         return 0;
 }
 

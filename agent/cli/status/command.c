@@ -121,6 +121,7 @@ static int show(const char *socket_path, const char *config_file, const struct c
                 return show_without_agent(common->json, ret_state);
         (void)config_load(config_file, NULL, &c, &other); /* the user may not be allowed to read it */
         read_local_state(c, &local, &s.options);
+        status_recovery_collect(c, &s.found.recovery);
         if (r == -ENOENT && !common->json)
                 print_text(&s);
         if (r < 0)

@@ -104,7 +104,10 @@ void status_members_collect(struct status *s, const struct config *c) {
         const int r = etcd_own_members(c, LIST_MS, &etcd->members, &etcd->error);
 
         if (r < 0) {
-                etcd->listing = r == -ENOENT ? STATUS_MEMBERS_NO_ACCESS : STATUS_MEMBERS_FAILED;
+                const bool has_no_key = r == -ENOENT && !s->found.recovery.cause;
+
+                etcd->listing = has_no_key ? STATUS_MEMBERS_NO_ACCESS : STATUS_MEMBERS_FAILED;
+                etcd->is_root = geteuid() == 0;
                 etcd->members.n = 0;
                 return;
         }

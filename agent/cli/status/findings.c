@@ -108,12 +108,14 @@ void status_collect(struct status *s, struct config *c) {
                 status_members_collect(s, c);
         status_endpoint_collect(s, c);
         status_pods_collect(s->report, &found->pods);
-        if (found->etcd.listing != STATUS_MEMBERS_NO_ACCESS)
+        if (found->etcd.listing != STATUS_MEMBERS_NO_ACCESS && !found->recovery.cause)
                 status_repair_collect(s, c);
         /* If the first request to etcd has failed, each further one would add its timeout. */
         etcd_responds = found->etcd.listing == STATUS_MEMBERS_LISTED;
         if (etcd_responds)
                 status_space_collect(s, c);
+        if (etcd_responds && status_check_fails(s->report, "apiServer") && !status_quorum_lost(s->report))
+                status_lost_key_collect(c, &found->recovery);
         found->certs = read_certs(c);
         read_snapshot(c, &found->snapshot);
         if (etcd_responds)

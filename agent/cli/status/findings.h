@@ -32,6 +32,7 @@ struct status_voters {
 struct status_etcd {
         enum { STATUS_MEMBERS_NO_ACCESS, STATUS_MEMBERS_FAILED, STATUS_MEMBERS_LISTED } listing;
         struct error error;
+        bool is_root; /* NO_ACCESS then means that the client key is missing */
         struct etcd_members members;
         uint64_t leader; /* the ID that the local member follows; 0: none or unknown */
         enum status_flag responds[ETCD_MAX_MEMBERS]; /* absent unless the member was asked */
@@ -46,6 +47,12 @@ struct status_etcd {
 struct status_repair {
         const char *state, *node; /* NULL: there is neither */
         bool local;
+        char problem[STATUS_LINE_SIZE], advice[STATUS_LINE_SIZE];
+};
+
+/* What keeps this master down until the operator runs `triarch recover`, or supplies a key. */
+struct status_recovery {
+        const char *cause; /* NULL: nothing */
         char problem[STATUS_LINE_SIZE], advice[STATUS_LINE_SIZE];
 };
 
@@ -117,6 +124,7 @@ struct status_findings {
         struct status_etcd etcd;
         struct status_endpoint endpoint;
         struct status_repair repair;
+        struct status_recovery recovery;
         struct status_pods pods;
         struct status_certs certs;
         struct status_snapshot snapshot;

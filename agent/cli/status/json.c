@@ -47,6 +47,12 @@ static json_t *repair_json(const struct status_repair *r) {
                          "advice", r->advice);
 }
 
+static json_t *recovery_json(const struct status_recovery *r) {
+        if (!r->cause)
+                return json_null();
+        return json_pack("{s:s, s:s, s:s}", "cause", r->cause, "problem", r->problem, "advice", r->advice);
+}
+
 static json_t *pods_json(const struct status_pods *pods) {
         json_t *list = json_array();
 
@@ -163,6 +169,7 @@ void status_json_add(json_t *o, const struct status *s) {
         json_object_set_new(o, "etcdMembers", members_json(&found->etcd));
         json_object_set_new(o, "quorumLost", json_boolean(status_quorum_lost(s->report)));
         json_object_set_new(o, "etcdRepair", repair_json(&found->repair));
+        json_object_set_new(o, "recoveryNeeded", recovery_json(&found->recovery));
         json_object_set_new(o, "startFailures", pods_json(&found->pods));
         add_space(o, &found->etcd);
         json_object_set_new(o, "certificates", certs_json(&found->certs));

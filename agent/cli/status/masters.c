@@ -172,6 +172,8 @@ static const char *find_warning(const struct status *s) {
         const struct status_findings *found = &s->found;
         const struct status_report *r = s->report;
 
+        if (found->recovery.cause)
+                return "this master needs a recovery";
         if (found->etcd.listing == STATUS_MEMBERS_FAILED)
                 return "etcd's members cannot be listed";
         if (has_failing_check(&r->health))
@@ -238,7 +240,8 @@ static void read_report(const struct status_report *r, struct status_cluster *c)
 static void read_findings(const struct status_findings *found, struct status_cluster *c) {
         const struct change_summary *rollout = &found->rollout.summary;
 
-        c->unprivileged = !c->external_etcd && found->etcd.listing == STATUS_MEMBERS_NO_ACCESS;
+        c->unprivileged =
+                !c->external_etcd && found->etcd.listing == STATUS_MEMBERS_NO_ACCESS && !found->etcd.is_root;
         c->has_findings = found->nodes.n > 0;
         status_note_worker_clocks(c, &found->nodes);
         c->pods_explained = found->pods.n > 0;
@@ -278,7 +281,8 @@ void status_masters_read(const struct status *s, struct status_cluster *ret) {
                 .chrony_unit = options.chrony_unit,
                 .lock_holder = options.lock_holder,
                 .lock_halted = options.lock_halted,
-                .local_fault = s->options.address_changed || s->options.no_etcd_data,
+                .local_fault =
+                        s->options.address_changed || s->options.no_etcd_data || s->found.recovery.cause,
         };
         if (!s->report)
                 return;

@@ -4,7 +4,7 @@
 
 enum { RECENT_S = 360 }; /* the kubelet retries a pod at least every five minutes */
 
-static bool check_fails(const struct status_report *r, const char *name) {
+bool status_check_fails(const struct status_report *r, const char *name) {
         for (size_t i = 0; i < r->health.checks.n; i++) {
                 const struct status_health_check *c = &r->health.checks.v[i];
 
@@ -42,11 +42,11 @@ static void explain_kubelet(struct status_pods *pods) {
 }
 
 void status_pods_collect(const struct status_report *r, struct status_pods *ret) {
-        if (check_fails(r, "kubelet"))
+        if (status_check_fails(r, "kubelet"))
                 explain_kubelet(ret);
-        if (check_fails(r, "etcd"))
+        if (status_check_fails(r, "etcd"))
                 explain(ret, "etcd");
-        if (check_fails(r, "apiServer"))
+        if (status_check_fails(r, "apiServer"))
                 explain(ret, "kube-apiserver");
         for (unsigned i = 0; i < COMPONENTS; i++)
                 if (component_is_faulty(r->components.v[i].state))

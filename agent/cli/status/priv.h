@@ -50,7 +50,13 @@ void status_endpoint_text(FILE *f, const struct status_endpoint *endpoint); /* a
 /* repair.c */
 void status_repair_collect(struct status *s, struct config *c); /* needs the members */
 
+/* recovery.c */
+void status_recovery_collect(const struct config *c, struct status_recovery *ret); /* `c` may be NULL */
+void status_lost_key_collect(const struct config *c,
+                             struct status_recovery *ret); /* reads the Secrets in etcd */
+
 /* pods.c */
+bool status_check_fails(const struct status_report *r, const char *name);
 void status_pods_collect(const struct status_report *r, struct status_pods *ret);
 
 /* addons.c */

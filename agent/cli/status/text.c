@@ -188,11 +188,15 @@ static void print_rollout(FILE *f, const struct change_summary *rollout, bool ve
 
 /* ---- the whole text ---- */
 
-/* The advice for this master's damaged member replaces any other. */
-static void print_verdict(FILE *f, const struct status_verdict *verdict, const struct status_repair *repair) {
-        const bool damaged_here = repair->state && repair->local;
+/* The advice for this master's damaged member or lost files replaces any other. */
+static void print_verdict(FILE *f, const struct status_verdict *verdict,
+                          const struct status_findings *found) {
+        const struct status_repair *repair = &found->repair;
+        const bool damaged_here = (repair->state && repair->local) || found->recovery.cause;
 
         clean_line(f, "%s", verdict->line);
+        if (found->recovery.cause)
+                clean_line(f, "%s. %s.", found->recovery.problem, found->recovery.advice);
         if (repair->state)
                 clean_line(f, "%s. %s.", repair->problem, repair->advice);
         if (*verdict->note && !damaged_here)
@@ -262,7 +266,7 @@ void status_text(FILE *f, const struct status *s) {
         status_masters_read(s, &cluster);
         status_verdict(&cluster, &verdict);
         print_shutdown(f, &s->found.shutdown);
-        print_verdict(f, &verdict, &s->found.repair);
+        print_verdict(f, &verdict, &s->found);
         if (!s->report)
                 return;
         fputc('\n', f);

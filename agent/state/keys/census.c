@@ -1,7 +1,7 @@
 #include "agent/state/keys/census.h"
 
 const char *census_role_word(enum census_role role) {
-        static const char *const words[] = { "active", "next", "previous", "unknown", "custom" };
+        static const char *const words[] = { "active", "next", "previous", "unknown", "lost", "custom" };
 
         return words[role];
 }

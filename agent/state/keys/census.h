@@ -9,6 +9,7 @@ enum census_role {
         CENSUS_NEXT,
         CENSUS_PREVIOUS,
         CENSUS_UNKNOWN, /* the API servers do not accept it */
+        CENSUS_LOST,    /* this master has no copy of the key */
         CENSUS_CUSTOM,  /* the operator's own configuration decides */
 };
 const char *census_role_word(enum census_role role);

@@ -127,8 +127,13 @@ items() {
 	clears "so does the share" .
 	must "$triarch" snapshot save --daily
 	must umount /run/share
-	mkdir /run/share/triarch
-	shows "an unmounted share is found before the next copy" 'SnapshotCopy.*is missing'
+	shows "an unmounted share is found before the next copy" 'SnapshotCopy.*no longer mounted'
+	expect "and only once" '!is missing'
+
+	printf '%s\n' /registry/secrets/default/{a,b} >/var/lib/triarch/dropped-objects.txt
+	shows "Secrets that were omitted are an item too" 'Recovery.*omitted objects'
+	dismiss 'omitted objects'
+	clears "until the operator deletes their list" 'omitted objects'
 }
 
 open_rollout() {

@@ -5,11 +5,13 @@
 #include "agent/lifecycle/drain/local_claims.h"
 #include "agent/machine/images/archives.h"
 #include <errno.h>
+#include <unistd.h>
 
 #define LIST_NAME   "triarch-recovery"
 #define NODE_ITEM   "node."
 #define VOLUME_ITEM "volume."
 #define MASTER_ROLE "node-role.kubernetes.io/control-plane"
+#define RECOVERY    "Recovery"
 #define IMAGES      "Images"
 /* The end of each message about an item. Its argument is the key. */
 #define DISMISS "`kubectl -n kube-system patch configmap " LIST_NAME " -p '{\"data\":{\"%s\":null}}'`"
@@ -256,7 +258,7 @@ static int check_items(struct kube *k, struct node_findings *out, struct error *
 
         if (r < 0)
                 return r == -ENOENT ? 0 : r;
-        out->check = "Recovery";
+        out->check = RECOVERY;
         json_object_foreach(json_object_get(map, "data"), key, value) {
                 for (const struct kind *kind = kinds; kind < kinds + ARRAY_SIZE(kinds) && r == 0; kind++)
                         if (strlen(key) > strlen(kind->prefix) &&
@@ -266,9 +268,20 @@ static int check_items(struct kube *k, struct node_findings *out, struct error *
         return r;
 }
 
+static void check_dropped(struct node_findings *out) {
+        out->check = RECOVERY;
+        if (access(RECOVER_DROPPED, F_OK) == 0)
+                node_findings_add(
+                        out,
+                        "the recovery omitted objects whose encryption key is lost. " RECOVER_DROPPED
+                        " lists them. Create those that you need again, and then run `rm " RECOVER_DROPPED
+                        "`");
+}
+
 int recheck_recovery(struct kube *k, const struct node_findings *before, struct node_findings *out,
                      struct error *e) {
         const int r = check_images(k, has_check(before, IMAGES), out, e);
 
+        check_dropped(out);
         return r < 0 ? r : check_items(k, out, e);
 }

@@ -13,6 +13,10 @@
 
 #include "agent/base/clients/kube.h"
 #include "agent/base/common/node_findings.h"
+#include "agent/base/common/paths.h"
+
+/* The keys of the objects that `recover --drop-unreadable` has omitted. The operator deletes the file. */
+#define RECOVER_DROPPED TRIARCH_STATE_DIR "/dropped-objects.txt"
 
 struct local_claim;
 struct taints;

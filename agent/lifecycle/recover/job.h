@@ -18,7 +18,6 @@
 #include "agent/state/keys/ring.h"
 
 #define RECOVER_DROP_OPTION "--drop-unreadable"
-#define RECOVER_DROPPED     TRIARCH_STATE_DIR "/dropped-objects.txt"
 
 struct recover {
         /* The request; all pointers are borrowed. */

@@ -1,6 +1,7 @@
 /* The test of the API server's keys on the data. One Secret that it cannot decrypt keeps an API server from
  * becoming ready, so a recovery either has every key, or omits those objects on request. */
 #include "agent/base/util/text.h"
+#include "agent/lifecycle/recheck/recovery.h"
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/snapshot/files.h"

@@ -23,7 +23,7 @@ page_version=$(page_section $page 'Restore on a new machine' | sed -n 's/.*--kub
 
 # The machines already have the packages, except for one library.
 for_lab() {
-        sed -E "s/$page_version/$kube_version/g
+        sed -E "s/$page_version/$kube_version/g; s/eth0/host0/
                 s|# apt install .*|# dpkg --force-unsafe-io -i /var/cache/triarch-lab/libnftables1_*.deb >/dev/null|
                 s|# triarch init .*--download.*|& $(downloads_options "$kube_version")|"
 }
@@ -139,11 +139,11 @@ other_site() {
         downloads_give_digests host2
         cp "$off_site"/* "$lab_state/host2/root/root"
         on host2 sh -c 'echo host1 >/etc/hostname && hostname host1'
-        type_line host2 "$(grep -o 'ip address add .*' "$lab_source/docs/$page")"
+        type_line host2 "$(grep -o 'ip address add .*' "$lab_source/docs/$page" | for_lab)"
         type_section $page 'Restore on a new machine' on_host2
         printf '%s %s\n' "${machine_address[host1]}" "$address" "$vip/$prefix" "$new_vip/$prefix" >"$lab_state/host2/root/root/mapping"
         type_line host2 'triarch cluster readdress /root/mapping'
-        on host2 ip address delete "${machine_address[host1]}/$prefix" dev eth0
+        on host2 ip address delete "${machine_address[host1]}/$prefix" dev host0
         expect "at another site, the new VIP serves the Secret" poll 60 k --server "https://$new_vip:6443" get secret drill
 }
 

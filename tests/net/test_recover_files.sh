@@ -71,13 +71,26 @@ is "files that may be deleted on purpose stay away" "$(diff -r "$dir/etc" "$tree
 put_back
 mv "$tree/var/lib/triarch/snapshots" "$dir/snapshots"
 rm "$kube/pki/sa.key"
-refused "without a snapshot, a shared key is named" 'sa.key is missing, and this machine has no snapshot'
+refused "without a snapshot, a shared key is named" 'sa.key is missing, and this machine has no usable snapshot'
 cp "$dir/etc/kubernetes/pki/sa.key" "$kube/pki"
 rm -r "$kube"/{manifests,admin.conf,pki/apiserver.*,pki/ring/*.key}
 recover
 expect "all else is created again" 'status 0' 'rendered .*etcd.yaml'
 check "even the key, from its copy" diff -r "$dir/etc/kubernetes/pki/ring" "$kube/pki/ring"
 mv "$dir/snapshots" "$tree/var/lib/triarch"
+
+section="/etc/triarch too"
+put_back
+empty "$kube" "$tree/etc/triarch"
+recover
+expect "the newest snapshot has the configuration" 'status 0' 'No data was lost'
+check "and the data is untouched" prints "$data" checksums "$tree/var/lib/etcd"
+
+section="after a rotation"
+put_back
+sed -i "s/^keys:/&\n  rotation: {etcd: 'finished:$(printf %016d 1):$(printf %016d 2):1'}/" "$config"
+empty "$kube"
+refused "the old CAs do not return" 'the snapshot is from before a rotation'
 
 section="after an upgrade"
 put_back
@@ -89,8 +102,18 @@ check "etcd could not form a new cluster" grep -q 'initial-cluster-state=existin
 restart
 is "the API server has the Secret from after the snapshot" "$(kubectl get secrets -o name | xargs)" 'secret/early secret/late'
 
-section="a lost key"
+section="an etcdctl backup on a new machine"
 stop kube-apiserver etcd
+mkdir -p "$dir/new$pki/etcd"
+(cd "$dir/etc/kubernetes/pki" && cp -a --parents {,front-proxy-,etcd/}ca.* sa.* ring "$dir/new$pki")
+echo "keys: {encryption: {active: $key}}" >>"$dir/config.yaml"
+tree=$dir/new must init_tree
+tree=$dir/other recover --from "$dir/backup.db" --go-back
+expect "new CAs are refused, with the steps" 'belongs to another cluster.*Restore from an etcdctl backup'
+tree=$dir/new recover --from "$dir/backup.db" --go-back
+expect "the manual's steps restore it" 'status 0' 'secrets 2,' '!warning'
+
+section="a lost key"
 mv "$tree/var/lib/triarch/snapshots" "$dir/snapshots"
 rm "$kube"/pki/ring/*
 refused "--check of a backup fails" "need the encryption key $key.*--drop-unreadable" --check --from "$dir/backup.db"

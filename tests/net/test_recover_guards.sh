@@ -110,6 +110,8 @@ run "$triarch" snapshot save external --root "$root"
 stop n1
 root=$dir/new data=$dir/new/var/lib/etcd etcd_pki=$dir/new/etc/kubernetes/pki/etcd
 mkdir "$root"
+recover --check --from external
+expect "--check warns of those that it cannot renew" 'warning: on a new machine, .*etcd/server.crt'
 recover --from external
 expect "those of an external CA are named" '!status 0' '/etc/kubernetes/pki/etcd/server.crt' '!apiserver.crt'
 check "before the first change" prints '' find "$root" -type f

@@ -122,7 +122,7 @@ static int add_encryption_config(const struct files_plan *p, const char *path, c
 }
 
 static int refuse_unavailable(const struct files_plan *p, const char *path) {
-        const char *why = !p->donor     ? "this machine has no snapshot to restore it from"
+        const char *why = !p->donor     ? "this machine has no usable snapshot to restore it from"
                           : p->same_cas ? "the snapshot does not contain it"
                                         : "the snapshot is from before a rotation of the CAs";
 

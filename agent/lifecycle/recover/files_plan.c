@@ -121,7 +121,7 @@ static int plan_with_local(struct files_plan *p, struct error *e) {
                         recover_log("warning: %s: %s", later.file, later.message);
                         continue;
                 }
-                if (s->verdict.missing.n)
+                if (s->verdict.grade == SNAPSHOT_UNUSABLE)
                         continue;
                 if ((r = files_plan_with(p, s, why)) == 0) {
                         p->x->donor = TAKE_PTR(s);

@@ -116,8 +116,6 @@ static int check_bare(const struct recover *x, const struct source *snapshot, st
         const struct snapshot_verdict *v = &snapshot->verdict;
         const struct config *c = x->config;
 
-        if (v->missing.n)
-                return error_file(e, -ENODATA, snapshot->name, "%s. Use another snapshot", v->missing.v[0]);
         if (strcmp(v->about.node, c->node_name) != 0)
                 return error_file(e, -EINVAL, snapshot->name,
                                   "the snapshot was taken on %s, but this machine has lost its keys and "

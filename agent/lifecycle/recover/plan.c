@@ -3,7 +3,6 @@
 #include "agent/lifecycle/recover/encryption.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/lifecycle/recover/source_verdict.h"
-#include "agent/lifecycle/snapshot/files.h"
 #include "agent/state/keys/cluster_id.h"
 #include "agent/state/members/minority.h"
 #include "agent/state/members/retired.h"
@@ -281,6 +280,19 @@ static int check_members(struct recover *x, struct error *e) {
         return 0;
 }
 
+/* The verdict ignores certificates that a recovery can usually renew. */
+static void warn_of_certificates(struct recover *x) {
+        const struct source_file *f = source_file(x->source, TRIARCH_CONFIG_FILE);
+        struct recover empty = { .root = "/dev/null", .source = x->source, .bare = true }; /* has no files */
+        struct error why;
+
+        if (!f || config_parse(f->text, f->size, f->path, NULL, &empty.config, &why) < 0)
+                return;
+        if (empty.config->cluster && recover_certs_check(&empty, &why) < 0)
+                recover_warn(x, "on a new machine, %s", why.message);
+        config_free(empty.config);
+}
+
 /* Only a lost key is an error, because a master may also check the snapshots of another cluster. */
 static int check_on_master(struct recover *x, struct error *e) {
         struct error why;
@@ -304,6 +316,7 @@ int recover_check(struct recover *x, struct error *e) {
                 return r;
         if (x->from && (r = check_on_master(x, e)) < 0)
                 return r;
+        warn_of_certificates(x);
         recover_name_members(x);
         return source_try(x->source, e);
 }

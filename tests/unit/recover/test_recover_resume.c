@@ -1,4 +1,5 @@
 /* The rule for the journal of an interrupted recovery. */
+#include "agent/base/util/macros.h"
 #include "agent/lifecycle/recover/resume.h"
 #include "tests/unit/tmpdir.h"
 

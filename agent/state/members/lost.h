@@ -68,6 +68,9 @@ int lost_find(const struct lost *l, const char *machine);
  * machine's address has no list, or a list from after the recovery. */
 bool lost_has_machine(const struct lost *l, const struct vrrp_ip *node_ip, const struct vrrp_list *own);
 void lost_drop(struct lost *l, size_t i);
+/* Returns the wall clock time of the last recovery, or 0 if there was none. Releases whose generations did
+ * not follow the time give a date in 1970. */
+int64_t lost_recovered_s(const struct lost *l);
 /* Plans a recovery on `self`, starting from the list `last`. Adds the lost machines to *l and creates the
  * new member list. Its generation follows the time, so that the later of two independent recoveries wins.
  * Within a second, the newer `last` or the later master in it wins. Returns -E2BIG if there are too many lost

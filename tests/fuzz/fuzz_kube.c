@@ -35,7 +35,7 @@ static void node(const char *text, size_t size) {
         static const char *const labels[] = { "a", NULL };
         struct taint taint = { (char[]){ "k" }, (char[]){ "v" }, (char[]){ "NoSchedule" } };
         const struct taints taints = { &taint, 1 };
-        const struct kube_node_marks marks = { labels, &taints, "unix:///s", "a" };
+        const struct kube_node_marks marks = { labels, &taints, "unix:///s" };
         CLEANUP(jread_decref) json_t *o = jread_parse(text, size), *patch = NULL;
 
         if (kube_node_patch(o, &marks, &patch) == 0 && patch &&

@@ -45,6 +45,8 @@ etcd_started_once() {
 return_to_packages() {
         local name
 
+        run host1 images remove lab.invalid/workload:1 # its archive is in the bundle
+        expect "the bundle's image leaves the list" exited 0
         package host3 "$kube_version"
         on host3 rm /usr/local/bin/kubelet /etc/systemd/system/kubelet.service.d/10-triarch-bundle.conf
         on host3 systemctl daemon-reload

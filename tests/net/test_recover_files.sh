@@ -26,7 +26,7 @@ status_says() { says "$1" "$triarch" status; }
 
 start_master
 must kubectl create secret generic early --from-literal a=b
-must kubectl create configmap -n kube-system kube-root-ca.crt --from-file $pki/ca.crt
+must kubectl create configmap -n kube-system kube-root-ca.crt --from-file "$pki/ca.crt"
 key=$(sed -n 's/^ *active: //p' "$config")
 echo '# edited' >>"$kube/manifests/kube-scheduler.yaml"
 echo '{apiVersion: v1, kind: Pod}' >"$kube/manifests/mine.yaml"
@@ -41,7 +41,7 @@ section="another cluster"
 # Only the cluster CA differs, so that this etcd can supply a good snapshot.
 echo "keys: {encryption: {active: $key}}" >>"$dir/config.yaml"
 mkdir -p "$dir/other$pki"
-(cd $pki && cp -a --parents etcd/ca.* ring "$dir/other$pki")
+(cd "$pki" && cp -a --parents etcd/ca.* ring "$dir/other$pki")
 tree=$dir/other must init_tree
 must "$triarch" snapshot save "$dir/foreign" --root "$dir/other" --force
 invoke recover --from "$dir/foreign"

@@ -137,7 +137,7 @@ static void test_only_live_values_count(void **state) {
                 assert_int_equal(report.v[0].values, 1000);
         }
         assert_int_equal(scan(bytes, size - 4096, 4096, &report), -EBADMSG);
-        memset(bytes + size / 2, 0, 5 * 4096);
+        memset(bytes + size / 2, 0, (size_t)5 * 4096);
         assert_int_equal(scan(bytes, size, 4096, &report), -EBADMSG);
 }
 

@@ -192,7 +192,7 @@ static void test_a_record_of_a_newer_format_is_left_alone(void **state) {
         static const char newer[] = "{\"format\": 2, \"out\": [\"n1\", \"n2\"]}";
         struct world w = begin(*state);
 
-        strcpy(record, newer);
+        snprintf(record, sizeof record, "%s", newer);
         assert_false(call(&w, sequence_leave, REPLIES(own_pods, SET("1", "1"), own_pods)));
         assert_contains(w.why.message, "a newer release wrote the etcd key " ABSENCE_KEY);
         assert_int_equal(sequence_return(NULL, "n1", 0, &w.why), 0);

@@ -33,9 +33,10 @@ install_master() { # I
 	members_json 3 n 10.77.0. 3 >"$(own "$1" members.json)"
 }
 
-# Adds the cluster CA and the manifest that `recover`, `reset` and a repair read.
+# Adds the cluster CA and the manifests that `recover`, `reset` and a repair read.
 install_etcd_manifest() { # I
 	cp "$dir/a$1/pki/"{etcd/,}ca.crt
+	echo '{apiVersion: v1, kind: Pod, spec: {containers: [{command: [kube-apiserver]}]}}' >"$dir/a$1/etc/kubernetes/manifests/kube-apiserver.yaml"
 	cat >"$dir/a$1/etc/kubernetes/manifests/etcd.yaml" <<-END
 		apiVersion: v1
 		kind: Pod
@@ -73,7 +74,6 @@ start_masters() {
 	for i in 1 2 3; do
 		install_master $i
 		install_etcd_manifest $i
-		echo '{apiVersion: v1, kind: Pod, spec: {containers: [{command: [kube-apiserver]}]}}' >"$dir/a$i/etc/kubernetes/manifests/kube-apiserver.yaml"
 		start_member $i new 1 2 3
 		start_agent $i
 	done

@@ -2,6 +2,7 @@
  *
  * aftermath keys FILE                  prints triarch's keys that the new etcd would get
  * aftermath same|new FILE LOST-NODE    cleans up on the same or on a new machine, and prints what is missing
+ * aftermath missing ROOT               prints what a recovered tree still lacks
  */
 #include "agent/lifecycle/recover/aftermath.h"
 #include "agent/lifecycle/recover/priv.h"
@@ -28,11 +29,21 @@ static int clean_up(struct recover *x, bool bare, const char *lost, struct error
         return 0;
 }
 
+static int print_missing(struct recover *x, const char *root, struct error *e) {
+        x->root = root;
+        if (recover_machine_read(x, e) < 0)
+                return error_print(e);
+        recover_print_missing(x);
+        return 0;
+}
+
 int main(int argc, char **argv) {
         CLEANUP(recover_done) struct recover x = { .root = "" };
         struct error e = { .status = EXIT_INPUT,
                            .message = "usage: aftermath keys|same|new FILE [LOST-NODE]" };
 
+        if (argc == 3 && !strcmp(argv[1], "missing"))
+                return print_missing(&x, argv[2], &e);
         if (argc < 3 || source_from_file(argv[2], NULL, &x.source, &e) < 0)
                 return error_print(&e);
         if (!strcmp(argv[1], "keys"))

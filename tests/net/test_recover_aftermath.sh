@@ -4,6 +4,7 @@
 # The objects stay in place instead of being restored. lab/restore_drill has a real recovery.
 # Level: ci, untimed
 . "$(dirname "$0")/master.sh"
+needs zstd systemd-sysusers
 isolate "$@"
 PATH=${triarch%/*}:$PATH
 config=/etc/triarch/config.yaml
@@ -24,6 +25,7 @@ omitted=(
 	masters owner                                           # only in an external etcd, which is not recovered
 )
 kept=declared/images
+set=$(printf %032d 0)
 
 create_master() {
 	master_config n1 10.9.0.1 'address: 10.9.0.100/24, interface: eth0' 'kubernetesVersion: v1.33.4' >"$dir/config.yaml"
@@ -35,12 +37,21 @@ create_master() {
 recovers() { must "$BUILD/tests/aftermath" "$@"; }
 save() { must etcd_ctl snapshot save "$dir/$1"; }
 show() { must kubectl get node "$1" -o yaml; }
-warnings() { "$triarch" status | grep -E '^warning .*\[(Images|Recovery|SnapshotCopy)\]'; true; }
+warnings() { "$triarch" status | grep -E '^warning .*\[(Images|Manifests|Recovery|SnapshotCopy)\]'; true; }
 shows() { check_within 30 "$1" prints_line "$2" warnings; } # WHAT REGEX
 clears() { check_within 30 "$1" omits "$2" warnings; }      # WHAT REGEX
 dismiss() { must sh -c "$(warnings | grep "$1" | cut -d'`' -f2)"; } # REGEX: runs the command in that finding
 master() { echo "{apiVersion: v1, kind: Node, metadata: {name: $1, labels: {node-role.kubernetes.io/control-plane: '', kubernetes.io/hostname: $1, $2}}, spec: {$3}}"; }
 worker() { echo "{apiVersion: v1, kind: Node, metadata: {name: $1, annotations: {$2}}, spec: {unschedulable: true}}"; } # NAME ANNOTATIONS
+volume() { # CLAIM NODE
+	echo "{apiVersion: v1, kind: PersistentVolume, metadata: {name: pv-$1}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
+  claimRef: {namespace: default, name: $1}, hostPath: {path: /opt/$1},
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [$2]}]}]}}}}"
+}
+manifests_part() { # SUFFIX
+	echo "{apiVersion: v1, kind: Secret, metadata: {name: triarch-manifests-$set$1, namespace: kube-system, labels: {triarch.dev/manifests: set},
+  annotations: {triarch.dev/parts: '2'}}}"
+}
 
 keys() {
 	local key
@@ -64,9 +75,7 @@ create_old_cluster() {
 		"$(worker cordoned "$since, triarch.dev/apply: abc/1")" \
 		"$(worker leaving "$since, triarch.dev/cordoned: removal")" \
 		'{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: n2, namespace: kube-node-lease}}' \
-		"{apiVersion: v1, kind: PersistentVolume, metadata: {name: pv}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
-  claimRef: {namespace: default, name: data}, hostPath: {path: /opt/data},
-  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [n1]}]}]}}}}"
+		"$(volume data n1)" "$(volume ledger n2)"
 	must kubectl -n kube-system create configmap triarch-images -o 'jsonpath={.metadata.resourceVersion}' --from-literal "images.json={
 \"architecture\": \"$(dpkg --print-architecture)\",
 \"images\": [{\"name\": \"example.org/app:1\", \"digest\": \"$digest\", \"archive\": \"$digest\", \"archiveSize\": 1, \"diskSize\": 1}]}"
@@ -86,10 +95,12 @@ records() {
 	must etcd_ctl del /triarch/declared/workers
 
 	save plain.db
+	sed -i "/^kind: AgentConfiguration/a manifests: ['stored:$set']" $config
 	recovers new "$dir/plain.db" n2
 	recovers new "$dir/plain.db" n2 # as after an interruption
 	expect "a recovery ends with what did not come back" '^These did not come back' '\[SnapshotCopy\] .*/run/share/triarch is missing' \
 		'\[Images\] .*example.org/app:1' '\[Recovery\] .*default/data, .* n1 in /opt/data' '!workers stay' \
+		'\[Recovery\] .*default/ledger, .* n2 in /opt/ledger' '\[Manifests\] .*with the manifests is missing' \
 		'\[Recovery\] .*Node n2, which had: label disk=ssd, taint dedicated=db:NoSchedule, no taint node-role.kubernetes.io/control-plane\. '
 	check "the lost masters' Nodes and Leases are gone" omits '/n[23]$' kubectl get nodes,leases -A -o name
 	show n1
@@ -107,8 +118,8 @@ items() {
 	spawn agent "$triarch" agent
 	start_watch
 	shows "status has the images" 'Images.*example.org/app:1'
-	expect "and all other items" 'SnapshotCopy.*share' 'Node n2' default/data
-	check "so has its JSON" prints_line 'Images.*Recovery.*SnapshotCopy' json_of 'sorted(f["check"] for f in s["nodeFindings"])' "$triarch" status
+	expect "and all other items" 'SnapshotCopy.*share' 'Node n2' default/data default/ledger 'Manifests.*config apply'
+	check "so has its JSON" prints_line 'Images.*Manifests.*Recovery.*SnapshotCopy' json_of 'sorted(f["check"] for f in s["nodeFindings"])' "$triarch" status
 
 	create "$(master n2 'disk: nvme' '')"
 	shows "an item shrinks" 'Node n2, which had: taint dedicated=db:NoSchedule\. '
@@ -118,6 +129,13 @@ items() {
 	check "and then it does not return" omits 'Node n2' warnings
 	dismiss default/data
 	clears "the printed command dismisses an item" default/data
+	must kubectl patch pv pv-ledger -p '{"metadata": {"finalizers": null}}'
+	must kubectl delete pv pv-ledger
+	clears "a lost master's volume is an item until it is deleted" default/ledger
+	create "$(manifests_part '')"
+	shows "manifests are missing while any part is" "Manifests.*$set-1 "
+	create "$(manifests_part -1)"
+	clears "and no longer" Manifests
 	must "$triarch" images remove example.org/app:1
 	clears "an image that is no longer wanted clears its item" Images
 
@@ -134,6 +152,22 @@ items() {
 	shows "Secrets that were omitted are an item too" 'Recovery.*omitted objects'
 	dismiss 'omitted objects'
 	clears "until the operator deletes their list" 'omitted objects'
+
+	echo '{"kubernetesVersion": "v1.33.4", "id": "sha256:1"}' >/var/lib/triarch/missing-bundle.json
+	shows "so is a lost bundle" "Recovery.*lacks the cluster's bundle sha256:1"
+}
+
+# This master has an agent, so it serves for the one change of keys that no rollout makes.
+new_vip_key() {
+	local before
+	before=$(</etc/triarch/vip.key)
+	must systemd-sysusers "$here/../../packaging/triarch.sysusers"
+	must "$triarch" reconcile
+	invoke vip rotate-key
+	expect "the VIP key is rotated" 'status 0' '!warning'
+	check "and differs" [ "$before" != "$(</etc/triarch/vip.key)" ]
+	check "the newest snapshot has it" cmp /etc/triarch/vip.key \
+		<(tar --zstd -xOf "$(find /var/lib/triarch/snapshots -type f -name '*.zst' | sort | tail -n 1)" files/etc/triarch/vip.key)
 }
 
 open_rollout() {
@@ -159,4 +193,5 @@ keys
 create_old_cluster
 records
 items
+new_vip_key
 open_rollout

@@ -85,9 +85,7 @@ must etcd_ctl del /triarch/declared/state
 edit_map kubelet-config 's/maxPods: 78/maxPods: 79/'
 must etcd_ctl snapshot save "$dir/plain.db"
 set_version v1.33.5 # as `kubeadm upgrade` does
-sed -i "/^kind: AgentConfiguration/a manifests: ['stored:$(printf %032d 0)']" $config
 catch_up plain.db
 expect "without a generation, drift is reported" 'warning: .*triarch config diff'
-expect "so are manifests that the data lacks" 'warning: .*with the manifests is missing'
 objects
 expect "only the version changes" kube-proxy:v1.33.5 'kubernetesVersion: v1.33.5' 'maxPods: 79'

@@ -14,6 +14,7 @@ install_bundle() { # ROOT FILE [OPTION...]
 	must "$triarch" init phase install --root "$dir/$1" --bundle "${@:2}"
 }
 restore() { invoke recover --root "$dir/$1" --from snapshot; } # ROOT
+missing() { must "$BUILD/tests/aftermath" missing "$dir/$1"; } # ROOT
 
 hostname n1
 add_interface eth0 $self/24
@@ -37,13 +38,18 @@ expect "the check shows the node IP and the interface" "node IP $self, interface
 section=bundle.id
 install_bundle same same.tar
 restore same
-expect "the cluster's own bundle needs no remark" 'status 0' '!triarch: warning|bundle\.id'
+expect "the cluster's own bundle needs no remark" 'status 0' '!triarch: warning|bundle\.id' '!did not come back'
 expect "the token is for two masters" 'print-join-command --uses 2$'
 check "the field stays" grep -q "$id" same/$config
 install_bundle other other.tar
 restore other
 expect "a lost bundle is forgotten" 'status 0' 'removing bundle\.id' '!triarch: warning'
 check "and nothing else changes" diff <(grep -v '^bundle:' old/$config) other/$config
+missing other
+expect "but it stays on the list" "\[Recovery\] .*lacks the cluster's bundle $id.*config apply --bundle"
+install_bundle other same.tar --kubernetes-version $version
+missing other
+expect "until the master has it" '!.'
 
 section=version
 install_bundle corrected newer.tar
@@ -52,12 +58,15 @@ restore corrected
 expect "a second installation corrects the first" 'status 0' '!triarch: warning'
 install_bundle patch patch.tar
 restore patch
-expect "another patch release cannot supply other nodes" 'status 0' "warning: .*no bundle for Kubernetes $version.*$remedy"
+expect "another patch release cannot supply other nodes" 'status 0' "warning: .*no bundle for Kubernetes $version.*$remedy" \
+	"\[Recovery\] .*no bundle for Kubernetes $version"
 install_bundle newer newer.tar
 restore newer
 expect "a newer kubelet is reported" 'status 0' "warning: .*v1.34.3\) is newer .*$remedy"
 install_bundle newer same.tar --kubernetes-version $version
 check "the remedy works after the recovery" prints "Kubernetes $version" newer/usr/local/bin/kubelet
+missing newer
+expect "and completes the item" '!.'
 invoke init phase install --root "$dir/patch" --download --kubernetes-version $version --dry-run
 expect "and accepts --download" 'status 0' "downloaded Kubernetes $version"
 install_bundle packaged newer.tar

@@ -6,6 +6,7 @@
 #include "agent/cli/command.h"
 #include "agent/cli/common/maintenance.h"
 #include "agent/cli/common/print_json.h"
+#include "agent/cli/common/snapshot_text.h"
 #include "agent/cli/common/table.h"
 #include "agent/cli/needs.h"
 #include "agent/cli/operate/removal_prompt.h"
@@ -167,6 +168,8 @@ static int remove_member(struct master *m, const struct master_ref *old, struct 
                                   "%.700s. Run `triarch master remove %s` again to resume the removal",
                                   why.message, old->name);
         clean_line(stdout, "%s was removed.", old->name);
+        if (m->r.rotated_key)
+                snapshot_save_or_warn(m->r.x.root, m->r.x.config);
         return 0;
 }
 

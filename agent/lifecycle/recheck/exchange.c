@@ -117,7 +117,7 @@ void findings_exchange_check_api(struct findings_exchange *x, const struct confi
         struct kube *k = x->genuine && master && !master->witness ? local_client(x, master) : NULL;
         struct error e;
 
-        if (!k || recheck_recovery(k, &x->from_api, &now, &e) < 0)
+        if (!k || recheck_recovery(k, master, &x->from_api, &now, &e) < 0)
                 return;
         node_findings_done(&x->from_api);
         for (size_t i = 0; i < now.n; i++)

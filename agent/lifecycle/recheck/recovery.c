@@ -1,11 +1,13 @@
 #include "agent/lifecycle/recheck/recovery.h"
+#include "agent/base/common/rootpath.h"
 #include "agent/base/config/settings.h"
 #include "agent/base/util/text.h"
 #include "agent/failover/nodes/cache.h"
 #include "agent/lifecycle/drain/local_claims.h"
+#include "agent/machine/bundle/install.h"
 #include "agent/machine/images/archives.h"
+#include "agent/state/manifests/stored.h"
 #include <errno.h>
-#include <unistd.h>
 
 #define LIST_NAME   "triarch-recovery"
 #define NODE_ITEM   "node."
@@ -13,6 +15,7 @@
 #define MASTER_ROLE "node-role.kubernetes.io/control-plane"
 #define RECOVERY    "Recovery"
 #define IMAGES      "Images"
+#define MANIFESTS   "Manifests"
 /* The end of each message about an item. Its argument is the key. */
 #define DISMISS "`kubectl -n kube-system patch configmap " LIST_NAME " -p '{\"data\":{\"%s\":null}}'`"
 
@@ -67,6 +70,22 @@ static int check_images(struct kube *k, bool found_before, struct node_findings 
                           "`triarch images remove IMAGE`",
                           names);
         return 0;
+}
+
+/* ---- manifests ---- */
+
+/* Only etcd stores the manifests, so older data may lack those that the configuration names. */
+static int check_manifests(struct kube *k, const struct config *c, struct node_findings *out,
+                           struct error *e) {
+        struct error why;
+        const int r = manifests_check_stored(k, c, &why);
+
+        out->check = MANIFESTS;
+        if (r == -ENOENT)
+                node_findings_add(out, "%s", why.message);
+        else if (r < 0)
+                *e = why;
+        return r == -ENOENT ? 0 : r;
 }
 
 /* ---- the labels and taints of a Node ---- */
@@ -268,9 +287,61 @@ static int check_items(struct kube *k, struct node_findings *out, struct error *
         return r;
 }
 
-static void check_dropped(struct node_findings *out) {
+/* ---- this master's files ---- */
+
+static bool lacks_version(const char *root, const char *version) {
+        return bundle_owns(root, BUNDLE_KUBELET) && !store_machine_has(root, version);
+}
+
+int recovery_list_bundle(const char *root, const struct config *c, struct error *e) {
+        const bool lacks_id = c->bundle.id && !store_machine_has(root, c->bundle.id);
+        CLEANUP(jread_decref)
+        json_t *item = json_pack("{s:s, s:s*}", "kubernetesVersion", c->kubernetes_version, "id",
+                                 lacks_id ? c->bundle.id : NULL);
+        CLEANUP(freep) char *text = item ? json_dumps(item, JSON_COMPACT) : NULL;
+        int r;
+
+        /* A repeated recovery no longer knows the ID. */
+        if (!lacks_id && (root_has(root, RECOVER_BUNDLE) || !lacks_version(root, c->kubernetes_version)))
+                return 0;
+        if (!text)
+                return error_memory(e);
+        r = root_store(root, RECOVER_BUNDLE, 0600, text);
+        return r < 0 ? error_errno(e, r, RECOVER_BUNDLE, "failed to write") : 0;
+}
+
+/* An upgrade or another bundle also completes the item. */
+static void check_bundle(const char *root, const struct config *c, struct node_findings *out) {
+        CLEANUP(freep) char *text = NULL;
+        CLEANUP(jread_decref) json_t *item = NULL;
+        const char *version = c->kubernetes_version, *id;
+
+        if (root_load(root, RECOVER_BUNDLE, KEY_SIZE, &text, NULL) < 0)
+                return;
+        item = jread_parse(text, strlen(text));
+        id = json_text(item, "id");
+        if (strcmp(json_text(item, "kubernetesVersion"), version) != 0)
+                return;
+        if (lacks_version(root, version))
+                node_findings_add(
+                        out,
+                        "the recovered master has no bundle for Kubernetes %s, so joining nodes cannot "
+                        "get their programs from it. Run `triarch init phase install --bundle FILE "
+                        "--kubernetes-version %s`. If you no longer need it, run `rm " RECOVER_BUNDLE "`",
+                        version, version);
+        else if (*id && !c->bundle.id && !store_machine_has(root, id))
+                node_findings_add(
+                        out,
+                        "the recovered master lacks the cluster's bundle %.71s, so new nodes may get "
+                        "another container runtime. Run `triarch config apply --bundle FILE`. If you no "
+                        "longer need it, run `rm " RECOVER_BUNDLE "`",
+                        id);
+}
+
+void recheck_recovery_files(const char *root, const struct config *c, struct node_findings *out) {
         out->check = RECOVERY;
-        if (access(RECOVER_DROPPED, F_OK) == 0)
+        check_bundle(root, c, out);
+        if (root_has(root, RECOVER_DROPPED))
                 node_findings_add(
                         out,
                         "the recovery omitted objects whose encryption key is lost. " RECOVER_DROPPED
@@ -278,10 +349,13 @@ static void check_dropped(struct node_findings *out) {
                         "`");
 }
 
-int recheck_recovery(struct kube *k, const struct node_findings *before, struct node_findings *out,
-                     struct error *e) {
-        const int r = check_images(k, has_check(before, IMAGES), out, e);
+int recheck_recovery(struct kube *k, const struct config *c, const struct node_findings *before,
+                     struct node_findings *out, struct error *e) {
+        int r;
 
-        check_dropped(out);
-        return r < 0 ? r : check_items(k, out, e);
+        recheck_recovery_files("", c, out);
+        if ((r = check_images(k, has_check(before, IMAGES), out, e)) < 0 ||
+            (r = check_manifests(k, c, out, e)) < 0)
+                return r;
+        return check_items(k, out, e);
 }

@@ -18,6 +18,8 @@ int recover_omitted_apply(const struct recover *x, struct error *e);
 /* nodes.c: a failure is only a warning, because the cluster works. */
 /* Saves the operator's labels and taints of a lost master, before its Node is deleted. */
 void recover_keep_marks(const struct recover *x, struct kube *k, const char *node);
+/* Lists the volumes that were on a master's disk, also before its Node is deleted. */
+void recover_list_volumes(struct kube *k, const char *node);
 /* Removes the records that describe a lost machine or a dropped rollout from the remaining Nodes. */
 void recover_clean_nodes(const struct recover *x, struct kube *k);
 

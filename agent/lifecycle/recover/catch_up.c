@@ -8,8 +8,6 @@
 #include "agent/lifecycle/rollout/apply/step.h"
 #include "agent/setup/init/phase.h"
 #include "agent/state/generation/fields.h"
-#include "agent/state/manifests/inventory.h"
-#include "agent/state/manifests/stored.h"
 #include "agent/state/render/live_config.h"
 
 #define GENERATION_FILE RECOVER_DIR "/generation.json" /* see generation/document.h; empty if unknown */
@@ -228,16 +226,6 @@ static int update_objects(const struct recover *x, struct kube *k, struct error 
         return 0;
 }
 
-/* Only etcd stores the manifests, so older data may lack those that the configuration names. */
-static void check_manifests(const struct config *own, struct kube *k) {
-        CLEANUP(manifest_set_done) struct manifest_set set = { 0 };
-        CLEANUP(freep) char *refs = inventory_sets(own);
-        struct error e;
-
-        if (manifests_load(k, refs, NULL, &set, &e) < 0)
-                recover_log("warning: %s", e.message);
-}
-
 void recover_catch_up(const struct recover *x, struct kube *k) {
         struct error e;
 
@@ -250,5 +238,4 @@ void recover_catch_up(const struct recover *x, struct kube *k) {
                 recover_log("warning: %s. If the data predates an upgrade or a configuration "
                             "change, " UPDATE_ADVICE,
                             e.message);
-        check_manifests(x->config, k);
 }

@@ -9,7 +9,7 @@ static int ask_api(const struct config *c, struct node_findings *out, struct err
         CLEANUP(kube_freep) struct kube *k = NULL;
         const int r = kube_open_local(c, &k, e);
 
-        return r < 0 ? r : recheck_recovery(k, &(struct node_findings){ 0 }, out, e);
+        return r < 0 ? r : recheck_recovery(k, c, &(struct node_findings){ 0 }, out, e);
 }
 
 void recover_print_missing(const struct recover *x) {
@@ -22,6 +22,7 @@ void recover_print_missing(const struct recover *x) {
                 return;
         recheck_share(&ctx, &all);
         recheck_snapshot_copy(&ctx, &all);
+        recheck_recovery_files(x->root, x->config, &all);
         if (!is_offline_root(x->root) && ask_api(x->config, &all, &e) < 0)
                 recover_log("warning: failed to check what did not come back: %s. See `triarch status`",
                             e.message);

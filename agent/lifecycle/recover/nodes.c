@@ -34,6 +34,20 @@ void recover_keep_marks(const struct recover *x, struct kube *k, const char *nam
                             name);
 }
 
+void recover_list_volumes(struct kube *k, const char *name) {
+        CLEANUP(local_claims_done) struct local_claims claims = { 0 };
+        const struct local_claim *c;
+        struct error e;
+        int r = local_claims_read(k, name, &claims, &e);
+
+        for (size_t at = 0; r == 0 && (c = local_claims_next(&claims, name, &at));)
+                r = c->released ? 0 : recovery_list_volume(k, name, c, &e);
+        if (r < 0)
+                recover_log(
+                        "warning: %s. Check whether %s had local volumes, because no snapshot has their data",
+                        e.message, name);
+}
+
 /* ---- this master's Node ---- */
 
 static bool lacks_archives(const struct image_list *list) {
@@ -67,17 +81,6 @@ static int remove_reports(const struct recover *x, struct kube *k, struct error 
         if (r < 0 || !x->bare)
                 return r;
         return patch_node(k, name, node_findings_patch(NULL), e);
-}
-
-static int list_volumes(const struct recover *x, struct kube *k, struct error *e) {
-        CLEANUP(local_claims_done) struct local_claims claims = { 0 };
-        const char *name = x->config->node_name;
-        const struct local_claim *c;
-        int r = local_claims_read(k, name, &claims, e);
-
-        for (size_t at = 0; r == 0 && (c = local_claims_next(&claims, name, &at));)
-                r = c->released ? 0 : recovery_list_volume(k, name, c, e);
-        return r;
 }
 
 /* ---- the workers ---- */
@@ -114,10 +117,8 @@ void recover_clean_nodes(const struct recover *x, struct kube *k) {
         if (reset_image_report(x, k, &e) < 0 || remove_reports(x, k, &e) < 0)
                 recover_log("warning: %s. The Node %s may have outdated reports for a few minutes", e.message,
                             x->config->node_name);
-        if (x->bare && list_volumes(x, k, &e) < 0)
-                recover_log(
-                        "warning: %s. Check whether %s had local volumes, because no snapshot has their data",
-                        e.message, x->config->node_name);
+        if (x->bare)
+                recover_list_volumes(k, x->config->node_name);
         if (kube_query_each(k, &nodes, release_worker, k, NULL, &e) < 0)
                 recover_log("warning: %s. Check for cordoned workers with `kubectl get nodes`", e.message);
 }

@@ -57,8 +57,8 @@ static void remove_node(struct kube *k, const char *name) {
 
         if (!k)
                 error_set(&e, EXIT_FAILED, "a witness has no API server");
-        else
-                (void)removal_warn_claims(k, name);
+        else if (removal_warn_claims(k, name))
+                recover_list_volumes(k, name);
         if (!k || traces_remove_node(k, name, &e) < 0)
                 recover_leave_to_operator(&e, "kubectl delete node", name);
 }

@@ -1,4 +1,5 @@
 /* The kubelet, the container runtime and the bundle of a bare machine. No snapshot contains them. */
+#include "agent/lifecycle/recheck/recovery.h"
 #include "agent/lifecycle/recover/priv.h"
 #include "agent/machine/bundle/claims.h"
 #include "agent/machine/bundle/install.h"
@@ -9,15 +10,6 @@
 #include "agent/setup/preflight/checks.h"
 
 enum { ADVICE_SIZE = 320 };
-
-static bool has_bundle(const char *root, const char *version_or_id) {
-        CLEANUP(bundle_done) struct bundle b = { 0 };
-        struct error unused;
-        struct store store;
-
-        return store_of_machine(root, &store, &unused) == 0 &&
-               store_load(&store, version_or_id, &b, &unused) == 0;
-}
 
 /* Also asks systemd, because a generated unit is in none of the usual directories. */
 static bool has_unit(const char *root, const char *unit) {
@@ -66,7 +58,7 @@ static void check_bundled_kubelet(struct recover *x, const char *version) {
         if (why)
                 recover_warn(x, "the installed kubelet (%s) %s (%s). Run %s, then restart the kubelet",
                              installed, why, version, advice);
-        else if (!has_bundle(x->root, version))
+        else if (!store_machine_has(x->root, version))
                 recover_warn(x,
                              "this machine has no bundle for Kubernetes %s, so joining nodes cannot get "
                              "their programs from it. Run %s, then restart the kubelet",
@@ -123,9 +115,10 @@ static int clear_bundle(struct config *c, const void *userdata) {
 
 int recover_forget_lost_bundle(struct recover *x, struct error *e) {
         const char *id = x->config->bundle.id;
+        const int r = recovery_list_bundle(x->root, x->config, e);
 
-        if (!id || has_bundle(x->root, id))
-                return 0;
+        if (r < 0 || !id || store_machine_has(x->root, id))
+                return r;
         recover_log("removing bundle.id from the configuration, because this machine lacks the bundle %s. "
                     "Existing workers keep their container runtime",
                     id);

@@ -277,6 +277,7 @@ static int rotate_key(struct removal *r, const struct master_ref *old, struct er
                 return 0;
         }
         k = reconcile_rotate_keys(&r->x, e);
+        r->rotated_key = k == 0;
         if (k == -EBUSY)
                 say("the VIP key will be rotated once `triarch master list` shows no lost machine");
         else if (k == 0)

@@ -25,6 +25,7 @@ struct removal {
         uint64_t lock_revision;
         struct master_ref open[ETCD_MAX_MEMBERS]; /* unfinished removals */
         size_t n_open;
+        bool rotated_key; /* by removal_finish() */
 };
 
 /* Reads the state without changing anything. `endpoint` is as in reconcile_init(). Without a quorum, only

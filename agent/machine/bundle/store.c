@@ -73,6 +73,15 @@ int store_load(const struct store *s, const char *version_or_id, struct bundle *
         return load_file(s, name, ret, e);
 }
 
+bool store_machine_has(const char *root, const char *version_or_id) {
+        CLEANUP(bundle_done) struct bundle b = { 0 };
+        struct error unused;
+        struct store store;
+
+        return store_of_machine(root, &store, &unused) == 0 &&
+               store_load(&store, version_or_id, &b, &unused) == 0;
+}
+
 int store_commit(const struct store *s, const struct bundle *b, struct error *e) {
         char name[sizeof b->version + 8], path[PATH_MAX];
         int r;

@@ -35,6 +35,8 @@ bool store_has(const struct store *s, const char *digest);
 /* Loads the manifest for a Kubernetes version, or the one with that digest. Returns -ENOENT if there is
  * none. *ret needs bundle_done() in every case. */
 int store_load(const struct store *s, const char *version_or_id, struct bundle *ret, struct error *e);
+/* Tells whether store_load() succeeds in a machine's store. */
+bool store_machine_has(const char *root, const char *version_or_id);
 /* Stores the manifest, which completes the bundle. It replaces another bundle of the same version. */
 int store_commit(const struct store *s, const struct bundle *b, struct error *e);
 /* Makes the stored bundle with this ID the one of its version, and keeps the one that it replaces. */

@@ -265,12 +265,26 @@ static int remove_external(struct reset *r, struct error *e) {
 static int empty_state(struct reset *r, struct error *e) {
         /* The target of a link may hold the operator's files too. */
         static const char *const names[] = {
-                "adopt.json",  "adopt-vrrp.yaml", "bundles",
-                "images.lock", "certs",           "failed-logs",
-                "host",        "installed.json",  "join",
-                "node",        "positions.json",  ".positions.lock",
-                "readdress",   "recover",         "tokens",
-                "upkeep",      ".*.triarch",      NULL,
+                "adopt.json",
+                "adopt-vrrp.yaml",
+                "bundles",
+                "images.lock",
+                "certs",
+                "failed-logs",
+                "host",
+                "installed.json",
+                "join",
+                "node",
+                "positions.json",
+                ".positions.lock",
+                "readdress",
+                "recover",
+                "tokens",
+                "upkeep",
+                ".*.triarch",
+                "dropped-objects.txt",
+                "missing-bundle.json",
+                NULL,
         };
         const char *const except[] = { GENERATED_KEYS_FILE, RESET_JOURNAL_FILE, TRIARCH_SNAPSHOT_DIR, NULL };
         const int k = reset_snapshots(r, e);

@@ -100,6 +100,13 @@ static int load_part(struct kube *k, const char *ref, size_t part, struct packed
         return 0;
 }
 
+static int report_missing(const char *name, struct error *e) {
+        return error_file(e, -ENOENT, NULL,
+                          "the Secret kube-system/%s with the manifests is missing or was edited. Apply the "
+                          "files or the bundle again with `triarch config apply`",
+                          name);
+}
+
 static int load(struct kube *k, const char *ref, struct manifest_set *ret, struct error *e) {
         CLEANUP(packed_done) struct packed p = { .data = malloc(MANIFESTS_PACKED + 2), .parts = 1 };
         int r = 0;
@@ -114,10 +121,7 @@ static int load(struct kube *k, const char *ref, struct manifest_set *ret, struc
                 r = manifest_set_unpack(p.data, p.size, p.name, ret, e);
         if (r == 0 && !strcmp(ret->ref, ref))
                 return 0;
-        return error_file(e, -ENOENT, NULL,
-                          "the Secret kube-system/%s with the manifests is missing or was edited. Apply the "
-                          "files or the bundle again with `triarch config apply`",
-                          p.name);
+        return report_missing(p.name, e);
 }
 
 int manifests_refs(const struct config *c, struct str_list *list, struct error *e) {
@@ -160,15 +164,51 @@ int manifests_load(struct kube *k, const char *refs, const struct manifests_give
         return 0;
 }
 
+/* Gets only the metadata. */
+static int list_secrets(struct kube *k, json_t **ret, struct error *e) {
+        CLEANUP(kube_any_done) struct kube_any api = { .kube = k };
+
+        return kube_any_list_metadata(&api, &(struct kube_ref){ "v1", "Secret", "kube-system", NULL }, LABEL,
+                                      ret, e);
+}
+
+static int check_parts(const json_t *secrets, const char *ref, struct error *e) {
+        for (size_t part = 0, parts = 1; part < parts; part++) {
+                const json_t *found = NULL;
+                char name[NAME];
+
+                secret_of(ref, part, name);
+                for (size_t i = 0; !found && i < json_array_size(secrets); i++)
+                        if (!strcmp(manifest_metadata(json_array_get(secrets, i), "name"), name))
+                                found = json_array_get(secrets, i);
+                if (!found)
+                        return report_missing(name, e);
+                if (part == 0)
+                        parts = strtoul(manifest_annotation(found, PARTS), NULL, 10);
+        }
+        return 0;
+}
+
+int manifests_check_stored(struct kube *k, const struct config *c, struct error *e) {
+        CLEANUP(str_list_done) struct str_list refs = { 0 };
+        CLEANUP(jread_decref) json_t *secrets = NULL;
+        int r = manifests_refs(c, &refs, e);
+
+        if (r < 0 || refs.n == 0)
+                return r;
+        r = list_secrets(k, &secrets, e);
+        for (size_t i = 0; r == 0 && i < refs.n; i++)
+                r = check_parts(secrets, refs.items[i], e);
+        return r;
+}
+
 static bool is_recent(const json_t *secret) {
         return time(NULL) - strtoll(manifest_annotation(secret, STORED_AT), NULL, 10) <= RECENT_S;
 }
 
 int manifests_collect(struct kube *k, const struct str_list *used, struct error *e) {
-        CLEANUP(kube_any_done) struct kube_any api = { .kube = k };
         CLEANUP(jread_decref) json_t *secrets = NULL;
-        int r = kube_any_list_metadata(&api, &(struct kube_ref){ "v1", "Secret", "kube-system", NULL }, LABEL,
-                                       &secrets, e);
+        int r = list_secrets(k, &secrets, e);
 
         for (size_t i = 0; (r == 0 || r == -ENOENT) && i < json_array_size(secrets); i++) {
                 const json_t *secret = json_array_get(secrets, i);

@@ -22,6 +22,8 @@ int manifests_refs(const struct config *c, struct str_list *list, struct error *
  * *ret needs manifest_set_done() in every case. */
 int manifests_load(struct kube *k, const char *refs, const struct manifests_given *given,
                    struct manifest_set *ret, struct error *e);
+/* Checks, without reading them, that the sets of a configuration exist. Returns -ENOENT if one does not. */
+int manifests_check_stored(struct kube *k, const struct config *c, struct error *e);
 /* Deletes the sets that are not in `used`, except recent ones, whose rollout may be about to start. */
 int manifests_collect(struct kube *k, const struct str_list *used, struct error *e);
 

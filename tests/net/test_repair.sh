@@ -83,11 +83,26 @@ member_returns() {
 	end "${pid[n1]}"
 }
 
-interruptions() {
+interrupt() {
 	during_repair --force set_mark
 	repair_ends "a removal during the repair stops it" 1 'has just been removed from the cluster'
 	check "with the old member and its data" is_untouched
 	clear_mark
+}
+
+member_heals() {
+	interrupt
+	start_member 1 existing 1 2 3
+	must wait_for 60 says 'n1 .* up' on 2 master list
+	start_repair --force
+	repair_ends "a member that has healed since an interruption is kept" 0 'the interrupted repair was canceled'
+	check "with its data" is_untouched
+	check "and the lock is free" omits '"node": ?"n1"' etcd_ctl_2 get "$lock"
+	end "${pid[n1]}"
+}
+
+interruptions() {
+	interrupt
 
 	refuses "the automatic repair can be off" 0 'automatic repair is off' master repair --automatic
 	echo 'etcdAutoRepair: true' >>"$(own 1 config.yaml)"
@@ -129,5 +144,6 @@ must wait_for 60 etcd_ctl_2 put /registry/namespaces/default data
 unsuitable_machine
 unsuitable_cluster
 member_returns
+member_heals
 interruptions
 rebuild

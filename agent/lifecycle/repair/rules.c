@@ -24,6 +24,12 @@ bool repair_has_new_member(const struct repair_facts *f) {
                own->who.id != f->journal.damaged && (own->answers || (!own->learner && !f->damaged));
 }
 
+bool repair_has_healed(const struct repair_facts *f) {
+        const struct membership_master *own = repair_own_member(&f->members);
+
+        return f->journal.open && own && own->who.id == f->journal.damaged && own->up && !f->other_cluster;
+}
+
 /* The member ID identifies the cluster too, because a recovery and a join assign new IDs. The cluster ID
  * cannot be read from damaged data, so it is compared only once the journal has it. */
 static bool belongs(const struct repair_facts *f, const struct membership_master *own) {
@@ -136,7 +142,8 @@ enum repair_verdict repair_decide(const struct repair_facts *f, enum repair_mode
                               "maintenance "
                               "status` on another master",
                               f->lock.node, f->lock.step);
-        if (!repair_has_new_member(f) && check_rebuild(f, own, why) != REPAIR_ALLOWED)
+        if (!repair_has_new_member(f) && !repair_has_healed(f) &&
+            check_rebuild(f, own, why) != REPAIR_ALLOWED)
                 return REPAIR_BLOCKED;
         reason = mode == REPAIR_AUTOMATIC ? why_not_automatic(f, own) : NULL;
         if (reason)

@@ -60,5 +60,7 @@ const char *repair_damage_name(const struct repair_facts *f); /* "damaged", "mis
 const struct membership_master *repair_own_member(const struct membership *all);
 /* Returns true if an open repair has a new member that has the data, so that nothing needs to be removed. */
 bool repair_has_new_member(const struct repair_facts *f);
+/* Returns true if the member that an open repair was to replace works again. The repair then only ends. */
+bool repair_has_healed(const struct repair_facts *f);
 
 #endif

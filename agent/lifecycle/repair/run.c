@@ -322,9 +322,23 @@ static int wait_until_healthy(const struct repair *x, struct error *e) {
                 probe.unhealthy_reason);
 }
 
+/* Without a journal, this attempt does not count against the limit of one repair a day. */
+static int abandon(struct repair *x, struct error *e) {
+        int r;
+
+        if ((r = control_pods_start_member(e)) < 0 || (r = finish(x, e)) < 0)
+                return r;
+        repair_journal_remove("");
+        progress_print("The etcd member of %s is healthy again, so the interrupted repair was canceled.",
+                       x->facts.node);
+        return 0;
+}
+
 static int repair(struct repair *x, enum repair_mode mode, struct error *e) {
         int r;
 
+        if (repair_has_healed(&x->facts))
+                return abandon(x, e);
         if (x->facts.damaged)
                 say("etcd's data is %s: %s", repair_damage_name(&x->facts), x->facts.last_error);
         if ((r = begin(x, e)) < 0)

@@ -157,6 +157,24 @@ static void test_an_interrupted_repair_continues(void **state) {
         expect_only_by_command(&f, "three attempts");
 }
 
+static void test_a_member_that_has_healed_is_not_rebuilt(void **state) {
+        struct repair_facts f = damaged_beside("uuud");
+
+        (void)state;
+        f.journal =
+                (struct repair_journal){ .open = true, .cluster = CLUSTER, .damaged = OLD, .attempts = 1 };
+        assert_false(repair_has_healed(&f));
+        expect_always(&f, REPAIR_BLOCKED, "triarch master remove other");
+        f.members.v[4].up = true;
+        assert_true(repair_has_healed(&f));
+        expect_always(&f, REPAIR_ALLOWED, ""); /* nothing stops, so the member that is down is no obstacle */
+        f.other_cluster = true;
+        assert_false(repair_has_healed(&f));
+        f = interrupted();
+        f.members.v[2].up = true;
+        assert_false(repair_has_healed(&f));
+}
+
 static void test_missing_data_waits_for_its_disk(void **state) {
         struct repair_facts f = damaged_beside("uu");
 
@@ -204,6 +222,7 @@ int main(void) {
                 cmocka_unit_test(test_data_of_another_cluster_needs_the_command),
                 cmocka_unit_test(test_limits_of_the_automatic_repair),
                 cmocka_unit_test(test_an_interrupted_repair_continues),
+                cmocka_unit_test(test_a_member_that_has_healed_is_not_rebuilt),
         };
 
         return cmocka_run_group_tests(tests, NULL, NULL);

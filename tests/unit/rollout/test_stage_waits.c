@@ -116,6 +116,18 @@ static void test_a_manual_change_is_not_overwritten(void **state) {
         assert_int_equal(next(&u), STAGE_STEP);
 }
 
+/* A plan stays on the disk after its rollout, and after a recovery has dropped that rollout. */
+static void test_the_plan_of_another_rollout_is_not_resumed(void **state) {
+        (void)state;
+        for (int64_t other = 0; other < 2; other++) {
+                CLEANUP(upgrade_done) struct upgrade u = { 0 };
+
+                upgrade_begin(&u, RECORD_MASTERS, false);
+                u.record.id += other;
+                assert_int_equal(next(&u) == STAGE_STEP, !other);
+        }
+}
+
 static void test_a_rollback_names_the_file_that_it_skips(void **state) {
         static const char *const texts[] = { "old", "edited" };
 
@@ -226,6 +238,7 @@ int main(void) {
                 cmocka_unit_test(test_no_upgrade_begins_without_a_snapshot),
                 cmocka_unit_test(test_the_point_of_no_return_needs_consent_and_a_snapshot),
                 cmocka_unit_test(test_a_manual_change_is_not_overwritten),
+                cmocka_unit_test(test_the_plan_of_another_rollout_is_not_resumed),
                 cmocka_unit_test(test_a_rollback_names_the_file_that_it_skips),
                 cmocka_unit_test(test_a_pause_stops_the_rollout),
                 cmocka_unit_test(test_a_master_is_recorded_before_its_first_step),

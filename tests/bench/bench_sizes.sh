@@ -3,9 +3,9 @@
 # 30 pods and 7.5 Services (tests/net/large_cluster.py). No kubelet, scheduler or controller runs. bench_nodes.sh and
 # bench_workers.sh measure the loss of workers and their own requests.
 #
-# usage: bench_sizes.sh [WORKERS...]      (default: 20 200 1000)
+# usage: [PARTS="services commands saves shutdown"] bench_sizes.sh [WORKERS...]      (default: 20 200 1000)
 #
-# The latest release and this build each shut down a copy of the same data. RELEASED=PROGRAM replaces the release, which is
+# The latest release and this build each save and shut down the same data. RELEASED=PROGRAM replaces the release, which is
 # otherwise compiled once, with optimization. Memory is the peak of the resident set. No figure fails the benchmark.
 . "$(dirname "$0")/../net/master.sh"
 needs /usr/bin/time systemd-sysusers
@@ -121,6 +121,28 @@ measure_commands() {
 	TMPDIR=$dir measure "recover --check" "$triarch" recover --check --from "$dir/snapshot"
 }
 
+# The two programs take turns, so that a change of the machine's load affects both. A save includes its verdict.
+measure_saves() {
+	local name
+	local -A programs=([release]=$RELEASED [build]=$triarch)
+	for _ in 1 2 3 4 5; do
+		for name in release build; do
+			rm -f "$dir/snapshot"
+			sync -f "$dir"
+			must /usr/bin/time -f '%e %U %S' -a -o "$dir/saves.$name" "${programs[$name]}" snapshot save "$dir/snapshot"
+		done
+	done
+	row "save of $(du -m /var/lib/etcd/member/snap/db | cut -f1) MiB, median of 5" release build ratio
+	compare_saves seconds '$1'
+	compare_saves "seconds of CPU" '$2 + $3'
+}
+median_save() { awk "{ print $2 }" "$dir/saves.$1" | sort -n | sed -n 3p; } # NAME COLUMNS
+compare_saves() { # TITLE COLUMNS
+	local before after
+	before=$(median_save release "$2") after=$(median_save build "$2")
+	row "$1" "$before" "$after" "$(awk "BEGIN { printf \"%.2f\", $after / $before }")"
+}
+
 measure_shutdown() { # TITLE PROGRAM
 	local note
 	restore_cluster "$2"
@@ -129,11 +151,16 @@ measure_shutdown() { # TITLE PROGRAM
 	measure "shutdown --cancel, $1" "$2" cluster shutdown --cancel
 }
 
+wants() { [[ " ${PARTS:-services commands saves shutdown} " == *" $1 "* ]]; }
+
 create_cluster
 restore_cluster "$triarch"
-measure_services
-measure_commands
+if wants services || wants commands; then measure_services; fi # the commands ask the agent
+if wants commands; then measure_commands; fi
+if wants saves; then measure_saves; fi
 signal=TERM stop dns services reconcile
-measure_shutdown release "$RELEASED"
-measure_shutdown "this build" "$triarch"
+if wants shutdown; then
+	measure_shutdown release "$RELEASED"
+	measure_shutdown "this build" "$triarch"
+fi
 echo

@@ -108,6 +108,16 @@ static int follow(const struct phase_ctx *ctx, struct runtime_files *f, const ch
         return r;
 }
 
+/* Looks for the files first, because asking containerd for its release is slow. */
+static bool reads_drop_ins(const struct phase_ctx *ctx) {
+        char real[PATH_MAX];
+        glob_t g = { 0 };
+        const bool any = phase_path(ctx, RUNTIME_DROP_INS, real) && glob(real, GLOB_PERIOD, NULL, &g) == 0;
+
+        globfree(&g);
+        return any && runtime_has_default_imports(ctx);
+}
+
 static int follow_all(const struct phase_ctx *ctx, struct runtime_files *f, size_t i, struct error *e) {
         static const char *const path[] = { "imports", NULL };
         const char *from = f->v[i].path;
@@ -117,6 +127,8 @@ static int follow_all(const struct phase_ctx *ctx, struct runtime_files *f, size
 
         if (n < 0)
                 return error_at(e, from, why.line, why.line ? 1 : 0, "%s", why.what);
+        if (i == 0 && toml_has(f->v[i].text, f->v[i].size, path, &why) == 0 && reads_drop_ins(ctx))
+                return follow(ctx, f, RUNTIME_DROP_INS, from, 0, e);
         for (int k = 0; r == 0 && k < n; k++) {
                 r = resolve(from, imports[k], to);
                 if (r == 0)

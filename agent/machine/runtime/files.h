@@ -29,6 +29,9 @@ void runtime_files_done(struct runtime_files *f);
 /* Returns the beginning of a new config.toml: the format version and the default imports of this node's
  * containerd. An unknown release gets version 2, which all releases read. */
 const char *runtime_new_config(const struct phase_ctx *ctx);
+#define RUNTIME_DROP_INS "/etc/containerd/conf.d/*.toml"
+/* Tells whether this node's containerd reads RUNTIME_DROP_INS if config.toml has no `imports`. */
+bool runtime_has_default_imports(const struct phase_ctx *ctx);
 /* Returns the built-in configuration of the installed containerd (malloc'ed), or NULL. */
 char *runtime_default_config(const char *root);
 /* Reads all files. A missing or empty config.toml is replaced by runtime_new_config(). */

@@ -7,15 +7,19 @@
 #include "agent/machine/runtime/cri.h"
 #include "agent/machine/runtime/files.h"
 
-enum { VERSION_TIMEOUT_MS = 30000, MINORS = 1000, DEFAULTS_MAX = 1 << 16 };
-#define RELEASE(major, minor) ((major)*MINORS + (minor))
+enum { VERSION_TIMEOUT_MS = 30000, DEFAULTS_MAX = 1 << 16 };
+#define RELEASE(major, minor, patch) (((major)*1000 + (minor)) * 1000 + (patch))
 
 /* Parses "1.6.20~ds1" or "v2.1.4". Returns 0 for anything else. */
 static unsigned parse(const char *version) {
         char *end;
-        unsigned long major = strtoul(version + (*version == 'v'), &end, 10);
+        const unsigned long major = strtoul(version + (*version == 'v'), &end, 10);
+        unsigned long minor;
 
-        return *end == '.' ? (unsigned)RELEASE(major, strtoul(end + 1, NULL, 10)) : 0;
+        if (*end != '.')
+                return 0;
+        minor = strtoul(end + 1, &end, 10);
+        return (unsigned)RELEASE(major, minor, *end == '.' ? strtoul(end + 1, NULL, 10) : 0);
 }
 
 /* Under --root, the running containerd belongs to another tree. */
@@ -59,11 +63,18 @@ static unsigned installed_release(const char *root) {
 }
 
 unsigned runtime_major(const struct phase_ctx *ctx) {
-        return running_release(ctx) / MINORS;
+        return running_release(ctx) / RELEASE(1, 0, 0);
+}
+
+/* The installed program comes first, because it reads the files at the next start. */
+bool runtime_has_default_imports(const struct phase_ctx *ctx) {
+        const unsigned release = installed_release(ctx->root) ?: running_release(ctx);
+
+        return release >= RELEASE(2, 4, 4) || (release >= RELEASE(2, 3, 9) && release < RELEASE(2, 4, 0));
 }
 
 #define HEADER  "# Written by triarch.\n"
-#define IMPORTS "imports = [\"/etc/containerd/conf.d/*.toml\"]\n"
+#define IMPORTS "imports = [\"" RUNTIME_DROP_INS "\"]\n"
 
 /* Source: ConfigVersion and platformAgnosticDefaultConfig() in each release. */
 const char *runtime_new_config(const struct phase_ctx *ctx) {
@@ -71,11 +82,11 @@ const char *runtime_new_config(const struct phase_ctx *ctx) {
 
         if (!release)
                 release = installed_release(ctx->root);
-        if (release >= RELEASE(2, 3))
+        if (release >= RELEASE(2, 3, 0))
                 return HEADER "version = 4\n" IMPORTS;
-        if (release >= RELEASE(2, 2))
+        if (release >= RELEASE(2, 2, 0))
                 return HEADER "version = 3\n" IMPORTS;
-        return release >= RELEASE(2, 0) ? HEADER "version = 3\n" : HEADER "version = 2\n";
+        return release >= RELEASE(2, 0, 0) ? HEADER "version = 3\n" : HEADER "version = 2\n";
 }
 
 char *runtime_default_config(const char *root) {

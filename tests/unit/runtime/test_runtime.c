@@ -469,8 +469,43 @@ static void test_new_config_follows_the_release(void **state) {
         }
 }
 
+static void test_drop_ins_count_without_imports(void **state) {
+        static const struct {
+                const char *release, *config;
+                size_t files;
+        } cases[] = {
+                { "2.3.8", "version = 4\n", 1 },
+                { "2.3.9", "version = 4\n", 2 },
+                { "2.3.9", "version = 4\nimports = []\n", 1 },
+                { "2.4.3", "version = 4\n", 1 },
+                { "2.4.4", "version = 4\n", 2 },
+        };
+        char root[PATH_MAX], path[PATH_MAX], script[128];
+        const struct phase_ctx ctx = { .root = tmp_path(*state, "", root) };
+
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "/usr/local/bin", path), 0755), 0);
+        assert_int_equal(file_mkdir_p(tmp_path(*state, "/etc/containerd/conf.d", path), 0755), 0);
+        assert_int_equal(file_write_text(tmp_path(*state, "/etc/containerd/conf.d/a.toml", path), 0644,
+                                         "version = 4\n"),
+                         0);
+        for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+                CLEANUP(runtime_files_done) struct runtime_files f = { 0 };
+                struct error e;
+
+                snprintf(script, sizeof script, "#!/bin/sh\necho containerd containerd.io v%s\n",
+                         cases[i].release);
+                assert_int_equal(
+                        file_write_text(tmp_path(*state, "/usr/local/bin/containerd", path), 0755, script),
+                        0);
+                put_config(*state, cases[i].config);
+                assert_int_equal(runtime_files_load(&ctx, &f, &e), 0);
+                assert_int_equal(f.n, cases[i].files);
+        }
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
+                tmp_test(test_drop_ins_count_without_imports),
                 tmp_test(test_new_config_follows_the_release),
                 cmocka_unit_test(test_image_spec_has_the_user_specified_name),
                 cmocka_unit_test(test_versions_of_the_format),

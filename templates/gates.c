@@ -4,7 +4,7 @@
 #include "templates/words.h"
 
 /* Sources: up to 1.34 the programs themselves, which tests/net/test_component_flags.sh compares with these
- * tables; for later versions, Kubernetes' list of feature gates and its changelogs. */
+ * tables; for later versions, Kubernetes' versioned_feature_list.yaml. */
 
 struct gates {
         unsigned minor; /* the first version to which the row applies */
@@ -83,9 +83,15 @@ static const struct gates removed[] = {
               "ResilientWatchCacheInitialization RetryGenerateName SchedulerQueueingHints SidecarContainers "
               "StreamingCollectionEncodingToJSON StreamingCollectionEncodingToProtobuf "
               "StructuredAuthenticationConfiguration WorkloadAwarePreemption" },
-        { 38, "AggregatedDiscoveryRemoveBetaType CRDValidationRatcheting CustomResourceFieldSelectors "
-              "DynamicResourceAllocation KubeletTracing MatchLabelKeysInPodAffinity PodSchedulingReadiness "
-              "SeparateTaintEvictionController ServiceAccountTokenPodNodeInfo WindowsHostNetwork" },
+        { 38, "AggregatedDiscoveryRemoveBetaType AllowOverwriteTerminationGracePeriodSeconds "
+              "CRDValidationRatcheting CustomResourceFieldSelectors DisableAllocatorDualWrite "
+              "DynamicResourceAllocation ExecProbeTimeout InPlacePodVerticalScaling JobManagedBy "
+              "KubeletTracing MatchLabelKeysInPodAffinity MultiCIDRServiceAllocator NFTablesProxyMode "
+              "NodeSwap PodGroupPreemptionPolicy PodSchedulingReadiness PreferSameTrafficDistribution "
+              "RecoverVolumeExpansionFailure RecursiveReadOnlyMounts RelaxedEnvironmentVariableValidation "
+              "SeparateTaintEvictionController ServiceAccountTokenJTI ServiceAccountTokenNodeBinding "
+              "ServiceAccountTokenNodeBindingValidation ServiceAccountTokenPodNodeInfo "
+              "SupplementalGroupsPolicy SystemdWatchdog WinDSR WinOverlay WindowsHostNetwork" },
 };
 
 static const struct gates locked_on[] = {
@@ -139,7 +145,11 @@ static const struct gates locked_on[] = {
               "InPlacePodVerticalScalingInitContainers NodeDeclaredFeatures PLEGOnDemandRelist "
               "PodReadyToStartContainersCondition RelaxedServiceNameValidation "
               "WatchCacheInitializationPostStartHook" },
-        { 38, "DRADeviceTaintRules DRADeviceTaints EnvFiles HPAGeneration" },
+        { 38, "AuthorizePodWebsocketUpgradeCreatePermission DRADeviceBindingConditions DRADeviceTaintRules "
+              "DRADeviceTaints DRAPartitionableDevices ExtendWebSocketsToKubelet HPAGeneration "
+              "InPlacePodLevelResourcesVerticalScaling PodCertificateRequest PodLevelResources "
+              "PodLevelResourcesFixDefaulting PodLevelResourcesFixKubeletQOSClass PortForwardWebsockets "
+              "StrictIPCIDRValidation TranslateStreamCloseWebsocketRequests WatchList" },
 };
 
 static const struct gates locked_off[] = {

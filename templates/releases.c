@@ -16,8 +16,8 @@ static const struct series {
         { .minor = 32, .newest_patch = 13, .end_of_life = "2026-02-28" },
         { .minor = 33, .newest_patch = 13, .end_of_life = "2026-06-28" },
         { .minor = 34, .newest_patch = 13, .end_of_life = "2026-10-27" },
-        { .minor = 35, .newest_patch = 11, .end_of_life = "2027-02-28" },
-        { .minor = 36, .newest_patch = 7, .end_of_life = "2027-06-28" },
+        { .minor = 35, .newest_patch = 12, .end_of_life = "2027-02-28" },
+        { .minor = 36, .newest_patch = 8, .end_of_life = "2027-06-28" },
         { .minor = 37, .newest_patch = 4, .end_of_life = "2027-10-28" },
         { .minor = 38, .newest_patch = 0, .end_of_life = "2028-02-28" },
 };

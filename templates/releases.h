@@ -5,8 +5,8 @@
 
 #include <time.h>
 
-#define TMPL_TABLES_DATE     "2026-11-25" /* later releases of any program may be missing from the tables */
-#define TMPL_DEFAULT_VERSION "v1.36.7"
+#define TMPL_TABLES_DATE     "2027-01-01" /* later releases of any program may be missing from the tables */
+#define TMPL_DEFAULT_VERSION "v1.36.8"
 #define TMPL_UPGRADE_EXAMPLE "v1.37.4" /* for the help: a valid upgrade from the default */
 
 /* Returns the highest known patch level of a minor version. */

@@ -4,8 +4,8 @@
 #include <string.h>
 
 /* All Kubernetes versions use one release of flannel, with the CNI plugin from its own manifest. */
-#define FLANNEL_TAG     "v0.28.10"
-#define FLANNEL_CNI_TAG "v1.9.1-flannel3"
+#define FLANNEL_TAG     "v0.28.11"
+#define FLANNEL_CNI_TAG "v1.10.0-flannel1"
 
 #define MAJOR       "v1."
 #define TAG_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"

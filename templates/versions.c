@@ -12,10 +12,8 @@
 #define V37 (V36 | TMPL_PROXY_MODE)
 
 /* The rows are in ascending order. Sources:
- * - 1.31 to 1.36: the kubeadm source code of those releases (cmd/kubeadm/app/constants, phases, features,
+ * - 1.31 to 1.38: the kubeadm source code of those releases (cmd/kubeadm/app/constants, phases, features,
  *   util) and their changelogs. kubeadm 1.36.2 was also run.
- * - 1.37: the changelog up to 1.37.3, kubeadm's constants, and public manifests of 1.37.2.
- * - 1.38: only the changelog up to 1.38.0-alpha.2.
  * - 1.29 and 1.30: public manifests, and the published output of `kubeadm config images list` for 1.29.0
  *   to 1.29.6, 1.29.9, 1.29.13, 1.30.0 to 1.30.2, 1.30.4, 1.30.5 and 1.30.14. The patch levels in between
  *   use the earlier row.
@@ -45,7 +43,7 @@ static const struct tmpl_version versions[] = {
         { 35, 1, "3.6.6-0", "v1.13.1", "3.10.1", "3.5.24", V35 | TMPL_EXTRA_ARGS_LAST },
         { 36, 0, "3.6.8-0", "v1.14.2", "3.10.2", "3.5.24", V36 },
         { 37, 0, "3.7.0-0", "v1.14.6", "3.10.2", "3.5.24", V37 },
-        { 38, 0, "3.7.1-0", "v1.14.7", "3.10.2", "3.5.24", V37 },
+        { 38, 0, "3.7.3-0", "v1.15.0", "3.10.2", "3.5.24", V37 },
 };
 
 enum { N_VERSIONS = sizeof versions / sizeof *versions };

@@ -137,7 +137,6 @@ sha256sum www/github.com/*/*/*/*/v10.0.10/* >newer-digests
 printf '%064d  containerd-static-%s.tar.gz\n' 0 "10.0.9-linux-$arch" 0 11.0.0-linux-s390x 0 "11.0.0-rc.1-linux-$arch" >>newer-digests
 create '' newer.tar --digests newer-digests
 check "--digests selects the newest releases for this architecture" [ "$status $(grep -c 'downloaded .* v10.0.10,' <<<"$out")" = "0 3" ]
-check "without a note about newer ones" [ "$(grep -c 'is newer and' <<<"$out")" = 0 ]
 check "and the bundle has them" cmp <(tar -xOf newer.tar containerd/containerd) newer/bin/containerd
 sed 's|www/.*/||' newer-digests >bare-digests
 create '' bare-name.tar --digests bare-digests
@@ -145,9 +144,6 @@ check "runc needs its URL" exited 1 "replace runc.$arch in bare-digests with the
 { cat digests && printf '%064d  %s\n' 0 "cni-plugins-linux-$arch-v1.0.0.tgz"; } >older-digests
 create '' older.tar --digests older-digests
 check "an older release is not selected" exited 0 'v1.0.0.tgz was not verified.*unless the default is newer'
-while read -r name newest; do
-        check "the newest known $name is downloaded or named" exited 0 "downloaded $name v$newest,|note: $name v$newest is newer.*--digests"
-done < <(sed -n 's/^#define BUNDLE_\(.*\)_NEWEST *"\(.*\)"/\L\1 \2/p' "$here/../../agent/machine/bundle/digests.h")
 rm -r www/github.com/*/*/*/*/v10.0.10 newer newer.tar older.tar
 
 create handshake retried.tar

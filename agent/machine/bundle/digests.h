@@ -7,12 +7,9 @@
 #include "agent/machine/bundle/manifest.h"
 
 /* The releases that a downloaded bundle contains by default. known_digests.c must have their digests. */
-#define BUNDLE_CONTAINERD_VERSION "2.3.6"
-#define BUNDLE_RUNC_VERSION       "1.4.3"
+#define BUNDLE_CONTAINERD_VERSION "2.3.9"
+#define BUNDLE_RUNC_VERSION       "1.4.5"
 #define BUNDLE_CNI_VERSION        "1.9.1"
-/* The newest known patch releases. A download names them if it gets an older one. */
-#define BUNDLE_CONTAINERD_NEWEST "2.3.7"
-#define BUNDLE_RUNC_NEWEST       "1.4.4"
 
 /* Looks up a release of a component for this machine's architecture. `version` has no leading "v". */
 bool digests_known(const char *component, const char *version, char ret[OCI_DIGEST]);

@@ -78,20 +78,6 @@ static int ask_origin(const struct download *d, const char *place, const char *n
         return 0;
 }
 
-static void note_newer_release(const char *component, const char *version) {
-        const char *newest = version;
-
-        if (!strcmp(component, BUNDLE_CONTAINERD))
-                newest = BUNDLE_CONTAINERD_NEWEST;
-        if (!strcmp(component, BUNDLE_RUNC))
-                newest = BUNDLE_RUNC_NEWEST;
-        if (strverscmp(newest, version) > 0)
-                progress_print("[bundle] note: %s v%s is newer and may have security fixes. To get it, give "
-                               "its digest with --digests, as "
-                               "/usr/share/doc/triarch/docs/getting-started/air-gapped.md shows",
-                               component, newest);
-}
-
 int download_program(const struct download *d, const char *component, const char *kubernetes,
                      struct meter_item position, char ret_digest[OCI_DIGEST], struct error *e) {
         char place[512], url[MIRROR_URL];
@@ -122,7 +108,6 @@ int download_program(const struct download *d, const char *component, const char
                 return r;
         progress_print("[bundle] downloaded %s v%s, verified with the digest from %s", component, version,
                        source);
-        note_newer_release(component, version);
         return 0;
 }
 

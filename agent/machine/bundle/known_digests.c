@@ -1,21 +1,16 @@
-/* The SHA-256 digests of upstream release files. Copy a new row from the project's own release, or from one
- * of the first two sources:
- * - Kubernetes 1.35.11, 1.36.6 and 1.36.7: github.com/kubernetes/kops (Apache-2.0), pkg/assets/assetdata, at
- *   commit 8206ce63eb94.
- * - Its earlier releases, runc and the CNI plugins: github.com/kubernetes-sigs/kubespray (Apache-2.0),
- *   roles/kubespray_defaults/vars/main/checksums.yml, at commit 46dbdd3994b3.
- * - containerd: the build scripts of public projects that pin its static archive. Two agree on amd64, and one
- *   of them has arm64. */
+/* The SHA-256 digests of upstream release files. Copy a new row from the project's own release, or from the
+ * source of these rows: github.com/kubernetes-sigs/kubespray (Apache-2.0),
+ * roles/kubespray_defaults/vars/main/checksums.yml, at commit bd87c7f3f, and for 1.34 at 46dbdd3994b3. */
 #include "agent/machine/bundle/digests.h"
 #include "agent/machine/bundle/manifest.h"
 
 static const struct {
         const char *component, *version, *amd64, *arm64;
 } known[] = {
-        { BUNDLE_CONTAINERD, "2.3.6", "96eece214bedf3b77d2c2fd04245baaa3de36a1be1d10addf358dca71ae876d2",
-          "b188111644bf19c3f482f0f0d4b7b93461a3653e60521289519cc474f5bce511" },
-        { BUNDLE_RUNC, "1.4.3", "f6ae8efc0fa40079e1475e97cbe9d1bd3f106a28d6af78a11d9f1bd565515e60",
-          "633301e2e32f8a5ad54031aab4901eb00308bec677dd15faa2751e8f9dab5ca4" },
+        { BUNDLE_CONTAINERD, "2.3.9", "f4bf30757586f83e8b8e5adb2cf1a2d4b0056108b3fa88308a324a52da1469b6",
+          "57181c08cd11a694560635e597b112fdaa655af58c1238d9f47b9487a84269fb" },
+        { BUNDLE_RUNC, "1.4.5", "22e59962a5735051866690cbc71ccfd529dbbd35d912078b4f3bc313435f1b41",
+          "f5ff61e55b266cfeff005d3a12878a420a167151cc2303fa29ae1d52e0b3991e" },
         { BUNDLE_CNI, "1.9.1", "b98f74a0f8522f0a83867178729c1aa70f2158f90c45a2ca8fa791db1c76b303",
           "56171987d3947707c3563db2f4001bccaf50fd63468611b9f3cbecb1375ee7ec" },
         { BUNDLE_KUBELET, "1.34.9", "d4ce6d8d7e2d762894b13bbed90dbb56fbe8fa01414a68cc2988e070d8676b94",
@@ -46,6 +41,10 @@ static const struct {
           "542f14c7ffcf10a149dba1e1b3b40ca8b3774c8016025aa55a89ba9868bc1710" },
         { BUNDLE_KUBECTL, "1.35.11", "eeddea383a302f9a633a292af1d886054c7cf152fb407f827f12bfe286dc46d6",
           "e69973a0b8c23412f2f6bba6a91b98579a1787c4d731fb4cb5987ba273763318" },
+        { BUNDLE_KUBELET, "1.35.12", "12396540bdb075e6eabc2fcbe0453ea3966381c10407cdcea39c232a7614231b",
+          "654d02858f9b9eb389085f98cb74cbd7ff47736fbe7c5206bbeab165bca6a3c9" },
+        { BUNDLE_KUBECTL, "1.35.12", "8f92535a14b567adbda5b48f8192105ad42f53027d9b5f9edb869451809917e6",
+          "5b00a68918f73c03b370264504ba5d378b39493d3267130b69f29cab0e019569" },
         { BUNDLE_KUBELET, "1.36.0", "d857082946c28493e8fdc52227feabd962e0e0900b6c6e4f6510168043b79dd4",
           "049d95107361583e64f3ac9b8c9bdaf73fc7e512a838972b13b423a33ece87e9" },
         { BUNDLE_KUBECTL, "1.36.0", "123d8c8844f46b1244c547fffb3c17180c0c26dac9890589fe7e67763298748e",
@@ -74,6 +73,14 @@ static const struct {
           "31a34f49418719762fe24fc66232b5b6aeee5d13c8352735ab68b0d20e567bcc" },
         { BUNDLE_KUBECTL, "1.36.7", "b08f96b43904747897fe569b3c51056b00ddfc67847f6db1bf9fe0c9583a2d26",
           "4e83edb4cc75beae9dc7cfb42be71899d5397a7b6a2384fbe1ae163d4f544aaf" },
+        { BUNDLE_KUBELET, "1.36.8", "de833aea4f44b8d855aa240e7d7e66dca7c67a420ea600b213756b35c59935c1",
+          "7e76f517956a93c44ac8f471fe5b12da6129256249628aa95bb43b454d97a7d4" },
+        { BUNDLE_KUBECTL, "1.36.8", "ce77dd448bc306a1dee7b5913fa805b2dd1d6039340b8032b17be1b1c0c79f4d",
+          "3ad73beb978d0457a1f5368c79dd8bbc0b2205bce24ed74c7a14c305bb7b7beb" },
+        { BUNDLE_KUBELET, "1.37.4", "a5ff029af81e589483737d40bf1e1a755bdee0cc84eebddcb270999cfbe209cf",
+          "de1384450c1fb83199883eedfbd747d7722c88d3ba6ea78251cdb606bc1b4fbc" },
+        { BUNDLE_KUBECTL, "1.37.4", "dbb78632a3ce9f64c5dbe98bf4200d3063ef67f806745cdf95caf0e1497f4ca8",
+          "266da77a984d697e61062c7e37ddfee81b95804913ea7e564a9188a04784d871" },
 };
 
 bool digests_known(const char *component, const char *version, char ret[OCI_DIGEST]) {

@@ -53,6 +53,8 @@ static void test_refused_but_still_loaded_when_stored(void **state) {
                 { "v1.36.4", KUBELET "featureGates: {ImageVolume: false}\n", "is locked to true" },
                 { "v1.36.4", KUBELET "featureGates: {GitRepoVolumeDriver: true}\n", "is locked to false" },
                 { "v1.38.0", KUBELET "featureGates: {KubeletTracing: true}\n", "was removed in" },
+                { "v1.38.0", KUBELET "featureGates: {NodeSwap: true}\n", "was removed in" },
+                { "v1.38.0", KUBELET "featureGates: {PodLevelResources: false}\n", "is locked to true" },
                 { "v1.37.0", KUBELET "featureGates: {HostnameOverride: false}\n", "is locked to true" },
                 { "v1.34.3", API(ARG("anonymous-auth", "False")), "anonymous-auth is False, but" },
                 { "v1.34.3", API(ARG("anonymous-auth", "0")), "anonymous-auth is 0, but" },
@@ -105,6 +107,7 @@ static void test_accepted(void **state) {
         } t[] = {
                 { "v1.29.14", API(ARG("enable-admission-plugins", "SecurityContextDeny")) },
                 { "v1.32.3", API(ARG("feature-gates", "SidecarContainers=false")) },
+                { "v1.38.0", API(ARG("feature-gates", "EnvFiles=false")) },
                 { "v1.33.4", API(ARG("feature-gates", "SidecarContainers = True,")) },
                 { "v1.33.4",
                   API(ARG("feature-gates", "SidecarContainers=false") "," ARG("emulated-version", "1.32")) },

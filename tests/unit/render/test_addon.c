@@ -304,7 +304,8 @@ static void test_image_list_follows(void **state) {
         free(render(&f, "flannel", "flannel"));
         assert_int_equal(tmpl_image_named(render_values_get(f.v), "flannel-cni-plugin", image, sizeof image),
                          0);
-        assert_string_equal(image, "ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3");
+        assert_string_equal(tmpl_tag_in(image, TMPL_TAG_FLANNEL_CNI),
+                            tmpl_tags_default("v1.33.4").of[TMPL_TAG_FLANNEL_CNI]);
         assert_int_equal(tmpl_image(render_values_get(f.v), 8, image, sizeof image), 0);
         assert_int_equal(tmpl_image(render_values_get(f.v), 9, image, sizeof image), -ENOENT);
         f.c->cni = CNI_NONE;

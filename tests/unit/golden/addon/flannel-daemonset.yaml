@@ -34,7 +34,7 @@ spec:
       serviceAccountName: flannel
       initContainers:
       - name: install-cni-plugin
-        image: ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3
+        image: ghcr.io/flannel-io/flannel-cni-plugin:v1.10.0-flannel1
         imagePullPolicy: IfNotPresent
         command:
         - cp
@@ -46,7 +46,7 @@ spec:
         - name: cni-plugin
           mountPath: /opt/cni/bin
       - name: install-cni-plugin-other
-        image: ghcr.io/flannel-io/flannel-cni-plugin:v1.9.1-flannel3
+        image: ghcr.io/flannel-io/flannel-cni-plugin:v1.10.0-flannel1
         imagePullPolicy: IfNotPresent
         command:
         - cp
@@ -58,7 +58,7 @@ spec:
         - name: cni-plugin-other
           mountPath: /opt/cni/bin
       - name: install-cni
-        image: ghcr.io/flannel-io/flannel:v0.28.10
+        image: ghcr.io/flannel-io/flannel:v0.28.11
         imagePullPolicy: IfNotPresent
         command:
         - /opt/bin/install-conf
@@ -72,7 +72,7 @@ spec:
           mountPath: /etc/kube-flannel/
       containers:
       - name: kube-flannel
-        image: ghcr.io/flannel-io/flannel:v0.28.10
+        image: ghcr.io/flannel-io/flannel:v0.28.11
         imagePullPolicy: IfNotPresent
         command:
         - /opt/bin/flanneld

@@ -89,3 +89,21 @@ expect "and its arguments" 'audit-log-maxage'
 join host7 --worker /var/lib/triarch/join/config.yaml
 expect "a worker: the same version" '^kubernetesVersion: v1.34.3$'
 [[ $out != *audit-log-maxage* ]] && ok "and nothing of the control plane" || bad "a worker" "$out"
+
+# ---- a worker's name ----
+set_worker() { # READY
+	must kubectl patch node host7 --subresource status --type merge -p "{\"status\": {\"nodeInfo\": {\"bootID\": \"b\"},
+  \"addresses\": [{\"type\": \"InternalIP\", \"address\": \"172.18.0.157\"}], \"conditions\": [{\"type\": \"Ready\", \"status\": \"$1\"}]}}"
+}
+joined=/var/lib/triarch/join/config.yaml
+join_as_host7() { rm -r "$dir/host7" && join_tree host7 "$1" worker $joined "$(join_words --worker)"; } # NODE_IP
+create '{apiVersion: v1, kind: Node, metadata: {name: host7}}'
+set_worker Unknown
+join_as_host7 172.18.0.156
+expect "another machine cannot take the name of a worker that reboots" 'host7 had another address.*triarch node remove host7'
+check "and gets nothing" test ! -e "$dir/host7$joined"
+set_worker True
+(wait_for 60 grep -qs 'still Ready' "$dir/host7.log" && set_worker Unknown) &
+join_as_host7 172.18.0.157
+expect "a reinstalled worker waits until its Node has timed out" 'still Ready'
+check "and then joins" test -e "$dir/host7$joined"

@@ -59,7 +59,8 @@ static inline int world_members(void *userdata, struct etcd_members *ret, struct
         return w->members_result;
 }
 
-static inline int world_node(void *userdata, const char *name, struct error *e) {
+static inline int world_node(void *userdata, const char *name, [[maybe_unused]] const char *address,
+                             struct error *e) {
         struct world *w = userdata;
 
         if (w->node_result < 0)

@@ -4,7 +4,7 @@
 #include "agent/failover/nodes/out_of_service.h"
 #include "agent/failover/nodes/probe.h"
 #include "agent/failover/nodes/successor.h"
-#include "agent/setup/reset/steps.h"
+#include "agent/setup/enroll/name_claim.h"
 #include <errno.h>
 
 /* CoreDNS does not count: it has no state, and each removal moves it if it can. */
@@ -36,7 +36,7 @@ static bool is_running(struct kube *k, const json_t *node, bool known_alive) {
 }
 
 static enum evacuation_need need_with_pods(struct kube *k, const json_t *node, bool known_alive) {
-        if (reset_node_was_reset(node))
+        if (node_was_reset(node))
                 return EVACUATION_STOPPED;
         if (!is_running(k, node, known_alive))
                 return out_of_service_is_set(node) ? EVACUATION_STOPPED : EVACUATION_SILENT;

@@ -4,11 +4,12 @@
 #include "agent/setup/enroll/build.h"
 #include "agent/setup/enroll/clock.h"
 #include "agent/setup/enroll/family.h"
+#include "agent/setup/enroll/name_claim.h"
 #include <errno.h>
 #include <syslog.h>
 #include <time.h>
 
-enum { MAX_ROUND_TRIP_MS = 2000, RIVAL_RETRY_S = 10, CHANGE_RETRY_S = 10 };
+enum { MAX_ROUND_TRIP_MS = 2000, RIVAL_RETRY_S = 10, CHANGE_RETRY_S = 10, NODE_RETRY_S = 5 };
 
 static int refuse(struct session *session, enum enroll_code code, unsigned retry_s, const struct error *e) {
         session->refusal.code = code;
@@ -128,31 +129,54 @@ static bool is_taken_by(const struct etcd_member *m, const struct enroll_request
         return *m->name && (!strcmp(m->name, q->node_name) || !strcmp(m->peer_url, url));
 }
 
-/* Refuses the name of a Ready node, or of a master in any state. The name of any other node may be reused.
- * A joining master does not need the API server to be available, because etcd's members are checked
- * anyway. */
+static int refuse_name(struct session *session, enum name_claim claim) {
+        const char *name = session->request.node_name;
+        struct error e;
+
+        if (claim == NAME_STILL_READY) {
+                error_set(&e, EXIT_FAILED,
+                          "the node %s at this address is still Ready. If you have reinstalled it, it times "
+                          "out "
+                          "within a minute",
+                          name);
+                return refuse(session, ENROLL_BUSY, NODE_RETRY_S, &e);
+        }
+        if (claim == NAME_RESERVED)
+                error_set(&e, EXIT_FAILED,
+                          "the node name is in use: the worker %s had another address, and may only be "
+                          "restarting. "
+                          "Choose a different --node-name. If this machine replaces it, first run `triarch "
+                          "node "
+                          "remove %s` on a master",
+                          name, name);
+        else
+                error_set(&e, EXIT_FAILED,
+                          "the node name is in use: the cluster already has a node %s. Choose a different "
+                          "--node-name. Only if you no longer need that node, run `triarch reset` on it and "
+                          "then "
+                          "`kubectl delete node %s`",
+                          name, name);
+        return refuse(session, ENROLL_NAME_EXISTS, 0, &e);
+}
+
+/* A master token gives access to all Secrets anyway. A joining master does not need the API server to be
+ * available, because etcd's members are checked too. */
 static int check_node(struct session *session) {
-        struct error e = { 0 }, why = { 0 };
+        const bool is_master = session->request.role == ENROLL_MASTER;
         const struct enroll_ops *ops = &session->server->ops;
+        struct error e = { 0 }, why = { 0 };
         int r;
 
         if (!ops->node)
                 return 0;
-        r = ops->node(ops->userdata, session->request.node_name, &why);
-        if (r == 0 || (r < 0 && session->request.role == ENROLL_MASTER))
+        r = ops->node(ops->userdata, session->request.node_name, is_master ? NULL : session->peer, &why);
+        if (r == NAME_FREE || (r < 0 && is_master))
                 return 0;
-        if (r < 0) {
-                error_set(&e, EXIT_FAILED,
-                          "failed to check with the API server whether the node name is in use: %.900s",
-                          why.message);
-                return refuse(session, ENROLL_BUSY, 5, &e);
-        }
+        if (r > 0)
+                return refuse_name(session, r);
         error_set(&e, EXIT_FAILED,
-                  "the node name is in use: the cluster already has a node %s. Choose a different "
-                  "--node-name. Only if you no longer need that node, run `triarch reset` on it and then "
-                  "`kubectl delete node %s`",
-                  session->request.node_name, session->request.node_name);
-        return refuse(session, ENROLL_NAME_EXISTS, 0, &e);
+                  "failed to check with the API server whether the node name is in use: %.900s", why.message);
+        return refuse(session, ENROLL_BUSY, NODE_RETRY_S, &e);
 }
 
 /* Refuses the name or address of the replaced master, whose certificates remain valid for both until they

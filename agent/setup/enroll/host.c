@@ -8,8 +8,8 @@
 #include "agent/base/common/rootpath.h"
 #include "agent/base/config/profile.h"
 #include "agent/setup/approver/addresses.h"
-#include "agent/setup/approver/review.h"
 #include "agent/setup/enroll/clock.h"
+#include "agent/setup/enroll/name_claim.h"
 #include "agent/setup/enroll/server.h"
 #include "agent/state/generation/record.h"
 #include "agent/state/members/masters.h"
@@ -65,19 +65,6 @@ static bool host_changes(void *userdata, int64_t *ret_generation, struct error *
         return true;
 }
 
-static bool is_ready(const json_t *node) {
-        const json_t *list = json_at(node, "status", "conditions"), *one;
-        size_t i;
-
-        json_array_foreach(list, i, one) {
-                const char *type = kube_string(one, "type", NULL), *status = kube_string(one, "status", NULL);
-
-                if (type && status && !strcmp(type, "Ready"))
-                        return !strcmp(status, "True");
-        }
-        return false;
-}
-
 /* Queries the local API server, because the VIP may be down or may not lead to this cluster. */
 static int open_kube(const struct enroll_host *h, struct kube **ret, struct error *e) {
         char own[CONFIG_URL_SIZE];
@@ -90,20 +77,26 @@ static int open_kube(const struct enroll_host *h, struct kube **ret, struct erro
         return r;
 }
 
-static int host_node(void *userdata, const char *name, struct error *e) {
-        const struct kube_ref ref = { .api_version = "v1", .kind = "Node", .name = name };
-        CLEANUP(jread_decref) json_t *node = NULL;
-        CLEANUP(kube_freep) struct kube *k = NULL;
-        int r = open_kube(userdata, &k, e);
+/* *ret is NULL if the Node does not exist. */
+static int get_node(struct kube *k, const char *name, json_t **ret, struct error *e) {
+        const int r = kube_get(k, &(struct kube_ref){ "v1", "Node", NULL, name }, ret, e);
 
-        if (r < 0)
+        return r == -ENOENT ? 0 : r;
+}
+
+static int host_node(void *userdata, const char *name, const char *worker_address, struct error *e) {
+        CLEANUP(jread_decref) json_t *node = NULL;
+        CLEANUP(jread_decref) json_t *record = NULL;
+        CLEANUP(kube_freep) struct kube *k = NULL;
+        int r;
+
+        if ((r = open_kube(userdata, &k, e)) < 0 || (r = get_node(k, name, &node, e)) < 0)
                 return r;
-        r = kube_get(k, &ref, &node, e);
-        if (r == -ENOENT)
-                return 0;
-        if (r < 0)
+        if (!node || !worker_address)
+                return node_is_in_use(node) ? NAME_IN_USE : NAME_FREE;
+        if ((r = addresses_load(k, &record, e)) < 0)
                 return r;
-        return is_ready(node) || review_is_master(node);
+        return (int)name_claim_decide(node, record, worker_address);
 }
 
 /* A pod's connections come from the address of its node, so the source address alone proves too little. */
@@ -118,9 +111,9 @@ static int host_record(void *userdata, const char *name, const char *address, st
         owner = addresses_owner(record, address);
         if (!*owner || !strcmp(owner, name))
                 return addresses_reset(k, name, address, e);
-        if ((r = host_node(userdata, owner, e)) < 0)
+        if ((r = host_node(userdata, owner, NULL, e)) < 0)
                 return r;
-        if (r == 0) /* the owner is neither a master nor ready */
+        if (r == NAME_FREE) /* the owner is neither a master nor ready */
                 return addresses_reset(k, name, address, e);
         error_set(e, EXIT_FAILED,
                   "the address %s belongs to the node %s. Join from another address. If that node no longer "

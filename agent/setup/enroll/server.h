@@ -20,9 +20,9 @@
 struct enroll_ops {
         int64_t (*clock_ns)(void *userdata); /* this node's clock: enroll_clock_now() */
         int (*members)(void *userdata, struct etcd_members *ret, struct error *e);
-        /* Returns 1 if the cluster has a master or a Ready node with that name, 0 if not, or a negative
-         * errno with *e if the API server is unavailable. */
-        int (*node)(void *userdata, const char *name, struct error *e);
+        /* Returns an enum name_claim, or a negative errno with *e if the API server is unavailable. Without
+         * `worker_address`, only a master or a Ready node keeps its name. */
+        int (*node)(void *userdata, const char *name, const char *worker_address, struct error *e);
         /* Logs one line per refusal and grant, without secrets. The priority is as in syslog(3). */
         void (*audit)(void *userdata, int priority, const char *line);
         void *userdata;

@@ -7,15 +7,11 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/rootpath.h"
+#include "agent/setup/enroll/name_claim.h"
 #include "agent/setup/reset/steps.h"
 #include "agent/state/members/traces.h"
 #include <errno.h>
 #include <time.h>
-
-#define RESET_REASON "TriarchReset"
-/* An annotation with the time of reset's heartbeat. The node controller soon overwrites the reason, but keeps
- * that time. */
-#define RESET_MARK "triarch.dev/reset-at"
 
 enum { CALL_MS = 5000, PATIENCE_MS = 15000 };
 
@@ -107,15 +103,6 @@ static int patch_ready(const struct reset *reset, const char *conf, const char *
         return kube_patch_status(k, &ref, patch, e);
 }
 
-bool reset_node_was_reset(const json_t *node) {
-        const char *mark = kube_string(node, "metadata", "annotations", RESET_MARK, NULL);
-        const json_t *ready = kube_condition(node, "Ready");
-
-        if (!strcmp(json_text(ready, "reason"), RESET_REASON))
-                return true;
-        return mark && !strcmp(mark, json_text(ready, "lastHeartbeatTime"));
-}
-
 void reset_node_not_ready(struct reset *r) {
         const char *name = reset_node_name(r);
         struct error e = { 0 };
@@ -133,7 +120,7 @@ void reset_node_not_ready(struct reset *r) {
                 *r->node_name = '\0'; /* suppresses the advice to delete the Node */
         else
                 reset_warn(r,
-                           "%s. The Node stays Ready for about 50 s, until its heartbeat times out. A join "
-                           "with the same name is refused until then",
-                           e.message);
+                           "%s. To join with this name from another address, first run on a master: triarch "
+                           "node remove %s",
+                           e.message, name);
 }

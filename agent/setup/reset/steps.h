@@ -93,8 +93,6 @@ int reset_node_delete(const struct reset *r, const char *name, struct error *e);
 /* Marks a worker's Node as not Ready, with the kubelet's own credentials. Call it after the kubelet has
  * stopped, or the kubelet would overwrite the status. Never fails, as above; takes at most 20 seconds. */
 void reset_node_not_ready(struct reset *r);
-/* Checks whether a Node has that mark, and no kubelet has reported since. Pure. */
-bool reset_node_was_reset(const json_t *node);
 /* Removes this machine from the VIP member list. Call it before the etcd member is removed (lease rule
  * 12). Never fails, as above; waits at most 30 seconds. */
 void reset_vip_member(struct reset *r);

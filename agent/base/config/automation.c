@@ -6,6 +6,8 @@ void config_inherit_automation(struct config *c, const struct config *current) {
                 c->node_failover = current ? current->node_failover : NODE_FAILOVER_ENABLED;
         if (!c->etcd_auto_repair_given)
                 c->etcd_auto_repair = current ? current->etcd_auto_repair : c->etcd_external.endpoints.n == 0;
+        if (current && c->kubelet_certs == KUBELET_CERTS_UNSET)
+                c->kubelet_certs = current->kubelet_certs;
 }
 
 int config_inherit_bundle_keys(struct config *c, const struct config *current) {

@@ -8,7 +8,8 @@
 
 #include "agent/base/config/settings.h"
 
-/* Fills the fields that the operator's file omits from `current`, which is NULL for a new cluster. */
+/* Fills these fields and kubeletServingCertificates, if the operator's file omits them, from `current`, which
+ * is NULL for a new cluster. */
 void config_inherit_automation(struct config *c, const struct config *current);
 /* Does the same for bundleKeys, so that an omission never turns the verification off. Returns 0 or -ENOMEM.
  */

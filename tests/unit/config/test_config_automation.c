@@ -36,6 +36,20 @@ static void test_omitted_fields_are_inherited(void **state) {
         }
 }
 
+static void test_an_omission_does_not_end_the_verification_of_kubelets(void **state) {
+        CLEANUP(config_freep)
+        struct config *current = parse(IN_CLUSTER("kubeletServingCertificates: verified"), NULL);
+        CLEANUP(config_freep) struct config *omits = parse(IN_CLUSTER(""), NULL);
+        CLEANUP(config_freep)
+        struct config *off = parse(IN_CLUSTER("kubeletServingCertificates: unmanaged"), NULL);
+
+        (void)state;
+        config_inherit_automation(omits, current);
+        config_inherit_automation(off, current);
+        assert_int_equal(omits->kubelet_certs, KUBELET_CERTS_VERIFIED);
+        assert_int_equal(off->kubelet_certs, KUBELET_CERTS_UNMANAGED);
+}
+
 static void expect_no_new_field(const char *text) {
         assert_null(strstr(text, "nodeFailover"));
         assert_null(strstr(text, "etcdAutoRepair"));
@@ -66,6 +80,7 @@ static void test_workers_get_no_new_field(void **state) {
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_omitted_fields_are_inherited),
+                cmocka_unit_test(test_an_omission_does_not_end_the_verification_of_kubelets),
                 cmocka_unit_test(test_old_behavior_is_not_written),
                 cmocka_unit_test(test_workers_get_no_new_field),
         };

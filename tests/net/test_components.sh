@@ -1,9 +1,10 @@
 #!/bin/bash
 # What `triarch status` and the metrics say about the scheduler, the controller manager and the master's Node. The control plane, the
-# agent and its services are real, and the profile is hardened. The cases add the other faults, and a restart and patches.
+# agent and its services are real, and the profile is hardened. The cases add the other faults, a restart and patches, and missing facts.
 # Level: long, untimed
 # Case faults: long, untimed
 # Case no_alarms: long, untimed
+# Case unknown: long, untimed
 # shellcheck disable=SC2016 # in patterns
 . "$(dirname "$0")/master.sh"
 isolate "$@"
@@ -71,6 +72,51 @@ check_no_alarms() {
 	check "nor is a disabled election" never_alarms 45
 }
 
+gate() { run "$triarch" status --check; exited "$@"; } # STATUS REGEX
+has_probe() { kubectl -n kube-system get lease,rolebinding triarch-node-loss-probe; }
+delete_probe() { must kubectl -n kube-system delete lease,rolebinding triarch-node-loss-probe; }
+
+check_unknown() {
+	local key=$pki/etcd/healthcheck-client.key
+	section='failed reads'
+	eventually "everything is checked" says '"unknown": \[\]' "$triarch" status -o json
+	as_user status --check
+	check "a user without root gets no alarm" exited 0 '^Control plane is healthy'
+	must mv "$key" "$dir/key"
+	check "etcd's client key is missing" gate 3 "only partly checked.*cannot check etcd's members, etcd's alarms, the rollouts"
+	must mv "$dir/key" "$key"
+	must mv /etc/kubernetes/admin.conf "$dir/admin.conf"
+	check "admin.conf is missing" gate 3 'cannot check the number of nodes and the add-ons: .*admin.conf'
+	must mv "$dir/admin.conf" /etc/kubernetes/admin.conf
+	echo garbage >"$dir/garbage"
+	must mount --bind "$dir/garbage" "$pki/front-proxy-client.crt"
+	check "a certificate is damaged" gate 3 'cannot check the certificates: failed to read .*front-proxy-client.crt'
+	must umount "$pki/front-proxy-client.crt"
+
+	section="the probe's objects"
+	delete_probe
+	check_within 45 "they are put back" has_probe
+	create '{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: deny}, spec: {validations: [{expression: "false"}],
+		matchConstraints: {resourceRules: [{apiGroups: [rbac.authorization.k8s.io], apiVersions: ["*"], operations: [CREATE], resources: [rolebindings]}]}}}'
+	create '{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: deny}, spec: {policyName: deny, validationActions: [Deny]}}'
+	must wait_for 60 says denied kubectl create rolebinding try --role try --dry-run=server
+	delete_probe
+	check_within 90 "or named, if a policy blocks that" gate 3 'cannot read the Lease kube-system/triarch-node-loss-probe'
+	must kubectl delete validatingadmissionpolicybinding deny
+	check_within 120 "until it is lifted" gate 0 '^Control plane is healthy'
+
+	section='stopped watcher'
+	stop watch
+	rm /run/triarch-watch/*.json # as systemd does
+	pause 5
+	check "a restart is no alarm" gate 0 '^Control plane is healthy'
+	check_within 90 "a longer silence is" gate 3 'cannot check the scheduler and controller manager.*systemctl restart triarch-watch'
+	check "also in the metrics" has_metric 'subject_unknown.subject="components". 1'
+	check "and on the page" says 'is only partly checked' curl -s http://127.0.0.1:7645/
+	start_watch
+	eventually "until it runs again" gate 0 '^Control plane is healthy'
+}
+
 start_master
 mv "$manifest" "$dir"
 start_idle_controller_manager
@@ -109,3 +155,4 @@ eventually "the scheduler has a leader" has_leader scheduler 1
 eventually "the control plane is healthy, also without the taint" says '^Control plane is healthy' verdict
 if is_case faults; then check_faults; fi
 if is_case no_alarms; then check_no_alarms; fi
+if is_case unknown; then check_unknown; fi

@@ -70,6 +70,19 @@ set_ready n2 True
 eventually "the taint is removed when the node is back" says '^other$' taints
 eventually "and no failure is left" says '"failures": \[\]' master status -o json
 
+# The Node keeps the old address, and its Lease is renewed.
+must ip -n h2 address del 10.77.0.2/24 dev eth0
+eventually "status names a worker whose address has changed" says 'n2 is Ready, but does not answer at its node IP.*exit 1$' master status --check
+check "and keeps doing so" eval '! wait_for 10 omits "node +n2" master status'
+kill "${member[1]}"
+wait "${member[1]}"
+rm "$dir/run1/triarch-dns/nodes.json"
+start_member 1 enabled "$no_checks" 'stateDir: /run'
+eventually "the service starts again" test -e "$dir/run1/triarch-dns/nodes.json"
+check "and has not forgotten it" eval '! wait_for 12 omits "node +n2|nodes +unknown" master status'
+must ip -n h2 address add 10.77.0.2/24 dev eth0
+eventually "until the address is back" says '"notAnswering": \[\]' master status -o json
+
 kill "${member[1]}"
 wait "${member[1]}"
 sed -i 's/"updated":[0-9]*/"updated":1/' "$dir/run1/triarch-dns/nodes.json"

@@ -8,6 +8,8 @@
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
+#define UNCHECKED "not checked since "
+
 enum { NODES_SHOWN = 8, ENTRY_MAX = 2 * sizeof(struct node_finding) };
 
 void node_findings_done(struct node_findings *all) {
@@ -202,11 +204,15 @@ void node_findings_add_unchecked(struct node_findings *all, const char *node, bo
         all->node = node;
         all->check = worker ? "Service-triarch-node-sync" : "Service-triarch-watch";
         node_findings_add(all,
-                          "not checked since %.19sZ, so warnings may be missing or out of date. %s is "
-                          "stopped, or its checks hang or fail",
+                          UNCHECKED "%.19sZ, so warnings may be missing or out of date. %s is "
+                                    "stopped, or its checks hang or fail",
                           time_text((struct timespec){ .tv_sec = since_s }, since), unit);
         node_findings_remedy(all, "systemctl restart %s", unit);
         all->node = all->check = NULL;
+}
+
+bool node_finding_is_unchecked(const struct node_finding *f) {
+        return !strncmp(f->message, UNCHECKED, strlen(UNCHECKED));
 }
 
 void node_findings_check_release(struct node_findings *all, const char *node, const char *version) {

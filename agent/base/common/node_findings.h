@@ -79,6 +79,7 @@ json_t *node_stamp_json(const struct node_stamp *stamp);
 bool node_stamp_parse(const char *text, struct node_stamp *ret);
 /* Adds the finding that a node's checks no longer run. */
 void node_findings_add_unchecked(struct node_findings *all, const char *node, bool worker, int64_t since_s);
+bool node_finding_is_unchecked(const struct node_finding *f); /* it is such a finding */
 /* Adds a finding if the node's triarch release is too old (release.h). */
 void node_findings_check_release(struct node_findings *all, const char *node, const char *version);
 

@@ -28,7 +28,9 @@ struct status_certs status_certs_read(const struct pki_params *p) {
         int r;
 
         for (size_t i = 0; (r = pki_leaf_at(p, i, &leaf, NULL)) != 0; i++)
-                if (r > 0 && !leaf.missing)
+                if (r < 0)
+                        snprintf(certs.unreadable, sizeof certs.unreadable, "%s", leaf.path);
+                else if (!leaf.missing)
                         add(&certs, &leaf, p->now);
         return certs;
 }

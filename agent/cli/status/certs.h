@@ -14,6 +14,7 @@ struct status_certs {
         bool known;
         struct status_cert *v; /* the caller frees it; the earliest expiration comes first */
         size_t n;
+        char unreadable[PATH_MAX]; /* one that exists, but could not be read; or "" */
 };
 
 /* Lists the certificates of the cluster, the kubelet and triarch that exist here and are readable. Uses only

@@ -22,7 +22,7 @@ static bool read_fresh_summary(struct summary *ret) {
         size_t size;
 
         return file_read(SUMMARY_FILE, SUMMARY_FILE_MAX, &text, &size) == 0 &&
-               summary_parse(text, size, ret) == 0 && time(NULL) - ret->checked_s <= SUMMARY_STALE_S;
+               summary_parse(text, size, ret) == 0 && summary_is_fresh(ret, time(NULL));
 }
 
 /* The owners of the strings in struct status_options. */
@@ -63,8 +63,12 @@ static void read_local_state(const struct config *c, struct local_state *s, stru
 static void collect(struct status *s, struct config *c, const struct error *why) {
         struct recheck_request request = recheck_request();
 
-        if (c)
+        if (c && c->cluster)
                 status_collect(s, c);
+        else if (c)
+                s->found.facts = facts_all(status_fact_failed("the configuration file describes no cluster"));
+        else
+                s->found.facts = facts_all(status_fact_of(-EINVAL, why));
         recheck_await(&request);
         node_findings_load(&s->found.nodes);
         if (s->report->unchecked_since_s)
@@ -95,14 +99,14 @@ static int print(const struct status *s, json_t *response, bool json, struct err
         return print_json(json_incref(response), e);
 }
 
-static int show_without_agent(bool json, enum status_check *ret_state) {
+static int show_without_agent(bool json, bool address_changed, enum status_check *ret_state) {
         struct error e;
 
         if (needs_machine_role() == MACHINE_NO_CLUSTER) {
                 needs_cluster("status", "master", &e);
                 return error_print(&e);
         }
-        return status_worker_show(json, ret_state, &e) < 0 ? error_print(&e) : EXIT_DONE;
+        return status_worker_show(json, address_changed, ret_state, &e) < 0 ? error_print(&e) : EXIT_DONE;
 }
 
 /* Returns the exit status without --check. Sets *ret_state only if it has printed a report. */
@@ -125,7 +129,7 @@ static int show(const char *socket_path, const char *config_file, const struct c
                 s.options.address_changed = true;
         }
         if (r == -ENOENT && !strcmp(socket_path, TRIARCH_SOCKET) && needs_machine_role() != MACHINE_OTHER)
-                return show_without_agent(common->json, ret_state);
+                return show_without_agent(common->json, s.options.address_changed, ret_state);
         (void)config_load(config_file, NULL, &c, &other); /* the user may not be allowed to read it */
         read_local_state(c, &local, &s.options);
         status_recovery_collect(c, &s.found.recovery);

@@ -54,12 +54,20 @@ static bool list_masters(const struct status_etcd *etcd, const struct config *c,
 
 void status_endpoint_collect(struct status *s, const struct config *c) {
         struct status_endpoint *endpoint = &s->found.endpoint;
+        struct fact *fact = &s->found.facts.v[SUBJECT_ENDPOINT];
         struct etcd_members masters;
         struct cluster_probe probe;
         struct error e;
 
-        if (!c->cluster || config_vip(c) || access(TRIARCH_HEALTH_KEY, R_OK) < 0)
+        if (config_vip(c)) {
+                *fact = fact_skipped(FACT_DISABLED);
                 return;
+        }
+        if (access(TRIARCH_HEALTH_KEY, R_OK) < 0) {
+                *fact = status_fact_failed("failed to read " TRIARCH_HEALTH_KEY);
+                return;
+        }
+        *fact = fact_good();
         config_endpoint_url(c, endpoint->url);
         endpoint->ready = probe_endpoint(c, endpoint->failure);
         if (!list_masters(&s->found.etcd, c, &masters) || probe_master_at(c, &masters, &probe, &e) < 0)

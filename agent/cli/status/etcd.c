@@ -88,21 +88,30 @@ static void probe_members(const struct config *c, struct status_etcd *etcd) {
 }
 
 /* The agent knows only whether its own member leads. */
-static uint64_t ask_leader(const struct config *c) {
+static int ask_leader_and_alarm(const struct config *c, struct status_etcd *etcd, struct error *e) {
         struct etcd_status status;
         struct facts_etcd x;
-        struct error e;
+        int r = facts_etcd_init(&x, c, e);
 
-        if (facts_etcd_init(&x, c, &e) < 0)
-                return 0;
-        x.client.timeout_ms = STATUS_MEMBER_MS;
-        return etcd_status(&x.client, &status, &e) < 0 ? 0 : status.leader;
+        if (r < 0)
+                return r;
+        x.client.timeout_ms = LIST_MS;
+        if ((r = etcd_status(&x.client, &status, e)) < 0)
+                return r;
+        etcd->leader = status.leader;
+        etcd->nospace = status.full;
+        return 0;
 }
 
 void status_members_collect(struct status *s, const struct config *c) {
         struct status_etcd *etcd = &s->found.etcd;
         const int r = etcd_own_members(c, LIST_MS, &etcd->members, &etcd->error);
+        struct fact *facts = s->found.facts.v;
+        struct error e;
 
+        facts[SUBJECT_ETCD_MEMBERS] = status_fact_of(r, &etcd->error);
+        facts[SUBJECT_ETCD_ALARMS] =
+                c->etcd_external.endpoints.n ? fact_skipped(FACT_DISABLED) : facts[SUBJECT_ETCD_MEMBERS];
         if (r < 0) {
                 const bool has_no_key = r == -ENOENT && !s->found.recovery.cause;
 
@@ -114,7 +123,7 @@ void status_members_collect(struct status *s, const struct config *c) {
         etcd->listing = STATUS_MEMBERS_LISTED;
         if (c->etcd_external.endpoints.n) /* its members are not the masters */
                 return;
-        etcd->leader = ask_leader(c);
+        facts[SUBJECT_ETCD_ALARMS] = status_fact_of(ask_leader_and_alarm(c, etcd, &e), &e);
         if (etcd_is_unchecked(s))
                 probe_members(c, etcd);
         if (s->report->members.n > 0)
@@ -177,10 +186,9 @@ static void add_probed_space(struct status *s) {
 }
 
 void status_space_collect(struct status *s, const struct config *c) {
-        CLEANUP(jread_decref) json_t *alarm = nospace_alarm_json(c);
         struct status_etcd *etcd = &s->found.etcd;
+        CLEANUP(jread_decref) json_t *alarm = etcd->nospace ? nospace_alarm_json(c) : NULL;
 
-        etcd->nospace = json_is_object(alarm);
         snprintf(etcd->nospace_why, sizeof etcd->nospace_why, "%s", json_text(alarm, "why"));
         /* Agents without a member list do not exchange their status. */
         if (!s->report->has_space || s->report->members.n > 0 || c->etcd_external.endpoints.n)

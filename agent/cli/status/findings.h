@@ -1,5 +1,5 @@
 /* What `triarch status` finds out itself, because the agent has no access to it. Most of it needs root. A
- * part that is unavailable stays zero. Its strings are not sanitized. */
+ * part that is unavailable stays zero, and its fact says why. Its strings are not sanitized. */
 #ifndef AGENT_CLI_STATUS_FINDINGS_H
 #define AGENT_CLI_STATUS_FINDINGS_H
 
@@ -121,6 +121,7 @@ struct status_endpoint {
 };
 
 struct status_findings {
+        struct facts facts; /* of the command's subjects: good if they were read, whatever that has shown */
         struct status_etcd etcd;
         struct status_endpoint endpoint;
         struct status_repair repair;
@@ -155,8 +156,8 @@ struct status {
         struct status_options options;
 };
 
-/* Fills the zeroed s->found, which then borrows from s->report and `c`. Blocks for a few seconds in an
- * outage. */
+/* Fills the zeroed s->found of a cluster, which then borrows from s->report and `c`. Blocks for a few seconds
+ * in an outage. */
 void status_collect(struct status *s, struct config *c);
 void status_done(struct status *s);
 

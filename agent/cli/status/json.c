@@ -165,6 +165,7 @@ static json_t *verdict_json(const struct status *s) {
 
 void status_json_add(json_t *o, const struct status *s) {
         const struct status_findings *found = &s->found;
+        const struct facts facts = status_facts(s);
 
         json_object_set_new(o, "etcdMembers", members_json(&found->etcd));
         json_object_set_new(o, "quorumLost", json_boolean(status_quorum_lost(s->report)));
@@ -182,6 +183,7 @@ void status_json_add(json_t *o, const struct status *s) {
         json_object_set_new(o, "shutdown", shutdown_json(&found->shutdown));
         json_object_set_new(o, "endpoint", endpoint_json(&found->endpoint));
         json_object_set_new(o, "nodeFindings", node_findings_json(&found->nodes));
+        json_object_set_new(o, "unknown", facts_json(&facts));
         json_object_set_new(o, "masters", masters_json(s));
         json_object_set_new(o, "verdict", verdict_json(s));
 }

@@ -286,6 +286,7 @@ void status_masters_read(const struct status *s, struct status_cluster *ret) {
         };
         if (!s->report)
                 return;
+        ret->facts = status_facts(s);
         ret->external_etcd = s->options.external_etcd;
         ret->warning = find_warning(s);
         read_report(s->report, ret);

@@ -22,9 +22,18 @@ void status_masters_read(const struct status *s, struct status_cluster *ret);
 enum status_check status_check(const struct status *s, struct status_verdict *ret);
 void status_masters_text(FILE *f, const struct status_cluster *c, const struct status_report *r);
 
+/* unknown.c */
+/* These return the fact of a read. Without root, a failure is expected. */
+struct fact status_fact_failed(const char *why);
+struct fact status_fact_of(int r, const struct error *e);
+/* Merges the agent's facts and the command's. Needs s->report. */
+struct facts status_facts(const struct status *s);
+/* Prints the missing facts, except those that the verdict has. */
+void status_unknown_text(FILE *f, const struct facts *all, const struct status_verdict *verdict);
+
 /* worker.c */
 /* Prints the whole status of a worker. Sets *ret_state only if it has a verdict. */
-int status_worker_show(bool json, enum status_check *ret_state, struct error *e);
+int status_worker_show(bool json, bool address_changed, enum status_check *ret_state, struct error *e);
 
 /* clock_step.c */
 /* Prints the step that corrects this machine's clock. Fails if the clock is not known to be wrong. */
@@ -76,6 +85,8 @@ void status_vip_details(FILE *f, const struct status_report *r);
 void status_vip_keys_text(FILE *f, const struct status_report *r, bool rejected);
 
 /* services.c */
+/* The agent keeps the last table of an allocator that has stopped, so this asks systemd. */
+struct fact status_services_fact(const struct status_services *services, const struct config *c);
 void status_services_text(FILE *f, const struct status_services *services, bool all);
 
 #endif

@@ -202,6 +202,7 @@ static void read_takeover(const json_t *list, struct takeover_problems *ret) {
                 snprintf(p->seen_by, sizeof p->seen_by, "%s", json_text(o, "seenBy"));
                 snprintf(p->message, sizeof p->message, "%s", json_text(o, "message"));
                 p->untrusted = json_flag(o, "untrusted");
+                p->server_in_doubt = json_flag(o, "serverInDoubt");
         }
 }
 
@@ -312,6 +313,7 @@ static void read_node(struct status_report *r, const json_t *o) {
         r->uptime_ms = json_int(o, "uptimeMs");
         r->unchecked_since_s = time_text_seconds(json_text(o, "notCheckedSince"));
         r->health = read_health(r, o);
+        r->facts = facts_read(json_object_get(o, "unknown"));
         r->components = components_read(json_object_get(o, "components"));
         r->clock_faulty = json_is_object(clock) && !has(clock, "verdict", "good");
         r->clock_times = json_text(clock, "times");
@@ -357,7 +359,10 @@ bool status_api_may_respond(const struct status_report *r) {
         for (size_t i = 0; i < r->health.checks.n; i++) {
                 const struct status_health_check *check = &r->health.checks.v[i];
 
-                if (!check->last_ok && (!strcmp(check->name, "apiServer") || !strcmp(check->name, "etcd")))
+                /* After a single failed probe, the findings would be unknown for no reason. */
+                if (check->last_ok || !strcmp(check->class, "healthy"))
+                        continue;
+                if (!strcmp(check->name, "apiServer") || !strcmp(check->name, "etcd"))
                         return false;
         }
         return !status_quorum_lost(r);

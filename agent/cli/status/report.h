@@ -10,6 +10,7 @@
 #include "agent/failover/health/fault.h"
 #include "agent/failover/health/takeover.h"
 #include "agent/failover/nodes/state.h"
+#include "agent/failover/status/subjects.h"
 
 #define STATUS_LIST(type)                                                                                    \
         struct {                                                                                             \
@@ -127,6 +128,7 @@ struct status_report {
         bool has_nodes, nodes_unknown;
         struct loss_state nodes;
         STATUS_LIST(struct status_event) history;
+        struct facts facts; /* of the agent's subjects */
 
         /* Private: the owners of the strings and of the lists. */
         json_t *source;

@@ -1,6 +1,30 @@
 /* The text about the addresses for Services of type LoadBalancer. */
+#include "agent/base/clients/unit.h"
 #include "agent/cli/common/table.h"
 #include "agent/cli/status/priv.h"
+#include "agent/machine/host/software.h"
+#include <systemd/sd-daemon.h>
+
+#define ALLOCATOR "triarch-services.service"
+
+struct fact status_services_fact(const struct status_services *services, const struct config *c) {
+        CLEANUP(unit_bus_freep) struct unit_bus *bus = NULL;
+        struct software_service unit;
+        struct error e;
+        char state[32];
+        int r;
+
+        if (!services->configured || c->pool.n == 0 || c->witness || sd_booted() <= 0)
+                return fact_skipped(FACT_DISABLED);
+        software_service_load("", ALLOCATOR, &unit);
+        if (unit.masked)
+                return fact_skipped(FACT_DISABLED);
+        if ((r = unit_bus_open(&bus, &e)) < 0 || (r = unit_state(bus, ALLOCATOR, state, &e)) < 0)
+                return status_fact_of(r, &e);
+        if (strcmp(state, "inactive") != 0 && strcmp(state, "failed") != 0)
+                return fact_good();
+        return fact_unknown(FACT_FAILED, ALLOCATOR " is not running. Run `systemctl restart " ALLOCATOR "`");
+}
 
 static void add_address(struct table *t, const struct status_service_address *a, bool services_known) {
         TABLE_CELLS(t, a->address, *a->service || services_known ? a->service : "unknown", a->policy,

@@ -86,6 +86,14 @@ static void print_nodes(FILE *f, const struct status_report *r, const struct nod
                 print_failure(f, s, &s->v[i]);
         if (s->n != 1 || !has_wrong_clock(findings, s->v[0].name))
                 print_advice(f, s);
+        for (size_t i = 0; i < s->not_answering.n; i++)
+                fprintf(f,
+                        "node     %s is Ready, but does not answer at its node IP, so `kubectl logs` fails "
+                        "there. "
+                        "If its address has changed, `triarch status` on it shows what to do. Otherwise "
+                        "check "
+                        "the route to it, and TCP port 10250\n",
+                        s->not_answering.v[i]);
         for (size_t i = 0; i < s->pressured.n; i++)
                 fprintf(f,
                         "node     %s is under disk pressure, so its kubelet evicts pods. Free up disk space "
@@ -282,6 +290,8 @@ void status_text(FILE *f, const struct status *s) {
                 clean_line(f, "cause    %s", s->found.pods.v[i].cause);
         print_problems(f, &cluster, &verdict);
         print_takeover(f, &cluster, &verdict, s->options.verbose);
+        if (!verdict.unavailable || s->options.verbose) /* an outage explains them all */
+                status_unknown_text(f, &cluster.facts, &verdict);
         report_findings_text(f, &s->found.nodes);
         print_details(f, s, verdict.healthy);
 }

@@ -18,14 +18,15 @@ static int run_checks(struct phase_ctx *ctx, void *userdata, struct error *e) {
         return 0;
 }
 
-static enum status_check classify(const struct worker_status *w, const struct clock_check *clock) {
+static enum status_check classify(const struct worker_status *w, const struct clock_check *clock,
+                                  bool address_changed) {
         if (clock->trust != CLOCK_TRUSTED) /* the kubelet's own requests fail, too, if ours do */
                 return w->node.ready ? STATUS_CHECK_DEGRADED : STATUS_CHECK_UNAVAILABLE;
         if (*w->unknown)
                 return STATUS_CHECK_UNKNOWN;
         if (!w->node.ready)
                 return STATUS_CHECK_UNAVAILABLE;
-        return w->current ? STATUS_CHECK_HEALTHY : STATUS_CHECK_DEGRADED;
+        return w->current && !address_changed ? STATUS_CHECK_HEALTHY : STATUS_CHECK_DEGRADED;
 }
 
 static void describe(const struct worker_status *w, const struct clock_check *clock, char out[VERDICT_SIZE]) {
@@ -72,7 +73,7 @@ static json_t *worker_json(const struct worker_status *w, enum status_check stat
                          "nodeFindings", findings ? node_findings_json(findings) : json_null());
 }
 
-int status_worker_show(bool json, enum status_check *ret_state, struct error *e) {
+int status_worker_show(bool json, bool address_changed, enum status_check *ret_state, struct error *e) {
         CLEANUP(node_findings_done) struct node_findings findings = { 0 };
         char verdict[VERDICT_SIZE];
         struct clock_check clock;
@@ -92,7 +93,9 @@ int status_worker_show(bool json, enum status_check *ret_state, struct error *e)
                 node_findings_load_expiry(&findings);
         clock_check_worker(w.name, &clock);
         describe(&w, &clock, verdict);
-        *ret_state = classify(&w, &clock);
+        if (address_changed)
+                text_append(verdict, sizeof verdict, " The masters may not reach it at its node IP.");
+        *ret_state = classify(&w, &clock, address_changed);
         if (json)
                 return print_json(worker_json(&w, *ret_state, verdict, checked ? &findings : NULL), e);
         clean_line(stdout, "%s", verdict);

@@ -5,6 +5,7 @@
 #include "agent/failover/daemon/conflicts.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/status/events_file.h"
+#include "agent/failover/status/report_facts.h"
 #include "agent/failover/status/timeline_observe.h"
 #include "version.h"
 #include "vrrp/link/clock.h"
@@ -43,7 +44,8 @@ struct agent_overview {
         uint64_t watched_us;  /* when their file was last seen, or first expected; 0: never */
         int64_t watched_s;
         bool unchecked;
-        bool has_summary, has_nodes, reading, storing, store_failed, stopping;
+        struct facts_tracker facts;
+        bool has_summary, has_nodes, has_components, reading, storing, store_failed, stopping;
         uint64_t stored, stored_us; /* the count of events and edits in the file, and its time */
         struct timeline timeline;
         struct peer peers[VRRP_LIST_MEMBERS];
@@ -83,11 +85,13 @@ static void describe_self(const struct agent *a) {
         const char *kubernetes = o->has_summary ? o->summary.kubernetes : a->config->kubernetes_version;
         const struct expiry_one *first = NULL;
 
-        o->own = (struct member_info){ .takes_snapshots = o->has_summary && o->summary.takes_snapshots,
-                                       .snapshot_s = o->has_summary ? o->summary.snapshot_s : 0,
-                                       .registration =
-                                               o->has_nodes ? o->nodes.registration : REGISTRATION_UNKNOWN,
-                                       .components = o->components };
+        o->own = (struct member_info){
+                .takes_snapshots = o->has_summary && o->summary.takes_snapshots,
+                .snapshot_s = o->has_summary ? o->summary.snapshot_s : 0,
+                .registration = o->has_nodes ? o->nodes.registration : REGISTRATION_UNKNOWN,
+                .components = o->components,
+                .missing = o->facts.observed ? (uint8_t)facts_missing(&o->facts.now) : 0
+        };
         snprintf(o->own.version, sizeof o->own.version, "%.47s", TRIARCH_VERSION);
         if (a->config->cluster)
                 snprintf(o->own.kubernetes, sizeof o->own.kubernetes, "%s", kubernetes);
@@ -120,7 +124,7 @@ struct reading {
         struct components components;
         struct node_findings findings;
         struct timespec findings_written;
-        bool has_nodes, findings_changed;
+        bool has_nodes, has_components, findings_changed;
 };
 
 static void reading_free(void *arg) {
@@ -149,7 +153,7 @@ static int read_work(void *arg) {
         int r = file_read(SUMMARY_FILE, SUMMARY_FILE_MAX, &text, &size);
 
         x->has_nodes = loss_state_load(&x->nodes) == 0;
-        x->components = components_load();
+        x->has_components = components_load(&x->components);
         read_findings(x);
         return r < 0 ? r : summary_parse(text, size, &x->summary);
 }
@@ -178,6 +182,7 @@ static void read_done(void *arg, int r) {
         o->summary = x->summary;
         o->has_nodes = x->has_nodes;
         o->nodes = x->nodes;
+        o->has_components = x->has_components;
         o->components = x->components;
         if (x->findings_changed) {
                 node_findings_done(&o->findings);
@@ -257,6 +262,7 @@ static void observe(struct agent *a, const struct report *r) {
         const struct report_transport *seen = r->transports;
 
         timeline_observe(&a->overview->timeline, r);
+        facts_track(&a->overview->facts, r);
         for (size_t i = 0; i < a->n_transports; i++) {
                 struct agent_transport *t = a->transports[i];
 
@@ -368,6 +374,10 @@ void agent_overview_fill(const struct agent *a, struct report *r) {
         r->findings = &a->overview->findings;
         r->unchecked_since_s = a->overview->unchecked ? a->overview->watched_s : 0;
         r->info = &a->overview->own;
+        r->facts = a->overview->facts.observed ? &a->overview->facts.now : NULL;
+        r->sources.watcher_is_due = a->overview->watched_us;
+        r->sources.components = a->overview->has_components;
+        r->sources.findings = a->overview->findings_written.tv_sec;
         agent_conflicts_list(a, &r->conflicts);
         for (const struct peer *p = a->overview->peers; p < a->overview->peers + VRRP_LIST_MEMBERS; p++)
                 for (size_t i = 0; i < p->info.conflicts.n && agent_overview_peer(a, p->id); i++)

@@ -1,4 +1,5 @@
 /* The HTTP endpoints on the agent's control socket and TCP port. */
+#include "agent/base/common/paths.h"
 #include "agent/failover/daemon/explanations.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/failover/daemon/services.h"
@@ -240,6 +241,15 @@ static const struct report_services *fill_services(const struct agent *a, struct
         return ret;
 }
 
+/* Only triarch's own client certificate has the permission for the reads. */
+static void fill_reads(const struct agent *a, struct report_sources *ret) {
+        const char *cert = a->config->health.api_server.cert_file;
+
+        ret->reads = a->takeover && a->takeover->probing && !a->config->witness && cert &&
+                     !strcmp(cert, TRIARCH_HEALTH_CRT);
+        ret->reads_refused = ret->reads && reads_are_refused(&a->takeover->reads);
+}
+
 static int snapshot_init(const struct agent *a, struct snapshot *s) {
         struct report *r = &s->report;
 
@@ -269,6 +279,7 @@ static int snapshot_init(const struct agent *a, struct snapshot *s) {
         };
         r->balance = agent_balance_now(a, &r->balance_problem);
         agent_overview_fill(a, r);
+        fill_reads(a, &r->sources);
         r->services = fill_services(a, &s->services);
         clock_gettime(CLOCK_REALTIME, &r->wall);
         for (size_t i = 0; i < a->n_groups; i++)

@@ -1,4 +1,5 @@
 #include "agent/failover/health/components.h"
+#include "agent/base/common/fact.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
 #include <errno.h>
@@ -65,15 +66,16 @@ int components_store(const struct components *c) {
         return text ? file_write_text(COMPONENTS_FILE, 0644, text) : -ENOMEM;
 }
 
-struct components components_load(void) {
+bool components_load(struct components *ret) {
         CLEANUP(jread_decref) json_t *o = NULL;
         CLEANUP(freep) char *text = NULL;
-        const time_t now = time(NULL);
         size_t size;
 
         if (file_read(COMPONENTS_FILE, FILE_MAX, &text, &size) == 0)
                 o = jread_parse(text, size);
-        if (json_int(o, "updated") < now - STALE_S || json_int(o, "updated") > now + STALE_S)
-                return (struct components){ 0 };
-        return components_read(json_object_get(o, "components"));
+        *ret = (struct components){ 0 };
+        if (json_int(o, "updated") <= 0 || fact_is_stale(time(NULL) - json_int(o, "updated"), STALE_S))
+                return false;
+        *ret = components_read(json_object_get(o, "components"));
+        return true;
 }

@@ -59,7 +59,7 @@ struct components components_read(const json_t *list);
 enum node_registration registration_read(const char *word);
 
 int components_store(const struct components *c);
-/* Reads the published state, which is unknown if it is no longer refreshed. */
-struct components components_load(void);
+/* Reads the published state. Returns false, with every state unknown, if it is missing or too old. */
+bool components_load(struct components *ret);
 
 #endif

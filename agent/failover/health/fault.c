@@ -18,6 +18,7 @@ static const struct {
         [HEALTH_FAULT_SLOW_DISK] = { "slowDisk", HEALTH_ETCD },
         [HEALTH_FAULT_DISK_TIMEOUT] = { "slowDiskTimeout", HEALTH_ETCD },
         [HEALTH_FAULT_DEFAULT_ROUTE] = { "defaultRoute", HEALTH_LINK },
+        [HEALTH_FAULT_DISK_FULL] = { "diskFull", HEALTH_ETCD },
 };
 
 enum health_fault health_fault_of(enum health_check c) {

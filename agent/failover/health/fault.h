@@ -28,6 +28,7 @@ enum health_fault {
         HEALTH_FAULT_SLOW_DISK,     /* etcd has no other fault */
         HEALTH_FAULT_DISK_TIMEOUT,  /* etcd has a slow disk, and does not respond in time */
         HEALTH_FAULT_DEFAULT_ROUTE, /* most other members have one */
+        HEALTH_FAULT_DISK_FULL,     /* etcd's disk lacks space or inodes */
         HEALTH_FAULTS,
 };
 

@@ -82,6 +82,7 @@ static void report(struct etcd_probe *p) {
         if (*p->no_room) { /* also if etcd has exited because of the full disk */
                 r.impact = p->outcome == HEALTH_OK ? HEALTH_MINOR : HEALTH_MAJOR;
                 p->outcome = p->outcome == HEALTH_OK ? HEALTH_ERROR : p->outcome;
+                r.fault = HEALTH_FAULT_DISK_FULL;
                 memcpy(p->detail, p->no_room, sizeof p->detail);
         }
         r.outcome = p->outcome;

@@ -14,6 +14,10 @@ bool reads_are_late(const struct reads *r, uint64_t now_us) {
         return r->waiting_us && now_us >= r->waiting_us + r->late_us;
 }
 
+bool reads_are_refused(const struct reads *r) {
+        return r->paused_until_us && !r->quick_us && !r->slow;
+}
+
 enum takeover_reads reads_state(const struct reads *r, uint64_t now_us) {
         if (r->slow || reads_are_late(r, now_us))
                 return TAKEOVER_READS_STALL;

@@ -42,6 +42,8 @@ void reads_result(struct reads *r, enum read_result result, uint64_t started_us,
 
 /* Tells whether no read has completed for late_us. */
 bool reads_are_late(const struct reads *r, uint64_t now_us);
+/* Tells whether the server has refused a read, and none has completed since. It is only for reports. */
+bool reads_are_refused(const struct reads *r);
 /* Returns this member's state for its report. */
 enum takeover_reads reads_state(const struct reads *r, uint64_t now_us);
 

@@ -1,5 +1,6 @@
 #include "agent/failover/health/summary.h"
 #include "agent/base/common/clean.h"
+#include "agent/base/common/fact.h"
 #include "agent/base/common/jread.h"
 
 enum { FIELDS = 25 };
@@ -39,6 +40,10 @@ static struct table table_of(struct summary *s) {
                 JFIELD_BOOL("lockHalted", &s->lock_halted),
                 JFIELD_STRING("lockNote", s->lock_note),
         } };
+}
+
+bool summary_is_fresh(const struct summary *s, int64_t now_s) {
+        return !fact_is_stale(now_s - s->checked_s, SUMMARY_STALE_S);
 }
 
 enum summary_rollout summary_rollout(const struct summary *s) {

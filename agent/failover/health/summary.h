@@ -50,6 +50,8 @@ enum summary_rollout {
         SUMMARY_ROLLOUTS
 };
 enum summary_rollout summary_rollout(const struct summary *s);
+/* Tells whether the fields from etcd are recent. Pure. */
+bool summary_is_fresh(const struct summary *s, int64_t now_s);
 
 /* Returns the file's text, malloc'ed, or NULL if out of memory. Control characters become spaces. Pure. */
 char *summary_render(const struct summary *s);

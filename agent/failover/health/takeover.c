@@ -240,10 +240,25 @@ static bool is_untrusted(const struct takeover *t, size_t observer, size_t node,
                takeover_answer(t, observer, node, TAKEOVER_BY_NODE_IP) == TAKEOVER_ANSWER_UNTRUSTED;
 }
 
+/* A server that starts has not answered its own machine yet. One that says "not ready" can be reached. */
+static bool server_is_in_doubt(const struct takeover *t, size_t observer, size_t node,
+                               enum takeover_kind kind) {
+        if (kind != TAKEOVER_UNUSABLE && kind != TAKEOVER_VIP_UNUSABLE)
+                return false;
+        if (takeover_answer(t, observer, node,
+                            kind == TAKEOVER_UNUSABLE ? TAKEOVER_BY_NODE_IP : TAKEOVER_BY_VIP) ==
+            TAKEOVER_ANSWER_NOT_READY)
+                return true;
+        return t->members[node].report.answers.present &&
+               !takeover_answer_works(takeover_answer(t, node, node, TAKEOVER_BY_NODE_IP));
+}
+
 static void add_problem(struct takeover *t, size_t observer, size_t node, enum takeover_kind kind) {
         const char *from = t->list.v[observer].name, *to = t->list.v[node].name;
         const struct takeover_report *report = &t->members[node].report;
-        struct takeover_problem p = { .kind = kind, .untrusted = is_untrusted(t, observer, node, kind) };
+        struct takeover_problem p = { .kind = kind,
+                                      .untrusted = is_untrusted(t, observer, node, kind),
+                                      .server_in_doubt = server_is_in_doubt(t, observer, node, kind) };
 
         snprintf(p.seen_by, sizeof p.seen_by, "%s", from);
         snprintf(p.node, sizeof p.node, "%s", to);

@@ -32,7 +32,8 @@ struct takeover_problem {
         enum takeover_kind kind; /* TAKEOVER_KINDS: from a newer release */
         char node[VRRP_LIST_NAME], seen_by[VRRP_LIST_NAME];
         char message[2 * VRRP_LIST_NAME + TAKEOVER_REASON];
-        bool untrusted; /* the cause is the API server's certificate */
+        bool untrusted;       /* the cause is the API server's certificate */
+        bool server_in_doubt; /* a request has failed, and nothing shows that the server itself is ready */
 };
 struct takeover_problems { /* a full list may be incomplete */
         struct takeover_problem v[TAKEOVER_PROBLEMS_MAX];

@@ -154,6 +154,19 @@ static enum node_registration own_registration(const struct monitor *m) {
         return REGISTRATION_NO_LABEL;
 }
 
+/* A renewed Lease ends a verdict, and a node that has never answered gets none. But the API servers cannot
+ * reach such a kubelet, so it is not healthy either. */
+static bool is_ready_but_silent(const struct cached_node *n) {
+        enum { NOTICE_MS = 10000 };
+        const struct evidence *e = &n->evidence;
+
+        if (!n->ready || n->member || n->out_of_service || n->progress.action != LOSS_NONE || e->exempt)
+                return false;
+        if (!e->answered) /* a restart of this service must not hide it */
+                return e->silent > 0;
+        return e->silent >= LOSS_VOTE_ROUNDS && (e->lease.renewed_ms || now_ms() - e->silent_ms >= NOTICE_MS);
+}
+
 void monitor_state(const struct monitor *m, struct loss_state *ret) {
         memset(ret, 0, sizeof *ret);
         ret->members = ballot_members(&m->cache, m->config->node_name);
@@ -168,6 +181,8 @@ void monitor_state(const struct monitor *m, struct loss_state *ret) {
 
                 if (n->ready && n->disk_pressure)
                         loss_names_add(&ret->pressured, n->name);
+                if (is_ready_but_silent(n))
+                        loss_names_add(&ret->not_answering, n->name);
                 if (n->member && evidence_may_be_departing(&n->evidence, now_ms()))
                         loss_names_add(&ret->departing, n->name);
         }

@@ -27,6 +27,7 @@ enum {
         REJECTED_RETRY_MS = 10000, /* an admission webhook may keep rejecting one write */
         RELOAD_ROUNDS = 200,       /* until admin.conf is read again, and the token is checked */
         RECHECK_ROUNDS = 10,
+        RESTORE_ROUNDS = 67, /* until deleted objects of the probe are put back */
         INFORM_ATTEMPTS = 5,
         QUIET_MS = 10, /* without a change, until the cache counts as current */
         CA_MAX = 1 << 20,
@@ -46,8 +47,8 @@ struct service {
         bool unreachable;         /* the last attempt got no response */
         bool has_quorum;          /* at the last check; a watch stays open without one */
         int64_t connected_us;     /* the end of the last attempt */
-        unsigned inform_attempts; /* left until the configuration is read again */
-        bool probe_is_ready;      /* its objects were applied since this connection began */
+        unsigned inform_attempts; /* left until the next period begins */
+        bool probe_is_ready;      /* its objects were applied in this period and connection */
         unsigned round;
         struct loss_state published;
 };
@@ -340,7 +341,6 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
             kube_open(KUBE_ADMIN_CONF, config_api_url(c, server), &m->admin, e) < 0)
                 return RETRY_MS; /* admin.conf may not exist yet */
         m->config = c;
-        s->inform_attempts = INFORM_ATTEMPTS;
         m->grace = node_grace_read("", c);
         if (!s->listener &&
             loss_listener_start(KUBE_ADMIN_CONF, c->witness ? NULL : server, &s->listener, e) < 0)
@@ -355,8 +355,14 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
                 prober_done(&s->prober);
                 cache_done(&m->cache);
         }
-        for (unsigned i = 0; i < RELOAD_ROUNDS && config_changed_ns() == changed_ns; i++)
+        for (unsigned i = 0; i < RELOAD_ROUNDS && config_changed_ns() == changed_ns; i++) {
+                /* After a failure only once a minute, because a webhook that hangs delays the round. */
+                if (i == 0 || (i % RESTORE_ROUNDS == 0 && s->probe_is_ready)) {
+                        s->inform_attempts = INFORM_ATTEMPTS;
+                        s->probe_is_ready = false;
+                }
                 run_round(s);
+        }
         return 0;
 }
 

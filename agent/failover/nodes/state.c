@@ -1,4 +1,5 @@
 #include "agent/failover/nodes/state.h"
+#include "agent/base/common/fact.h"
 #include "agent/base/common/jread.h"
 #include "agent/base/util/file.h"
 #include <errno.h>
@@ -47,13 +48,13 @@ json_t *loss_state_json(const struct loss_state *s) {
 
         for (size_t i = 0; i < s->n; i++)
                 json_array_append_new(list, entry_json(&s->v[i]));
-        return json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:b, s:s, s:o, s:o, s:o}", "updated",
+        return json_pack("{s:I, s:s, s:I, s:I, s:I, s:I, s:b, s:s, s:o, s:o, s:o, s:o}", "updated",
                          (json_int_t)s->updated, "failover", loss_mode_words[s->mode], "members",
                          (json_int_t)s->members, "total", (json_int_t)s->nodes, "notReady",
                          (json_int_t)s->not_ready, "unreachable", (json_int_t)s->unreachable, "tooLarge",
                          s->too_large, "registration", registration_words[s->registration], "failures", list,
-                         "diskPressure", names_json(&s->pressured), "shuttingDown",
-                         names_json(&s->departing));
+                         "diskPressure", names_json(&s->pressured), "shuttingDown", names_json(&s->departing),
+                         "notAnswering", names_json(&s->not_answering));
 }
 
 static int find_word(const char *const *words, int n, const char *word) {
@@ -123,6 +124,7 @@ int loss_state_read(const json_t *o, struct loss_state *ret) {
                                     .registration = registration_read(json_text(o, "registration")),
                                     .n = json_array_size(list) };
         read_names(json_object_get(o, "diskPressure"), &ret->pressured);
+        read_names(json_object_get(o, "notAnswering"), &ret->not_answering);
         read_names(json_object_get(o, "shuttingDown"), &ret->departing);
         for (size_t i = 0; i < ret->n; i++)
                 if ((r = read_entry(json_array_get(list, i), &ret->v[i])) < 0)
@@ -149,5 +151,5 @@ int loss_state_load(struct loss_state *ret) {
         o = jread_parse(text, size);
         if ((r = loss_state_read(o, ret)) < 0)
                 return r;
-        return llabs(time(NULL) - ret->updated) > LOSS_STATE_STALE_S ? -ESTALE : 0;
+        return fact_is_stale(time(NULL) - ret->updated, LOSS_STATE_STALE_S) ? -ESTALE : 0;
 }

@@ -52,8 +52,9 @@ struct loss_state {
         enum node_registration registration;   /* of this member's own Node */
         struct loss_entry v[LOSS_STATE_NODES]; /* those with an action first, then by name */
         size_t n;
-        struct loss_names pressured; /* the ready nodes with DiskPressure */
-        struct loss_names departing; /* the members that have announced their shutdown (departure.h) */
+        struct loss_names pressured;     /* the ready nodes with DiskPressure */
+        struct loss_names not_answering; /* the workers that stay Ready, but are silent at their node IP */
+        struct loss_names departing;     /* the members that have announced their shutdown (departure.h) */
 };
 
 /* The stable words of the JSON output and the metrics. */

@@ -1,10 +1,11 @@
 #include "agent/failover/status/info_wire.h"
 #include "agent/failover/health/exchange_wire.h"
 #include "agent/failover/health/wire_text.h"
+#include "agent/failover/status/subjects.h"
 #include <sys/param.h>
 
 enum { FLAG_IPV6 = 1, FLAG_SERVICE = 2 };
-enum { NUMBER_SIZE = 5 };
+enum { NUMBER_SIZE = 5, SHARED_BITS = (1 << SUBJECTS_SHARED) - 1 };
 #define NUMBER_MAX ((UINT64_C(1) << 8 * NUMBER_SIZE) - 1)
 
 static void write_number(struct vrrp_writer *w, uint64_t n) {
@@ -49,6 +50,7 @@ size_t info_encode(const struct member_info *info, uint8_t buf[INFO_MESSAGE_MAX]
                 vrrp_write_uint(&w, info->components.v[i].leader, 1);
         }
         write_conflicts(&w, &info->conflicts);
+        vrrp_write_uint(&w, info->missing & SHARED_BITS, 1);
         return INFO_MESSAGE_MAX - w.left;
 }
 
@@ -104,6 +106,8 @@ bool info_decode(const uint8_t *body, size_t size, struct member_info *ret) {
                 read_components(&r, ret);
         if (r.left > 0)
                 read_conflicts(&r, &ret->conflicts);
+        if (r.left > 0)
+                ret->missing = vrrp_read_u8(&r) & SHARED_BITS;
         return !r.bad;
 }
 

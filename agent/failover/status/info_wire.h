@@ -24,6 +24,7 @@
  *   1     - flags: 1 IPv6, 2 a Service address
  *   4, 16 - the address
  *   6     - the other host's MAC address
+ *   1     the subjects that the sender cannot check, as bits (subjects.h). The message may end before it
  *
  * Further bytes and unknown flags are ignored. An unknown value of an enumeration reads as 0, unknown. */
 #ifndef AGENT_STATUS_INFO_WIRE_H
@@ -40,7 +41,7 @@ enum {
         INFO_GROUPS = 6,    /* the datagram stays below the minimum MTU of IPv6 */
         INFO_CONFLICTS = 2, /* likewise */
         INFO_MESSAGE_MAX = 22 + 3 * INFO_WORD + INFO_GROUPS * (7 + INFO_REASON) + 1 + 2 * COMPONENTS + 1 +
-                           INFO_CONFLICTS * 23,
+                           INFO_CONFLICTS * 23 + 1,
 };
 
 struct info_group {
@@ -58,6 +59,7 @@ struct member_info {
         enum node_registration registration;
         struct components components;
         struct conflicts conflicts; /* that the member has found; only the first ones are sent */
+        uint8_t missing;            /* a bit for each subject below SUBJECTS_SHARED */
         uint64_t at_us;             /* not sent: the local time to which the ages refer, by vrrp_now_us() */
 };
 

@@ -17,6 +17,7 @@
 #include "agent/failover/status/info_wire.h"
 #include "agent/failover/status/report_nodes.h"
 #include "agent/failover/status/report_services.h"
+#include "agent/failover/status/subjects.h"
 #include "agent/failover/status/timeline.h"
 #include "vrrp/protocol/keyring.h"
 #include "vrrp/router/group.h"
@@ -79,6 +80,11 @@ struct report_transport { /* the sealed transport of one interface */
 struct role_actions { /* against sick masters (decision/roles.h), since the agent started */
         uint64_t transfers, withdrawals, aborted;
 };
+struct report_sources {            /* what the facts need beyond the rest of the report */
+        bool watcher_is_due;       /* systemd runs triarch-watch.service, or it has been seen */
+        bool components, findings; /* it has published them */
+        bool reads, reads_refused; /* the agent reads the probe's Lease (health/reads.h); in vain */
+};
 struct report { /* all pointers are borrowed */
         const struct config *config;
         struct timespec wall;        /* now, CLOCK_REALTIME */
@@ -108,6 +114,8 @@ struct report { /* all pointers are borrowed */
         const struct node_findings *findings;     /* of all nodes; NULL: none */
         int64_t unchecked_since_s;                /* 0, unless the watcher is stopped */
         struct role_actions role_actions;
+        struct report_sources sources;
+        const struct facts *facts; /* NULL: not observed yet; see report_facts.h */
 };
 
 /* These set *ret to malloc'ed, NUL-terminated text. They return 0 or -ENOMEM. */

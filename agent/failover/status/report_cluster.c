@@ -1,5 +1,6 @@
 #include "agent/failover/status/report_cluster.h"
 #include "agent/base/common/node_findings.h"
+#include "agent/failover/status/report_facts.h"
 
 void report_own_checks(const struct health *h, struct report_member *m) {
         for (enum health_check c = 0; c < HEALTH_CHECKS; c++)
@@ -171,15 +172,18 @@ static const char *find_warning(const struct report *r, const struct report_clus
 
 void report_cluster(const struct report *r, struct report_cluster *ret) {
         enum summary_rollout rollout = r->summary ? summary_rollout(r->summary) : SUMMARY_IDLE;
+        const bool is_fresh = r->summary && summary_is_fresh(r->summary, r->wall.tv_sec);
         bool external_etcd = r->config->etcd_external.endpoints.n > 0;
 
-        ret->status = (struct status_cluster){ .kubernetes = r->config->cluster,
+        /* An old summary may still report a fault, but it must not excuse one. */
+        ret->status = (struct status_cluster){ .facts = report_facts(r),
+                                               .kubernetes = r->config->cluster,
                                                .external_etcd = external_etcd,
                                                .recoverable = !external_etcd && r->etcd,
                                                .rollout_halted = rollout == SUMMARY_HALTED,
-                                               .rollout_running = rollout != SUMMARY_IDLE };
+                                               .rollout_running = is_fresh && rollout != SUMMARY_IDLE };
         read_masters(r, ret);
-        if (r->summary && r->wall.tv_sec - r->summary->checked_s <= SUMMARY_STALE_S) {
+        if (is_fresh) {
                 ret->status.lock_holder = r->summary->lock_holder;
                 ret->status.lock_halted = r->summary->lock_halted;
                 status_note_lock(&ret->status, r->summary->lock_step, r->summary->lock_note);

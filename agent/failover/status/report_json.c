@@ -1,6 +1,7 @@
 #include "agent/base/clients/clock_compare.h"
 #include "agent/base/common/time_text.h"
 #include "agent/failover/status/report.h"
+#include "agent/failover/status/report_facts.h"
 #include "version.h"
 #include <errno.h>
 #include <jansson.h>
@@ -109,10 +110,10 @@ static json_t *takeover_json(const struct report *r) {
         for (size_t i = 0; r->takeover && i < r->takeover->n; i++) {
                 const struct takeover_problem *p = &r->takeover->v[i];
 
-                json_array_append_new(a, json_pack("{s:s, s:s, s:s, s:s, s:b}", "kind",
+                json_array_append_new(a, json_pack("{s:s, s:s, s:s, s:s, s:b, s:b}", "kind",
                                                    takeover_kind_name(p->kind), "node", p->node, "seenBy",
                                                    p->seen_by, "message", p->message, "untrusted",
-                                                   p->untrusted));
+                                                   p->untrusted, "serverInDoubt", p->server_in_doubt));
         }
         return a;
 }
@@ -152,6 +153,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
                                  r->config->node_name, "pid", (int)getpid(), "time", time_of(r->wall),
                                  "uptimeMs", (json_int_t)age_ms(r, r->started_us), "class",
                                  health_class_name(r->health->published), "reason", r->health->reason);
+        const struct facts facts = report_facts(r);
         char *text = NULL;
 
         if (r->unchecked_since_s)
@@ -173,7 +175,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "nodes", report_nodes_json(r->nodes)) == 0 &&
             add(root, "components", own_components_json(r)) == 0 &&
             add(root, "takeoverProblems", takeover_json(r)) == 0 &&
-            add(root, "history", history_json(r)) == 0)
+            add(root, "unknown", facts_json(&facts)) == 0 && add(root, "history", history_json(r)) == 0)
                 text = json_dumps(root, JSON_INDENT(2));
         json_decref(root);
         if (!text)

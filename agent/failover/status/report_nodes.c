@@ -44,7 +44,10 @@ struct node_description report_node_describe(const struct loss_state *s, const s
 
 void report_nodes_warning(const struct loss_state *s, char *out, size_t size) {
         snprintf(out, size, "%s", s ? "" : "The state of the nodes is unknown");
-        if (s && s->n == 0 && s->pressured.n > 0)
+        if (s && s->n == 0 && s->not_answering.n > 0)
+                text_append(out, size, "Node %s is Ready, but does not answer at its node IP",
+                            s->not_answering.v[0]);
+        else if (s && s->n == 0 && s->pressured.n > 0)
                 text_append(out, size, "Node %s is under disk pressure", s->pressured.v[0]);
         if (!s || s->n == 0)
                 return;

@@ -143,6 +143,7 @@ void status_verdict(const struct status_cluster *c, struct status_verdict *ret) 
                 verdict_clock_differs,
                 verdict_worker_clock,
                 verdict_peers_unknown,
+                verdict_facts_missing,
                 verdict_healthy,
         };
 

@@ -9,6 +9,7 @@
 #include "agent/failover/health/conflict.h"
 #include "agent/failover/health/fault.h"
 #include "agent/failover/health/takeover.h"
+#include "agent/failover/status/subjects.h"
 #include <stddef.h>
 
 enum { STATUS_MASTERS_MAX = 64, STATUS_ADDRESS_SIZE = 48, STATUS_LINE_SIZE = 2048 };
@@ -47,6 +48,7 @@ struct status_master {
 struct status_cluster {
         struct status_master masters[STATUS_MASTERS_MAX];
         size_t n;
+        struct facts facts; /* whether the inputs below could be checked */
         struct conflicts conflicts;
         struct clock_findings clocks;
         const char *wrong_worker; /* a worker whose clock is wrong, or NULL */

@@ -61,6 +61,9 @@ static void suggest_command(const struct status_cluster *c, master_filter *filte
                 return;
         if (m->fault == HEALTH_FAULT_UNUSABLE)
                 verdict_append(line, " Run `triarch status -v` for the details.");
+        else if (m->fault == HEALTH_FAULT_DISK_FULL)
+                verdict_append(line,
+                               " Enlarge its disk, or delete other files there, but none of etcd's own.");
         else if (m->fault == HEALTH_FAULT_API_SERVER || m->fault == HEALTH_FAULT_ETCD)
                 verdict_advise_on_pod(c, m, logs[m->fault], line);
         else if (logs[m->fault])

@@ -47,6 +47,7 @@ void verdict_advise_on_clock(const struct status_cluster *c, const struct status
 
 /* verdict_tolerance.c */
 verdict_rule verdict_peers_unknown;
+verdict_rule verdict_facts_missing;
 verdict_rule verdict_healthy;
 bool verdict_tolerance_is_unknown(const struct status_cluster *c);
 /* Begins the line with the state and the failure tolerance. */

@@ -76,11 +76,17 @@ static const char *path_advice(const struct takeover_problem *p) {
 /* The network is at fault only if the server answers on its own machine. */
 static void advise_on_server(struct takeover_finding *f) {
         const struct takeover_problem *p = f->first;
-        const bool answers_locally = strcmp(p->node, p->seen_by) != 0;
+        const bool is_remote = strcmp(p->node, p->seen_by) != 0;
 
         if (p->untrusted)
                 snprintf(f->advice, sizeof f->advice, "Run `triarch certs check-expiration` on %s.", p->node);
-        else if (answers_locally)
+        else if (p->server_in_doubt && is_remote)
+                snprintf(
+                        f->advice, sizeof f->advice,
+                        "If the API server is starting, wait a minute. Otherwise run `triarch logs --node %s "
+                        "kube-apiserver etcd`.",
+                        p->node);
+        else if (is_remote)
                 snprintf(f->advice, sizeof f->advice,
                          "Check the firewalls and the MTU. To try another master, run `triarch vip move`.");
         else
@@ -109,7 +115,8 @@ bool takeover_finding_at(const struct status_cluster *c, size_t index, struct ta
         if (first->kind != TAKEOVER_VIP_UNUSABLE && first->kind != TAKEOVER_OTHER_VIP &&
             fails_several(all, ret->member))
                 describe_paths(kinds, ret);
-        else if (first->kind == TAKEOVER_NOT_READY || first->kind == TAKEOVER_VIP_UNUSABLE)
+        else if (first->kind == TAKEOVER_NOT_READY || first->kind == TAKEOVER_VIP_UNUSABLE ||
+                 first->server_in_doubt)
                 advise_on_server(ret);
         else
                 snprintf(ret->advice, sizeof ret->advice, "%s", path_advice(first));

@@ -21,8 +21,15 @@ static master_filter *unchecked(const struct status_cluster *c) {
         return c->kubernetes && verdict_count(c, has_api_unchecked) ? has_api_unchecked : NULL;
 }
 
+static bool missing_fact_may_lower_tolerance(const struct status_cluster *c) {
+        for (enum subject s = 0; s < SUBJECTS; s++)
+                if (subject_table[s].limits_tolerance && fact_is_missing(&c->facts.v[s]))
+                        return status_tolerance(c, false) > 0;
+        return false;
+}
+
 bool verdict_tolerance_is_unknown(const struct status_cluster *c) {
-        return !c->complete ||
+        return !c->complete || missing_fact_may_lower_tolerance(c) ||
                (status_tolerance(c, false) <= 0 && (verdict_count(c, is_unknown) || unchecked(c)) &&
                 status_tolerance(c, true) > 0);
 }
@@ -67,6 +74,20 @@ bool verdict_peers_unknown(const struct status_cluster *c, struct status_verdict
                 verdict_append(v->line, "the other %ss", noun(c));
         verdict_append(v->line, " is unknown, and so is the failure tolerance. Run %s.",
                        command_for_peers(c));
+        return true;
+}
+
+/* This is the only way from a missing fact into the verdict's state. Every known fault comes first. */
+bool verdict_facts_missing(const struct status_cluster *c, struct status_verdict *v) {
+        struct facts_text text;
+
+        if (c->warning || !facts_missing_at(&c->facts, 0, &text))
+                return false;
+        verdict_summarize(c, "is only partly checked", v->line);
+        verdict_append(v->line, ": %s.", text.v);
+        if (*c->nodes)
+                verdict_append(v->line, " %s. See below.", c->nodes);
+        v->unknown = !*c->nodes;
         return true;
 }
 

@@ -47,7 +47,7 @@ static void expect_text(struct status_certs certs, const char *want) {
 // clang-format off
 #define LEAF(file, days) { .leaf.path = { file }, .days_left = (days) }
 #define CA(file, days)   { .leaf.path = { file }, .days_left = (days), .authority = true }
-#define CERTS(n, ...)    (struct status_certs){ true, (struct status_cert[n]){ __VA_ARGS__ }, n }
+#define CERTS(count, ...) (struct status_certs){ .v = (struct status_cert[count]){ __VA_ARGS__ }, .n = count }
 // clang-format on
 #define EXTEND "         run `triarch certs rotate-ca --same-key` to extend the CAs\n"
 

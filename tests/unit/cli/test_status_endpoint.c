@@ -72,6 +72,7 @@ static json_t *status_of(const struct example *x) {
         struct status s = {
                 .report = &report,
                 .options = { .external_etcd = *x->masters == 'h', .lock_holder = x->lock_holder },
+                .found.facts = facts_all(fact_good()),
                 .found.etcd.listing = STATUS_MEMBERS_LISTED,
                 .found.endpoint = { "https://lb:6443", .ready = !x->endpoint_fails,
                                     .is_master = x->endpoint_is_master },

@@ -129,12 +129,13 @@ static struct status_findings healthy_findings(void) {
         static struct status_cert cert = { .leaf.path = "/a.crt", .days_left = 300 };
 
         return (struct status_findings){
+                .facts = facts_all(fact_good()),
                 .etcd.listing = STATUS_MEMBERS_LISTED,
                 .etcd.members.v = { { .name = "n1", .peer_url = "https://10.0.0.1:2380" },
                                     { .name = "n2", .peer_url = "https://10.0.0.2:2380" },
                                     { .name = "n3", .peer_url = "https://10.0.0.3:2380" } },
                 .etcd.members.n = 3,
-                .certs = { true, &cert, 1 },
+                .certs = { true, &cert, .n = 1 },
         };
 }
 
@@ -232,7 +233,7 @@ static void test_findings_reach_the_summary(void **state) {
         struct status_findings found = WITH(has_capacity, true);
 
         (void)state;
-        expect_summary("{}", WITH(certs, true, &expired, 1), "has expired", "expired 2 days ago");
+        expect_summary("{}", WITH(certs, true, &expired, .n = 1), "has expired", "expired 2 days ago");
         expect_summary("{}", WITH(snapshot, true, true, .age_s = 999999), "is overdue. See below",
                        "\nsnapshot ");
         expect_summary("{}", WITH(rollout.summary, .known = true, .running = true, .halted = true),
@@ -368,6 +369,54 @@ static void test_no_request_to_a_failing_api_server(void **state) {
         json_decref(report);
 }
 
+static void test_what_cannot_be_checked_is_named(void **state) {
+        struct status_findings found = healthy_findings();
+        struct fact *facts = found.facts.v;
+
+        (void)state;
+        facts[SUBJECT_CAPACITY] = facts[SUBJECT_ADDONS] = fact_unknown(FACT_FAILED, "HTTP\n403");
+        expect_summary("{}", found, "is only partly checked and can tolerate the failure of 1 master: ",
+                       "cannot check the number of nodes and the add-ons: HTTP\\x0a403.\n");
+        expect_summary(
+                "{'unknown': [{'subject': 'components', 'cause': 'stale', 'ageSeconds': 300, 'reason': "
+                "'why'}]}",
+                found,
+                "tolerance is unknown: cannot check the scheduler and controller manager (for 5 min): why.",
+                "\nunknown  cannot check the number of nodes and the add-ons");
+        found.snapshot = (struct status_snapshot){ true, true, .age_s = 999999 };
+        expect_summary("{}", found, "needs attention", "\nunknown  cannot check the number of nodes");
+}
+
+static void test_expected_gaps_are_no_alarm(void **state) {
+        static const char *const reports[] = {
+                "{}", /* of an older release */
+                "{'unknown': [{'subject': 'components', 'cause': 'starting'}]}",
+                "{'unknown': [{'subject': 'clocks', 'cause': 'new', 'expected': true}]}",
+        };
+        static const char stale[] =
+                "{'unknown': [{'subject': 'rollout', 'cause': 'stale', 'reason': 'why'}]}";
+        struct status_findings found = healthy_findings();
+
+        (void)state;
+        expect_summary(stale, found, "is healthy",
+                       "No action is needed"); /* the command has read it itself */
+        found.facts = facts_all(fact_skipped(FACT_UNPRIVILEGED));
+        for (size_t i = 0; i < ARRAY_SIZE(reports); i++)
+                expect_summary(reports[i], found, "is healthy", "No action is needed");
+        expect_summary(stale, found, "is only partly checked", "the rollouts: why");
+}
+
+static void test_advice_for_a_full_disk(void **state) {
+        CLEANUP(freep)
+        char *text = summary_with(
+                "{'members': [{'name': 'n1', 'self': true, 'class': 'degraded', 'fault': 'diskFull'}]}",
+                healthy_findings());
+
+        (void)state;
+        assert_non_null(strstr(text, "for n1. Enlarge its disk"));
+        assert_null(strstr(text, "triarch logs"));
+}
+
 static void test_findings_change_only_the_wording(void **state) {
         struct node_finding v[] = { { "n2", "Swap", "swap is on", "swapoff -a" },
                                     { "w1", "Swap", "swap is on", "swapoff -a" },
@@ -389,6 +438,9 @@ int main(void) {
                 cmocka_unit_test(test_lost_quorum),
                 cmocka_unit_test(test_faulty_master_does_not_mention_recovery),
                 cmocka_unit_test(test_healthy_summary),
+                cmocka_unit_test(test_what_cannot_be_checked_is_named),
+                cmocka_unit_test(test_expected_gaps_are_no_alarm),
+                cmocka_unit_test(test_advice_for_a_full_disk),
                 cmocka_unit_test(test_findings_change_only_the_wording),
                 cmocka_unit_test(test_table_has_all_vips_and_the_leader),
                 cmocka_unit_test(test_etcd_reaches_the_summary),

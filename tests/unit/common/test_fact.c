@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-static void test_a_fact_that_nothing_has_set_is_missing(void **state) {
+static void test_a_fact_that_nothing_has_set_is_missing(void **) {
         const struct fact f = {};
 
         assert_true(fact_is_missing(&f));
@@ -14,7 +14,7 @@ static void test_a_fact_that_nothing_has_set_is_missing(void **state) {
         assert_string_equal(fact_cause_name(f.cause), "unchecked");
 }
 
-static void test_only_unexpected_causes_are_missing(void **state) {
+static void test_only_unexpected_causes_are_missing(void **) {
         const struct {
                 struct fact fact;
                 bool missing;
@@ -33,7 +33,7 @@ static void test_only_unexpected_causes_are_missing(void **state) {
                 assert_int_equal(fact_is_missing(&t[i].fact), t[i].missing);
 }
 
-static void test_an_old_fact_becomes_unknown(void **state) {
+static void test_an_old_fact_becomes_unknown(void **) {
         const struct fact fresh = fact_aged(fact_bad("full"), 60, 60, "stopped");
         const struct fact old = fact_aged(fact_good(), 61, 60, "stopped");
 
@@ -46,7 +46,7 @@ static void test_an_old_fact_becomes_unknown(void **state) {
         assert_int_equal(old.age_s, 61);
 }
 
-static void test_a_fact_from_the_future_has_no_age(void **state) {
+static void test_a_fact_from_the_future_has_no_age(void **) {
         const struct fact near = fact_aged(fact_good(), -60, 60, "");
         const struct fact far = fact_aged(fact_good(), INT64_MIN, 60, "");
 
@@ -55,7 +55,7 @@ static void test_a_fact_from_the_future_has_no_age(void **state) {
         assert_int_equal(far.age_s, 0);
 }
 
-static void test_a_long_reason_stays_valid_utf8(void **state) {
+static void test_a_long_reason_stays_valid_utf8(void **) {
         for (int length = FACT_REASON_SIZE - 8; length < FACT_REASON_SIZE + 2; length++) {
                 const struct fact f = fact_bad("%*s%s", length, "", "\u20ac\u20ac");
                 json_t *valid = json_string(f.reason);

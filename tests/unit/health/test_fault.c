@@ -116,6 +116,7 @@ static void test_verdict_ignores_the_wording(void **state) {
                 };
                 struct status_verdict v;
 
+                c.facts = facts_all(fact_good());
                 for (; c.n < 3; c.n++)
                         c.masters[c.n] = (struct status_master){ .name = c.n ? "other" : "n1",
                                                                  .reason = "",

@@ -25,6 +25,7 @@ static void setup(struct world *w, size_t n) {
                                           .complete = true,
                                           .has_vip = true,
                                           .majority_election = true } };
+        w->cluster.facts = facts_all(fact_good());
         for (size_t i = 0; i < n; i++) {
                 struct vrrp_list_member *m = &w->takeover.list.v[i];
 
@@ -279,6 +280,15 @@ static void test_unusable_vip_is_an_outage(void **state) {
                 "Control plane is unavailable from this master: clients cannot use the API server "
                 "through the VIP on n0 (requests time out). Check the firewalls and the MTU. To try "
                 "another master, run `triarch vip move`.");
+        for (int listens = 0; listens < 2; listens++) { /* a server that starts */
+                struct world starting = w;
+
+                answer(&starting, 0, listens ? TAKEOVER_ANSWER_READY : TAKEOVER_ANSWER_NONE);
+                for (size_t i = 1; i < 3; i++)
+                        answer(&starting, i, listens ? TAKEOVER_ANSWER_NOT_READY : TAKEOVER_ANSWER_REFUSED);
+                tolerance_after(&starting, 1);
+                assert_non_null(strstr(starting.verdict.line, "). If the API server is starting, wait"));
+        }
         answer(&w, 0, TAKEOVER_ANSWER_TIMEOUT); /* it hangs, so the network is not at fault */
         tolerance_after(&w, 1);
         assert_non_null(strstr(w.verdict.line,

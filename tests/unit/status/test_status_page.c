@@ -222,6 +222,7 @@ static void test_info_message(void **state) {
         for (size_t i = 0; i < INFO_GROUPS; i++)
                 fill(info.groups[i].reason, INFO_REASON);
         info.registration = REGISTRATION_NO_LABEL;
+        info.missing = 1 << SUBJECT_READ_PROBE;
         info.components.v[COMPONENT_SCHEDULER] =
                 (struct component_status){ COMPONENT_NO_ACCESS, LEADER_NONE };
         for (unsigned i = 0; i <= INFO_CONFLICTS; i++)
@@ -238,6 +239,9 @@ static void test_info_message(void **state) {
         assert_memory_equal(&got.components, &info.components, sizeof got.components);
         assert_int_equal(got.conflicts.n, INFO_CONFLICTS);
         assert_memory_equal(got.conflicts.v, info.conflicts.v, INFO_CONFLICTS * sizeof *got.conflicts.v);
+        assert_int_equal(got.missing, info.missing);
+        assert_true(info_decode(message, --size, &got)); /* from a release without the subjects */
+        assert_int_equal(got.missing, 0);
         assert_false(info_decode(message, size - 1, &got));
         size -= 1 + INFO_CONFLICTS * 23;      /* from a release without the conflicts */
         message[size - 2] = COMPONENT_STATES; /* from a newer release */

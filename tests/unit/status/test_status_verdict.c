@@ -358,10 +358,12 @@ static const struct example {
         { "HHH", { STACKED, .unprivileged = true }, "Control plane is healthy", "No action", "Run as root" },
 };
 
-static void judge(const struct example *x, struct status_verdict *ret) {
+static void judge(const struct example *x, unsigned missing, struct status_verdict *ret) {
         static const char *const names[] = { "n1", "n2", "n3", "n4", "n5" };
         struct status_cluster c = x->cluster;
 
+        for (enum subject s = 0; s < SUBJECTS; s++)
+                c.facts.v[s] = missing >> s & 1 ? (struct fact){} : fact_good();
         for (; c.n < ARRAY_SIZE(names) && x->masters[c.n]; c.n++) {
                 c.masters[c.n] = kinds[(unsigned char)x->masters[c.n]];
                 c.masters[c.n].name = names[c.n];
@@ -378,11 +380,28 @@ static void test_examples(void **state) {
                 bool healthy = strstr(x->start, "is healthy") && !strstr(x->start, "unknown");
                 struct status_verdict v;
 
-                judge(x, &v);
+                judge(x, 0, &v);
                 if (strncmp(v.line, x->start, strlen(x->start)) != 0 || !strstr(v.line, x->action) ||
                     (x->note ? !strstr(v.note, x->note) : *v.note != '\0') || v.healthy != healthy)
                         fail_msg("example %td (%s):\n%s\n%s", x - examples, x->masters, v.line, v.note);
         }
+}
+
+static void test_a_missing_fact_never_improves_a_verdict(void **state) {
+        (void)state;
+        for (const struct example *x = examples; x < examples + ARRAY_SIZE(examples); x++)
+                for (enum subject s = 0; s < SUBJECTS; s++) {
+                        const bool has_subjects = x->cluster.kubernetes || x->cluster.has_vip;
+                        struct status_verdict full, v;
+
+                        judge(x, 0, &full);
+                        judge(x, 1U << s, &v);
+                        if ((v.healthy && has_subjects) || v.unavailable != full.unavailable ||
+                            v.tolerance > full.tolerance || (v.unknown && !full.healthy && !full.unknown) ||
+                            strstr(v.line, "No action"))
+                                fail_msg("example %td without %s:\n%s\n%s", x - examples,
+                                         subject_table[s].name, full.line, v.line);
+                }
 }
 
 static void test_failed_master_mentions_recovery_only_with_its_data(void **state) {
@@ -405,6 +424,7 @@ static void test_failed_master_mentions_recovery_only_with_its_data(void **state
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_examples),
+                cmocka_unit_test(test_a_missing_fact_never_improves_a_verdict),
                 cmocka_unit_test(test_failed_master_mentions_recovery_only_with_its_data),
         };
 

@@ -69,7 +69,8 @@ static const struct example {
 
 static void check_example(const struct example *x) {
         static const char *const names[] = { "n1", "n2", "n3", "n4", "n5" };
-        struct status_cluster c = { .kubernetes = true,
+        struct status_cluster c = { .facts = facts_all(fact_good()),
+                                    .kubernetes = true,
                                     .complete = true,
                                     .has_vip = true,
                                     .majority_election = true,

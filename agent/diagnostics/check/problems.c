@@ -96,6 +96,9 @@ const struct check_problem check_problems[] = {
                                  "The masters' clocks or service account keys differ, or an API server's "
                                  "certificate is not valid for the Service's IP. Run `triarch status` and "
                                  "`triarch certs check-expiration`." },
+        [PROBLEM_ADDRESS_UNUSED] = { CHECK_TEST_LOGS, CHECK_FAILED, CHECK_ON, "no host has the node IP",
+                                     "The node runs pods, so its address has probably changed. Run `triarch "
+                                     "status` on it, which shows what to do." },
         [PROBLEM_LOGS_PORT] = { CHECK_TEST_LOGS, CHECK_FAILED, CHECK_ON, "`kubectl logs` fails",
                                 "The API server cannot connect to the kubelet. Open the kubelet's TCP port "
                                 "(10250 by default) for the masters, and check the node's address in "
@@ -108,7 +111,8 @@ const struct check_problem check_problems[] = {
                                  "`journalctl -u kubelet` there." },
         [PROBLEM_PORT_BLOCKED] = { CHECK_TEST_PORTS, CHECK_FAILED, CHECK_TOWARD, "a port is blocked",
                                    "A firewall on one of the nodes, or between them, drops the traffic. Open "
-                                   "the port." },
+                                   "the port. If all ports of a node fail, check first that it still has "
+                                   "that address." },
         [PROBLEM_PORT_CLOSED] = { CHECK_TEST_PORTS, CHECK_FAILED, CHECK_TOWARD, "a port is closed",
                                   "A firewall rejects the connection, or the program is not listening on "
                                   "that address. Check the firewall and `ss -ltn` there." },

@@ -29,6 +29,7 @@ enum check_problem_id {
         PROBLEM_DNS_WRONG,
         PROBLEM_API_SILENT,
         PROBLEM_API_DENIED,
+        PROBLEM_ADDRESS_UNUSED,
         PROBLEM_LOGS_PORT,
         PROBLEM_LOGS_TLS,
         PROBLEM_LOGS_OTHER,

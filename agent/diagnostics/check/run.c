@@ -4,6 +4,7 @@
 #include "agent/base/common/jread.h"
 #include "agent/base/common/paths.h"
 #include "agent/base/common/wait.h"
+#include "agent/diagnostics/check/address.h"
 #include "agent/diagnostics/check/objects.h"
 #include "agent/diagnostics/check/symptoms.h"
 #include "agent/machine/runtime/cri_container.h"
@@ -222,6 +223,7 @@ static void *read_log(void *userdata) {
                 n->logs = kube_response_timed_out(k) ? CHECK_TIMEOUT : CHECK_ERROR;
                 snprintf(n->logs_error, sizeof n->logs_error, "%.*s", CHECK_REASON_SIZE - 1,
                          without_request(e.message));
+                n->address_unused = check_address_is_unused(n->kubelet_ip);
                 return NULL;
         }
         /* The kubelet reports an unreadable log file in the body, with status 200. */

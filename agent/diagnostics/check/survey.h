@@ -53,6 +53,7 @@ struct check_node {
         uint16_t kubelet_port, api_port;
         bool master, witness; /* a witness also counts as a master */
         bool ready;
+        bool address_unused;                   /* no host has its node IP; tested only if its logs fail */
         const struct check_platform *platform; /* NULL: not supported */
         struct check_pod pods[CHECK_ROLES];
         enum check_outcome logs;

@@ -84,7 +84,9 @@ static void judge_logs(struct cursor *c, const struct check_node *n) {
 
         if (n->logs != CHECK_UNTESTED)
                 mark_tested(c, CHECK_TEST_LOGS);
-        if (n->logs == CHECK_TIMEOUT)
+        if (n->address_unused)
+                report(c, PROBLEM_ADDRESS_UNUSED, "%s", n->kubelet_ip);
+        else if (n->logs == CHECK_TIMEOUT)
                 report(c, PROBLEM_LOGS_PORT, "no response");
         else if (n->logs == CHECK_ERROR && (strstr(text, "tls:") || strstr(text, "x509:")))
                 report(c, PROBLEM_LOGS_TLS, "%s", text);
@@ -136,7 +138,17 @@ static void judge_path(struct cursor *c, const struct check_probe *p) {
                 report(c, PROBLEM_NO_PINGS, "%s", family_of(p));
 }
 
+static bool any_address_is_unused(const struct check_survey *s) {
+        for (size_t i = 0; i < s->n_nodes; i++)
+                if (s->nodes[i].address_unused)
+                        return true;
+        return false;
+}
+
 static void judge_repeated(struct cursor *c, const struct check_reading *r, enum check_problem_id id) {
+        /* That node has backends of the Service, and may have some of CoreDNS. */
+        if (r->outcome > CHECK_OK && id != PROBLEM_API_DENIED && any_address_is_unused(c->survey))
+                return;
         if (r->outcome != CHECK_UNTESTED && c->role == CHECK_CLIENT)
                 mark_tested(c, check_problems[id].test);
         if (r->outcome > CHECK_OK)
@@ -222,6 +234,14 @@ static void judge_fsync(struct cursor *c, const struct check_probe *p) {
                 c->found.slowest_p99_us = r->fsync.p99_us;
 }
 
+/* All traffic of a node without its address may fail, and would look like the work of a firewall. */
+static bool is_explained_by_address(const struct cursor *c, const struct check_probe *p) {
+        const struct check_node *nodes = c->survey->nodes;
+        const bool has_peer = p->kind == CHECK_PATH || p->kind == CHECK_TCP || p->kind == CHECK_SESSION;
+
+        return nodes[c->from].address_unused || (has_peer && nodes[c->to].address_unused);
+}
+
 static void judge_probes(struct cursor *c, const struct check_pod *pod, enum check_kind kind) {
         static void (*const judges[CHECK_KINDS])(struct cursor *, const struct check_probe *) = {
                 [CHECK_PATH] = judge_path,   [CHECK_SERVICE] = judge_service, [CHECK_DNS] = judge_dns,
@@ -232,7 +252,8 @@ static void judge_probes(struct cursor *c, const struct check_pod *pod, enum che
         for (size_t i = 0; pod->state == CHECK_POD_COMPLETED && i < pod->n_probes; i++)
                 if (pod->probes[i].kind == kind) {
                         c->to = pod->peers[i];
-                        judges[kind](c, &pod->probes[i]);
+                        if (!is_explained_by_address(c, &pod->probes[i]))
+                                judges[kind](c, &pod->probes[i]);
                 }
 }
 

@@ -144,10 +144,14 @@ int readdress_plan_worker(struct readdress *x, const struct readdress_journal *l
         if (repeats && !strcmp(j->id, last->id))
                 return READDRESS_ALREADY;
         if (!readdress_id_has(j->id, &j->mapping))
-                return error_at(
-                        e, x->file, 0, 0,
-                        "the masters have not moved with this mapping. Move the masters first, and use the "
-                        "same file here. A worker that has missed two moves must be reset and join again");
+                return error_at(e, x->file, 0, 0,
+                                "the masters have not moved with this mapping. If they have new addresses "
+                                "too, move them "
+                                "first, and use the same file here. If only this worker has a new address, "
+                                "or it has missed "
+                                "two moves, drain it with kubectl, run `triarch reset` here and `triarch "
+                                "node remove %s` on a master, and join again",
+                                j->node);
         return READDRESS_PLANNED;
 }
 

@@ -61,6 +61,7 @@ static void read_worker(struct installed_node *ret) {
                 ret->facts = self_facts_of(joined->node_name, joined->advertise_address);
                 ret->facts.node_ip_floats = true;
         }
+        ret->facts.worker = true;
 }
 
 void installed_node_read(const char *config_file, struct installed_node *ret) {

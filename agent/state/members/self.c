@@ -84,6 +84,16 @@ int self_refuse(const struct self_facts *f, struct error *e) {
 
         if (verdict == SELF_GENUINE)
                 return 0;
+        /* A move stops all masters, and one worker's new address needs none. */
+        if (verdict == SELF_NO_NODE_IP && f->worker)
+                return error_set(
+                        e, EXIT_FAILED,
+                        "%s. If it is a clone, run only `triarch reset`. Otherwise restore the address, "
+                        "or join again: drain it with kubectl, run `triarch reset` here and `triarch node "
+                        "remove %s` on a master, "
+                        "and then `triarch join`. Only if the masters have moved too, run `triarch cluster "
+                        "readdress`",
+                        why.message, f->name ?: "NAME");
         if (verdict == SELF_NO_NODE_IP)
                 return error_set(
                         e, EXIT_FAILED,

@@ -14,7 +14,8 @@ struct self_facts {
         const char *name;          /* borrowed; NULL: unknown */
         struct vrrp_ip node_ip;    /* none: unknown */
         struct vrrp_ip private_ip; /* behind NAT, the kubelet's address; otherwise none */
-        bool node_ip_floats;       /* a worker without --node-ip, whose kubelet follows a change of address */
+        bool worker;
+        bool node_ip_floats; /* a worker without --node-ip, whose kubelet follows a change of address */
         bool node_ip_missing;
         bool original_answers;              /* a kubelet with this name runs at the missing node IP */
         bool node_ip_shared;                /* another host has the node IP too */

@@ -133,6 +133,21 @@ static void test_blocked_network(void **state) {
         expect_finding(CHECK_TEST_NETWORK, "between n0, n1, n2, n3: pings work", "checksum offload");
 }
 
+static void test_changed_address_blames_no_firewall(void **state) {
+        (void)state;
+        healthy(3, 4);
+        set_paths_of(3, READ(CHECK_TIMEOUT, .path = { 1450, 0, 1450 }));
+        set(CHECK_TCP, ANY, CHECK_NODE(3), READ(CHECK_UNREACHABLE));
+        set(CHECK_SERVICE, ANY, ANY, READ(CHECK_TIMEOUT));
+        survey.nodes[3].logs = CHECK_TIMEOUT;
+        survey.nodes[3].address_unused = true;
+        expect(CHECK_FAILED, "psssssfpp");
+        expect_finding(CHECK_TEST_LOGS, "on n3: no host has the node IP (192.0.2.4)",
+                       "address has probably changed");
+        for (enum check_test test = 0; test < CHECK_TESTS; test++)
+                assert_int_equal(diagnosis.tests[test].n_findings, test == CHECK_TEST_LOGS);
+}
+
 static void test_mtu(void **state) {
         (void)state;
         healthy(3, 4);
@@ -330,6 +345,7 @@ int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_only_measured_tests_pass),
                 cmocka_unit_test(test_blocked_network),
+                cmocka_unit_test(test_changed_address_blames_no_firewall),
                 cmocka_unit_test(test_mtu),
                 cmocka_unit_test(test_other_faults),
                 cmocka_unit_test(test_only_a_missed_service_is_worth_a_repetition),

@@ -80,9 +80,21 @@ static void test_shared_address_does_not_advise_a_reset(void **state) {
         assert_null(strstr(e.message, "reset"));
 }
 
+static void test_worker_with_a_new_address_joins_again(void **state) {
+        struct error e;
+
+        (void)state;
+        assert_true(self_refuse(&(struct self_facts){ .name = "w1", .worker = true, .node_ip_missing = true },
+                                &e) < 0);
+        assert_non_null(strstr(e.message, "`triarch node remove w1`"));
+        assert_non_null(
+                strstr(e.message, "Only if the masters have moved too, run `triarch cluster readdress`"));
+}
+
 int main(void) {
         const struct CMUnitTest tests[] = {
                 cmocka_unit_test(test_examples),
+                cmocka_unit_test(test_worker_with_a_new_address_joins_again),
                 cmocka_unit_test(test_shared_address_does_not_advise_a_reset),
         };
 

@@ -1,5 +1,6 @@
 /* The metrics of the whole control plane: its failure tolerance, snapshots and rollouts. */
 #include "agent/failover/status/report_cluster.h"
+#include "agent/failover/status/report_facts.h"
 #include "agent/failover/status/report_findings.h"
 #include "templates/releases.h"
 
@@ -86,5 +87,6 @@ void report_cluster_metrics(FILE *f, const struct report *r) {
         if (r->config->cluster)
                 report_nodes_metrics(f, r->nodes);
         report_component_metrics(f, r);
+        report_facts_metrics(f, r);
         report_findings_metrics(f, r->findings);
 }

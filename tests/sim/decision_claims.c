@@ -260,7 +260,8 @@ void history_settle(struct history *h, uint64_t quiet_us) {
 }
 
 static int tolerance_on(const struct us_world *w, const struct us_member *m) {
-        struct status_cluster c = { .n = w->n,
+        struct status_cluster c = { .facts = facts_all(fact_good()),
+                                    .n = w->n,
                                     .complete = true,
                                     .kubernetes = true,
                                     .has_vip = true,

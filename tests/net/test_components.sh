@@ -83,12 +83,14 @@ check_unknown() {
 	as_user status --check
 	check "a user without root gets no alarm" exited 0 '^Control plane is healthy'
 	must mv "$key" "$dir/key"
-	check "etcd's client key is missing" gate 3 "only partly checked.*cannot check etcd's members, etcd's alarms, the rollouts"
+	run "$triarch" status -v
+	expect "etcd's client key is missing" "cannot check etcd's members, etcd's alarms, the rollouts" '!^Control plane is healthy'
 	must mv "$dir/key" "$key"
-	must mv /etc/kubernetes/admin.conf "$dir/admin.conf"
-	check "admin.conf is missing" gate 3 'cannot check the number of nodes and the add-ons: .*admin.conf'
-	must mv "$dir/admin.conf" /etc/kubernetes/admin.conf
 	echo garbage >"$dir/garbage"
+	must mount --bind "$dir/garbage" /etc/kubernetes/admin.conf
+	run "$triarch" status -v
+	expect "admin.conf is damaged" 'cannot check .*the number of nodes and the add-ons: .*admin.conf' '!^Control plane is healthy'
+	must umount /etc/kubernetes/admin.conf
 	must mount --bind "$dir/garbage" "$pki/front-proxy-client.crt"
 	check "a certificate is damaged" gate 3 'cannot check the certificates: failed to read .*front-proxy-client.crt'
 	must umount "$pki/front-proxy-client.crt"

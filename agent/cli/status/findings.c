@@ -5,6 +5,7 @@
 #include "agent/lifecycle/maintenance/facts.h"
 #include "agent/lifecycle/shutdown/resume.h"
 #include "agent/lifecycle/snapshot/store.h"
+#include <errno.h>
 
 static struct fact read_certs(const struct config *c, struct status_certs *ret) {
         struct pki_params p = { .root = "", .kube_dir = KUBE_DIR, .now = time(NULL) };
@@ -103,12 +104,15 @@ static void ask_api_server(struct status *s, struct config *c) {
         if (r >= 0)
                 r = capacity_read(c, &capacity, &e);
         *capacity_fact = *addons_fact = status_fact_of(r, &e);
-        if (r < 0)
+        if (r == -EAGAIN)
                 return;
-        s->found.has_capacity = true;
-        s->found.capacity = capacity;
+        s->found.has_capacity = r >= 0;
+        if (r >= 0)
+                s->found.capacity = capacity;
         status_addons_collect(c, &s->found.addons);
-        if (!is_complete(&s->found.addons, c))
+        if (is_complete(&s->found.addons, c))
+                *addons_fact = fact_good();
+        else if (r >= 0)
                 *addons_fact = status_fact_failed("a request to this master's API server has failed. If that "
                                                   "lasts, run `triarch check`");
 }

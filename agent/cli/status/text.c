@@ -290,7 +290,8 @@ void status_text(FILE *f, const struct status *s) {
                 clean_line(f, "cause    %s", s->found.pods.v[i].cause);
         print_problems(f, &cluster, &verdict);
         print_takeover(f, &cluster, &verdict, s->options.verbose);
-        if (!verdict.unavailable || s->options.verbose) /* an outage explains them all */
+        /* An outage or lost files explain them, and have the better advice. */
+        if (s->options.verbose || (!verdict.unavailable && !s->found.recovery.cause))
                 status_unknown_text(f, &cluster.facts, &verdict);
         report_findings_text(f, &s->found.nodes);
         print_details(f, s, verdict.healthy);

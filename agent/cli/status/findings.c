@@ -114,7 +114,7 @@ static void ask_api_server(struct status *s, struct config *c) {
                 *addons_fact = fact_good();
         else if (r >= 0)
                 *addons_fact = status_fact_failed("a request to this master's API server has failed. If that "
-                                                  "lasts, run `triarch check`");
+                                                  "lasts, run `triarch logs kube-apiserver`");
 }
 
 const char *status_capacity_warning(const struct capacity *capacity) {

@@ -88,11 +88,9 @@ static void print_nodes(FILE *f, const struct status_report *r, const struct nod
                 print_advice(f, s);
         for (size_t i = 0; i < s->not_answering.n; i++)
                 fprintf(f,
-                        "node     %s is Ready, but does not answer at its node IP, so `kubectl logs` fails "
-                        "there. "
-                        "If its address has changed, `triarch status` on it shows what to do. Otherwise "
-                        "check "
-                        "the route to it, and TCP port 10250\n",
+                        "node     %s is Ready, but does not answer at its node IP, so the logs of its pods "
+                        "cannot be read. If its address has changed, `triarch status` on it shows what to "
+                        "do. Otherwise check the route to it, and TCP port 10250\n",
                         s->not_answering.v[i]);
         for (size_t i = 0; i < s->pressured.n; i++)
                 fprintf(f,

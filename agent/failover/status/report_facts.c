@@ -16,8 +16,9 @@ static bool is_out_of_order(enum vrrp_class class, enum health_fault fault) {
 /* ---- what triarch-watch.service publishes ---- */
 
 static struct fact watcher_is_silent(void) {
-        return fact_unknown(FACT_FAILED, "triarch-watch.service does not report. Run `systemctl restart "
-                                         "triarch-watch`, and read its journal");
+        return fact_unknown(
+                FACT_FAILED,
+                "triarch-watch.service does not report. Run `systemctl restart triarch-watch.service`");
 }
 
 static struct fact known(bool is_bad) {

@@ -6,13 +6,13 @@
 
 // clang-format off
 const struct subject_info subject_table[SUBJECTS] = {
-        [SUBJECT_COMPONENTS]      = { "components",     "the scheduler and controller manager", .by_agent = true, .limits_tolerance = true },
-        [SUBJECT_CERTIFICATES]    = { "certificates",   "the certificates",         .by_agent = true, .by_command = true, .limits_tolerance = true },
+        [SUBJECT_COMPONENTS]      = { "components",     "the scheduler and controller manager", .by_agent = true },
+        [SUBJECT_CERTIFICATES]    = { "certificates",   "the certificates",         .by_agent = true, .by_command = true },
         [SUBJECT_REPEATED_CHECKS] = { "repeatedChecks", "the machine's settings",   .by_agent = true },
         [SUBJECT_ETCD_SPACE]      = { "etcdSpace",      "etcd's space",             .by_agent = true },
         [SUBJECT_READ_PROBE]      = { "readProbe",      "the API server's path to etcd", .by_agent = true },
         [SUBJECT_CLOCKS]          = { "clocks",         "the clocks",               .by_agent = true },
-        [SUBJECT_OTHER_MASTERS]   = { "otherMasters",   "the other masters",        .by_agent = true, .limits_tolerance = true },
+        [SUBJECT_OTHER_MASTERS]   = { "otherMasters",   "the other masters",        .by_agent = true },
         [SUBJECT_ETCD_MEMBERS]    = { "etcdMembers",    "etcd's members",           .by_command = true },
         [SUBJECT_ETCD_ALARMS]     = { "etcdAlarms",     "etcd's alarms",            .by_command = true },
         [SUBJECT_ROLLOUT]         = { "rollout",        "the rollouts",             .by_agent = true, .by_command = true },

@@ -36,7 +36,6 @@ struct subject_info {
         const char *name;  /* in JSON and the metrics */
         const char *label; /* follows "cannot check" */
         bool by_agent, by_command;
-        bool limits_tolerance; /* a fault of it lowers the failure tolerance */
 };
 extern const struct subject_info subject_table[SUBJECTS];
 

@@ -79,6 +79,18 @@ static bool is_connected(const struct status_cluster *c, const struct status_mas
         return m->health != STATUS_UNREACHABLE && (optimistic || !is_cut_off(&c->takeover, m));
 }
 
+bool status_components_are_unchecked(const struct status_cluster *c) {
+        return fact_is_missing(&c->facts.v[SUBJECT_COMPONENTS]) ||
+               fact_is_missing(&c->facts.v[SUBJECT_OTHER_MASTERS]);
+}
+
+/* While the checks run, an unknown state only means that the component restarts, or has no probe. */
+static bool is_certain_instance(const struct status_cluster *c, const struct status_master *m,
+                                unsigned component) {
+        return status_master_works(m) &&
+               (m->components.v[component].state != COMPONENT_UNKNOWN || !status_components_are_unchecked(c));
+}
+
 /* Returns how many masters can fail before none runs the component. It uses its own master's API server. */
 static int spare_instances(const struct status_cluster *c, unsigned component, bool optimistic) {
         int instances = 0;
@@ -86,7 +98,8 @@ static int spare_instances(const struct status_cluster *c, unsigned component, b
         if (status_component_leader(c, component) == LEADER_NONE)
                 return -1;
         for (const struct status_master *m = c->masters; m < c->masters + c->n; m++)
-                instances += is_connected(c, m, optimistic) && (optimistic || status_master_works(m)) &&
+                instances += is_connected(c, m, optimistic) &&
+                             (optimistic || is_certain_instance(c, m, component)) &&
                              status_master_may_serve(m) && !status_component_fails(c, m, component);
         return instances - 1;
 }

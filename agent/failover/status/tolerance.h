@@ -19,5 +19,7 @@ bool status_master_may_serve(const struct status_master *m); /* it has an API se
 bool status_master_may_hold_vip(const struct status_master *m);
 /* Tells whether a rollout explains the problem, because it gives the masters a new VIP one at a time. */
 bool status_problem_is_planned(const struct status_cluster *c, const struct takeover_problem *p);
+/* Tells whether some master cannot check its scheduler and controller manager. */
+bool status_components_are_unchecked(const struct status_cluster *c);
 
 #endif

@@ -21,17 +21,13 @@ static master_filter *unchecked(const struct status_cluster *c) {
         return c->kubernetes && verdict_count(c, has_api_unchecked) ? has_api_unchecked : NULL;
 }
 
-static bool missing_fact_may_lower_tolerance(const struct status_cluster *c) {
-        for (enum subject s = 0; s < SUBJECTS; s++)
-                if (subject_table[s].limits_tolerance && fact_is_missing(&c->facts.v[s]))
-                        return status_tolerance(c, false) > 0;
-        return false;
-}
-
 bool verdict_tolerance_is_unknown(const struct status_cluster *c) {
-        return !c->complete || missing_fact_may_lower_tolerance(c) ||
-               (status_tolerance(c, false) <= 0 && (verdict_count(c, is_unknown) || unchecked(c)) &&
-                status_tolerance(c, true) > 0);
+        if (!c->complete)
+                return true;
+        if (status_tolerance(c, false) > 0) /* an expired certificate would make it 0 */
+                return fact_is_missing(&c->facts.v[SUBJECT_CERTIFICATES]);
+        return (verdict_count(c, is_unknown) || unchecked(c) || status_components_are_unchecked(c)) &&
+               status_tolerance(c, true) > 0;
 }
 
 void verdict_summarize(const struct status_cluster *c, const char *state, char line[STATUS_LINE_SIZE]) {

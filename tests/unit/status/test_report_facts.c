@@ -170,6 +170,11 @@ static void test_another_masters_gap_counts_unless_it_is_down(void **) {
         pass(c, 1);
         assert_non_null(strstr(c->verdict.line, "n1 cannot check the scheduler and controller manager"));
         assert_int_equal(c->verdict.tolerance, -1);
+        for (unsigned i = 0; i < COMPONENTS; i++)
+                c->own.components.v[i].state = c->peer.components.v[i].state = COMPONENT_HEALTHY;
+        pass(c, 1);
+        assert_int_equal(c->verdict.tolerance, 1); /* the other two suffice */
+        assert_true(c->verdict.unknown);
         n1->class = VRRP_FAILED;
         n1->fault = HEALTH_FAULT_ETCD;
         pass(c, 1);

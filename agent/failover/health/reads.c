@@ -20,6 +20,10 @@ enum takeover_reads reads_state(const struct reads *r, uint64_t now_us) {
         return r->asked_us && r->quick_us >= r->asked_us ? TAKEOVER_READS_QUICK : TAKEOVER_READS_NONE;
 }
 
+bool reads_are_quick_on(const struct takeover *t, size_t node) {
+        return t->members[node].reachable && t->members[node].report.roles.reads == TAKEOVER_READS_QUICK;
+}
+
 static bool another_stalls(const struct takeover *t, size_t self) {
         for (size_t i = 0; i < t->list.n; i++)
                 if (i != self && t->members[i].reachable &&

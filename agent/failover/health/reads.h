@@ -14,6 +14,9 @@
 /* One request may be lost for a reason of its own, so further ones follow while it waits. */
 enum { READS_PENDING = 3, READS_TIMEOUT_US = 2900000 };
 enum { READS_LATE_US = 400000 }; /* the default, and the minimum */
+/* Stalls that end closer together may have one cause: after an election, each etcd member repeats a read
+ * within 0.5 s. */
+enum { READS_SPREAD_US = 1200000 };
 
 enum read_result {
         READ_COMPLETED,
@@ -42,6 +45,8 @@ void reads_result(struct reads *r, enum read_result result, uint64_t started_us,
 
 /* Tells whether no read has completed for late_us. */
 bool reads_are_late(const struct reads *r, uint64_t now_us);
+/* Tells whether the member at the position `node` has just shown that its API server can read. */
+bool reads_are_quick_on(const struct takeover *t, size_t node);
 /* Returns this member's state for its report. */
 enum takeover_reads reads_state(const struct reads *r, uint64_t now_us);
 

@@ -94,8 +94,10 @@ static bool can_observe(const struct takeover *t, size_t observer, size_t node) 
         return !to->fresh_rounds || from->report.vips == to->report.vips;
 }
 
-static bool is_stuck(const struct takeover *t, size_t node) {
-        return t->members[node].report.roles.stuck;
+/* A master's own verdict moves the VIP only if no balancing avoids its server, and not in the cooldown. */
+static bool is_stuck(const struct takeover *t, size_t node, enum takeover_route route) {
+        return t->members[node].report.roles.stuck &&
+               !(route == TAKEOVER_BY_VIP && (t->balances || t->rests));
 }
 
 enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, size_t node,
@@ -117,7 +119,7 @@ enum takeover_answer takeover_answer(const struct takeover *t, size_t observer, 
         for (size_t i = 0; i < a->n_nodes; i++)
                 if (a->nodes[i].id == id)
                         answer = a->nodes[i].answer;
-        if (observer == node && is_stuck(t, node) && !takeover_answer_fails(answer))
+        if (observer == node && is_stuck(t, node, route) && !takeover_answer_fails(answer))
                 return TAKEOVER_ANSWER_TIMEOUT;
         return answer;
 }
@@ -153,7 +155,7 @@ struct takeover_votes takeover_votes(const struct takeover *t, size_t node, enum
                 v.cause = takeover_answer(t, node, node, route);
                 v.observer = node;
         }
-        v.stuck = own.failing && is_stuck(t, node) && !(route == TAKEOVER_BY_VIP && t->balances);
+        v.stuck = own.failing && is_stuck(t, node, route);
         v.unusable = v.stuck || 2 * others.failing > others.reachable || (own.failing && !others.working);
         v.works = !v.unusable && (others.working || !others.probing);
         v.quick = others.quick && 2 * (own.quick + others.quick) > own.probing + others.probing;

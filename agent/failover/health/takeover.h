@@ -55,6 +55,7 @@ struct takeover { /* set the first three fields, and zero the rest */
         uint64_t holder; /* the member that holds the control plane's VIP now; 0: unknown */
         bool shuts_down; /* set by the caller: this node's API server is in its graceful shutdown */
         bool balances; /* set by the caller: the holder spreads the VIP's connections over the API servers */
+        bool rests; /* set by the caller: the VIP has just moved, and a master's own checks cannot move it */
         uint8_t vip_rounds;
         struct takeover_member members[VRRP_LIST_MEMBERS]; /* in the order of the list */
         struct takeover_problems problems;

@@ -4,7 +4,7 @@
 
 #define FNV_BASIS UINT32_C(2166136261)
 #define FNV_PRIME UINT32_C(16777619)
-enum { LEADS = 1, WITHDREW = 2, READS_STALL = 4, READS_QUICK = 8, STUCK = 16 };
+enum { LEADS = 1, WITHDREW = 2, READS_STALL = 4, READS_QUICK = 8, STUCK = 16, RELIEVED = 32 };
 
 uint32_t takeover_checksum(uint8_t vrid, const struct vrrp_ip *vip) {
         uint32_t hash = (FNV_BASIS ^ vrid) * FNV_PRIME;
@@ -29,14 +29,17 @@ static void write_rest(struct vrrp_writer *w, uint8_t routes, const struct takeo
                 [TAKEOVER_READS_STALL] = READS_STALL, [TAKEOVER_READS_QUICK] = READS_QUICK
         };
         const unsigned flags = (roles->leads ? LEADS : 0U) | (roles->withdrew ? WITHDREW : 0U) |
-                               reads[roles->reads] | (roles->stuck ? STUCK : 0U);
+                               reads[roles->reads] | (roles->stuck ? STUCK : 0U) |
+                               (roles->relieved ? RELIEVED : 0U);
 
-        if (!routes && !flags && !roles->fault && !roles->fsync_ms)
+        if (!routes && !flags && !roles->fault && !roles->fsync_ms && !roles->pause_s)
                 return;
         vrrp_write_uint(w, routes, 1);
         vrrp_write_uint(w, flags, 1);
         vrrp_write_uint(w, roles->fault, 1);
         vrrp_write_uint(w, roles->fsync_ms, 2);
+        if (roles->pause_s)
+                vrrp_write_uint(w, roles->pause_s, 2);
 }
 
 size_t takeover_encode(const struct takeover_report *report, uint8_t buf[TAKEOVER_MESSAGE_MAX]) {
@@ -93,14 +96,17 @@ static enum takeover_reads reads_of(uint8_t flags) {
 
 static struct takeover_roles read_roles(struct vrrp_reader r) {
         const uint8_t flags = vrrp_read_u8(&r), fault = vrrp_read_u8(&r);
-        const struct takeover_roles roles = { .leads = flags & LEADS,
-                                              .withdrew = flags & WITHDREW,
-                                              .stuck = flags & STUCK,
-                                              .reads = reads_of(flags),
-                                              .fault = fault < ROLE_FAULTS ? (enum role_fault)fault
-                                                                           : ROLE_FAULT_NONE,
-                                              .fsync_ms = vrrp_read_u16(&r) };
+        struct takeover_roles roles = { .leads = flags & LEADS,
+                                        .withdrew = flags & WITHDREW,
+                                        .stuck = flags & STUCK,
+                                        .relieved = flags & RELIEVED,
+                                        .reads = reads_of(flags),
+                                        .fault = fault < ROLE_FAULTS ? (enum role_fault)fault
+                                                                     : ROLE_FAULT_NONE,
+                                        .fsync_ms = vrrp_read_u16(&r) };
 
+        if (r.left >= sizeof roles.pause_s)
+                roles.pause_s = vrrp_read_u16(&r);
         return r.bad ? (struct takeover_roles){ 0 } : roles;
 }
 

@@ -26,9 +26,11 @@
  *
  *   1  flags: 1 the sender has a default route for IPv4, 2 for IPv6
  *   1  flags: 1 it leads etcd, 2 it has withdrawn the endpoints of all members that state a fault (roles.h),
- *      4 its reads stall, 8 they are quick (reads.h), 16 its API server alone is stuck
+ *      4 its reads stall, 8 they are quick (reads.h), 16 its API server alone is stuck, 32 its hang has
+ *      recently ended with a reset (reset_pause.h)
  *   1  why pods must leave its API server: enum role_fault
  *   2  the recent fsync time of its etcd in milliseconds; 0: unknown
+ *   2  the rest of the pause of the resets in seconds; left out if there is none
  *
  * Further bytes, and unknown flags, answers and faults are ignored. */
 #ifndef AGENT_HEALTH_TAKEOVER_WIRE_H
@@ -39,7 +41,7 @@
 enum {
         TAKEOVER_PORTS = 2,
         TAKEOVER_REASON = 160,
-        TAKEOVER_MESSAGE_MAX = 35 + 18 * VRRP_LIST_MEMBERS + TAKEOVER_REASON,
+        TAKEOVER_MESSAGE_MAX = 37 + 18 * VRRP_LIST_MEMBERS + TAKEOVER_REASON,
 };
 
 /* What a client gets when it opens a connection to an API server and requests /readyz. The order matters. */
@@ -99,7 +101,8 @@ struct takeover_roles {
         enum role_fault fault;
         uint16_t fsync_ms;
         enum takeover_reads reads;
-        bool stuck;
+        bool stuck, relieved;
+        uint16_t pause_s;
 };
 
 enum { TAKEOVER_ROUTE_IPV4 = 1, TAKEOVER_ROUTE_IPV6 = 2 };

@@ -252,6 +252,10 @@ static void test_roles_end_the_message(void **state) {
         assert_true(takeover_decode(buf, takeover_encode(&report, buf), &decoded));
         assert_true(decoded.roles.reads == TAKEOVER_READS_STALL && decoded.roles.stuck &&
                     !decoded.roles.leads);
+        report.answers.present = false;
+        report.roles = (struct takeover_roles){ .relieved = true, .pause_s = 1920 };
+        assert_true(takeover_decode(buf, takeover_encode(&report, buf), &decoded));
+        assert_true(decoded.roles.relieved && decoded.roles.pause_s == 1920 && !decoded.answers.present);
 }
 
 /* Sets what a member gets from the holder n0, on its node IP and through the VIP. */

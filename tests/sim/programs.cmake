@@ -77,9 +77,14 @@ endforeach()
 # Where the VIP is (agent/failover/decision/vip.h), with the lease: stories about the clients' view, and all pairs of faults.
 add_executable(usability_sim sim/usability_sim.c)
 add_executable(decision_sim sim/decision_sim.c sim/decision_claims.c)
-add_executable(roles_sim sim/roles_sim.c) # a sick master's other roles, in the same world
+add_executable(roles_sim sim/roles_sim.c sim/roles_single.c sim/roles_repeated.c sim/roles_clients.c) # a sick master's other roles, in the same world
+set(roles_originals roles.c reset_pause.c diversion.c node.c) # their copies have faults that roles_sim can switch on
+list(TRANSFORM roles_originals PREPEND roles_planted_ OUTPUT_VARIABLE roles_planted)
+list(TRANSFORM roles_originals PREPEND ${CMAKE_SOURCE_DIR}/agent/failover/decision/)
+add_custom_command(OUTPUT ${roles_planted} roles_planted_table.c DEPENDS sim/roles_plants.py ${roles_originals}
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim/roles_plants.py ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR})
 add_library(usability-world OBJECT sim/usability_world.c sim/usability_servers.c sim/usability_roles.c
-  ../agent/failover/decision/vip.c ../agent/failover/decision/standing.c ../agent/failover/decision/roles.c)
+  ../agent/failover/decision/vip.c ../agent/failover/decision/standing.c ${roles_planted} roles_planted_table.c)
 target_link_libraries(usability-world PUBLIC triarch-agent-decision)
 target_compile_options(usability-world PRIVATE -UNDEBUG)
 foreach(name usability decision roles)

@@ -75,7 +75,7 @@ static void transfer(struct us_world *w, size_t i) {
 static void withdraw(struct us_world *w, size_t i) {
         struct us_member *m = &w->m[i];
 
-        if (w->now_us % ROUND_US != 0 || !writes(w, i) || !w->roles[i].in_service)
+        if (w->keeps_endpoints || w->now_us % ROUND_US != 0 || !writes(w, i) || !w->roles[i].in_service)
                 return;
         for (size_t k = 0; k < w->n; k++) {
                 if (k == i || !roles_withdraws(&m->roles, &m->takeover, k))

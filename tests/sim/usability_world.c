@@ -374,6 +374,7 @@ static void start_member(struct us_world *w, size_t i, const struct vrrp_list *l
 
         *m = (struct us_member){ .world = w,
                                  .index = i,
+                                 .without_reads = m->without_reads,
                                  .own_check_us = REQUEST_US,
                                  .next_round_us = w->now_us + sim_splitmix(random) % TAKEOVER_ROUND_US,
                                  .takeover.list = *list,
@@ -400,6 +401,14 @@ void us_start(struct us_world *w, uint64_t *random) {
         }
         for (size_t i = 0; i < w->n; i++)
                 start_member(w, i, &list, random);
+}
+
+void us_stop_reads(struct us_world *w) {
+        for (struct us_member *m = w->m; m < w->m + w->n; m++) {
+                m->without_reads = true;
+                m->reads = (struct reads){ 0 };
+                memset(m->reads_us, 0, sizeof m->reads_us);
+        }
 }
 
 void us_set_fault(struct us_world *w, size_t i, enum us_fault fault, bool on) {

@@ -61,7 +61,8 @@ struct us_world {
         bool cut[US_MEMBERS][US_MEMBERS]; /* no datagram gets from the first to the second */
         struct us_server servers[US_MEMBERS];
         struct us_roles roles[US_MEMBERS];
-        size_t leader; /* of etcd */
+        bool keeps_endpoints; /* nodeFailover is `report` or `disabled`, which are the same for the agent */
+        size_t leader;        /* of etcd */
         uint64_t etcd_elects_until_us;
 
         uint64_t now_us, random;
@@ -79,5 +80,7 @@ struct us_world {
 void us_start(struct us_world *w, uint64_t *random);
 void us_run(struct us_world *w, uint64_t duration_us);
 void us_set_fault(struct us_world *w, size_t i, enum us_fault fault, bool on);
+/* Turns the fast rules off on all members, also after their restarts. */
+void us_stop_reads(struct us_world *w);
 
 #endif

@@ -26,6 +26,6 @@ add_purity_test(health_purity triarch-agent-health
   probe_http:http_get
   checks exchange exchange_wire evidence_clock takeover usability_probes reads)
 add_purity_test(decision_purity triarch-agent-decision
-  "snprintf|__snprintf_chk|fabs|__popcountdi2|stay_words|(health|exchange|evidence|takeover|decision|explanation|standing|etcd_disk|reads)_[a-z_]*"
+  "snprintf|__snprintf_chk|fabs|__popcountdi2|stay_words|(health|exchange|evidence|takeover|decision|explanation|standing|diversion|reset_pause|etcd_disk|reads)_[a-z_]*"
   none
   node vip standing roles explanation)

@@ -2,14 +2,14 @@
  * the reachable, healthy masters (balance/rules.h). The loop selects the targets. The worker applies them,
  * because that may block. */
 #include "agent/base/config/follow.h"
+#include "agent/failover/balance/forwarded.h"
 #include "agent/failover/balance/rules.h"
 #include "agent/failover/daemon/priv.h"
 #include "agent/machine/host/forwarding.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 
-enum { TICK_US = 100000, RETRY_TICKS = 50, TICK_ACCURACY_US = 10000, REACHABLE_INTERVALS = 5 };
-enum { FORWARDING_TICKS = 10, SETTLE_US = 1000000, LOG_US = 600000000 };
+enum { RETRY_TICKS = 50, FORWARDING_TICKS = 10, REACHABLE_INTERVALS = 5, LOG_US = 600000000 };
 
 struct agent_balance {
         struct agent *agent;
@@ -54,8 +54,7 @@ static bool is_eligible(const struct agent *a, const struct agent_transport *t,
 
         if (m->witness || agent_takeover_fails(a, m->id))
                 return false;
-        if (!a->config->api_load_balancing &&
-            !(agent_roles_diverts(a) && agent_roles_reads_quickly(a, m->id)))
+        if (!a->config->api_load_balancing && !agent_roles_diverts_to(a, m->id))
                 return false;
         if (m->id == t->self)
                 return a->health.published == VRRP_HEALTHY;
@@ -103,6 +102,18 @@ static void decide(const struct agent *a, struct balance *ret) {
 
 /* ---- in the worker ---- */
 
+/* A connection may be diverted only if clients.c can reset it, which needs access to its conntrack entry. */
+static int load_kernel(struct agent_balance *b, char why[BALANCE_ERROR]) {
+        const int r = b->agent->config->api_load_balancing ? 0 : forwarded_check();
+
+        if (r >= 0)
+                return balance_kernel_new(&b->kernel, why);
+        snprintf(why, BALANCE_ERROR,
+                 "failed to read the conntrack table: %s. Load the kernel module nf_conntrack_netlink",
+                 strerror(-r));
+        return r;
+}
+
 static int work(void *arg) {
         struct job *j = arg;
         struct agent_balance *b = j->b;
@@ -116,7 +127,7 @@ static int work(void *arg) {
         }
         if (!b->kernel && !balance_spreads(&j->want))
                 return *j->why ? -EHOSTUNREACH : 0;
-        if (!b->kernel && (r = balance_kernel_new(&b->kernel, j->why)) < 0)
+        if (!b->kernel && (r = load_kernel(b, j->why)) < 0)
                 return r;
         if (*j->why) {
                 char unused[BALANCE_ERROR];
@@ -132,7 +143,7 @@ static int load_library(void *arg) {
         struct agent_balance *b = arg;
         char unused[BALANCE_ERROR];
 
-        return b->kernel ? 0 : balance_kernel_new(&b->kernel, unused);
+        return b->kernel ? 0 : load_kernel(b, unused);
 }
 
 /* A failure is reported when the library is needed. */
@@ -268,7 +279,7 @@ static int on_timer(sd_event_source *s, uint64_t usec, void *userdata) {
         if (*b->problem && b->ticks >= RETRY_TICKS && !b->busy)
                 b->given = (struct balance){ 0 }; /* retry: the cause may have been fixed */
         update(b);
-        sd_event_source_set_time(s, usec + TICK_US);
+        sd_event_source_set_time(s, usec + AGENT_SOON_US);
         return sd_event_source_set_enabled(s, SD_EVENT_ONESHOT);
 }
 
@@ -289,7 +300,7 @@ int agent_balance_init(struct agent *a) {
         decide(a, &b->given);
         if (!c->api_load_balancing)
                 return worker_run(a->worker, &(struct worker_job){ load_library, library_loaded, keep, b });
-        return sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, agent_now_us(a), TICK_ACCURACY_US,
+        return sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, agent_now_us(a), AGENT_ACCURACY_US,
                                  on_timer, b);
 }
 
@@ -307,7 +318,7 @@ bool agent_balance_translates(const struct agent *a) {
 void agent_balance_unused(struct agent *a, uint64_t begun_us) {
         struct agent_balance *b = a->balance;
 
-        if (!b->diverted_us || begun_us < b->diverted_us + SETTLE_US)
+        if (!b->diverted_us || begun_us < b->diverted_us + AGENT_ROUTINE_US)
                 return;
         b->diverted_us = 0;
         update(b);

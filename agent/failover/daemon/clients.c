@@ -1,12 +1,13 @@
 /* The API server's clients on the control plane's VIP. The holder lists them for the other masters
  * (clients_wire.h), and a new holder resets the connections of its predecessor (vrrp/link/tickle.h).
  * Otherwise kube-proxy and the kubelets would miss all changes until their HTTP/2 ping after 30 s.
+ * The holder also resets the connections that it has diverted to a master that fails (decision/diversion.h).
  *
  * The worker thread asks the kernel. The loop handles one page per tick, so advertisements are never late. */
 #include "agent/base/util/file.h"
+#include "agent/failover/balance/forwarded.h"
 #include "agent/failover/daemon/clients_wire.h"
 #include "agent/failover/daemon/priv.h"
-#include "agent/machine/host/conntrack.h"
 #include "vrrp/link/clock.h"
 #include <errno.h>
 #include <limits.h>
@@ -14,7 +15,6 @@
 
 enum {
         TICK_US = 5000,
-        LIST_US = 1000000,
         URGENT_US = 50000, /* for each page */
         /* Packets get lost, and Linux answers such segments at most once in 500 ms. */
         TICKLE_ROUNDS = 3,
@@ -48,7 +48,8 @@ struct job {
         size_t n_servers;
         struct pages pages;
         bool translates; /* the holder may have forwarded connections, which have no socket here */
-        size_t forwarded;
+        struct forwarded forwarded;
+        bool needs_rules;
         uint64_t begun_us;
 };
 
@@ -111,34 +112,18 @@ static int add_pages(struct pages *p, const struct vrrp_endpoint *server, const 
         return 0;
 }
 
-struct search {
-        const struct vrrp_endpoint *server;
-        struct vrrp_endpoint *clients;
-        size_t n;
-};
-
-static bool add_forwarded(void *userdata, const struct conntrack_entry *entry) {
-        struct search *s = userdata;
-
-        if (entry->service.port == s->server->port && vrrp_ip_equal(&entry->service.ip, &s->server->ip) &&
-            s->n < MAX_CLIENTS)
-                s->clients[s->n++] = entry->client;
-        return false;
-}
-
 static int list_server(struct job *j, const struct vrrp_endpoint *server, struct vrrp_endpoint *clients) {
-        struct search s = { server, clients, 0 };
         const int served = vrrp_tickle_list(server, clients, MAX_CLIENTS);
+        int forwarded = 0;
 
         if (served < 0)
                 return served;
-        s.n = (size_t)served;
+        if (j->translates)
+                forwarded = forwarded_sweep(&j->forwarded, server, clients + served,
+                                            (size_t)(MAX_CLIENTS - served));
         /* Without the kernel's module, the others are still worth a reset, and the rules must stay. */
-        if (j->translates &&
-            conntrack_sweep(CONNTRACK_OPEN, &(struct conntrack_visitor){ add_forwarded, NULL, &s }) < 0)
-                j->forwarded++;
-        j->forwarded += s.n - (size_t)served;
-        return add_pages(&j->pages, server, clients, s.n);
+        j->needs_rules |= forwarded != 0;
+        return add_pages(&j->pages, server, clients, (size_t)(served + MAX(forwarded, 0)));
 }
 
 static int list(void *arg) {
@@ -169,15 +154,25 @@ static void drop(void *arg) {
         free(j);
 }
 
+static void log_resets(const struct agent_clients *c, size_t n) {
+        char text[HISTORY_REASON];
+
+        snprintf(text, sizeof text, "reset %zu diverted connection%s to a master that has failed", n,
+                 n == 1 ? "" : "s");
+        agent_note(c->agent, LOG_WARNING, "balance", text);
+}
+
 static void listed(void *arg, int r) {
         struct job *j = arg;
         struct agent_clients *c = j->owner;
 
         c->listing = false;
         report(c, r, "list");
+        if (j->forwarded.resets)
+                log_resets(c, j->forwarded.resets);
         c->rest_us =
                 j->translates ? MIN(REST_FACTOR * (vrrp_now_us() - j->begun_us), (uint64_t)REST_MAX_US) : 0;
-        if (r >= 0 && j->translates && j->forwarded == 0)
+        if (r >= 0 && j->translates && !j->needs_rules)
                 agent_balance_unused(c->agent, j->begun_us);
         if (r >= 0 && !c->theirs.n && held_group(c->agent)) {
                 free(c->own.v);
@@ -201,6 +196,9 @@ static bool submit(struct agent_clients *c, int (*work)(void *), void (*done)(vo
                 return false;
         j->owner = c;
         j->translates = agent_balance_translates(c->agent);
+        j->forwarded.diverted = j->translates && !c->agent->config->api_load_balancing;
+        if (j->forwarded.diverted)
+                j->forwarded.n_failed = agent_roles_failed_targets(c->agent, j->forwarded.failed);
         for (size_t i = 0; i < vip->n_addresses && i < ARRAY_SIZE(j->servers); i++)
                 j->servers[j->n_servers++] =
                         (struct vrrp_endpoint){ vip->addresses[i].ip, c->agent->config->bind_port };
@@ -238,13 +236,14 @@ static uint64_t send_page(struct agent_clients *c) {
         agent_exchange_send(c->agent, 0, message, clients_encode(page, message));
         if (c->next < c->own.n)
                 return TICK_US;
-        return MAX(c->urgent ? MIN(c->own.n * URGENT_US, (uint64_t)LIST_US) : LIST_US, c->rest_us);
+        return MAX(c->urgent ? MIN(c->own.n * URGENT_US, (uint64_t)AGENT_ROUTINE_US) : AGENT_ROUTINE_US,
+                   c->rest_us);
 }
 
 static int on_tick(sd_event_source *s, uint64_t usec, void *userdata) {
         struct agent_clients *c = userdata;
         const struct agent_group *g = held_group(c->agent);
-        uint64_t pause_us = LIST_US;
+        uint64_t pause_us = AGENT_ROUTINE_US;
 
         (void)s, (void)usec;
         if (!g)
@@ -294,8 +293,13 @@ void agent_clients_health_changed(struct agent *a) {
         if (!c || urgent == c->urgent)
                 return;
         c->urgent = urgent;
-        if (urgent && !c->theirs.n)
-                arm(c, 0);
+        if (urgent)
+                agent_clients_list_now(a);
+}
+
+void agent_clients_list_now(struct agent *a) {
+        if (a->clients && !a->clients->theirs.n)
+                arm(a->clients, 0);
 }
 
 /* ---- across a restart ---- */

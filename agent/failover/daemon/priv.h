@@ -23,6 +23,11 @@ struct local_addresses;
 struct lost;
 
 enum { AGENT_PROBLEM = 256, AGENT_TRANSPORTS = 8, AGENT_WAITING = 16, AGENT_FRESH_INTERVALS = 10 };
+enum { /* for work that no event announces, and whose time is not critical */
+       AGENT_ROUTINE_US = 1000000,
+       AGENT_SOON_US = 100000,    /* while a change is expected */
+       AGENT_ACCURACY_US = 10000, /* of such timers */
+};
 
 /* The VIP keys of the sealed transport, as last read from one file. */
 struct agent_keys {
@@ -170,9 +175,11 @@ void agent_takeover_amend(const struct agent *a, enum health_check c, struct hea
 const struct takeover_problems *agent_takeover_problems(const struct agent *a);
 /* Tells whether a member's API server fails on its node IP, for this node or for most members. */
 bool agent_takeover_fails(const struct agent *a, uint64_t id);
-/* Tell whether the VIP's new connections should avoid this master, and whether another one can take them. */
+/* Tell whether the VIP's new connections should avoid this master, and whether they go to that member. */
 bool agent_roles_diverts(const struct agent *a);
-bool agent_roles_reads_quickly(const struct agent *a, uint64_t id);
+bool agent_roles_diverts_to(const struct agent *a, uint64_t id);
+/* Lists the node IPs of the masters whose diverted connections must be reset, and returns their number. */
+size_t agent_roles_failed_targets(const struct agent *a, struct vrrp_ip ret[VRRP_LIST_MEMBERS]);
 void agent_takeover_done(struct agent *a); /* before agent_probes_close() */
 
 /* roles.c: the request of nodes/orders.h */
@@ -190,12 +197,13 @@ bool agent_balance_translates(const struct agent *a);
 void agent_balance_unused(struct agent *a, uint64_t begun_us);
 void agent_balance_done(struct agent *a);
 
-/* clients.c: a new holder of the VIP resets the connections of the previous one */
+/* clients.c: the holder of the VIP resets the connections of the previous one, and of a failed target */
 int agent_clients_init(struct agent *a);
 void agent_clients_receive(struct agent *a, const uint8_t *body, size_t size); /* any health message */
 void agent_clients_role_changed(struct agent_group *g);
 void agent_clients_health_changed(struct agent *a);
-void agent_clients_done(struct agent *a); /* after the worker has stopped */
+void agent_clients_list_now(struct agent *a); /* and reset those on a failed target */
+void agent_clients_done(struct agent *a);     /* after the worker has stopped */
 
 /* control.c: control socket requests that change state */
 struct agent_request {

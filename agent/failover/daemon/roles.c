@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <sys/param.h>
 
-enum { ABORT_EVERY_US = 3000000, ABORT_STEPS = 5, EARLY_ABORT_US = 1000000, EARLY_ABORTS = 4 };
+enum { ABORT_EVERY_US = 3000000, ABORT_STEPS = 5, EARLY_ABORTS = 4 };
 
 PRINTF_LIKE(3, 4) static void note(struct agent *a, int priority, const char *format, ...) {
         char text[HISTORY_REASON];
@@ -93,7 +93,7 @@ static uint64_t abort_pause_us(const struct agent *a) {
         /* A kube-proxy that used this API server learns of the withdrawal only after the first reset, and
          * sends some pods back here until then. */
         if (a->takeover->roles.stuck && a->takeover->aborts < EARLY_ABORTS)
-                return EARLY_ABORT_US;
+                return KUBE_PROXY_US;
         return (uint64_t)ABORT_EVERY_US << 2 * MIN(steps, (unsigned)ABORT_STEPS);
 }
 
@@ -106,13 +106,31 @@ const struct etcd_disk *agent_roles_disk(const struct agent *a) {
         return a->etcd && is_stacked ? etcd_probe_disk(a->etcd) : &none;
 }
 
+static void log_pause(struct agent *a, uint64_t now_us) {
+        struct agent_takeover *t = a->takeover;
+        const uint64_t left_us = reset_pause_left_us(&t->roles.pause, now_us);
+
+        if (left_us && !t->pause_logged)
+                note(a, LOG_WARNING,
+                     "paused the resets of pods' connections for %u min, because a hang followed the pods "
+                     "from one API server to the next. Look for a pod that overloads the API",
+                     (unsigned)howmany(left_us, 60 * 1000000));
+        else if (!left_us && t->pause_logged)
+                note(a, LOG_NOTICE, "resumed the resets of pods' connections");
+        t->pause_logged = left_us > 0;
+}
+
 void agent_roles_step(struct agent *a, uint64_t now_us) {
         struct agent_takeover *t = a->takeover;
         const bool diverted = t->roles.diverts;
+        const unsigned failed = t->roles.diversion.failed;
 
         roles_step(&t->roles, &a->node, &t->state, agent_roles_disk(a), &t->reads, now_us);
         if (diverted || t->roles.diverts)
                 agent_balance_changed(a);
+        if (t->roles.diversion.failed & ~failed && agent_balance_translates(a))
+                agent_clients_list_now(a);
+        log_pause(a, now_us);
         for (size_t i = 0; i < t->state.list.n; i++)
                 t->withdrawal_logged[i] &= roles_withdraws(&t->roles, &t->state, i);
         if (!t->roles.endpoint_fault) {
@@ -130,11 +148,20 @@ bool agent_roles_diverts(const struct agent *a) {
         return a->takeover && a->takeover->roles.diverts;
 }
 
-bool agent_roles_reads_quickly(const struct agent *a, uint64_t id) {
-        const struct takeover *t = &a->takeover->state;
-        const size_t node = takeover_index(t, id);
+bool agent_roles_diverts_to(const struct agent *a, uint64_t id) {
+        const struct agent_takeover *t = a->takeover;
 
-        return node < t->list.n && roles_reads_quickly(t, node);
+        return t && t->roles.diversion.targets >> takeover_index(&t->state, id) & 1;
+}
+
+size_t agent_roles_failed_targets(const struct agent *a, struct vrrp_ip ret[VRRP_LIST_MEMBERS]) {
+        const struct agent_takeover *t = a->takeover;
+        size_t n = 0;
+
+        for (size_t i = 0; t && i < t->state.list.n; i++)
+                if (t->roles.diversion.failed >> i & 1)
+                        ret[n++] = t->state.list.v[i].address;
+        return n;
 }
 
 /* ---- the orders ---- */

@@ -34,6 +34,7 @@ struct agent_takeover {
         uint64_t aborted_us;
         unsigned aborts;                                         /* during this fault */
         bool abort_logged, withdrawal_logged[VRRP_LIST_MEMBERS]; /* once for each fault */
+        bool pause_logged;
 };
 
 /* Returns the member that holds the control plane's VIP, or 0 if that is unknown. */

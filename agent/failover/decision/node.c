@@ -314,6 +314,18 @@ static bool is_ailing(const struct exchange_report *r) {
         return false;
 }
 
+/* Counts a failover between two other masters, so that the cooldown also grows if the VIP visits all in turn.
+ */
+static void follow_holder(struct health_node *n, uint64_t holder, uint64_t now_us) {
+        const struct exchange_peer *former = exchange_find(&n->exchange, n->holder);
+        const struct exchange_peer *next = exchange_find(&n->exchange, holder);
+
+        if (former && next && former->report.rank > next->report.rank)
+                health_moved(n->health, now_us);
+        if (holder)
+                n->holder = holder;
+}
+
 void health_node_view(struct health_node *n, struct takeover *t, struct health_when when) {
         const size_t self = takeover_index(t, n->exchange.self);
         struct takeover_view view;
@@ -325,6 +337,8 @@ void health_node_view(struct health_node *n, struct takeover *t, struct health_w
         }
         if (self == t->list.n || !n->health->params.enabled[HEALTH_API_SERVER])
                 return;
+        follow_holder(n, t->holder, when.us);
+        t->rests = when.us < n->health->rest_until_us;
         takeover_view(t, self, &view);
         /* The answers are outdated when a server that was down listens again. */
         if (n->health->item[HEALTH_API_SERVER].last == HEALTH_REFUSED)

@@ -53,6 +53,7 @@ struct health_node {
         bool joined;
         struct exchange exchange;
         struct standing standing;
+        uint64_t holder;             /* the last known one of the control plane's VIP */
         uint64_t nonce, asked_us;    /* the request for the checks of the others; nonce 0: none */
         struct exchange_report told; /* the last report sent to all peers */
         uint64_t report_us;          /* when the next report is due */

@@ -1,5 +1,4 @@
 #include "agent/failover/decision/roles.h"
-#include "agent/failover/decision/since.h"
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -11,15 +10,11 @@ enum {
         FAST_MS = SLOW_MS / SLOW_FACTOR,
 };
 #define SLOW_US     MS(8000) /* longer than one reading is valid, so a single stall is not enough */
-#define DROPS_US    MS(1000) /* the members have already waited for 2 s */
 #define UNUSABLE_US MS(4000)
 #define PATIENT_US  MS(60000) /* for faults that overload, a start or planned work can explain */
-#define PROXY_US    MS(1000)  /* kube-proxy updates its rules once a second */
 #define STUCK_US    MS(2200)  /* longer than TCP needs to resume after a second without a link */
-#define ALONE_US    MS(1200)  /* after an election, each etcd member repeats a read within 0.5 s */
 #define DIVERT_US   MS(10000) /* a member that is diverted by mistake must see the fault in the end */
 #define RETRY_US    MS(3000)
-#define FORGET_US   MS(3600000)
 
 struct view {
         const struct health_node *node;
@@ -29,14 +24,6 @@ struct view {
         size_t self, n;
         uint64_t now_us;
 };
-
-/* Starts a pause, which grows with each action that was in vain. */
-static void back_off(struct backoff *b, bool in_vain, uint64_t first_us, uint64_t now_us) {
-        if (now_us >= b->until_us + FORGET_US)
-                b->count = 0;
-        b->count += in_vain;
-        b->until_us = now_us + backoff_us(first_us, b->count);
-}
 
 /* ---- the other members ---- */
 
@@ -214,7 +201,8 @@ static void judge_leadership(struct roles *r, const struct view *v, bool leads) 
         r->successor = 0;
         if (!leads || v->now_us < r->transfers.until_us)
                 return;
-        if (!is_slow && !has_lasted(r->drops_since_us, delay_us(r, DROPS_US, v->now_us), v->now_us))
+        /* One more round confirms lost packets, because the members have already waited for 2 s. */
+        if (!is_slow && !has_lasted(r->drops_since_us, delay_us(r, TAKEOVER_ROUND_US, v->now_us), v->now_us))
                 return;
         r->successor = best_successor(r, v);
         r->leader_fault = is_slow ? ROLE_FAULT_DISK : ROLE_FAULT_UNUSABLE;
@@ -233,22 +221,11 @@ void roles_transferred(struct roles *r, uint64_t successor, enum transfer_result
 
 /* ---- the reads ---- */
 
-bool roles_reads_quickly(const struct takeover *t, size_t node) {
-        return t->members[node].reachable && t->members[node].report.roles.reads == TAKEOVER_READS_QUICK;
-}
-
 static bool another_reads_quickly(const struct view *v) {
         for (size_t i = 0; i < v->n; i++)
-                if (peer_at(v, i) && roles_reads_quickly(v->takeover, i))
+                if (peer_at(v, i) && reads_are_quick_on(v->takeover, i))
                         return true;
         return false;
-}
-
-static bool is_isolated(const struct view *v) {
-        for (size_t i = 0; i < v->n; i++)
-                if (peer_at(v, i))
-                        return false;
-        return true;
 }
 
 static bool load_explains(const struct roles *r, const struct view *v, enum takeover_answer failure) {
@@ -261,18 +238,17 @@ static void judge_reads(struct roles *r, const struct view *v, const struct read
         const bool is_alone = stalls && another_reads_quickly(v);
         const bool is_overloaded = load_explains(r, v, TAKEOVER_ANSWER_TIMEOUT);
         const bool is_excused = is_overloaded || !r->started || v->takeover->shuts_down ||
-                                is_within(r->busy_us, SLOW_US, v->now_us) || v->now_us < r->resets.until_us;
+                                is_within(r->busy_us, SLOW_US, v->now_us);
 
-        if (is_isolated(v))
-                r->isolated_us = v->now_us;
         track(&r->stalls_since_us, stalls, v->now_us);
         track(&r->alone_since_us, is_alone && reads_are_late(reads, v->now_us), v->now_us);
-        if (has_lasted(r->alone_since_us, ALONE_US, v->now_us) && !is_excused &&
+        if (has_lasted(r->alone_since_us, READS_SPREAD_US, v->now_us) && !is_excused &&
             has_lasted(reads->waiting_us, reads->late_us + STUCK_US, v->now_us))
                 r->stuck = true;
         else if (!stalls || !is_within(reads->long_wait_us, HEALTH_RECOVERY_US, v->now_us))
                 r->stuck = false;
         r->diverts = is_alone && !is_overloaded && is_within(r->stalls_since_us, DIVERT_US, v->now_us);
+        diversion_step(&r->diversion, r->diverts, v->node, v->takeover, reads, v->now_us);
 }
 
 /* ---- the endpoint ---- */
@@ -303,15 +279,15 @@ static enum role_fault find_fault(const struct roles *r, const struct view *v) {
 
 static uint64_t endpoint_delay_us(const struct roles *r, const struct view *v, enum role_fault fault) {
         const struct standing *s = &v->node->standing;
-        const bool is_paused = v->now_us < r->resets.until_us;
+        const bool is_paused = reset_pause_left_us(&r->pause, v->now_us) > 0;
         const bool is_overloaded = fault == ROLE_FAULT_UNUSABLE && load_explains(r, v, s->view.node_ip.cause);
 
-        if (r->endpoint_fault || r->stuck)
+        if (r->endpoint_fault || fault == ROLE_FAULT_DISK)
                 return 0;
-        if (fault == ROLE_FAULT_DISK)
-                return is_paused && !s->view.node_ip.unusable ? PATIENT_US : 0;
         if (fault == ROLE_FAULT_UNUSABLE && is_paused && v->api->fault == HEALTH_TIMEOUT)
                 return VRRP_NEVER;
+        if (r->stuck)
+                return 0;
         return is_overloaded || !r->started ? PATIENT_US : delay_us(r, UNUSABLE_US, v->now_us);
 }
 
@@ -329,18 +305,14 @@ static void follow_start(struct roles *r, const struct view *v) {
         r->started |= takeover_answer_works(answer) || answer == TAKEOVER_ANSWER_UNTRUSTED;
 }
 
-/* A hang, a stall or a slow disk that ends soon after the reset was probably a pod's load, which is now
- * elsewhere. */
-static void review_reset(struct roles *r, const struct view *v, enum role_fault fault) {
+/* A hang that ends soon after the reset may have been a pod's load, which is now elsewhere. A stall or a slow
+ * disk does not count: it also ends by itself, as when etcd restarts. */
+static enum own_server review_reset(const struct roles *r, const struct view *v, enum role_fault fault) {
         const bool hang_ended = v->api->fault == HEALTH_TIMEOUT && (!fault || v->api->last == HEALTH_OK);
-        /* After the loss of a link, etcd catches up for some seconds, whatever the pods do. */
-        const bool has_other_cause = r->slow_since_us || is_within(r->isolated_us, PATIENT_US, v->now_us);
-        const bool stall_ended = r->was_stuck && !r->stalls_since_us && !has_other_cause;
-        const bool is_cured =
-                hang_ended || stall_ended || (r->endpoint_fault == ROLE_FAULT_DISK && !r->very_slow_disk);
 
-        if (is_cured && is_within(r->withdrawn_since_us, PENALTY_US, v->now_us))
-                back_off(&r->resets, true, PENALTY_US, v->now_us);
+        if (r->aborts && hang_ended && is_within(r->withdrawn_since_us, PENALTY_US, v->now_us))
+                return SERVER_RELIEVED;
+        return fault || r->stalls_since_us || v->api->last != HEALTH_OK ? SERVER_TROUBLED : SERVER_WORKS;
 }
 
 static void judge_endpoint(struct roles *r, const struct view *v) {
@@ -348,8 +320,7 @@ static void judge_endpoint(struct roles *r, const struct view *v) {
         const bool is_ending = r->refused || v->takeover->shuts_down;
         bool is_withdrawn = false, has_better, is_due;
 
-        if (r->aborts && v->now_us >= r->resets.until_us)
-                review_reset(r, v, fault);
+        reset_pause_step(&r->pause, v->takeover, v->self, review_reset(r, v, fault), v->now_us);
         for (size_t i = 0; fault && i < v->n; i++) {
                 if (!serves(v, i))
                         continue;
@@ -364,10 +335,9 @@ static void judge_endpoint(struct roles *r, const struct view *v) {
         track(&r->unusable_since_us, fault && has_better, v->now_us);
         is_due = has_lasted(r->unusable_since_us, endpoint_delay_us(r, v, fault), v->now_us);
         r->endpoint_fault = is_due ? fault : ROLE_FAULT_NONE;
-        r->was_stuck = r->endpoint_fault && (r->stuck || r->was_stuck);
         track(&r->withdrawn_since_us, r->endpoint_fault && is_withdrawn, v->now_us);
         /* A server that shuts down finishes its requests. One that has crashed has no connections. */
-        r->aborts = has_lasted(r->withdrawn_since_us, PROXY_US, v->now_us) && !is_ending;
+        r->aborts = has_lasted(r->withdrawn_since_us, KUBE_PROXY_US, v->now_us) && !is_ending;
 }
 
 bool roles_withdraws(const struct roles *r, const struct takeover *t, size_t node) {
@@ -401,10 +371,13 @@ void roles_step(struct roles *r, const struct health_node *n, const struct takeo
 
 struct takeover_roles roles_report(const struct roles *r, const struct etcd_disk *disk,
                                    const struct reads *reads, uint64_t now_us) {
-        return (struct takeover_roles){ .leads = disk->leads,
-                                        .withdrew = is_within(r->withdrew_us, EXCHANGE_FRESH_US, now_us),
-                                        .stuck = r->stuck,
-                                        .reads = reads_state(reads, now_us),
-                                        .fault = r->endpoint_fault,
-                                        .fsync_ms = etcd_disk_fsync_ms(disk, now_us) };
+        struct takeover_roles report = { .leads = disk->leads,
+                                         .withdrew = is_within(r->withdrew_us, EXCHANGE_FRESH_US, now_us),
+                                         .stuck = r->stuck,
+                                         .reads = reads_state(reads, now_us),
+                                         .fault = r->endpoint_fault,
+                                         .fsync_ms = etcd_disk_fsync_ms(disk, now_us) };
+
+        reset_pause_report(&r->pause, now_us, &report);
+        return report;
 }

@@ -13,14 +13,12 @@
 #ifndef AGENT_DECISION_ROLES_H
 #define AGENT_DECISION_ROLES_H
 
-#include "agent/failover/decision/node.h"
+#include "agent/failover/decision/diversion.h"
+#include "agent/failover/decision/reset_pause.h"
 #include "agent/failover/health/etcd_disk.h"
-#include "agent/failover/health/reads.h"
 
-struct backoff {           /* of an action that may only have moved the load to another member */
-        uint64_t until_us; /* the end of the pause */
-        unsigned count;    /* the actions that failed or were in vain; each lengthens the pause */
-};
+enum { KUBE_PROXY_US = 1000000 }; /* kube-proxy updates its rules once a second */
+
 struct roles { /* starts zeroed */
         /* The results of roles_step(): */
         uint64_t successor;             /* transfer etcd's leadership to this member; 0: keep it */
@@ -28,7 +26,8 @@ struct roles { /* starts zeroed */
         enum role_fault endpoint_fault; /* why pods must leave this API server */
         bool aborts;                    /* abort their connections: they can connect elsewhere by now */
         bool stuck;                     /* the VIP and the pods must leave this API server at once */
-        bool diverts;            /* it may be stuck: send the VIP's new connections to the quick ones */
+        bool diverts; /* it may be stuck: send the VIP's new connections to the quick ones */
+        struct diversion diversion;
         bool very_slow_disk;     /* the disk is so slow that clients notice it */
         uint16_t usual_fsync_ms; /* of a majority of the others; 0 unless the local fsync is slow */
 
@@ -43,18 +42,16 @@ struct roles { /* starts zeroed */
 
         /* The last time that: */
         uint64_t busy_us;         /* planned work loaded this master or its disk */
-        uint64_t isolated_us;     /* no other member was reachable */
         uint64_t shared_slow_us;  /* the leader's disk was slow, or this one was slow but no exception */
         uint64_t other_served_us; /* another API server served while this one had a fault */
         uint64_t withdrew_us;     /* this master had withdrawn the endpoints of all sick members */
 
         bool refused;              /* the API server refused its last check */
-        bool was_stuck;            /* at some time of the current endpoint_fault */
         bool started;              /* it has answered as a started server since it last refused one */
         uint64_t transferred_us;   /* when the last transfer succeeded; 0 once its effect is reviewed */
         uint64_t failed_successor; /* the target of the last transfer, if that failed */
         struct backoff transfers;  /* of etcd's leadership */
-        struct backoff resets;     /* of the pods' connections */
+        struct reset_pause pause;
 };
 
 /* Decides. Call it after health_node_view(). `disk` is zeroed without a local etcd. */
@@ -63,8 +60,6 @@ void roles_step(struct roles *r, const struct health_node *n, const struct takeo
 /* Returns this member's part of its TAKEOVER message. */
 struct takeover_roles roles_report(const struct roles *r, const struct etcd_disk *disk,
                                    const struct reads *reads, uint64_t now_us);
-/* Tells whether the member at the position `node` has just shown that its API server can read. */
-bool roles_reads_quickly(const struct takeover *t, size_t node);
 /* Adds a slow disk to the result of the etcd check, which then borrows `text`. */
 void roles_amend(const struct roles *r, unsigned fsync_ms, struct health_result *result,
                  char text[HEALTH_REASON]);

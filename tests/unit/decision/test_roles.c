@@ -278,10 +278,27 @@ static void end_hang_after(unsigned ms) {
         run(&w, 10000);
 }
 
-static void test_resets_back_off_if_the_hang_ends_with_them(void **state) {
+static bool is_paused(void) {
+        return reset_pause_left_us(&w.roles.pause, w.now_us) > 0;
+}
+
+static void test_hangs_of_one_master_never_pause_the_resets(void **state) {
         (void)state;
         start(&w, 3, 2);
         w.m[1].roles.withdrew = true;
+        for (int i = 0; i < 3; i++) {
+                set_hang(&w, true);
+                EXPECT_AFTER(&w, 5000, w.roles.aborts);
+                end_hang_after(5000);
+        }
+        assert_true(roles_report(&w.roles, &w.disk, &w.reads, w.now_us).relieved);
+}
+
+static void test_resets_back_off_if_a_hang_follows_the_pods(void **state) {
+        (void)state;
+        start(&w, 3, 2);
+        w.m[1].roles.withdrew = w.m[2].roles.relieved = true;
+        step(&w);
         set_hang(&w, true);
         end_hang_after(40000);
         set_hang(&w, true);
@@ -296,19 +313,16 @@ static void test_resets_back_off_if_the_hang_ends_with_them(void **state) {
         EXPECT_AFTER(&w, 4000, w.roles.endpoint_fault);
 }
 
-static void test_resets_back_off_after_a_burst_of_the_disk(void **state) {
+static void test_a_pause_is_adopted_but_not_renewed(void **state) {
         (void)state;
-        for (int is_ready = 0; is_ready <= 1; is_ready++) {
-                EXPECT(aborts, true, 3, slow_disk, w.m[1].roles.withdrew = true);
-                w.m[0].roles.fsync_ms = 2;
-                step(&w);
-                slow_disk();
-                run(&w, 9000);
-                assert_int_equal(w.roles.endpoint_fault, ROLE_FAULT_NONE);
-                if (!is_ready)
-                        not_ready();
-                EXPECT_AFTER(&w, is_ready ? 59000U : 0U, w.roles.endpoint_fault);
-        }
+        start(&w, 3, 2);
+        w.m[1].roles.pause_s = 100;
+        step(&w);
+        assert_int_equal(roles_report(&w.roles, &w.disk, &w.reads, w.now_us).pause_s, 100);
+        w.m[1].roles.pause_s = 3;
+        EXPECT_AFTER(&w, 100000 - STEP_MS, !is_paused());
+        step(&w);
+        assert_false(is_paused());
 }
 
 static void test_withdrawal_of_another_master(void **state) {
@@ -338,21 +352,30 @@ static void test_transfer_is_canceled_with_its_fault(void **state) {
         EXPECT(successor, 2, 5, slow_disk, w.node.exchange.n--); /* the last member has never reported */
 }
 
-static void test_only_a_reset_that_ended_load_starts_a_pause(void **state) {
+static void after_another_master(void) {
+        w.m[1].roles.withdrew = w.m[2].roles.relieved = true;
+        step(&w);
+        not_ready();
+}
+
+static void test_only_a_reset_that_ended_a_hang_starts_a_pause(void **state) {
         (void)state;
-        EXPECT(resets.count, 0, 3, slow_disk, w.m[1].roles.withdrew = true, run(&w, 5000));
-        EXPECT(resets.count, 0, 3, not_ready, w.m[1].roles.withdrew = true, end_hang_after(7000));
-        EXPECT(resets.count, 0, 3, not_ready, w.m[1].roles.withdrew = true, set_hang(&w, true),
-               end_hang_after(5000));
+        EXPECT(pause.backoff.count, 0, 3, after_another_master, slow_disk(), run(&w, 15000),
+               w.m[0].roles.fsync_ms = 2, end_hang_after(0));
+        EXPECT(pause.backoff.count, 0, 3, after_another_master, end_hang_after(7000));
+        EXPECT(pause.backoff.count, 1, 3, after_another_master, set_hang(&w, true), end_hang_after(7000));
+        /* The other master's hang did not come first. */
+        EXPECT(pause.backoff.count, 0, 3, not_ready, set_hang(&w, true), after_another_master(),
+               end_hang_after(7000));
         /* Either the local check or the members may be the first to see the end. */
-        EXPECT(aborts, true, 3, not_ready, w.m[1].roles.withdrew = true, set_hang(&w, true));
+        EXPECT(aborts, true, 3, after_another_master, set_hang(&w, true));
         w.checks[HEALTH_API_SERVER].outcome = HEALTH_OK;
         run(&w, 2000);
-        assert_int_equal(w.roles.resets.count, 1);
-        EXPECT(aborts, true, 3, not_ready, w.m[1].roles.withdrew = true, set_hang(&w, true));
+        assert_true(is_paused());
+        EXPECT(aborts, true, 3, after_another_master, set_hang(&w, true));
         set_answers(&w, 0, TAKEOVER_ANSWER_READY);
         step(&w);
-        assert_int_equal(w.roles.resets.count, 1);
+        assert_true(is_paused());
 }
 
 /* ---- the reads ---- */
@@ -401,17 +424,43 @@ static void test_a_stall_is_diverted_first_and_moves_the_vip_later(void **state)
         assert_true(w.roles.stuck && w.takeover.holder == 1);
 }
 
-static void test_a_stall_that_ends_with_the_reset_is_left_to_the_slower_rule(void **state) {
+static void test_a_stall_waits_for_the_cooldown_of_the_vip(void **state) {
         (void)state;
-        EXPECT(aborts, true, 3, stall, w.m[1].roles.withdrew = true);
-        w.m[0].read = READ_COMPLETED;
-        run(&w, 2000);
-        assert_int_equal(w.roles.endpoint_fault, ROLE_FAULT_NONE);
+        start(&w, 3, 1);
+        health_moved(&w.health, w.now_us);
         stall();
-        run(&w, 110000);
-        assert_false(w.roles.stuck);
-        run(&w, 10000);
-        assert_true(w.roles.stuck);
+        run(&w, 4000);
+        assert_int_equal(w.roles.endpoint_fault, ROLE_FAULT_UNUSABLE); /* the pods do not wait */
+        EXPECT_AFTER(&w, 6000 - STEP_MS, w.takeover.holder != 1);
+}
+
+static void test_only_quick_masters_are_targets(void **state) {
+        (void)state;
+        start(&w, 3, 1);
+        stall();
+        run(&w, 1000);
+        assert_int_equal(w.roles.diversion.targets, 1U << 1);
+        w.m[2].roles.reads = TAKEOVER_READS_STALL;
+        step(&w);
+        assert_int_equal(w.roles.diversion.targets, 1U << 1);
+        w.m[2].roles.reads = TAKEOVER_READS_QUICK;
+        step(&w);
+        assert_int_equal(w.roles.diversion.targets, 1U << 1 | 1U << 2);
+}
+
+static void healthy(void) {
+}
+
+static void test_faults_for_which_diverted_connections_are_reset(void **state) {
+        (void)state;
+        EXPECT(diversion.failed, 0, 3, healthy, );
+        EXPECT(diversion.failed, 1U << 2, 3, healthy, w.m[2].roles.reads = TAKEOVER_READS_STALL);
+        EXPECT(diversion.failed, 1U << 2, 3, healthy, w.m[2].report.rank = RANK_MAY_NOT_SERVE);
+        EXPECT(diversion.failed, 1U << 2, 3, healthy, w.m[2].others = TAKEOVER_ANSWER_TIMEOUT);
+        EXPECT(diversion.failed, 1U << 2, 3, stall, w.m[2].roles.reads = TAKEOVER_READS_STALL,
+               w.takeover.balances = true);
+        /* An election in etcd. */
+        EXPECT(diversion.failed, 0, 3, stall, w.m[1].roles.reads = w.m[2].roles.reads = TAKEOVER_READS_STALL);
 }
 
 static void test_only_a_read_after_the_question_is_an_answer(void **state) {
@@ -445,15 +494,18 @@ int main(void) {
                 cmocka_unit_test(test_pods_leave_only_for_a_master_that_serves),
                 cmocka_unit_test(test_overload_and_a_start_get_a_minute),
                 cmocka_unit_test(test_resets_follow_the_withdrawal),
-                cmocka_unit_test(test_resets_back_off_if_the_hang_ends_with_them),
-                cmocka_unit_test(test_resets_back_off_after_a_burst_of_the_disk),
+                cmocka_unit_test(test_hangs_of_one_master_never_pause_the_resets),
+                cmocka_unit_test(test_resets_back_off_if_a_hang_follows_the_pods),
+                cmocka_unit_test(test_a_pause_is_adopted_but_not_renewed),
                 cmocka_unit_test(test_withdrawal_of_another_master),
                 cmocka_unit_test(test_transfer_is_canceled_with_its_fault),
-                cmocka_unit_test(test_only_a_reset_that_ended_load_starts_a_pause),
+                cmocka_unit_test(test_only_a_reset_that_ended_a_hang_starts_a_pause),
                 cmocka_unit_test(test_a_stall_counts_only_beside_quick_reads),
                 cmocka_unit_test(test_overload_and_planned_work_excuse_a_stall),
                 cmocka_unit_test(test_a_stall_is_diverted_first_and_moves_the_vip_later),
-                cmocka_unit_test(test_a_stall_that_ends_with_the_reset_is_left_to_the_slower_rule),
+                cmocka_unit_test(test_a_stall_waits_for_the_cooldown_of_the_vip),
+                cmocka_unit_test(test_only_quick_masters_are_targets),
+                cmocka_unit_test(test_faults_for_which_diverted_connections_are_reset),
                 cmocka_unit_test(test_only_a_read_after_the_question_is_an_answer),
         };
 

@@ -216,6 +216,7 @@ static void read_vip(struct status_report *r, const json_t *o) {
         READ_LIST(r, r->peers, json_object_get(o, "peers"), read_peer(item));
         READ_LIST(r, r->transports, json_object_get(o, "transports"), read_transport(item));
         read_takeover(json_object_get(o, "takeoverProblems"), &r->takeover);
+        r->reset_pause_ms = json_int(o, "resetPauseMs");
 }
 
 /* ---- the cluster ---- */

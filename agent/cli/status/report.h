@@ -110,6 +110,7 @@ struct status_report {
         STATUS_LIST(struct status_transport) transports;
         struct conflicts conflicts;
         struct takeover_problems takeover;
+        long long reset_pause_ms;
 
         struct {
                 bool present, is_learner;

@@ -95,6 +95,14 @@ static void print_nodes(FILE *f, const struct status_report *r, const struct nod
                 fprintf(f, "failover %s\n", report_nodes_limitation(s) ?: "nodeFailover is `enabled`");
 }
 
+static void print_reset_pause(FILE *f, const struct status_report *r) {
+        if (r->reset_pause_ms > 0)
+                fprintf(f,
+                        "warning  resets are paused for %s, so pods stay on an API server that hangs. A hang "
+                        "followed them from one master to the next. Look for a pod that overloads the API\n",
+                        html_duration(r->reset_pause_ms / 1000).v);
+}
+
 static void print_balance(FILE *f, const struct status_report *r, bool verbose) {
         if (*r->balance.problem)
                 fprintf(f, "balance  connections are not load-balanced: %s\n", r->balance.problem);
@@ -253,6 +261,7 @@ static void print_details(FILE *f, const struct status *s, bool healthy) {
         print_rollout(f, &found->rollout.summary, verbose);
         if (*found->end_of_life.notice)
                 fprintf(f, "version  %s\n", found->end_of_life.notice);
+        print_reset_pause(f, r);
         print_balance(f, r, verbose);
         status_services_text(f, &r->services, verbose);
         if (verbose)

@@ -265,6 +265,9 @@ static int snapshot_init(const struct agent *a, struct snapshot *s) {
                 .balance_problem = "",
                 .class_changes = a->class_changes,
                 .role_actions = a->role_actions,
+                .reset_pause_us =
+                        a->takeover ? reset_pause_left_us(&a->takeover->roles.pause, agent_health_now().us)
+                                    : 0,
                 .takeover = agent_takeover_problems(a),
         };
         r->balance = agent_balance_now(a, &r->balance_problem);

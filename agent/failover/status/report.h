@@ -108,6 +108,7 @@ struct report { /* all pointers are borrowed */
         const struct node_findings *findings;     /* of all nodes; NULL: none */
         int64_t unchecked_since_s;                /* 0, unless the watcher is stopped */
         struct role_actions role_actions;
+        uint64_t reset_pause_us; /* the rest of the pause (decision/reset_pause.h); 0: none */
 };
 
 /* These set *ret to malloc'ed, NUL-terminated text. They return 0 or -ENOMEM. */

@@ -173,6 +173,7 @@ int report_json(const struct report *r, char **ret, size_t *ret_size) {
             add(root, "nodes", report_nodes_json(r->nodes)) == 0 &&
             add(root, "components", own_components_json(r)) == 0 &&
             add(root, "takeoverProblems", takeover_json(r)) == 0 &&
+            add(root, "resetPauseMs", json_integer((json_int_t)(r->reset_pause_us / US_PER_MS))) == 0 &&
             add(root, "history", history_json(r)) == 0)
                 text = json_dumps(root, JSON_INDENT(2));
         json_decref(root);

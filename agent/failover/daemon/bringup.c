@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <ifaddrs.h>
 
-enum { RETRY_US = 200000, RETRY_ACCURACY_US = 10000 };
+enum { RETRY_US = 200000 };
 
 struct agent_bringup {
         sd_event_source *timer;
@@ -136,9 +136,9 @@ static int end_round(struct agent *a, struct error *e) {
         const bool transports_wait = connect_transports(a);
 
         if (b->again)
-                arm(b, 0, RETRY_ACCURACY_US);
+                arm(b, 0, AGENT_ACCURACY_US);
         else if (services_wait || transports_wait || any_group_waits(a))
-                arm(b, RETRY_US, RETRY_ACCURACY_US);
+                arm(b, RETRY_US, AGENT_ACCURACY_US);
         b->again = false;
         agent_notify_status(a);
         return start_probes(a, e);
@@ -179,7 +179,7 @@ void agent_recheck(struct agent *a) {
         struct agent_bringup *b = a->bringup;
 
         if (b->step == 0) {
-                arm(b, 0, RETRY_ACCURACY_US);
+                arm(b, 0, AGENT_ACCURACY_US);
                 return;
         }
         b->again = true;
@@ -202,7 +202,7 @@ int agent_bringup_init(struct agent *a) {
         if (!b)
                 return -ENOMEM;
         b->survey = (struct vrrp_job){ .work = survey, .done = surveyed, .arg = a };
-        return sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, UINT64_MAX, RETRY_ACCURACY_US, on_timer,
+        return sd_event_add_time(a->loop, &b->timer, CLOCK_MONOTONIC, UINT64_MAX, AGENT_ACCURACY_US, on_timer,
                                  a);
 }
 

@@ -3,7 +3,7 @@
 #include "agent/failover/daemon/priv.h"
 #include <errno.h>
 
-enum { EVERY_US = 5000000, ACCURACY_US = 500000, URGENT_DAYS = 7 };
+enum { EVERY_US = 5000000, URGENT_DAYS = 7 };
 
 /* Logs an upcoming expiry once for each remaining day. */
 static void log_expiry(struct agent *a) {
@@ -39,7 +39,7 @@ int agent_certs_init(struct agent *a) {
         a->told_days = LONG_MAX;
         return !a->config->cluster ? 0
                                    : sd_event_add_time_relative(a->loop, &a->certs_timer, CLOCK_MONOTONIC, 0,
-                                                                ACCURACY_US, on_timer, a);
+                                                                AGENT_ACCURACY_US, on_timer, a);
 }
 
 void agent_certs_done(struct agent *a) {

@@ -20,7 +20,7 @@ enum {
 /* The agent's side of the cluster identity check. A fault fails this master and takes all addresses from it.
  * The health status alone would not do that, because a failed master holds the VIP if no other can. */
 
-enum { IDENTITY_EVERY_US = 250000, IDENTITY_ACCURACY_US = 100000 };
+enum { IDENTITY_EVERY_US = 250000 };
 
 static void apply_identity(struct agent *a) {
         const bool fault = identity_is_fault(a->identity.state);
@@ -59,8 +59,8 @@ static int identity_init(struct agent *a) {
                 return 0;
         if (access(TRIARCH_CLUSTER_UID, F_OK) == 0)
                 a->identity.state = IDENTITY_UNVERIFIED;
-        return sd_event_add_time_relative(a->loop, &a->identity_timer, CLOCK_MONOTONIC, 0,
-                                          IDENTITY_ACCURACY_US, on_identity_timer, a);
+        return sd_event_add_time_relative(a->loop, &a->identity_timer, CLOCK_MONOTONIC, 0, AGENT_ACCURACY_US,
+                                          on_identity_timer, a);
 }
 
 /* The health reports have no room for another check, so the result is part of the etcd check, or of the API

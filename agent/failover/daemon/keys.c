@@ -5,8 +5,6 @@
 #include <errno.h>
 #include <openssl/crypto.h>
 
-#define RETRY_US 1000000u
-
 struct reload {
         struct agent *a;
         size_t index; /* into a->keys */
@@ -120,7 +118,7 @@ void agent_keys_reload(struct agent *a) {
 void agent_keys_retry(struct agent *a) {
         for (size_t i = 0; i < a->n_keys; i++)
                 if (!a->keys[i].good && !a->keys[i].reading &&
-                    agent_now_us(a) >= a->keys[i].read_us + RETRY_US)
+                    agent_now_us(a) >= a->keys[i].read_us + AGENT_ROUTINE_US)
                         reload(a, i);
 }
 

@@ -3,11 +3,7 @@
 #include "agent/failover/daemon/services.h"
 #include <errno.h>
 
-enum {
-        SEARCH_US = 200000,  /* while a node IP is missing; the routers watch only their own interfaces */
-        REVIEW_US = 1000000, /* otherwise, because sysctls, routes and ports change without an event */
-        ACCURACY_US = 50000,
-};
+enum { SEARCH_US = 200000 }; /* while a node IP is missing; the routers watch only their own interfaces */
 
 /* A search for the node IPs of some groups, which runs in the kernel queue. */
 struct search {
@@ -187,7 +183,7 @@ static int on_review(sd_event_source *s, uint64_t usec, void *userdata) {
         a->links->changed = false;
         sd_event_source_set_time(s, UINT64_MAX);
         if (!search_lost_node_ips(a))
-                end_review(a, REVIEW_US);
+                end_review(a, AGENT_ROUTINE_US); /* sysctls, routes and ports change without an event */
         return 0;
 }
 
@@ -214,8 +210,8 @@ int agent_links_init(struct agent *a) {
                 return -ENOMEM;
         if ((r = search_init(&l->waiting, a, located)) < 0 ||
             (r = search_init(&l->running, a, searched)) < 0 ||
-            (r = sd_event_add_time(a->loop, &l->timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US, on_review,
-                                   a)) < 0)
+            (r = sd_event_add_time(a->loop, &l->timer, CLOCK_MONOTONIC, UINT64_MAX, AGENT_ACCURACY_US,
+                                   on_review, a)) < 0)
                 return r;
         return sd_event_source_set_enabled(l->timer, SD_EVENT_ON);
 }

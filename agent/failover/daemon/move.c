@@ -4,7 +4,7 @@
 #include "vrrp/link/clock.h"
 
 /* With the sealed transport, the owner receives a message from every member in each interval. */
-enum { REACHABLE_INTERVALS = 5, MOVE_WAIT_US = 1500000, MOVE_ACCURACY_US = 10000 };
+enum { REACHABLE_INTERVALS = 5, MOVE_WAIT_US = 1500000 };
 
 /* ---- eligible successors ---- */
 
@@ -208,7 +208,7 @@ static int on_move_timer(sd_event_source *s, uint64_t usec, void *userdata) {
 }
 
 int agent_move_init(struct agent *a) {
-        int r = sd_event_add_time(a->loop, &a->move_timer, CLOCK_MONOTONIC, UINT64_MAX, MOVE_ACCURACY_US,
+        int r = sd_event_add_time(a->loop, &a->move_timer, CLOCK_MONOTONIC, UINT64_MAX, AGENT_ACCURACY_US,
                                   on_move_timer, a);
 
         return r < 0 ? r : sd_event_source_set_enabled(a->move_timer, SD_EVENT_OFF);

@@ -12,9 +12,6 @@
 #include <errno.h>
 
 enum {
-        TICK_US = 1000000,
-        QUICK_TICK_US = 100000, /* after a change */
-        TICK_ACCURACY_US = 20000,
         PROBE_TIMEOUT_US = 1000000,
         PROBE_BODY = 512,
         INSTALL_AGAIN_US = 10000000,
@@ -65,7 +62,7 @@ static void on_answer(void *userdata, const struct http_result *r) {
         if (p->answers.no_pod != before.no_pod || p->answers.last_us > before.last_us + PLACEMENT_SILENT_US ||
             !p->answers.last_us != !before.last_us) {
                 services_place(p->services);
-                services_tick_within(p->services, QUICK_TICK_US);
+                services_tick_within(p->services, AGENT_SOON_US);
         }
 }
 
@@ -291,7 +288,7 @@ static int on_tick(sd_event_source *source, uint64_t usec, void *userdata) {
         send_local_probes(s);
         for (size_t i = 0; i < s->n; i++)
                 quick |= probe_is_starting(&s->groups[i].probe);
-        sd_event_source_set_time(source, agent_now_us(s->agent) + (quick ? QUICK_TICK_US : TICK_US));
+        sd_event_source_set_time(source, agent_now_us(s->agent) + (quick ? AGENT_SOON_US : AGENT_ROUTINE_US));
         check_forwarding(s); /* first, because the filter makes this master eligible */
         ensure_filter(s);
         services_place(s);
@@ -302,7 +299,7 @@ int services_inputs_init(struct agent_services *s) {
         int r = http_new(s->agent->loop, &s->http);
 
         if (r < 0 || (r = sd_event_add_time(s->agent->loop, &s->timer, CLOCK_MONOTONIC, UINT64_MAX,
-                                            TICK_ACCURACY_US, on_tick, s)) < 0)
+                                            AGENT_ACCURACY_US, on_tick, s)) < 0)
                 return r;
         return sd_event_source_set_enabled(s->timer, SD_EVENT_ON);
 }

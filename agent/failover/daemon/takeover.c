@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <sys/param.h>
 
-enum { ACCURACY_US = 10000 };
 enum { TIMEOUT_FACTOR = 5 }; /* a new connection may take so much longer than the apiServer check */
 
 /* Returns 0 if this node does not run that server. */
@@ -269,11 +268,12 @@ int agent_takeover_init(struct agent *a) {
         t->started_s = time(NULL);
         snprintf(t->endpoint_host, sizeof t->endpoint_host, "%s", c->endpoint_host ? c->endpoint_host : "");
         t->endpoint_port = c->endpoint_port;
-        r = sd_event_add_time(a->loop, &t->reads_timer, CLOCK_MONOTONIC, UINT64_MAX, ACCURACY_US,
+        r = sd_event_add_time(a->loop, &t->reads_timer, CLOCK_MONOTONIC, UINT64_MAX, AGENT_ACCURACY_US,
                               on_reads_timer, a);
         if (r < 0)
                 return r;
-        r = sd_event_add_time_relative(a->loop, &t->timer, CLOCK_MONOTONIC, 0, ACCURACY_US, on_timer, a);
+        r = sd_event_add_time_relative(a->loop, &t->timer, CLOCK_MONOTONIC, 0, AGENT_ACCURACY_US, on_timer,
+                                       a);
         return r < 0 ? r : sd_event_source_set_priority(t->timer, SD_EVENT_PRIORITY_IDLE);
 }
 

@@ -13,9 +13,7 @@
 #include <sys/prctl.h>
 
 enum {
-        CALL_MS = 5000,
         ROUND_GAP_MS = 50,      /* between two rounds, however often Services change */
-        RETRY_MS = 1000,        /* after an error, and between two batches of events */
         EVENTS_PER_ROUND = 20,  /* so that thousands of refused Services do not delay an allocation */
         POD_CHECK_MS = 5000,    /* between two questions to the agent */
         POD_CHECKS_TO_WARN = 3, /* a pod that is just starting is no reason for an event */
@@ -77,7 +75,7 @@ static void note_result(struct allocator *a, int r, const struct error *e) {
         if (r >= 0 || r == -EBUSY || r == -ENOENT)
                 return;
         log_once(a, e);
-        a->retry_us = in_ms(RETRY_MS);
+        a->retry_us = in_ms(ALLOCATOR_RETRY_MS);
 }
 
 static struct refusal refusal_to_report(const struct service *s) {
@@ -107,7 +105,7 @@ static void report_refusals(struct allocator *a) {
                         s->reported = refusal;
         }
         if (left == 0)
-                a->retry_us = in_ms(RETRY_MS);
+                a->retry_us = in_ms(ALLOCATOR_RETRY_MS);
 }
 
 static int run_round(struct allocator *a, struct error *e) {
@@ -274,12 +272,12 @@ int allocator_run(struct error *e) {
                         "the input is not from `triarch services run`. Use triarch-services.service");
         if ((r = kube_new(&a.who, &a.kube, e)) < 0)
                 return r;
-        kube_limits(a.kube, CALL_MS, 0);
+        kube_limits(a.kube, ALLOCATOR_CALL_MS, 0);
         while (monotonic_us() < a.end_us && (r = follow(&a, e)) < 0) {
                 if (needs_supervisor(r))
                         return r;
                 log_once(&a, e);
-                wait_pause(RETRY_MS);
+                wait_pause(ALLOCATOR_RETRY_MS);
         }
         return 0;
 }

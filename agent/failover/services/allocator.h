@@ -17,6 +17,9 @@
 #define ALLOCATOR_USER "triarch-services"
 
 enum { ALLOCATOR_TOKEN_S = 3600, ALLOCATOR_RUN_S = 2700 };
+/* Also for the supervisor: the limit of a request; the pause after an error, and between two batches of
+ * events. */
+enum { ALLOCATOR_CALL_MS = 5000, ALLOCATOR_RETRY_MS = 1000 };
 
 /* Drops root's privileges, and runs for ALLOCATOR_RUN_S. Returns 0 then, or earlier a negative errno with *e
  * if the supervisor must renew the token or the objects. It waits for an API server that is down. */

@@ -14,7 +14,7 @@
 #include <spawn.h>
 #include <sys/wait.h>
 
-enum { CALL_MS = 5000, RETRY_MS = 1000, CA_MAX = 1 << 20 };
+enum { CA_MAX = 1 << 20 };
 
 /* Uses the control plane endpoint: a master whose own API server is down must still learn about new
  * Services. */
@@ -23,7 +23,7 @@ static int open_api(const struct config *c, struct kube **ret, struct error *e) 
         int r = kube_open(KUBE_ADMIN_CONF, config_endpoint_url(c, url), ret, e);
 
         if (r == 0)
-                kube_limits(*ret, CALL_MS, 0);
+                kube_limits(*ret, ALLOCATOR_CALL_MS, 0);
         return r;
 }
 
@@ -151,7 +151,7 @@ static int attempt(struct config *c, void *userdata, struct error *e) {
         if (r < 0 && strcmp(logged, e->message) != 0)
                 error_print(e);
         snprintf(logged, sizeof e->message, "%s", r < 0 ? e->message : "");
-        return r == 0 && c->pool.n == 0 ? SERVICE_LOOP_EXIT : RETRY_MS;
+        return r == 0 && c->pool.n == 0 ? SERVICE_LOOP_EXIT : ALLOCATOR_RETRY_MS;
 }
 
 int supervisor_run(struct error *e) {

@@ -28,4 +28,4 @@ add_purity_test(health_purity triarch-agent-health
 add_purity_test(decision_purity triarch-agent-decision
   "snprintf|__snprintf_chk|fabs|__popcountdi2|stay_words|(health|exchange|evidence|takeover|decision|explanation|standing|diversion|reset_pause|etcd_disk|reads)_[a-z_]*"
   none
-  node vip standing roles explanation)
+  node vip standing roles diversion reset_pause explanation)

@@ -260,6 +260,7 @@ static int snapshot_init(const struct agent *a, struct snapshot *s) {
                 .clock = a->clock ? clock_probe_state(a->clock) : NULL,
                 .etcd = a->etcd ? etcd_probe_facts(a->etcd) : NULL,
                 .space = etcd_probe_space(a->etcd),
+                .disk = a->disk,
                 .expiry = &a->expiry,
                 .history = &a->history,
                 .balance_problem = "",

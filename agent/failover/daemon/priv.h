@@ -121,6 +121,7 @@ struct agent {
         struct worker *worker;
         struct copies *copies; /* of the files that `http` uses */
         sd_event_source *disk_timer;
+        struct report_disk disk;
         sd_event_source *certs_timer;
         struct expiry expiry;                       /* as last read; n 0: unknown */
         long told_days;                             /* days until the first expiry, as last logged */

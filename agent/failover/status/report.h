@@ -79,6 +79,10 @@ struct report_transport { /* the sealed transport of one interface */
 struct role_actions { /* against sick masters (decision/roles.h), since the agent started */
         uint64_t transfers, withdrawals, aborted;
 };
+struct report_disk { /* the file system of etcd's data directory, in bytes */
+        uint64_t size, free;
+        uint64_t measured_us; /* CLOCK_MONOTONIC; 0: never, or the last attempt failed */
+};
 struct report { /* all pointers are borrowed */
         const struct config *config;
         struct timespec wall;        /* now, CLOCK_REALTIME */
@@ -93,8 +97,9 @@ struct report { /* all pointers are borrowed */
         const struct clock_state *clock; /* NULL: not checked */
         const struct etcd_facts *etcd;   /* NULL: not checked */
         struct etcd_space space;         /* of the local etcd member */
-        const struct expiry *expiry;     /* NULL or n 0: unknown */
-        struct conflicts conflicts;      /* that any member has found */
+        struct report_disk disk;
+        const struct expiry *expiry; /* NULL or n 0: unknown */
+        struct conflicts conflicts;  /* that any member has found */
         const struct history *history;
         const struct timeline *timeline; /* NULL: none */
         const struct summary *summary;   /* NULL: unknown */

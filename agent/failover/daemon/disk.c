@@ -1,4 +1,5 @@
-/* The check for free space in etcd's data directory. On a full disk, etcd exits and cannot start again. */
+/* The check for free space in etcd's data directory. On a full disk, etcd exits and cannot start again.
+ * The earlier warning, which changes no decision, is preflight_etcd_space(). */
 #include "agent/failover/daemon/priv.h"
 #include <errno.h>
 #include <sys/statvfs.h>
@@ -11,7 +12,7 @@ enum { FILES_MIN = 16 }; /* WAL segments and snapshots need new inodes */
 struct disk_usage {
         struct agent *a;
         char dir[PATH_MAX];
-        uint64_t left, files;
+        uint64_t size, left, files;
 };
 
 void agent_disk_judge(const char *dir, uint64_t left, uint64_t files, char out[HEALTH_REASON]) {
@@ -31,6 +32,7 @@ static int usage_work(void *arg) {
 
         if (statvfs(u->dir, &v) < 0)
                 return -errno;
+        u->size = (uint64_t)v.f_blocks * v.f_frsize;
         u->left = (uint64_t)v.f_bfree * v.f_frsize;
         u->files = v.f_files ? v.f_ffree : UINT64_MAX; /* btrfs allocates inodes on demand */
         return 0;
@@ -40,8 +42,11 @@ static void usage_done(void *arg, int r) {
         CLEANUP(freep) struct disk_usage *u = arg;
         char text[HEALTH_REASON] = "";
 
-        if (r == 0)
+        u->a->disk = (struct report_disk){ 0 };
+        if (r == 0) {
+                u->a->disk = (struct report_disk){ u->size, u->left, agent_now_us(u->a) };
                 agent_disk_judge(u->dir, u->left, u->files, text);
+        }
         if (u->a->etcd)
                 etcd_probe_no_space(u->a->etcd, text);
 }

@@ -143,6 +143,20 @@ static void space_metrics(FILE *f, const struct etcd_space *s) {
               s->quota);
 }
 
+/* Omits an old measurement, because a hung disk blocks the next one. */
+static void disk_metrics(FILE *f, const struct report *r) {
+        constexpr uint64_t valid_us = 60000000;
+
+        if (!r->disk.measured_us || r->now_us > r->disk.measured_us + valid_us)
+                return;
+        report_metric_gauge(f, "etcd_disk_size_bytes", "Size of the file system of etcd's data directory.",
+                            (int64_t)r->disk.size);
+        report_metric_gauge(
+                f, "etcd_disk_free_bytes",
+                "Free space for etcd on that file system, including the blocks reserved for root.",
+                (int64_t)r->disk.free);
+}
+
 /* Writes timestamps, so that an alert can compare them with time(). */
 static void certificate_metrics(FILE *f, const struct report *r) {
         const struct expiry *x = r->expiry;
@@ -184,6 +198,7 @@ int report_metrics(const struct report *r, char **ret, size_t *ret_size) {
         report_clock_finding_metrics(f, r);
         etcd_metrics(f, r);
         space_metrics(f, &r->space);
+        disk_metrics(f, r);
         certificate_metrics(f, r);
         report_conflict_metrics(f, &r->conflicts);
         report_cluster_metrics(f, r);

@@ -73,6 +73,19 @@ static void rollout_metrics(FILE *f, const struct summary *s) {
                             s->lock_halted);
 }
 
+/* The alerts excuse the holder's faults, so a record that may be out of date names no holder. */
+static void lock_holder_metric(FILE *f, const struct summary *s, time_t now) {
+        if (!*s->lock_holder || llabs(now - s->checked_s) > 2 * SUMMARY_STALE_S)
+                return;
+        report_metric_head(f, "maintenance_lock_holder_info", "gauge",
+                           "Always 1; the labels give the holder of the maintenance lock and its step.");
+        fputs("triarch_maintenance_lock_holder_info{node=\"", f);
+        report_metric_label(f, s->lock_holder);
+        fputs("\",step=\"", f);
+        report_metric_label(f, s->lock_step);
+        fputs("\"} 1\n", f);
+}
+
 void report_cluster_metrics(FILE *f, const struct report *r) {
         tolerance_metric(f, r);
         if (r->config->cluster && r->takeover && r->n_transports)
@@ -81,8 +94,10 @@ void report_cluster_metrics(FILE *f, const struct report *r) {
                 snapshot_metrics(f, r);
         if (r->info)
                 end_of_life_metric(f, r->info);
-        if (r->summary && r->summary->checked_s)
+        if (r->summary && r->summary->checked_s) {
                 rollout_metrics(f, r->summary);
+                lock_holder_metric(f, r->summary, r->wall.tv_sec);
+        }
         if (r->config->cluster)
                 report_nodes_metrics(f, r->nodes);
         report_component_metrics(f, r);

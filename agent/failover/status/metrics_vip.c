@@ -31,6 +31,7 @@ static double lease_left(const struct report *r, const struct report_group *g) {
         }
 GAUGE(priority, g->router.priority)
 GAUGE(present, g->router.address_present)
+GAUGE(has_owner, g->router.state == VRRP_ACTIVE || g->router.active_id || !vrrp_ip_none(&g->router.active))
 GAUGE(link_up, g->router.link_up)
 GAUGE(standby, g->standby)
 GAUGE(peers, g->router.n_peers)
@@ -46,6 +47,8 @@ static const struct group_metric {
 } group_metrics[] = {
         { "vip_priority", "gauge", "Effective VRRP priority.", priority, false },
         { "vip_address_present", "gauge", "1 if the VIPs are assigned to the interface.", present, false },
+        { "vip_has_owner", "gauge", "1 if this node holds the VIP, or receives the messages of its holder.",
+          has_owner, false },
         { "vip_link_up", "gauge", "1 if the interface has a carrier.", link_up, false },
         { "vip_standby", "gauge", "1 if this node is in standby.", standby, false },
         { "vip_last_change_timestamp_seconds", "gauge",

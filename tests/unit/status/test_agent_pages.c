@@ -10,7 +10,9 @@
 /* Sets up a report that has every optional part. */
 static void full_report(struct world *w) {
         static const struct expiry expiry = { .n = 1, .v = { { .name = "apiserver", .ends = 1 } } };
-        static const struct summary summary = { .takes_snapshots = true, .snapshot_s = 1, .checked_s = 1 };
+        static const struct summary summary = {
+                .takes_snapshots = true, .snapshot_s = 1, .checked_s = 1795408730, .lock_holder = "n1"
+        };
         static const struct service_table table = { .n_refusals = 1 };
         static const struct report_services services = {
                 .v = { { .service = "ns/a", .policy = "Local", .owner = "" } },
@@ -31,6 +33,7 @@ static void full_report(struct world *w) {
         w->config.cluster = w->config.api_load_balancing = true;
         w->config.cert_dir = w->config.kubernetes_version = w->config.advertise_address = text;
         w->report.expiry = &expiry;
+        w->report.disk.measured_us = w->report.now_us;
         w->report.conflicts.n = 1;
         w->report.findings = &findings;
         w->report.summary = &summary;

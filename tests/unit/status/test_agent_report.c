@@ -223,6 +223,58 @@ static void test_certificate_metrics(void **state) {
                 has_line(text, want[i]);
 }
 
+static bool has_metric(const struct report *r, const char *start) {
+        CLEANUP(freep) char *text = NULL;
+        size_t n;
+
+        assert_int_equal(report_metrics(r, &text, &n), 0);
+        return strstr(text, start) != NULL;
+}
+
+static void test_only_a_fresh_record_names_the_lock_holder(void **state) {
+        struct summary summary = { .lock_holder = "n3", .lock_step = "command" };
+        struct world w;
+
+        (void)state;
+        snapshot(&w);
+        w.report.summary = &summary;
+        summary.checked_s = w.report.wall.tv_sec - 60;
+        assert_true(has_metric(&w.report,
+                               "\ntriarch_maintenance_lock_holder_info{node=\"n3\",step=\"command\"} 1\n"));
+        summary.checked_s--;
+        assert_false(has_metric(&w.report, "lock_holder"));
+        summary.checked_s = w.report.wall.tv_sec + 3600; /* the clock was set back */
+        assert_false(has_metric(&w.report, "lock_holder"));
+        summary = (struct summary){ .checked_s = w.report.wall.tv_sec };
+        assert_false(has_metric(&w.report, "lock_holder"));
+}
+
+static void test_disk_metrics_need_a_fresh_measurement(void **state) {
+        struct world w;
+
+        (void)state;
+        snapshot(&w);
+        assert_false(has_metric(&w.report, "etcd_disk"));
+        w.report.disk = (struct report_disk){ .size = UINT64_C(20) << 30, .measured_us = w.report.now_us };
+        assert_true(has_metric(&w.report, "\ntriarch_etcd_disk_size_bytes 21474836480\n"));
+        assert_true(has_metric(&w.report, "\ntriarch_etcd_disk_free_bytes 0\n"));
+        w.report.now_us += SEC(61);
+        assert_false(has_metric(&w.report, "etcd_disk"));
+}
+
+static void test_a_backup_knows_whether_the_vip_has_an_owner(void **state) {
+        struct world w;
+
+        (void)state;
+        snapshot(&w);
+        assert_true(has_metric(&w.report, "\ntriarch_vip_has_owner" GROUP "} 1\n"));
+        w.group.router.active = (struct vrrp_ip){ 0 };
+        w.group.router.active_id = 0;
+        assert_true(has_metric(&w.report, "\ntriarch_vip_has_owner" GROUP "} 0\n"));
+        w.group.router.state = VRRP_ACTIVE;
+        assert_true(has_metric(&w.report, "\ntriarch_vip_has_owner" GROUP "} 1\n"));
+}
+
 static void test_members_metrics(void **state) {
         static const char *const want[] = {
                 "triarch_vip_lease_remaining_seconds" GROUP "} 0.239",
@@ -304,6 +356,9 @@ int main(void) {
                 cmocka_unit_test(test_metrics),
                 cmocka_unit_test(test_certificate_metrics),
                 cmocka_unit_test(test_etcd_that_is_down_has_no_leader),
+                cmocka_unit_test(test_only_a_fresh_record_names_the_lock_holder),
+                cmocka_unit_test(test_disk_metrics_need_a_fresh_measurement),
+                cmocka_unit_test(test_a_backup_knows_whether_the_vip_has_an_owner),
                 cmocka_unit_test(test_members_json),
                 cmocka_unit_test(test_members_metrics),
                 cmocka_unit_test(test_the_generation_of_a_recovery_is_exact),

@@ -70,6 +70,7 @@ static const struct preflight_check checks[] = {
         { "ReadOnly", AGAIN, W, preflight_read_only, 0, NULL },
         { "DataDirectory", CONFIGURED | AGAIN, W, preflight_data_places, 0, NULL },
         { "DiskSpace", ALL | AGAIN, W, preflight_disk_space, 0, NULL },
+        { "EtcdDiskSpace", AGAIN, W, preflight_etcd_space, 0, NULL },
         { "NetworkOverlap", CONFIGURED | AGAIN, W, preflight_site_networks, 0, NULL },
         { "Fapolicyd", HOST, W, preflight_fapolicyd, 0, NULL },
         { "FIPS", HOST, E, preflight_fips, 0, NULL },

@@ -141,6 +141,7 @@ void preflight_boot_mounts(struct preflight *p, const struct preflight_check *c)
 void preflight_read_only(struct preflight *p, const struct preflight_check *c);
 void preflight_data_places(struct preflight *p, const struct preflight_check *c);
 void preflight_disk_space(struct preflight *p, const struct preflight_check *c);
+void preflight_etcd_space(struct preflight *p, const struct preflight_check *c);
 void preflight_site_networks(struct preflight *p, const struct preflight_check *c);
 void preflight_cgroup_controllers(struct preflight *p, const struct preflight_check *c);
 void preflight_chrony_service(struct preflight *p, const struct preflight_check *c);

@@ -9,6 +9,7 @@
 #include "agent/setup/preflight/checks.h"
 #include <libgen.h>
 #include <mntent.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
 
 #define KUBELET_DIR "/var/lib/kubelet"
@@ -120,6 +121,39 @@ void preflight_disk_space(struct preflight *p, const struct preflight_check *c) 
         /* The stricter limit comes first, because both are usually on one file system. */
         if (!check_space(p, c, runtime_dir("", runtime), IMAGEFS_FREE_PERCENT))
                 check_space(p, c, KUBELET_DIR, NODEFS_FREE_PERCENT);
+}
+
+/* 15% of the disk. A small disk needs more, because the master is already degraded at 128 MiB. */
+static uint64_t etcd_least_free(uint64_t size) {
+        constexpr uint64_t small = UINT64_C(512) << 20;
+        constexpr uint64_t plenty = UINT64_C(20) << 30;
+        const uint64_t share = MIN(size * 15 / 100, plenty), least = MIN(size / 2, small);
+
+        return MAX(share, least);
+}
+
+/* Counts the reserved blocks too, because etcd runs as root. The text has the limit instead of the free
+ * space, because each new text is a write to etcd. */
+void preflight_etcd_space(struct preflight *p, const struct preflight_check *c) {
+        const char *dir = etcd_dir(p->ctx);
+        char lack[32];
+        struct statvfs fs;
+        uint64_t least;
+
+        if (!dir || statvfs(dir, &fs) < 0)
+                return;
+        least = etcd_least_free((uint64_t)fs.f_blocks * fs.f_frsize);
+        if ((uint64_t)fs.f_bfree * fs.f_frsize < least)
+                snprintf(lack, sizeof lack, "%u MiB free", (unsigned)(least >> 20));
+        else if ((uint64_t)fs.f_ffree * 100 < (uint64_t)fs.f_files * INODES_FREE_PERCENT)
+                snprintf(lack, sizeof lack, "%d%% free inodes", INODES_FREE_PERCENT);
+        else
+                return;
+        preflight_add(
+                p, c->level, c->name,
+                "etcd's disk is filling up: the file system of %s has less than %s. etcd stops when it "
+                "is full. Enlarge the file system, or delete other files there, but nothing in %s/member",
+                dir, lack, dir);
 }
 
 /* ---- mounts ---- */

@@ -17,6 +17,7 @@ create_master() {
 	printf '%s\n' 'stateDir: /run/triarch' 'health: {clock: {enabled: false}, kubelet: {enabled: false}}' >>"$dir/config.yaml"
 	must init_tree --skip-phases addon/coredns
 	sed -i 's/10.9.0.100/10.9.0.1/' "$tree$KUBECONFIG" # the VIP comes only with the agent
+	must mount -m -t tmpfs -o size=2g,mode=700 disk "$tree/var/lib/etcd"
 }
 
 # Hides the test machine's own settings, and ignores what the test cannot provide.
@@ -69,6 +70,7 @@ edit() { # REGEX FILE COMMAND: the command gets the file as its last argument
 }
 
 start_master
+must umount "$tree/var/lib/etcd" # the disk stays at /var/lib/etcd
 prepare_machine
 create '{apiVersion: v1, kind: Node, metadata: {name: n1}}' '{apiVersion: v1, kind: Node, metadata: {name: w1}}'
 spawn agent "$triarch" agent
@@ -95,6 +97,16 @@ must kubectl delete node w1
 sed -i s/sw\ /noauto\ / /etc/fstab
 eventually "swap that a boot does not enable is no finding" lacks 'n1.*Swap'
 eventually "and the Node is clean again" prints '' published
+
+# etcd's WAL takes 123 MiB, so this leaves less than half of the disk, but more than the 128 MiB that degrade the master.
+must mount -o remount,size=360m /var/lib/etcd
+must fallocate -l 80M /var/lib/etcd/ballast
+eventually "etcd's disk fills up" prints_line '^warning  n1 \[EtcdDiskSpace\]: .*/var/lib/etcd has less than 180 MiB free' warnings
+check "which is only a warning" prints_line '^n1 .* healthy ' "$triarch" status
+eventually "with a metric" prints_line '^triarch_etcd_disk_free_bytes 1[0-9]{8}$' page metrics
+must mount -o remount,size=2g /var/lib/etcd
+rm /var/lib/etcd/ballast
+eventually "a larger disk clears it" lacks EtcdDiskSpace
 
 # These workers never renew their stamps. The watcher needs two listings to notice that.
 silent_worker() { # NAME READY

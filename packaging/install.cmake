@@ -45,7 +45,7 @@ install(FILES packaging/completion/triarch.fish DESTINATION ${CMAKE_INSTALL_DATA
 install(FILES README.md README.zh-CN.md CHANGELOG.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} FILES_MATCHING PATTERN "*.md" PATTERN "*.yaml" PATTERN "*.png" PATTERN "*.svg")
 install(FILES packaging/triarch.schema.json packaging/monitoring/prometheus-alerts.yaml packaging/monitoring/grafana-dashboard.json
-  DESTINATION ${CMAKE_INSTALL_DATADIR}/triarch)
+  packaging/monitoring/alertmanager.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/triarch)
 
 # Packages: run `cpack -G DEB` or `cpack -G RPM` in the build directory. Format-specific files are in the components deb and rpm.
 # Debian's zsh searches vendor-completions in /usr. Other distributions, and all of them in /usr/local, search site-functions.

@@ -9,8 +9,8 @@ build_packages=(build-essential cmake ninja-build pkg-config dpkg-dev file libss
 unit_packages=(iproute2 python3 python3-yaml chrony procps nftables iptables util-linux git)
 default_packages=(tcpdump python3-jsonschema keepalived frr strace e2fsprogs zstd systemd-container debootstrap)
 ci_packages=(clang-22 clang-format clang-tidy-22 libclang-rt-22-dev lld-22 llvm-22 shellcheck flake8 containerd runc etcd-server etcd-client
-	lintian rpm zsh fish chromium prometheus systemd-journal-remote time openssh-client ansible-core ansible-lint haproxy
-	mkdocs mkdocs-material python3-markdown-it)
+	lintian rpm zsh fish chromium prometheus prometheus-alertmanager systemd-journal-remote time openssh-client ansible-core
+	ansible-lint haproxy mkdocs mkdocs-material python3-markdown-it)
 
 # Prints the packages that a build needs on this machine. Debian 12 has no GCC 16, so Clang replaces a missing one.
 packages_to_build() {

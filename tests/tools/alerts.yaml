@@ -1,4 +1,5 @@
 # promtool's tests of the packaged alerting rules: each alert is quiet at first, and then fires for exactly one series.
+# alert_timelines.py has whole faults.
 rule_files: [../../packaging/monitoring/prometheus-alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -17,10 +18,11 @@ tests:
   - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
     eval_time: 100m
     exp_samples:
-    - {labels: '{alertname="TriarchClockWrong",job="triarch",member="host3",reference="majority"}', value: 1}
+    - {labels: '{alertname="TriarchClockWrong",job="triarch",member="host3",node="host3",reference="majority"}', value: 1}
     - {labels: '{alertname="TriarchWorkerClockWrong",job="triarch",node="host4"}', value: 1}
 - interval: 1m
   input_series:
+  - {series: 'up{job="triarch",instance="host1"}', values: 1x15}
   - {series: 'triarch_node_findings{job="triarch",instance="host1",node="host4",check="Swap"}', values: 1x12 stale}
   - {series: 'triarch_node_findings{job="triarch",instance="host2",node="host4",check="Swap"}', values: 1x12 stale}
   alert_rule_test:
@@ -32,6 +34,7 @@ tests:
       exp_annotations:
         summary: The check Swap has a finding on host4.
         description: "`triarch status` on a master prints the consequence and the remedy."
+        runbook_url: file:///usr/share/doc/triarch/docs/reference/host-changes.md#remedies
   - {alertname: TriarchNodeFinding, eval_time: 14m}
 - interval: 1m
   input_series:
@@ -85,6 +88,7 @@ tests:
       exp_annotations:
         summary: Another host answers for the VIP 10.0.0.9.
         description: Remove the address from the host with the MAC address 02:00:00:00:00:04.
+        runbook_url: file:///usr/share/doc/triarch/docs/troubleshooting.md#the-vip-moves-too-often
   - {alertname: TriarchVIPConflict, eval_time: 21m}
   - {alertname: TriarchVIPConflict, eval_time: 32m}
 - interval: 1m
@@ -109,7 +113,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchMasterUnreachable",alertstate="firing"})
     eval_time: 6m
-    exp_samples: [{labels: '{job="triarch",member="host3"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",member="host3",node="host3"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'up{job="triarch-edge",instance="host1"}', values: 0 0 1 0x7}
@@ -119,7 +123,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchAgentDown",alertstate="firing"})
     eval_time: 6m
-    exp_samples: [{labels: '{job="triarch-edge",instance="host1"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch-edge",instance="host1",node="host1"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_class{job="triarch",instance="host1",class="healthy"}', values: 0x10}
@@ -129,13 +133,15 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchMasterUnhealthy",alertstate="firing"})
     eval_time: 6m
-    exp_samples: [{labels: '{job="triarch",instance="host1",class="healthy"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1",class="healthy"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_failure_tolerance{job="triarch",instance="host1"}', values: 0x40}
   - {series: 'triarch_member_session{job="triarch",instance="host1",member="host2"}', values: 1x40}
   - {series: 'triarch_member_session{job="triarch",instance="host2",member="host1"}', values: 1x40}
   - {series: 'triarch_member_session{job="triarch",instance="host1",member="host3"}', values: 0x40}
+  - {series: 'triarch_member_session{job="triarch-two",instance="host1",member="host2"}', values: 1x40}
+  - {series: 'triarch_failure_tolerance{job="triarch-two",instance="host1"}', values: 0x40}
   - {series: 'triarch_failure_tolerance{job="triarch-single",instance="host9"}', values: 0x40}
   alert_rule_test:
   - {alertname: TriarchNoFailureTolerance, eval_time: 29m}
@@ -183,7 +189,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchAgentDelayed",alertstate="firing"})
     eval_time: 6m
-    exp_samples: [{labels: '{job="triarch",instance="host1"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_sealed_refused_total{job="triarch",instance="host1",reason="stranger"}', values: 0 40x30}
@@ -193,7 +199,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchAuthenticationFailing",alertstate="firing"})
     eval_time: 26m
-    exp_samples: [{labels: '{job="triarch",instance="host2"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host2",node="host2"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_etcd_size_bytes{job="triarch",instance="host1"}', values: 79x20 81x20}
@@ -203,7 +209,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchEtcdNearQuota",alertstate="firing"})
     eval_time: 40m
-    exp_samples: [{labels: '{job="triarch",instance="host1"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1"}', value: 1}]
 - interval: 4m
   input_series:
   - {series: 'triarch_certificate_expiry_timestamp_seconds{job="triarch",instance="host1",name="apiserver"}', values: 2599200x60}
@@ -213,7 +219,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchCertificateExpiring",alertstate="firing"})
     eval_time: 4h
-    exp_samples: [{labels: '{job="triarch",instance="host1"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1"}', value: 1}]
 - interval: 4m
   input_series:
   - {series: 'triarch_certificate_expiry_timestamp_seconds{job="triarch",instance="host1",name="etcd-ca"}', values: 31543200x60}
@@ -233,7 +239,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchCertificateCheckStopped",alertstate="firing"})
     eval_time: 4h
-    exp_samples: [{labels: '{job="triarch",instance="host1"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1"}', value: 1}]
 - interval: 4m
   input_series:
   - {series: 'triarch_snapshot_age_seconds{job="triarch",instance="host1"}', values: 165600+240x60}
@@ -242,7 +248,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchSnapshotOverdue",alertstate="firing"})
     eval_time: 4h
-    exp_samples: [{labels: '{job="triarch",instance="host1"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1"}', value: 1}]
 - interval: 4m
   input_series:
   - {series: 'triarch_snapshot_timestamp_seconds{job="triarch",instance="host1"}', values: 0x60}
@@ -254,7 +260,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchSnapshotMissing",alertstate="firing"})
     eval_time: 4h
-    exp_samples: [{labels: '{job="triarch",instance="host1"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_rollout_state{job="triarch",instance="host1",state="running"}', values: 1x4 0x5}
@@ -294,7 +300,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchNodeUnreachable",alertstate="firing"})
     eval_time: 6m
-    exp_samples: [{labels: '{job="triarch",node="w1",evidence="probe-and-lease",action="marked-not-ready"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",node="w1"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_node_failure_info{job="triarch",instance="host1",node="w1",evidence="probe-and-lease",action="marked-not-ready"}', values: 1x10}
@@ -328,7 +334,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchComponentUnhealthy",alertstate="firing"})
     eval_time: 4m
-    exp_samples: [{labels: '{job="triarch",instance="host3",component="kube-scheduler"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host3",node="host3",component="kube-scheduler"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_node_registration{job="triarch",instance="host1",state="complete"}', values: 1x10}
@@ -339,7 +345,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchMasterNotRegistered",alertstate="firing"})
     eval_time: 6m
-    exp_samples: [{labels: '{job="triarch",instance="host3"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host3",node="host3"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_nodes_watched{job="triarch",instance="host1"}', values: 1x15}
@@ -349,7 +355,7 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchNodesNotWatched",alertstate="firing"})
     eval_time: 12m
-    exp_samples: [{labels: '{job="triarch",instance="host2"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host2",node="host2"}', value: 1}]
 - interval: 1m
   input_series:
   - {series: 'triarch_service_address_info{job="triarch",instance="host1",address="10.0.0.20",service="ns/a"}', values: 1x10}
@@ -372,4 +378,4 @@ tests:
   promql_expr_test:
   - expr: sum without (alertname, alertstate, severity) (ALERTS{alertname="TriarchWrongClusterData",alertstate="firing"})
     eval_time: 6m
-    exp_samples: [{labels: '{job="triarch",instance="host1",result="otherEtcd"}', value: 1}]
+    exp_samples: [{labels: '{job="triarch",instance="host1",node="host1",result="otherEtcd"}', value: 1}]

@@ -5,6 +5,10 @@ global:
   evaluation_interval: 15s
 rule_files:
 - /usr/share/triarch/prometheus-alerts.yaml
+alerting:
+  alertmanagers:
+  - static_configs:
+    - targets: ["127.0.0.1:9093"]
 scrape_configs:
 - job_name: triarch
   static_configs:

@@ -1,28 +1,41 @@
 # A real Prometheus outside the cluster, with the manual's configuration and the package's rules; sourced after changes.sh.
 # shellcheck shell=bash disable=SC2154 # the variables of lib.sh, cluster.sh and changes.sh
 
-monitoring_dir=$lab_state/prometheus
-prometheus_pid=
+monitoring_dir=$lab_out/monitoring # Prometheus's data outlasts the lab
+monitoring_pids=()
 
-# Opts in as the manual says, and starts Prometheus in the client's network. Only its intervals are shorter.
-monitoring_start() {
-        command -v prometheus >/dev/null || die "this test needs Prometheus (the Debian package prometheus)"
+# Starts a program in the client's network.
+monitoring_spawn() { # NAME COMMAND...
+        command -v "$2" >/dev/null || die "this test needs the Debian package $2"
+        nsenter --net=/run/netns/client "${@:2}" </dev/null >"$monitoring_dir/$1.log" 2>&1 &
+        monitoring_pids+=($!)
+        disown
+}
+
+# Opts in as the manual says, and starts Prometheus. Only the rules' directory differs, and the intervals if one is given.
+monitoring_start() { # [INTERVAL]
         edit host1 'agent["metrics"] = "0.0.0.0:7645"'
         run host1 config apply -f /root/F "${quickly[@]}"
         expect "config apply exposes the metrics" [ "$status" = 0 ]
         rm -rf "$monitoring_dir"
         mkdir "$monitoring_dir"
-        cp "$lab_state"/host1/root/usr/share/triarch/{prometheus-alerts.yaml,grafana-dashboard.json} "$monitoring_dir"
-        sed "s/15s/2s/; s,/usr/share/triarch,$monitoring_dir," "$lab_source/docs/examples/monitoring/prometheus.yaml" >"$monitoring_dir/config.yaml"
-        nsenter --net=/run/netns/client prometheus --config.file "$monitoring_dir/config.yaml" --storage.tsdb.path "$monitoring_dir/data" \
-                --web.listen-address 127.0.0.1:9090 </dev/null >"$lab_out/prometheus.log" 2>&1 &
-        prometheus_pid=$!
-        disown
+        cp "$lab_state"/host1/root/usr/share/triarch/{prometheus-alerts.yaml,alertmanager.yaml,grafana-dashboard.json} "$monitoring_dir"
+        sed "s/15s/${1:-15s}/; s,/usr/share/triarch,$monitoring_dir," "$lab_source/docs/examples/monitoring/prometheus.yaml" >"$monitoring_dir/config.yaml"
+        monitoring_spawn prometheus prometheus --config.file "$monitoring_dir/config.yaml" --storage.tsdb.path "$monitoring_dir/data" \
+                --web.listen-address 127.0.0.1:9090
         cluster_settle
 }
 
+# Adds Alertmanager with the package's configuration, and the webhook that it names.
+paging_start() {
+        : >"$monitoring_dir/pages"
+        monitoring_spawn pager python3 "$lab_dir/pager.py" listen "$monitoring_dir/pages"
+        monitoring_spawn alertmanager prometheus-alertmanager --config.file "$monitoring_dir/alertmanager.yaml" \
+                --storage.path "$monitoring_dir/alertmanager" --web.listen-address 127.0.0.1:9093 --cluster.listen-address ''
+}
+
 monitoring_stop() {
-        kill "$prometheus_pid"
+        kill "${monitoring_pids[@]}"
 }
 
 # prometheus_says PATTERN WORD...: the output of prometheus.py, which is kept in $monitoring_dir/said, matches.

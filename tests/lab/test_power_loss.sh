@@ -64,7 +64,7 @@ drill_refused() {
 }
 
 workload_ensure
-monitoring_start
+monitoring_start 2s
 active=$(vip_holders)
 asked=host2
 [ "$active" != host2 ] || asked=host3

@@ -94,8 +94,8 @@ power_loss() {
         run host2 node out-of-service host3 --yes
         expect "out-of-service succeeds" exited 0
         lasts 190 # TriarchAgentDown would have been sent
-        expect "Prometheus has all three alerts" prometheus_says . alerts
-        expect "and Alertmanager hides two" [ "$(grep -Ec '^Triarch(MasterUnreachable|NodeUnreachable|AgentDown): .*host3' "$monitoring_dir/said")" = 3 ]
+        expect "Prometheus has alerts" prometheus_says . alerts
+        expect "three are about host3" [ "$(grep -Ec '^Triarch(MasterUnreachable|NodeUnreachable|AgentDown): .*host3' "$monitoring_dir/said")" = 3 ]
 }
 
 total_loss() {

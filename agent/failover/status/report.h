@@ -85,6 +85,10 @@ struct report_sources {            /* what the facts need beyond the rest of the
         bool components, findings; /* it has published them */
         bool reads, reads_refused; /* the agent reads the probe's Lease (health/reads.h); in vain */
 };
+struct report_disk { /* the file system of etcd's data directory, in bytes */
+        uint64_t size, free;
+        uint64_t measured_us; /* CLOCK_MONOTONIC; 0: never, or the last attempt failed */
+};
 struct report { /* all pointers are borrowed */
         const struct config *config;
         struct timespec wall;        /* now, CLOCK_REALTIME */
@@ -99,8 +103,9 @@ struct report { /* all pointers are borrowed */
         const struct clock_state *clock; /* NULL: not checked */
         const struct etcd_facts *etcd;   /* NULL: not checked */
         struct etcd_space space;         /* of the local etcd member */
-        const struct expiry *expiry;     /* NULL or n 0: unknown */
-        struct conflicts conflicts;      /* that any member has found */
+        struct report_disk disk;
+        const struct expiry *expiry; /* NULL or n 0: unknown */
+        struct conflicts conflicts;  /* that any member has found */
         const struct history *history;
         const struct timeline *timeline; /* NULL: none */
         const struct summary *summary;   /* NULL: unknown */
